@@ -20,45 +20,46 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The console of a server that wants tokens. */
+/** Tests the console with token authentication enabled. */
 class AccessIT {
   @TempDir private static Path directory;
   private static Tokens tokens;
-  private static String administrator;
+  private static String adminToken;
 
-  @RegisterExtension static final Console console = Console.of(AccessIT::startServer);
+  @RegisterExtension
+  static final ConsoleExtension console = ConsoleExtension.of(AccessIT::startServer);
 
-  private static Served startServer() {
+  private static ConsoleServer startServer() {
     try {
       Path file = directory.resolve("tokens.json");
       tokens = new Tokens(new TokenFile(new SystemDisk(), file), InstantSource.system());
-      administrator = create("boss", "admin");
-      return Served.start(List.of(), "--tokens", file.toString());
+      adminToken = createToken("boss", "admin");
+      return ConsoleServer.start(List.of(), "--tokens", file.toString());
     } catch (Exception e) {
       throw new IllegalStateException(e);
     }
   }
 
-  private static String create(String name, String right) throws Exception {
-    return tokens.create(name, Permissions.parse(right), Optional.empty()).secret().reveal();
+  private static String createToken(String name, String permission) throws Exception {
+    return tokens.create(name, Permissions.parse(permission), Optional.empty()).secret().reveal();
   }
 
   @BeforeAll
-  static void createACluster() {
-    signIn(administrator);
+  static void createCluster() {
+    signIn(adminToken);
     console.click("Create a cluster");
     console.field("Name").fill("c1");
     console.click("Create");
     assertThat(console.text("Cluster c1").first()).isVisible();
   }
 
-  /** A page that is loaded again knows no token any more. */
+  /** Reloads the page, which discards the previous token, and signs in as an administrator. */
   @BeforeEach
-  void signInAnew() {
-    console.expectRefusals(); // the page asks without a token first
+  void reloadAndSignIn() {
+    console.allowFailedRequests(); // the page's first request has no token
     console.open("");
     console.page().reload();
-    signIn(administrator);
+    signIn(adminToken);
     assertThat(console.button("Sign out")).isVisible();
   }
 
@@ -68,7 +69,7 @@ class AccessIT {
   }
 
   @Test
-  void anAdministratorMakesATokenThatWorksUntilItIsRevoked() throws Exception {
+  void createdTokenWorksUntilRevoked() throws Exception {
     console.link("Access").click();
     console.click("Create a token");
     console.field("Name").fill("shop");
@@ -99,8 +100,8 @@ class AccessIT {
   }
 
   @Test
-  void aTokenIsRevokedInTheConsole() throws Exception {
-    create("leaver", "describe:*");
+  void revokesTokenFromConsole() throws Exception {
+    createToken("leaver", "describe:*");
     console.open("access");
 
     console.click("Revoke leaver");
@@ -112,7 +113,7 @@ class AccessIT {
   }
 
   @Test
-  void theTokenIsNowhereButInThePagesMemory() {
+  void tokenIsKeptOnlyInMemory() {
     assertThat(console.page().evaluate("document.cookie + JSON.stringify({...localStorage})"))
         .isEqualTo("{}");
     assertThat(console.page().url()).doesNotContain("ottla_");
@@ -127,15 +128,15 @@ class AccessIT {
   }
 
   @Test
-  void whoMayPublishToATopicIsOfferedThat() throws Exception {
-    String writer = create("writer", "produce:orders");
+  void producePermissionEnablesPublishForm() throws Exception {
+    String writerToken = createToken("writer", "produce:orders");
     console.link("Topics").first().click();
     console.click("Create a topic");
     console.field("Name").fill("orders");
     console.click("Create");
     assertThat(console.button("Publish")).isVisible();
     console.click("Sign out");
-    signIn(writer);
+    signIn(writerToken);
     console.open("topic/c1/orders/produce");
 
     console.click("Publish");

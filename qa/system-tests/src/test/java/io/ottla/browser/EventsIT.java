@@ -28,55 +28,56 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
-/** Looking at events, searching in them, and publishing. */
+/** Tests browsing, searching and publishing events in the console. */
 class EventsIT {
-  private static final String EVENTS = "Events, newest first";
+  private static final String EVENTS_TABLE = "Events, newest first";
 
-  /** An address with a range of time. */
-  private static final Pattern RANGE = Pattern.compile(".*since=([^&]*)&until=([^&]*).*");
+  /** Matches a URL with a time range filter. */
+  private static final Pattern TIME_RANGE_URL = Pattern.compile(".*since=([^&]*)&until=([^&]*).*");
 
-  @RegisterExtension static final Console console = Console.ofSharedServer();
+  @RegisterExtension static final ConsoleExtension console = ConsoleExtension.ofSharedServer();
 
-  private static void create(String topic) throws IOException, InterruptedException {
+  private static void createTopic(String topic) throws IOException, InterruptedException {
     console.api().post("/topic", Api.object().put("name", topic)).expect(201);
   }
 
-  private static void publish(String topic, String event) throws IOException, InterruptedException {
-    byte[] body = ("{\"topic\":\"" + topic + "\"," + event + "}").getBytes(UTF_8);
+  private static void publish(String topic, String jsonFields)
+      throws IOException, InterruptedException {
+    byte[] body = ("{\"topic\":\"" + topic + "\"," + jsonFields + "}").getBytes(UTF_8);
     console.api().post("/events", "application/json", body).expect(201);
   }
 
   @Test
-  void theNewestEventsAreThereAtOnceAndOlderOnesOnDemand() {
+  void showsNewestEventsAndLoadsOlderOnDemand() {
     console.open("topic/c1/quakes");
-    assertThat(console.rows(EVENTS)).hasCount(50);
+    assertThat(console.rows(EVENTS_TABLE)).hasCount(50);
     List<String> times = console.page().locator("td.time").allTextContents();
     assertThat(times).isSortedAccordingTo((a, b) -> b.compareTo(a));
 
     console.click("Older events");
 
-    assertThat(console.rows(EVENTS)).hasCount(250);
+    assertThat(console.rows(EVENTS_TABLE)).hasCount(250);
   }
 
   @Test
-  void filtersFindWhatTheyName() throws IOException, InterruptedException {
-    create("filters");
+  void filtersReturnMatchingEvents() throws IOException, InterruptedException {
+    createTopic("filters");
     publish("filters", "\"key\":\"a\",\"value\":{\"n\":1},\"headers\":{\"from\":\"web\"}");
     publish("filters", "\"key\":\"b\",\"value\":{\"n\":2,\"word\":\"apple\"}");
     publish("filters", "\"key\":\"c\",\"value\":{\"n\":{\"deep\":[3]}}");
 
-    assertThat(found("key=a")).isEqualTo(List.of("a"));
-    assertThat(found("text=apple")).isEqualTo(List.of("b"));
-    assertThat(found("header=from")).isEqualTo(List.of("a"));
-    assertThat(found("header=from:app")).isEmpty();
-    assertThat(found("pointer=/n/deep/0&equals=3")).isEqualTo(List.of("c"));
-    assertThat(found("pointer=n&equals=2")).isEqualTo(List.of("b"));
-    assertThat(found("pointer=n.deep")).isEqualTo(List.of("c"));
-    assertThat(found("until=2001-01-01T00:00:00Z")).isEmpty();
+    assertThat(searchKeys("key=a")).isEqualTo(List.of("a"));
+    assertThat(searchKeys("text=apple")).isEqualTo(List.of("b"));
+    assertThat(searchKeys("header=from")).isEqualTo(List.of("a"));
+    assertThat(searchKeys("header=from:app")).isEmpty();
+    assertThat(searchKeys("pointer=/n/deep/0&equals=3")).isEqualTo(List.of("c"));
+    assertThat(searchKeys("pointer=n&equals=2")).isEqualTo(List.of("b"));
+    assertThat(searchKeys("pointer=n.deep")).isEqualTo(List.of("c"));
+    assertThat(searchKeys("until=2001-01-01T00:00:00Z")).isEmpty();
   }
 
-  /** Returns the keys of the events that a link with these filters shows. */
-  private static List<String> found(String filters) {
+  /** Opens the topic with the given filter query and returns the keys of the displayed events. */
+  private static List<String> searchKeys(String filters) {
     console.open("topic/c1/filters?" + filters);
     assertThat(console.page().locator("p.progress")).hasCount(0);
     console.page().locator("tbody tr, p.empty").first().waitFor();
@@ -84,8 +85,8 @@ class EventsIT {
   }
 
   @Test
-  void whatIsHostileOrUnusualIsShownAsItIs() throws IOException, InterruptedException {
-    create("hostile");
+  void displaysMaliciousAndUnusualValuesVerbatim() throws IOException, InterruptedException {
+    createTopic("hostile");
     String script = "<script>document.title='hacked'</script><img src=x onerror=alert(1)>";
     publish("hostile", "\"key\":\"script\",\"value\":\"" + script + "\"");
     publish("hostile", "\"key\":\"large\",\"value\":9223372036854775808");
@@ -98,14 +99,14 @@ class EventsIT {
 
     console.open("topic/c1/hostile");
 
-    assertThat(console.rows(EVENTS)).hasCount(5);
+    assertThat(console.rows(EVENTS_TABLE)).hasCount(5);
     assertThat(row("script")).containsText(script);
     assertThat(row("large")).containsText("9223372036854775808");
     assertThat(row("שלום")).isVisible();
-    open("bytes", "hex");
+    openEvent("bytes", "hex");
     assertThat(console.dialog().locator("pre")).containsText("00000000  00 01 ff 61");
     closeDialog();
-    open("long", "text");
+    openEvent("long", "text");
     console.page().getByText("Show all").click();
     assertThat(console.dialog().locator("pre").textContent()).hasSize(1_000_002);
     closeDialog();
@@ -113,12 +114,12 @@ class EventsIT {
   }
 
   private static Locator row(String key) {
-    return console.rows(EVENTS).filter(new Locator.FilterOptions().setHasText(key)).first();
+    return console.rows(EVENTS_TABLE).filter(new Locator.FilterOptions().setHasText(key)).first();
   }
 
-  private static void open(String key, String form) {
+  private static void openEvent(String key, String format) {
     row(key).getByRole(AriaRole.BUTTON).click();
-    console.dialog().getByText(form, new Locator.GetByTextOptions().setExact(true)).click();
+    console.dialog().getByText(format, new Locator.GetByTextOptions().setExact(true)).click();
   }
 
   private static void closeDialog() {
@@ -127,8 +128,8 @@ class EventsIT {
   }
 
   @Test
-  void anEventIsCopiedAsACommandThatWorks() throws IOException, InterruptedException {
-    create("copied");
+  void copyAsCurlProducesWorkingCommand() throws IOException, InterruptedException {
+    createTopic("copied");
     publish("copied", "\"key\":\"it's\",\"value\":{\"a\":\"'$x`\"},\"headers\":{\"h\":\"v\"}");
     console.open("topic/c1/copied");
     row("it's").getByRole(AriaRole.BUTTON).click();
@@ -146,8 +147,8 @@ class EventsIT {
   }
 
   @Test
-  void anEventIsEditedAndSentAgain() throws IOException, InterruptedException {
-    create("again");
+  void editsAndResendsEvent() throws IOException, InterruptedException {
+    createTopic("again");
     publish("again", "\"key\":\"k\",\"value\":{\"a\":1}");
     console.open("topic/c1/again");
     row("k").getByRole(AriaRole.BUTTON).click();
@@ -164,12 +165,12 @@ class EventsIT {
 
     assertThat(console.text("Committed: 3 events, partition 2")).isVisible();
     console.open("topic/c1/again");
-    assertThat(console.rows(EVENTS)).hasCount(4);
+    assertThat(console.rows(EVENTS_TABLE)).hasCount(4);
   }
 
   @Test
-  void anEventThatIsSentAgainUnchangedIsTheSame() throws IOException, InterruptedException {
-    create("same");
+  void resendingUneditedEventPreservesValueAndHeaders() throws IOException, InterruptedException {
+    createTopic("same");
     publish(
         "same",
         """
@@ -194,8 +195,8 @@ class EventsIT {
   }
 
   @Test
-  void aPausedTailGoesOnWithoutALoss() throws IOException, InterruptedException {
-    create("tail");
+  void pausedTailResumesWithoutLoss() throws IOException, InterruptedException {
+    createTopic("tail");
     console.open("topic/c1/tail?tail=true");
     assertThat(console.text("Live.")).isVisible();
     publish("tail", "\"value\":0");
@@ -212,8 +213,8 @@ class EventsIT {
   }
 
   @Test
-  void aTailOfOnePartitionGoesOnWithoutALoss() throws IOException, InterruptedException {
-    create("part");
+  void pausedSinglePartitionTailResumesWithoutLoss() throws IOException, InterruptedException {
+    createTopic("part");
     publish("part", "\"value\":0,\"partition\":1");
     console.open("topic/c1/part?tail=true&partition=1");
     assertThat(console.text("Live.")).isVisible();
@@ -226,15 +227,15 @@ class EventsIT {
     assertThat(console.rows("New events").locator("td.value")).hasText(new String[] {"2"});
   }
 
-  /** A browser opens at most six connections to a server, for all of its tabs together. */
+  /** A browser opens at most six connections per server, across all its tabs. */
   @Test
-  void moreTabsFollowATopicThanABrowserHasConnections() throws IOException, InterruptedException {
-    create("tabs");
+  void tailWorksInMoreTabsThanBrowserConnectionLimit() throws IOException, InterruptedException {
+    createTopic("tabs");
     List<Page> tabs = new ArrayList<>();
     try {
       while (tabs.size() < 7) {
         tabs.add(console.page().context().newPage());
-        tabs.getLast().navigate(console.served().url() + "/#/topic/c1/tabs?tail=true");
+        tabs.getLast().navigate(console.server().url() + "/#/topic/c1/tabs?tail=true");
         assertThat(tabs.getLast().getByText("Live.")).isVisible();
       }
 
@@ -247,8 +248,8 @@ class EventsIT {
   }
 
   @Test
-  void textIsShownAsTextInTheListAndWhileItArrives() throws IOException, InterruptedException {
-    create("words");
+  void displaysPlainTextInListAndTail() throws IOException, InterruptedException {
+    createTopic("words");
     console.open("topic/c1/words?tail=true");
     assertThat(console.text("Live.")).isVisible();
 
@@ -256,12 +257,12 @@ class EventsIT {
 
     assertThat(console.rows("New events").locator("td.value")).hasText("hello");
     console.open("topic/c1/words");
-    assertThat(console.rows(EVENTS).locator("td.value")).hasText("hello");
+    assertThat(console.rows(EVENTS_TABLE).locator("td.value")).hasText("hello");
   }
 
   @Test
-  void aTombstoneIsNotShownAsNull() throws IOException, InterruptedException {
-    create("gone");
+  void distinguishesTombstoneFromLiteralNull() throws IOException, InterruptedException {
+    createTopic("gone");
     publish("gone", "\"key\":\"deleted\"");
     publish("gone", "\"key\":\"stored\",\"value_text\":\"null\"");
 
@@ -276,32 +277,33 @@ class EventsIT {
   }
 
   @Test
-  void everyRequestStaysBelowThePathOfAProxy() throws IOException, InterruptedException {
-    create("below");
+  void allRequestsUseProxyPathPrefix() throws IOException, InterruptedException {
+    createTopic("below");
     publish("below", "\"key\":\"k\",\"value\":1");
-    String server = console.served().url().toString();
-    String proxy = server + "/ottla/";
+    String serverUrl = console.server().url().toString();
+    String proxyUrl = serverUrl + "/ottla/";
     try (Page page = console.page().context().newPage()) {
       page.route(
           "**/*",
           route -> {
             String url = route.request().url();
-            if (url.startsWith(proxy)) {
-              route.resume(new Route.ResumeOptions().setUrl(url.replace(proxy, server + "/")));
+            if (url.startsWith(proxyUrl)) {
+              route.resume(
+                  new Route.ResumeOptions().setUrl(url.replace(proxyUrl, serverUrl + "/")));
             } else {
               route.fulfill(new Route.FulfillOptions().setStatus(404));
             }
           });
 
-      page.navigate(proxy + "#/topic/c1/below");
+      page.navigate(proxyUrl + "#/topic/c1/below");
 
       assertThat(page.locator("tbody tr td.value")).hasText("1");
       page.locator("tbody tr button").click();
       page.getByText("Copy as curl").click();
       assertThat((String) page.evaluate("navigator.clipboard.readText()"))
-          .contains("'" + proxy + "events'");
+          .contains("'" + proxyUrl + "events'");
       page.keyboard().press("Escape");
-      page.navigate(proxy + "docs");
+      page.navigate(proxyUrl + "docs");
       page.getByText("/health/live").click();
       page.locator("button.main").click();
       assertThat(page.getByText("Status 200")).isVisible();
@@ -309,9 +311,9 @@ class EventsIT {
   }
 
   @Test
-  void whatWasFoundIsSavedAsLines() throws IOException {
+  void exportsSearchResultsAsNdjson() throws IOException {
     console.open("topic/c1/quakes?key=us");
-    assertThat(console.rows(EVENTS)).hasCount(50);
+    assertThat(console.rows(EVENTS_TABLE)).hasCount(50);
 
     Download download = console.page().waitForDownload(() -> console.click("Save as NDJSON"));
 
@@ -321,8 +323,8 @@ class EventsIT {
   }
 
   @Test
-  void aValueOfSeveralLinesIsSavedAsOne() throws IOException, InterruptedException {
-    create("indented");
+  void exportsMultilineValueAsSingleLine() throws IOException, InterruptedException {
+    createTopic("indented");
     publish("indented", "\"value\":{\n  \"a\": \"b\\nc\"\n}");
     console.open("topic/c1/indented");
 
@@ -337,8 +339,8 @@ class EventsIT {
   }
 
   @Test
-  void aTimeFromTheTableIsAFilter() throws IOException, InterruptedException {
-    create("times");
+  void timeFilterAcceptsDisplayedTimestampFormat() throws IOException, InterruptedException {
+    createTopic("times");
     publish("times", "\"value\":1,\"timestamp\":1767225600000");
     publish("times", "\"value\":2,\"timestamp\":1767225601000");
     console.open("topic/c1/times?utc=true");
@@ -347,19 +349,18 @@ class EventsIT {
 
     console.click("Search");
 
-    assertThat(console.rows(EVENTS)).hasCount(1);
+    assertThat(console.rows(EVENTS_TABLE)).hasCount(1);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"2026-01-01 05:30:00.000", "2026-01-01T05:30"})
-  void aTimeWithoutAZoneIsInTheZoneOfThePage(String since)
-      throws IOException, InterruptedException {
+  void timeFilterDefaultsToDisplayTimeZone(String since) throws IOException, InterruptedException {
     String topic = "zone" + since.length();
-    create(topic);
+    createTopic(topic);
     publish(topic, "\"value\":1,\"timestamp\":1767225599999");
     publish(topic, "\"value\":2,\"timestamp\":1767225600000");
     console.open("topic/c1/" + topic);
-    assertThat(console.rows(EVENTS)).hasCount(2);
+    assertThat(console.rows(EVENTS_TABLE)).hasCount(2);
     console.text("More filters").click();
     console.field("Since").fill(since);
 
@@ -369,12 +370,12 @@ class EventsIT {
   }
 
   @Test
-  void theLastMinutesAreOneChoice() throws IOException, InterruptedException {
-    create("lately");
+  void timeRangePresetShowsOnlyRecentEvents() throws IOException, InterruptedException {
+    createTopic("lately");
     publish("lately", "\"value\":1,\"timestamp\":" + (System.currentTimeMillis() - 1_200_000));
     publish("lately", "\"value\":2");
     console.open("topic/c1/lately");
-    assertThat(console.rows(EVENTS)).hasCount(2);
+    assertThat(console.rows(EVENTS_TABLE)).hasCount(2);
 
     console.field("Time range").selectOption("15");
 
@@ -382,26 +383,26 @@ class EventsIT {
   }
 
   @Test
-  void anEventHasALinkThatShowsNoOtherEvent() throws IOException, InterruptedException {
-    create("linked");
+  void eventLinkOpensOnlyEventAtExactOffset() throws IOException, InterruptedException {
+    createTopic("linked");
     publish("linked", "\"key\":\"o-77\",\"partition\":1,\"value\":1");
     console.open("topic/c1/linked?key=o-77");
     row("o-77").click();
     console.click("Copy link");
     String link = (String) console.page().evaluate("navigator.clipboard.readText()");
 
-    try (Page colleague = console.page().context().newPage()) {
-      colleague.navigate(link);
+    try (Page otherPage = console.page().context().newPage()) {
+      otherPage.navigate(link);
 
       assertThat(link).endsWith("/topic/c1/linked?event=1-0");
-      assertThat(colleague.locator("dialog")).containsText("o-77");
-      colleague.navigate(link.replace("=1-0", "=1-1"));
-      assertThat(colleague.locator("dialog")).containsText("There is no event at this offset.");
+      assertThat(otherPage.locator("dialog")).containsText("o-77");
+      otherPage.navigate(link.replace("=1-0", "=1-1"));
+      assertThat(otherPage.locator("dialog")).containsText("There is no event at this offset.");
     }
   }
 
   @Test
-  void aLinkLeadsToAnOffset() {
+  void offsetLinkListsEventsFromThatOffset() {
     console.open("topic/c1/quakes?partition=0&offset=600");
 
     assertThat(console.rows("Events in offset order")).hasCount(50);
@@ -411,8 +412,8 @@ class EventsIT {
   }
 
   @Test
-  void aRangeOfTheChartLeadsToItsEvents() {
-    var box = volume().boundingBox();
+  void draggingOnChartFiltersByTimeRange() {
+    var box = openVolumeChart().boundingBox();
     Page page = console.page();
 
     page.mouse().move(box.x + box.width / 4, box.y + 20);
@@ -420,40 +421,40 @@ class EventsIT {
     page.mouse().move(box.x + box.width / 2, box.y + 20);
     page.mouse().up();
 
-    assertShowsOnlyItsRange(box.width, 0.25);
+    assertFilteredToRange(box.width, 0.25);
   }
 
   @Test
-  void aBarOfTheChartLeadsToItsEvents() {
-    var box = volume().boundingBox();
+  void clickingChartBarFiltersByTimeRange() {
+    var box = openVolumeChart().boundingBox();
 
-    volume().click(new Locator.ClickOptions().setPosition(box.width / 3, 20));
+    openVolumeChart().click(new Locator.ClickOptions().setPosition(box.width / 3, 20));
 
-    assertShowsOnlyItsRange(box.width, 0.01);
+    assertFilteredToRange(box.width, 0.01);
     console.click("Clear");
-    assertThat(console.page()).not().hasURL(RANGE);
+    assertThat(console.page()).not().hasURL(TIME_RANGE_URL);
   }
 
-  /** Returns the chart of all events over time. */
-  private static Locator volume() {
+  /** Opens the {@code quakes} topic and returns its chart of event volume over time. */
+  private static Locator openVolumeChart() {
     console.open("topic/c1/quakes?utc=true");
-    assertThat(console.rows(EVENTS)).hasCount(50);
+    assertThat(console.rows(EVENTS_TABLE)).hasCount(50);
     return console.page().locator(".u-over").first();
   }
 
   /**
-   * Checks that the address has a range of the given part of the quakes' week, and that all events
-   * are in it.
+   * Asserts that the URL's time range covers the given fraction of the week of sample data, and
+   * contains all displayed events.
    */
-  private static void assertShowsOnlyItsRange(double widthPixels, double part) {
-    assertThat(console.page()).hasURL(RANGE);
-    Matcher range = RANGE.matcher(URLDecoder.decode(console.page().url(), UTF_8));
+  private static void assertFilteredToRange(double widthPixels, double fraction) {
+    assertThat(console.page()).hasURL(TIME_RANGE_URL);
+    Matcher range = TIME_RANGE_URL.matcher(URLDecoder.decode(console.page().url(), UTF_8));
     assertThat(range.matches()).isTrue();
     Instant since = Instant.parse(range.group(1));
     Instant until = Instant.parse(range.group(2));
     assertThat(Duration.between(since, until).toMinutes() / (7 * 24 * 60.0))
-        .isCloseTo(part, within(0.01 + 4 / widthPixels));
-    assertThat(console.rows(EVENTS).first()).isVisible();
+        .isCloseTo(fraction, within(0.01 + 4 / widthPixels));
+    assertThat(console.rows(EVENTS_TABLE).first()).isVisible();
     assertThat(console.page().locator("td.time").allTextContents())
         .isNotEmpty()
         .allSatisfy(
@@ -462,12 +463,12 @@ class EventsIT {
   }
 
   @Test
-  void timesAreThoseOfTheReaderOrUtc() throws IOException, InterruptedException {
-    create("timed");
+  void togglesBetweenLocalTimeAndUtc() throws IOException, InterruptedException {
+    createTopic("timed");
     publish("timed", "\"value\":1,\"timestamp\":1700000000000");
     console.open("topic/c1/timed");
     Locator time = console.page().locator("td.time");
-    assertThat(time).hasText("2023-11-15 03:43:20.000"); // the browser is in India
+    assertThat(time).hasText("2023-11-15 03:43:20.000"); // browser time is UTC+05:30
 
     console.field("UTC").check();
 
@@ -478,24 +479,24 @@ class EventsIT {
   }
 
   @Test
-  void aLinkShowsSomebodyElseTheSameEvents() {
+  void urlReproducesSearchResults() {
     console.open("topic/c1/quakes");
     console.field("Key").fill("us");
     console.field("Text in the value").fill("Alaska");
     console.click("Search");
     assertThat(console.page()).hasURL(Pattern.compile(".*key=us.*"));
-    List<String> found = texts(console.page());
+    List<String> values = displayedValues(console.page());
 
-    try (Page colleague = console.page().context().newPage()) {
-      colleague.navigate(console.page().url());
+    try (Page otherPage = console.page().context().newPage()) {
+      otherPage.navigate(console.page().url());
 
-      assertThat(colleague.getByLabel("Text in the value")).hasValue("Alaska");
-      assertThat(texts(colleague)).isNotEmpty().isEqualTo(found);
+      assertThat(otherPage.getByLabel("Text in the value")).hasValue("Alaska");
+      assertThat(displayedValues(otherPage)).isNotEmpty().isEqualTo(values);
     }
   }
 
-  /** Returns the values that a page shows once its search is over. */
-  private static List<String> texts(Page page) {
+  /** Waits for the search to finish and returns the displayed values. */
+  private static List<String> displayedValues(Page page) {
     page.locator("tbody tr").first().waitFor();
     assertThat(page.locator("progress")).hasCount(0);
     return page.locator("tbody tr td.value").allTextContents();

@@ -14,13 +14,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.JsonNode;
 
-/** The everyday tasks of a shop's team, on a server that begins without a cluster. */
+/** Tests common console workflows on a server that starts without a cluster. */
 class EverydayTasksIT {
-  @RegisterExtension static final Console console = Console.of(() -> Served.start(List.of()));
+  @RegisterExtension
+  static final ConsoleExtension console = ConsoleExtension.of(() -> ConsoleServer.start(List.of()));
 
-  /** Each partition of the first topic gets five events that are an hour old. */
+  /** Creates a topic and publishes five one-hour-old events to each partition. */
   @BeforeAll
-  static void createTheFirstTopic() throws IOException, InterruptedException {
+  static void createFirstTopic() throws IOException, InterruptedException {
     assertThat(console.text("No clusters yet.")).isVisible();
     console.click("Create a topic");
     console.field("Name").fill("orders");
@@ -36,24 +37,26 @@ class EverydayTasksIT {
     }
   }
 
-  private static void commit(String group, int offset) throws IOException, InterruptedException {
-    var reset = Api.object().put("group", group).put("topic", "orders");
+  private static void commitOffsets(String group, int offset)
+      throws IOException, InterruptedException {
+    var request = Api.object().put("group", group).put("topic", "orders");
     for (int partition = 0; partition < 3; partition++) {
-      reset
+      request
           .withArrayProperty("offsets")
           .addObject()
           .put("partition", partition)
           .put("offset", offset);
     }
-    console.api().post("/offset", reset).expect(200);
+    console.api().post("/offset", request).expect(200);
   }
 
-  private static List<String> commits(String group) throws IOException, InterruptedException {
+  private static List<String> committedOffsets(String group)
+      throws IOException, InterruptedException {
     return console.api().get("/offset?group=" + group).expect(200).findValuesAsString("committed");
   }
 
   @Test
-  void theOverviewSaysWhatTheClusterSurvives() {
+  void overviewShowsClusterDurability() {
     console.open("");
 
     assertThat(console.text("survives a crash of the process, not the loss of the disk"))
@@ -62,12 +65,12 @@ class EverydayTasksIT {
   }
 
   @Test
-  void theOverviewLeadsToTheMachineThatIsBehind() throws IOException, InterruptedException {
-    commit("abandoned", 0);
-    commit("warehouse", 3);
-    String read = "/events?topic=orders&group=warehouse&client_id=";
-    console.api().get(read + "gone&session_timeout_ms=1000").expect(200);
-    console.api().get(read + "packer&session_timeout_ms=600000").expect(200);
+  void navigatesFromOverviewToLaggingMember() throws IOException, InterruptedException {
+    commitOffsets("abandoned", 0);
+    commitOffsets("warehouse", 3);
+    String pollPath = "/events?topic=orders&group=warehouse&client_id=";
+    console.api().get(pollPath + "gone&session_timeout_ms=1000").expect(200);
+    console.api().get(pollPath + "packer&session_timeout_ms=600000").expect(200);
     console.open("");
 
     assertThat(console.text("The group warehouse is behind.")).isVisible();
@@ -84,8 +87,8 @@ class EverydayTasksIT {
   }
 
   @Test
-  void skippingAnEventMovesOnePartitionByOne() throws IOException, InterruptedException {
-    commit("webhook", 2);
+  void skippingEventAdvancesOnePartitionByOne() throws IOException, InterruptedException {
+    commitOffsets("webhook", 2);
     console.open("group/main/webhook");
     console.link("Open the next event of orders/1").click();
     console.click("Skip for a group…");
@@ -93,14 +96,14 @@ class EverydayTasksIT {
     console.click("Skip this event");
 
     assertThat(console.text("Skipped 1 event.")).isVisible();
-    assertThat(commits("webhook")).containsExactly("2", "3", "2");
+    assertThat(committedOffsets("webhook")).containsExactly("2", "3", "2");
   }
 
   @ParameterizedTest
   @CsvSource({"4, would also skip up to 2 earlier events", "1, is already past this event"})
-  void onlyTheNextEventOfAGroupCanBeSkipped(int offset, String reason)
+  void onlyNextEventOfGroupCanBeSkipped(int offset, String reason)
       throws IOException, InterruptedException {
-    commit("careful", 2);
+    commitOffsets("careful", 2);
     console.open("topic/main/orders?event=0-" + offset);
     assertThat(console.dialog().locator("h2").first()).containsText("offset " + offset);
     console.click("Skip for a group…");
@@ -112,8 +115,9 @@ class EverydayTasksIT {
   }
 
   @Test
-  void aShiftNeedsAPartitionAndMovesNoOther() throws IOException, InterruptedException {
-    commit("shifted", 2);
+  void offsetShiftRequiresPartitionAndLeavesOthersUnchanged()
+      throws IOException, InterruptedException {
+    commitOffsets("shifted", 2);
     console.open("group/main/shifted");
     console.click("Reset offsets");
     console.field("Reset to").selectOption("shift");
@@ -128,27 +132,27 @@ class EverydayTasksIT {
     console.click("Apply reset");
 
     assertThat(console.dialog()).hasCount(0);
-    assertThat(commits("shifted")).containsExactly("2", "2", "4");
+    assertThat(committedOffsets("shifted")).containsExactly("2", "2", "4");
   }
 
   @Test
-  void aPreviewIsNotAppliedAfterTheGroupHasMoved() throws IOException, InterruptedException {
-    commit("raced", 4);
+  void rejectsResetWhenOffsetsChangedSincePreview() throws IOException, InterruptedException {
+    commitOffsets("raced", 4);
     console.open("group/main/raced");
     console.click("Reset offsets");
     console.field("Reset to").selectOption("latest");
     console.click("Preview");
     assertThat(console.dialog()).containsText("and 3 will be skipped");
-    commit("raced", 1);
+    commitOffsets("raced", 1);
 
     console.click("Apply reset");
 
     assertThat(console.dialog()).containsText("Nothing was changed.");
-    assertThat(commits("raced")).containsOnly("1");
+    assertThat(committedOffsets("raced")).containsOnly("1");
   }
 
   @Test
-  void everyRequestOfTheApiHasItsPage() throws IOException, InterruptedException {
+  void everyApiOperationHasReferencePage() throws IOException, InterruptedException {
     JsonNode paths = console.api().get("/docs/openapi.json").expect(200).required("paths");
     console.open("api");
     assertThat(console.page().locator(".operation"))
@@ -166,8 +170,8 @@ class EverydayTasksIT {
   }
 
   @Test
-  void aTriedRequestSendsItsBodyAndShowsARefusal() {
-    console.expectRefusals();
+  void apiExplorerSendsBodyAndShowsErrorResponse() {
+    console.allowFailedRequests();
     console.open("api/createTopic");
     console.field("Body").fill("{\"name\":\"orders\"}");
 

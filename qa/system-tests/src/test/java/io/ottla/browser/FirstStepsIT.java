@@ -22,21 +22,21 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Somebody who has nothing but the console begins. */
+/** Tests the first steps of a new user who uses only the console. */
 class FirstStepsIT {
-  private static final String EVENTS = "Events, newest first";
-  private static final int MANY = 1_000_000;
-  private static final long MOST_MS = 3_000;
+  private static final String EVENTS_TABLE = "Events, newest first";
+  private static final int EVENT_COUNT = 1_000_000;
+  private static final long MAX_SEARCH_MS = 3_000;
 
-  /** So many attempts show what the console can do, as the machine may be busy with others. */
-  private static final int ATTEMPTS = 5;
+  /** The fastest attempt counts, because the machine may be under unrelated load. */
+  private static final int MAX_ATTEMPTS = 5;
 
   private static final Pattern RECEIVED = Pattern.compile("([0-9,]+) events received");
 
-  @RegisterExtension static final Console console = Console.ofSharedServer();
+  @RegisterExtension static final ConsoleExtension console = ConsoleExtension.ofSharedServer();
 
   @BeforeEach
-  void createAClusterAndATopic() {
+  void createClusterAndTopic() {
     console.open("");
     console.click("Create a cluster");
     console.field("Name").fill("mine");
@@ -50,8 +50,8 @@ class FirstStepsIT {
   }
 
   @AfterEach
-  void deleteTheCluster() {
-    console.expectRefusals(); // the alerts may ask while it goes
+  void deleteCluster() {
+    console.allowFailedRequests(); // alert polling may race with the deletion
     console.open("cluster/mine");
     console.click("Delete this cluster");
     assertThat(console.dialog()).containsText("All topics of the cluster, their events");
@@ -62,7 +62,7 @@ class FirstStepsIT {
   }
 
   @Test
-  void aNewUserPublishesAndSeesTheEvent() {
+  void newUserPublishesAndViewsEvent() {
     console.field("Key").fill("u42");
     console.field("Value").fill("{\"post\":99}");
     console.field("Headers").fill("source: web");
@@ -71,21 +71,21 @@ class FirstStepsIT {
 
     console.link("Events").click();
 
-    assertThat(console.rows(EVENTS)).hasCount(1);
-    console.rows(EVENTS).click();
+    assertThat(console.rows(EVENTS_TABLE)).hasCount(1);
+    console.rows(EVENTS_TABLE).click();
     assertThat(console.dialog()).containsText("post");
     assertThat(console.dialog()).containsText("Header source");
     console.click("Close");
   }
 
   @Test
-  void oneEventAmongAMillionIsFoundByItsKeyAndByAWord() throws IOException, InterruptedException {
-    fill();
+  void findsOneEventInMillionByKeyAndByText() throws IOException, InterruptedException {
+    populateTopic();
     console.open("topic/mine/first");
-    assertThat(console.rows(EVENTS).first()).isVisible();
+    assertThat(console.rows(EVENTS_TABLE).first()).isVisible();
 
-    search("Key", "key-777", "number 777 ");
-    search("Text in the value", "needle", "number 0 needle");
+    assertFoundInTime("Key", "key-777", "number 777 ");
+    assertFoundInTime("Text in the value", "needle", "number 0 needle");
     console.field("Text in the value").fill("not in any event");
     console.click("Search");
     console.click("Stop");
@@ -93,12 +93,15 @@ class FirstStepsIT {
     assertThat(console.text("Nothing found so far.")).isVisible();
   }
 
-  /** Events of about 100 bytes; only the first one, which is found last, has the word. */
-  private static void fill() throws IOException, InterruptedException {
-    int piece = 50_000;
-    for (int first = 0; first < MANY; first += piece) {
+  /**
+   * Publishes events of about 100 bytes. Only the oldest, which a search reaches last, contains
+   * "needle".
+   */
+  private static void populateTopic() throws IOException, InterruptedException {
+    int batchSize = 50_000;
+    for (int first = 0; first < EVENT_COUNT; first += batchSize) {
       StringBuilder lines = new StringBuilder();
-      for (int i = first; i < first + piece; i++) {
+      for (int i = first; i < first + batchSize; i++) {
         lines
             .append("{\"key\":\"key-")
             .append(i)
@@ -117,44 +120,47 @@ class FirstStepsIT {
     }
   }
 
-  /** Searches until the one event is shown, quickly enough, and goes back to all events. */
-  private static void search(String field, String text, String found) {
-    long leastMs = Long.MAX_VALUE;
-    for (int i = 0; i < ATTEMPTS && leastMs > MOST_MS; i++) {
+  /**
+   * Asserts that a search finds exactly the expected event within the time limit, and then clears
+   * the filter.
+   */
+  private static void assertFoundInTime(String field, String text, String expected) {
+    long minMs = Long.MAX_VALUE;
+    for (int i = 0; i < MAX_ATTEMPTS && minMs > MAX_SEARCH_MS; i++) {
       console.field(field).fill(text);
       long startedNanos = System.nanoTime();
       console.click("Search");
-      assertThat(console.rows(EVENTS)).hasCount(1);
-      leastMs = Math.min(leastMs, Duration.ofNanos(System.nanoTime() - startedNanos).toMillis());
-      assertThat(console.rows(EVENTS)).containsText(found);
+      assertThat(console.rows(EVENTS_TABLE)).hasCount(1);
+      minMs = Math.min(minMs, Duration.ofNanos(System.nanoTime() - startedNanos).toMillis());
+      assertThat(console.rows(EVENTS_TABLE)).containsText(expected);
       console.click("Clear");
-      assertThat(console.rows(EVENTS)).hasCount(50);
+      assertThat(console.rows(EVENTS_TABLE)).hasCount(50);
     }
-    System.out.println(field + ": found among " + MANY + " events after " + leastMs + " ms");
-    assertThat(leastMs).isLessThanOrEqualTo(MOST_MS);
+    System.out.println(field + ": found among " + EVENT_COUNT + " events after " + minMs + " ms");
+    assertThat(minMs).isLessThanOrEqualTo(MAX_SEARCH_MS);
   }
 
   @Test
-  void noEventIsMissingWhileBrokersStopAndCrash() throws Exception {
-    console.expectRefusals(); // not everything is ready while the leaders change
+  void tailMissesNoEventsWhileBrokersStopAndCrash() throws Exception {
+    console.allowFailedRequests(); // requests may fail during leader changes
     console.open("topic/mine/first?tail=true");
     assertThat(console.text("Live.")).isVisible();
     assertThat(console.text("Waiting for new events.")).isVisible();
-    AtomicBoolean ended = new AtomicBoolean();
-    try (ExecutorService threads = Executors.newSingleThreadExecutor();
-        Page second = console.page().context().newPage()) {
-      Future<Integer> publishing = threads.submit(() -> publishUntil(ended));
-      second.navigate(console.served().url() + "/#/cluster/mine");
+    AtomicBoolean stopped = new AtomicBoolean();
+    try (ExecutorService executor = Executors.newSingleThreadExecutor();
+        Page adminPage = console.page().context().newPage()) {
+      Future<Integer> publishing = executor.submit(() -> publishUntil(stopped));
+      adminPage.navigate(console.server().url() + "/#/cluster/mine");
       for (int broker = 1; broker <= 3; broker++) {
-        click(second, "Stop broker " + broker);
-        click(second, broker == 2 ? "Stop" : "Crash");
-        assertThat(button(second, "Start broker " + broker)).isVisible();
-        int before = received();
-        console.page().waitForCondition(() -> received() > before + 20);
-        click(second, "Start broker " + broker);
-        assertThat(button(second, "Stop broker " + broker)).isVisible();
+        click(adminPage, "Stop broker " + broker);
+        click(adminPage, broker == 2 ? "Stop" : "Crash");
+        assertThat(button(adminPage, "Start broker " + broker)).isVisible();
+        int receivedBefore = receivedCount();
+        console.page().waitForCondition(() -> receivedCount() > receivedBefore + 20);
+        click(adminPage, "Start broker " + broker);
+        assertThat(button(adminPage, "Stop broker " + broker)).isVisible();
       }
-      ended.set(true);
+      stopped.set(true);
       int published = publishing.get();
 
       assertThat(console.page().locator("p.progress"))
@@ -173,24 +179,27 @@ class FirstStepsIT {
     button(page, button).click();
   }
 
-  /** Returns the number of events that the console says it has received. */
-  private static int received() {
-    Matcher text = RECEIVED.matcher(console.page().locator("p.progress").textContent());
-    return text.find() ? Integer.parseInt(text.group(1).replace(",", "")) : 0;
+  /** Returns the count of received events that the console displays. */
+  private static int receivedCount() {
+    Matcher matcher = RECEIVED.matcher(console.page().locator("p.progress").textContent());
+    return matcher.find() ? Integer.parseInt(matcher.group(1).replace(",", "")) : 0;
   }
 
-  /** Publishes one event after the other, each with a sequence, and returns their number. */
-  private static int publishUntil(AtomicBoolean ended) throws IOException, InterruptedException {
+  /**
+   * Publishes events sequentially as an idempotent producer until stopped, and returns the number
+   * acknowledged.
+   */
+  private static int publishUntil(AtomicBoolean stopped) throws IOException, InterruptedException {
     var registration = Api.object().put("name", "test").put("cluster", "mine");
-    long producer =
+    long producerId =
         console.api().post("/producer", registration).expect(201).required("producer_id").asLong();
     int count = 0;
-    while (!ended.get()) {
+    while (!stopped.get()) {
       var event =
           Api.object()
               .put("topic", "first")
               .put("value", count)
-              .put("producer_id", producer)
+              .put("producer_id", producerId)
               .put("sequence", count);
       if (console.api().post("/events", event).status() == 201) {
         count++;

@@ -10,17 +10,20 @@ import java.io.IOException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** The main tasks, done with nothing but the keys of a keyboard. */
+/** Tests that the main console workflows can be completed with the keyboard only. */
 class KeyboardIT {
-  private static final String EVENTS = "Events, newest first";
+  private static final String EVENTS_TABLE = "Events, newest first";
 
-  /** After so many steps, whoever looks for something has given up. */
-  private static final int MOST_STEPS = 60;
+  /** An element that needs more Tab presses than this counts as unreachable. */
+  private static final int MAX_TAB_PRESSES = 60;
 
   private static final String HAS_FOCUS = "element => element === document.activeElement";
 
-  /** What has the focus: nothing, or the width of its outline. */
-  private static final String OUTLINE =
+  /**
+   * A script that returns the outline width of the focused element, or "nothing" if no element has
+   * focus.
+   */
+  private static final String FOCUS_OUTLINE_WIDTH =
       """
       () => {
         const element = document.activeElement;
@@ -29,72 +32,75 @@ class KeyboardIT {
       }
       """;
 
-  /** Whether the focus is in the dialog, or with the browser's own buttons. */
-  private static final String IS_KEPT =
+  /** A script that checks that the focus is inside the dialog or on the browser's own controls. */
+  private static final String IS_FOCUS_TRAPPED =
       "document.activeElement === document.body"
           + " || document.activeElement.closest('dialog') !== null";
 
-  @RegisterExtension static final Console console = Console.ofSharedServer();
+  @RegisterExtension static final ConsoleExtension console = ConsoleExtension.ofSharedServer();
 
-  private static Keyboard keys() {
+  private static Keyboard keyboard() {
     return console.page().keyboard();
   }
 
-  /** Goes to something with the tabulator. The focus can be seen at each step. */
-  private static void goTo(Locator wanted) {
-    for (int i = 0; i < MOST_STEPS; i++) {
-      keys().press("Tab");
-      assertThat(console.page().evaluate(OUTLINE)).isIn("nothing", "2px");
-      if (wanted.count() == 1 && Boolean.TRUE.equals(wanted.evaluate(HAS_FOCUS))) {
+  /**
+   * Presses Tab until the target has focus, asserting at each step that the focus indicator is
+   * visible.
+   */
+  private static void tabTo(Locator target) {
+    for (int i = 0; i < MAX_TAB_PRESSES; i++) {
+      keyboard().press("Tab");
+      assertThat(console.page().evaluate(FOCUS_OUTLINE_WIDTH)).isIn("nothing", "2px");
+      if (target.count() == 1 && Boolean.TRUE.equals(target.evaluate(HAS_FOCUS))) {
         return;
       }
     }
-    throw new AssertionError("no key leads to " + wanted);
+    throw new AssertionError("not reachable with the Tab key: " + target);
   }
 
-  private static void press(Locator wanted) {
-    goTo(wanted);
-    keys().press("Enter");
+  private static void activate(Locator target) {
+    tabTo(target);
+    keyboard().press("Enter");
   }
 
   @Test
-  void aTopicIsCreatedAnEventPublishedAndFound() {
+  void createsTopicThenPublishesAndFindsEvent() {
     console.open("");
     console.page().reload();
-    press(console.link("Topics").first());
+    activate(console.link("Topics").first());
     assertThat(console.text("Topics").nth(1)).isVisible();
     assertThat(console.link("Topics").first()).isFocused();
 
-    press(console.button("Create a topic"));
+    activate(console.button("Create a topic"));
     assertThat(console.field("Name")).isFocused();
-    keys().type("typed");
-    keys().press("Enter");
+    keyboard().type("typed");
+    keyboard().press("Enter");
     assertThat(console.page().locator("h1")).hasText("typed");
     assertThat(console.page().locator("h1")).isFocused();
 
-    goTo(console.field("Key"));
-    keys().type("k1");
-    press(console.button("Publish"));
+    tabTo(console.field("Key"));
+    keyboard().type("k1");
+    activate(console.button("Publish"));
     assertThat(console.text("Committed: 1 event")).isVisible();
-    press(console.link("Events"));
-    goTo(console.field("Text in the value"));
-    keys().type("hello");
-    keys().press("Enter");
-    assertThat(console.rows(EVENTS)).hasCount(1);
+    activate(console.link("Events"));
+    tabTo(console.field("Text in the value"));
+    keyboard().type("hello");
+    keyboard().press("Enter");
+    assertThat(console.rows(EVENTS_TABLE)).hasCount(1);
 
-    Locator offset = console.page().getByLabel("Open event");
-    press(offset);
+    Locator openButton = console.page().getByLabel("Open event");
+    activate(openButton);
     assertThat(console.dialog()).containsText("k1");
-    keys().press("Escape");
+    keyboard().press("Escape");
     assertThat(console.dialog()).hasCount(0);
-    assertThat(offset).isFocused();
+    assertThat(openButton).isFocused();
   }
 
   @Test
-  void aDialogKeepsTheFocusAndGivesItBack() throws IOException, InterruptedException {
+  void dialogTrapsAndRestoresFocus() throws IOException, InterruptedException {
     console.api().post("/topic", Api.object().put("name", "kept")).expect(201);
     console.api().get("/events?topic=kept&group=keepers").expect(200);
-    long consumer =
+    long consumerId =
         console
             .api()
             .get("/consumer?group=keepers")
@@ -103,36 +109,36 @@ class KeyboardIT {
             .get(0)
             .required("consumer_id")
             .asLong();
-    console.api().delete("/consumer/" + consumer).expect(204);
+    console.api().delete("/consumer/" + consumerId).expect(204);
     console.open("group/c1/keepers");
-    Locator reset = console.button("Reset offsets");
-    assertThat(reset).isEnabled();
-    press(reset);
+    Locator resetButton = console.button("Reset offsets");
+    assertThat(resetButton).isEnabled();
+    activate(resetButton);
     Locator field = console.field("Reset to");
     assertThat(field).isFocused();
 
     for (int i = 0; i < 10; i++) {
-      keys().press("Tab");
-      assertThat(console.page().evaluate(IS_KEPT)).isEqualTo(true);
+      keyboard().press("Tab");
+      assertThat(console.page().evaluate(IS_FOCUS_TRAPPED)).isEqualTo(true);
     }
 
-    press(console.button("Preview"));
-    press(console.button("Apply reset"));
+    activate(console.button("Preview"));
+    activate(console.button("Apply reset"));
     assertThat(console.dialog()).hasCount(0);
-    assertThat(reset).isFocused();
+    assertThat(resetButton).isFocused();
   }
 
   @Test
-  void theFirstKeyLeadsPastTheLinksAtTheTop() {
+  void firstTabStopIsSkipLink() {
     console.open("topics");
     console.page().reload();
     assertThat(console.link("quakes")).isVisible();
 
-    keys().press("Tab");
+    keyboard().press("Tab");
     assertThat(console.link("Skip to the content")).isInViewport();
-    keys().press("Enter");
+    keyboard().press("Enter");
 
-    goTo(console.button("Create a topic"));
-    assertThat(console.page()).hasURL(console.served().url() + "/#/topics");
+    tabTo(console.button("Create a topic"));
+    assertThat(console.page()).hasURL(console.server().url() + "/#/topics");
   }
 }

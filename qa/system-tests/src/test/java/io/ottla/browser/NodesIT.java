@@ -19,46 +19,47 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The console of a deployment of three nodes. */
+/** Tests the console of a three-node deployment. */
 class NodesIT {
   @TempDir private static Path directory;
   private static LocalNodes nodes;
 
-  @RegisterExtension static final Console console = Console.of(NodesIT::startNodes);
+  @RegisterExtension
+  static final ConsoleExtension console = ConsoleExtension.of(NodesIT::startNodes);
 
-  private static Served startNodes() {
+  private static ConsoleServer startNodes() {
     try {
       PackagedServer packaged = PackagedServer.find(Path.of("../.."));
-      List<ServerProcess.Command> alone = new ArrayList<>();
+      List<ServerProcess.Command> commands = new ArrayList<>();
       for (int id = 1; id <= 3; id++) {
-        Path own = Files.createDirectory(directory.resolve("node-" + id));
-        alone.add(
+        Path nodeDir = Files.createDirectory(directory.resolve("node-" + id));
+        commands.add(
             new ServerProcess.Command(
                 packaged.classPath(),
                 packaged.jvmOptions(),
-                List.of("--port", "0", "--data-dir", own.resolve("data").toString()),
-                own,
-                own.resolve("server.log")));
+                List.of("--port", "0", "--data-dir", nodeDir.resolve("data").toString()),
+                nodeDir,
+                nodeDir.resolve("server.log")));
       }
-      nodes = LocalNodes.start(alone, Duration.ofMinutes(2));
-      return new Served(nodes.node(2).url(), directory, nodes::close);
+      nodes = LocalNodes.start(commands, Duration.ofMinutes(2));
+      return new ConsoleServer(nodes.node(2).url(), directory, nodes::close);
     } catch (Exception e) {
       throw new IllegalStateException(e);
     }
   }
 
   @Test
-  void aLostNodeIsSeenAtTheOthers() throws IOException, InterruptedException {
-    console.expectRefusals(); // not everything is served for a moment
+  void survivingNodeShowsKilledNodeAsUnreachable() throws IOException, InterruptedException {
+    console.allowFailedRequests(); // requests may fail during failover
     console.api().post("/cluster", Api.object().put("name", "c1")).expect(201);
-    Locator listed = console.page().locator("ul.plain li");
-    assertThat(listed).hasCount(3);
-    assertThat(listed.first())
+    Locator nodeItems = console.page().locator("ul.plain li");
+    assertThat(nodeItems).hasCount(3);
+    assertThat(nodeItems.first())
         .containsText("1 broker", new ContainsTextOptions().setTimeout(30_000));
 
     nodes.node(3).kill();
 
-    assertThat(listed.nth(2))
+    assertThat(nodeItems.nth(2))
         .containsText("is unreachable", new ContainsTextOptions().setTimeout(30_000));
     assertThat(console.text("1 of 3 not running"))
         .isVisible(new IsVisibleOptions().setTimeout(30_000));

@@ -19,15 +19,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
 
-/** Clusters, topics and groups, steered from the console. */
+/** Tests managing clusters, topics and consumer groups from the console. */
 class OperatingIT {
-  private static final Pattern RATES = Pattern.compile(".*published: highest [1-9.].*");
-  private static final Pattern LAG = Pattern.compile(".*lag: highest [1-9].*");
-  private static final HasAttributeOptions LATER = new HasAttributeOptions().setTimeout(40_000);
+  private static final Pattern RATE_LABEL = Pattern.compile(".*published: highest [1-9.].*");
+  private static final Pattern LAG_LABEL = Pattern.compile(".*lag: highest [1-9].*");
+  private static final HasAttributeOptions CHART_TIMEOUT =
+      new HasAttributeOptions().setTimeout(40_000);
 
-  @RegisterExtension static final Console console = Console.ofSharedServer();
+  @RegisterExtension static final ConsoleExtension console = ConsoleExtension.ofSharedServer();
 
-  private static void create(String topic) throws IOException, InterruptedException {
+  private static void createTopic(String topic) throws IOException, InterruptedException {
     console.api().post("/topic", Api.object().put("name", topic)).expect(201);
   }
 
@@ -42,72 +43,74 @@ class OperatingIT {
     return new Locator.FilterOptions().setHasText(text);
   }
 
-  /** Returns a topic as it is drawn at a broker. */
-  private static Locator at(int broker, String topic) {
+  /** Locates a topic's entry in the panel of a broker. */
+  private static Locator topicOnBroker(int broker, String topic) {
     return console.page().getByLabel("Broker " + broker).locator("li").filter(withText(topic));
   }
 
   @Test
-  void aCrashedBrokerHandsOverWhatItLed() throws IOException, InterruptedException {
-    console.expectRefusals(); // not everything is ready while the leaders change
-    create("led");
+  void showsLeaderFailoverAfterBrokerCrash() throws IOException, InterruptedException {
+    console.allowFailedRequests(); // requests may fail during leader changes
+    createTopic("led");
     console.open("cluster/c1");
-    assertThat(at(1, "led").locator(".leads")).hasCount(1);
-    assertThat(at(1, "led").locator(".follows")).hasCount(2);
+    assertThat(topicOnBroker(1, "led").locator(".leads")).hasCount(1);
+    assertThat(topicOnBroker(1, "led").locator(".follows")).hasCount(2);
 
     console.click("Stop broker 1");
     console.click("Crash");
 
     assertThat(console.button("Start broker 1")).isVisible();
-    assertThat(at(1, "led").locator(".leads")).hasCount(0);
-    assertThat(at(2, "led").locator(".leads").or(at(3, "led").locator(".leads"))).hasCount(3);
+    assertThat(topicOnBroker(1, "led").locator(".leads")).hasCount(0);
+    assertThat(
+            topicOnBroker(2, "led").locator(".leads").or(topicOnBroker(3, "led").locator(".leads")))
+        .hasCount(3);
     publish("led", 3);
     console.open("topic/c1/led/partitions");
     assertThat(console.page().getByTitle("broker 1: offline")).hasCount(3);
     console.open("cluster/c1");
     console.click("Start broker 1");
-    assertThat(at(1, "led").locator(".leads")).hasCount(1);
+    assertThat(topicOnBroker(1, "led").locator(".leads")).hasCount(1);
   }
 
   @Test
-  void freeSpaceAndWhatWasSetAsideAreShown() throws IOException {
-    Path aside =
+  void showsFreeSpaceAndQuarantinedDirectories() throws IOException {
+    Path quarantined =
         console
-            .served()
+            .server()
             .directory()
             .resolve("data/c1/broker-2.set-aside-0001-20260102T030405Z-replaced");
-    Files.createDirectories(aside);
-    Files.write(aside.resolve("old"), new byte[3000]);
+    Files.createDirectories(quarantined);
+    Files.write(quarantined.resolve("old"), new byte[3000]);
 
     console.open("topics");
     console.open("");
 
     assertThat(console.page().locator("section").filter(withText("Disks")))
         .containsText(Pattern.compile("data.* GiB free. Ottla rejects new events"));
-    Locator shown = console.page().locator("section").filter(withText("Quarantined directories"));
-    assertThat(shown).containsText(aside.toRealPath().toString());
-    assertThat(shown).containsText("2.9 KiB since 2026-01-02 08:34:05");
-    assertThat(shown).containsText("from before its broker was recreated");
+    Locator section = console.page().locator("section").filter(withText("Quarantined directories"));
+    assertThat(section).containsText(quarantined.toRealPath().toString());
+    assertThat(section).containsText("2.9 KiB since 2026-01-02 08:34:05");
+    assertThat(section).containsText("from before its broker was recreated");
     console.open("cluster/c1");
-    assertThat(shown).containsText(aside.getFileName().toString());
-    Files.delete(aside.resolve("old"));
-    Files.delete(aside);
+    assertThat(section).containsText(quarantined.getFileName().toString());
+    Files.delete(quarantined.resolve("old"));
+    Files.delete(quarantined);
   }
 
   @Test
-  void aFullDiskAndASlowReplicaAreToldInWords() {
+  void showsAlertsForFullDiskAndLaggingReplica() {
     console
         .page()
         .route(
             "**/metrics?*",
             route -> {
-              String measured = route.fetch().text();
-              String changed =
-                  measured
+              String metrics = route.fetch().text();
+              String modified =
+                  metrics
                       .replaceAll("(?m)^(ottla_disk_free_bytes\\{.*) .*$", "$1 1048576")
                       .replaceAll(
                           "(?m)^(ottla_replica_lag_entries\\{.*broker=\"3\".*) .*$", "$1 20000");
-              route.fulfill(new FulfillOptions().setBody(changed));
+              route.fulfill(new FulfillOptions().setBody(modified));
             });
 
     console.open("topics");
@@ -121,16 +124,16 @@ class OperatingIT {
   }
 
   @Test
-  void trafficAndLagOfTheLastHourAreDrawn() throws IOException, InterruptedException {
-    create("busy");
+  void chartsRecentThroughputAndLag() throws IOException, InterruptedException {
+    createTopic("busy");
     publish("busy", 30);
     console.api().get("/events?topic=busy&group=late&max_events=1").expect(200);
     console.open("cluster/c1");
-    assertThat(chart("Events per second")).hasAttribute("aria-label", RATES, LATER);
+    assertThat(chart("Events per second")).hasAttribute("aria-label", RATE_LABEL, CHART_TIMEOUT);
 
     console.open("group/c1/late");
 
-    assertThat(chart("Lag")).hasAttribute("aria-label", LAG, LATER);
+    assertThat(chart("Lag")).hasAttribute("aria-label", LAG_LABEL, CHART_TIMEOUT);
     console.open("topic/c1/busy/partitions");
     assertThat(chart("Bytes per second")).isVisible();
   }
@@ -140,33 +143,33 @@ class OperatingIT {
   }
 
   @Test
-  void aGroupIsMovedToEachTargetThatItsPreviewShows() throws IOException, InterruptedException {
-    create("targets");
+  void resetsOffsetsToEachKindOfTarget() throws IOException, InterruptedException {
+    createTopic("targets");
     publish("targets", 30);
-    long consumer =
+    long consumerId =
         console
             .api()
             .get("/events?topic=targets&group=moved&max_events=30")
             .expect(200)
             .required("consumer_id")
             .asLong();
-    console.api().post("/offset", Api.object().put("consumer_id", consumer)).expect(200);
-    console.api().delete("/consumer/" + consumer).expect(204);
+    console.api().post("/offset", Api.object().put("consumer_id", consumerId)).expect(200);
+    console.api().delete("/consumer/" + consumerId).expect(204);
     console.open("group/c1/moved");
 
-    move("earliest", "");
+    resetOffsets("earliest", "");
     assertThat(console.stat("Lag")).hasText("30 events");
-    move("offset", "4");
+    resetOffsets("offset", "4");
     assertThat(console.stat("Lag")).hasText("18 events");
-    move("time", "2100-01-01T00:00:00Z");
+    resetOffsets("time", "2100-01-01T00:00:00Z");
     assertThat(console.stat("Lag")).hasText("0 events");
-    move("time", "2001-01-01T00:00:00Z");
+    resetOffsets("time", "2001-01-01T00:00:00Z");
     assertThat(console.stat("Lag")).hasText("30 events");
-    move("latest", "");
+    resetOffsets("latest", "");
     assertThat(console.stat("Lag")).hasText("0 events");
   }
 
-  private static void move(String target, String value) {
+  private static void resetOffsets(String target, String value) {
     console.click("Reset offsets");
     console.field("Reset to").selectOption(target);
     console.field("Partition").selectOption("all");
@@ -180,9 +183,9 @@ class OperatingIT {
   }
 
   @Test
-  void producersAndChangesAreListed() throws IOException, InterruptedException {
+  void listsProducersAndAuditLogEntries() throws IOException, InterruptedException {
     console.api().post("/producer", Api.object().put("name", "web-1")).expect(201);
-    create("audited");
+    createTopic("audited");
 
     console.open("access/producers");
     assertThat(console.rows("Producers").first()).containsText("web-1");
@@ -192,15 +195,15 @@ class OperatingIT {
   }
 
   @Test
-  void consumersAreListedWithTheOneThatAskedLastFirst() throws IOException, InterruptedException {
-    create("watched");
+  void listsMostRecentlyActiveConsumerFirst() throws IOException, InterruptedException {
+    createTopic("watched");
     console.api().get("/events?topic=watched&group=early").expect(200);
     console.api().get("/events?topic=watched&group=late-riser").expect(200);
 
     console.open("access/consumers");
 
-    Locator first = console.rows("Consumers").first();
-    assertThat(first).containsText(Pattern.compile("late-riser.*active.*HTTP.*3.*watched"));
+    Locator firstRow = console.rows("Consumers").first();
+    assertThat(firstRow).containsText(Pattern.compile("late-riser.*active.*HTTP.*3.*watched"));
     console.page().getByLabel("Search in Consumers").fill("early");
     assertThat(console.rows("Consumers")).hasCount(1);
     console.link("early").click();
@@ -208,10 +211,10 @@ class OperatingIT {
   }
 
   @Test
-  void withoutAMajorityTheConsoleSaysSo() throws IOException, InterruptedException {
-    console.expectRefusals();
+  void showsAlertWhenQuorumIsLost() throws IOException, InterruptedException {
+    console.allowFailedRequests();
     for (int broker : new int[] {2, 3}) {
-      control(broker, "stop");
+      controlBroker(broker, "stop");
     }
     awaitReadiness(503);
     console.open("topics");
@@ -220,7 +223,7 @@ class OperatingIT {
     assertThat(console.page().getByRole(AriaRole.ALERT).first()).containsText("has no leader");
 
     for (int broker : new int[] {2, 3}) {
-      control(broker, "start");
+      controlBroker(broker, "start");
     }
     awaitReadiness(200);
     console.open("topics");
@@ -228,19 +231,23 @@ class OperatingIT {
     assertThat(console.text("All topics are available.")).isVisible();
   }
 
-  /** The console asks for alerts only now and then, so a test looks first. */
+  /**
+   * Waits for the given readiness status. Tests call this before opening a view, because the
+   * console polls for alerts infrequently.
+   */
   private static void awaitReadiness(int status) {
     Awaitility.await()
         .atMost(Duration.ofSeconds(30))
         .until(() -> console.api().get("/health/ready").status() == status);
   }
 
-  private static void control(int broker, String what) throws IOException, InterruptedException {
-    console.api().post("/cluster/c1/brokers/" + broker + "/" + what, Api.object()).expect(200);
+  private static void controlBroker(int broker, String action)
+      throws IOException, InterruptedException {
+    console.api().post("/cluster/c1/brokers/" + broker + "/" + action, Api.object()).expect(200);
   }
 
   @Test
-  void aTopicIsCreatedGrownAndDeleted() throws IOException, InterruptedException {
+  void createsAltersAndDeletesTopic() throws IOException, InterruptedException {
     console.open("topics");
     console.click("Create a topic");
     console.field("Name").fill("life");
@@ -268,9 +275,9 @@ class OperatingIT {
   }
 
   @Test
-  void aRefusalSaysWhatIsWrong() throws IOException, InterruptedException {
-    console.expectRefusals();
-    create("taken");
+  void showsErrorOfRejectedRequest() throws IOException, InterruptedException {
+    console.allowFailedRequests();
+    createTopic("taken");
     console.open("topics");
     console.click("Create a topic");
     console.field("Name").fill("taken");
@@ -281,13 +288,12 @@ class OperatingIT {
   }
 
   @Test
-  void aLinkToAListShowsItSearchedAndSortedTheSlowestGroupFirst()
-      throws IOException, InterruptedException {
-    create("pace");
+  void groupListSortsByLagAndKeepsFilterAndOrderInUrl() throws IOException, InterruptedException {
+    createTopic("pace");
     publish("pace", 9);
     console.api().get("/events?topic=pace&group=pace-1").expect(200);
-    JsonNode quick = console.api().get("/events?topic=pace&group=pace-2").expect(200);
-    var commit = Api.object().put("consumer_id", quick.required("consumer_id").asLong());
+    JsonNode fastConsumer = console.api().get("/events?topic=pace&group=pace-2").expect(200);
+    var commit = Api.object().put("consumer_id", fastConsumer.required("consumer_id").asLong());
     console.api().post("/offset", commit).expect(200);
     console.open("groups");
     console.page().getByLabel("Search in Groups").fill("pace");
@@ -295,16 +301,16 @@ class OperatingIT {
     console.click("lag");
     console.click("lag ▾");
 
-    try (Page colleague = console.page().context().newPage()) {
-      colleague.navigate(console.page().url());
+    try (Page otherPage = console.page().context().newPage()) {
+      otherPage.navigate(console.page().url());
 
-      assertThat(colleague.locator("tbody tr")).containsText(new String[] {"pace-2", "pace-1"});
+      assertThat(otherPage.locator("tbody tr")).containsText(new String[] {"pace-2", "pace-1"});
     }
   }
 
   @Test
-  void aGroupIsMovedAfterAPreview() throws IOException, InterruptedException {
-    create("read");
+  void resetsOffsetsOfInactiveGroupAfterPreview() throws IOException, InterruptedException {
+    createTopic("read");
     publish("read", 30);
     JsonNode consumer =
         console.api().get("/events?topic=read&group=readers&max_events=30").expect(200);
@@ -344,8 +350,8 @@ class OperatingIT {
   }
 
   @Test
-  void nothingThatChangesIsOfferedWhileReadOnly() throws IOException, InterruptedException {
-    create("safe");
+  void readOnlyModeHidesMutatingActions() throws IOException, InterruptedException {
+    createTopic("safe");
     console.open("topic/c1/safe/settings");
     assertThat(console.button("Delete this topic")).isVisible();
 

@@ -7,24 +7,24 @@ import java.io.IOException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** A queue, steered from the console. */
+/** Tests managing a queue from the console. */
 class QueuePageIT {
-  @RegisterExtension static final Console console = Console.ofSharedServer();
+  @RegisterExtension static final ConsoleExtension console = ConsoleExtension.ofSharedServer();
 
   static void createWithDeadLetters(Api api, String name, String reason)
       throws IOException, InterruptedException {
     api.post("/queue", Api.object().put("name", name).set("topics", Api.parse("[\"quakes\"]")))
         .expect(201);
-    var job = api.post("/queue/" + name + "/take", Api.object().put("max_events", 4)).expect(200);
+    var takeResponse =
+        api.post("/queue/" + name + "/take", Api.object().put("max_events", 4)).expect(200);
     api.post(
             "/queue/" + name + "/ack",
-            Api.object().put("reason", reason).set("reject", job.get("lease")))
+            Api.object().put("reason", reason).set("reject", takeResponse.get("lease")))
         .expect(200);
   }
 
   @Test
-  void aQueueIsPausedAndItsDeadLettersAreSentAgainOrDiscarded()
-      throws IOException, InterruptedException {
+  void pausesQueueAndRedeliversOrDiscardsDeadLetters() throws IOException, InterruptedException {
     createWithDeadLetters(console.api(), "steered", "<b>no markup</b>");
     console.open("queues");
 

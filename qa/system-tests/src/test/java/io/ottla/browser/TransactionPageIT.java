@@ -12,14 +12,17 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** An operator finds the transaction for which a topic's readers wait, and aborts it. */
+/**
+ * Tests that an operator can use the console to find and abort an open transaction that blocks a
+ * topic's consumers.
+ */
 class TransactionPageIT {
-  @RegisterExtension static final Console console = Console.ofSharedServer();
+  @RegisterExtension static final ConsoleExtension console = ConsoleExtension.ofSharedServer();
 
   @Test
-  void anOpenTransactionIsShownAndAborted() throws Exception {
+  void showsAndAbortsOpenTransaction() throws Exception {
     Api api = console.api();
-    String servers =
+    String bootstrapServers =
         api.post(
                 "/cluster",
                 Api.object().put("name", "held").put("num_brokers", 1).put("kafka_port", 0))
@@ -28,7 +31,7 @@ class TransactionPageIT {
             .asString();
     try (var producer =
         new KafkaProducer<>(
-            Map.of("bootstrap.servers", servers, "transactional.id", "stuck"),
+            Map.of("bootstrap.servers", bootstrapServers, "transactional.id", "stuck"),
             new StringSerializer(),
             new StringSerializer())) {
       api.post("/topic", Api.object().put("name", "bills").put("cluster", "held")).expect(201);

@@ -30,54 +30,55 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /**
- * Kafka's clients on another machine read topics with default settings, without a codec setting.
- * The secured server is set up by the commands of {@code docs/install.md}, and its clients take
- * their settings from {@code docs/security.md}.
+ * Tests that Kafka clients on another machine can read topics with default settings without
+ * configuring a codec. The secured server is set up with the commands in {@code docs/install.md},
+ * and its clients use the settings in {@code docs/security.md}.
  */
 @Timeout(300)
 @Execution(ExecutionMode.SAME_THREAD)
 class DefaultTopicsIT {
   private static final Path ROOT = Path.of("../..").toAbsolutePath().normalize();
-  private static final int SERVER = 1;
-  private static final int CLIENT = 2;
+  private static final int SERVER_MACHINE = 1;
+  private static final int CLIENT_MACHINE = 2;
   private static final String HOST = "events.example.org";
   private static final String BOOTSTRAP = HOST + ":9092";
   private static final List<String> TOPICS = List.of("by-http", "by-cli", "by-kafka");
-  private static final String OFFSETS = "__consumer_offsets";
-  private static final Judge JAVA = Judge.testClass(JavaClient.class);
+  private static final String OFFSETS_TOPIC = "__consumer_offsets";
+  private static final ReferenceClient JAVA_CLIENT = ReferenceClient.testClass(JavaClient.class);
 
   @TempDir private Path directory;
   @AutoClose private MachineNetwork network;
   @AutoClose private ServerProcess server;
 
-  /** The administrator's token; empty for a plain server. */
+  /** The admin token, or empty if the server is unsecured. */
   private String token = "";
 
   @BeforeEach
-  void twoMachines() throws IOException, InterruptedException {
-    assumeThat(MachineNetwork.isSupported()).as("root, with ip, nft and tc").isTrue();
+  void createNetwork() throws IOException, InterruptedException {
+    assumeThat(MachineNetwork.isSupported()).as("requires root, ip, nft and tc").isTrue();
     network = MachineNetwork.create(2);
     Files.writeString(
         directory.resolve("hosts"),
-        "127.0.0.1 localhost\n%s %s\n".formatted(network.address(SERVER), HOST));
+        "127.0.0.1 localhost\n%s %s\n".formatted(network.address(SERVER_MACHINE), HOST));
   }
 
   @TestFactory
-  Stream<DynamicTest> eachClientReadsAPlainServer() throws IOException, InterruptedException {
-    serve("--host", "0.0.0.0", "--insecure");
+  Stream<DynamicTest> allClientsReadFromUnsecuredServer() throws IOException, InterruptedException {
+    startServer("--host", "0.0.0.0", "--insecure");
 
-    return eachClientReads(fill("OTTLA_URL=http://" + network.address(SERVER) + ":8080"));
+    return readTests(
+        populateTopics("OTTLA_URL=http://" + network.address(SERVER_MACHINE) + ":8080"));
   }
 
   @TestFactory
-  Stream<DynamicTest> eachClientReadsTheDocumentedSecuredServer()
+  Stream<DynamicTest> allClientsReadFromServerSecuredAsDocumented()
       throws IOException, InterruptedException {
-    secure();
-    serve("--config", "ottla.yaml");
+    configureSecurity();
+    startServer("--config", "ottla.yaml");
 
     assertThat(server.log()).content().doesNotContain("TLS handshake");
-    return eachClientReads(
-        fill(
+    return readTests(
+        populateTopics(
             "OTTLA_URL=https://"
                 + HOST
                 + ":8443 OTTLA_CACERT=ca.pem CURL_CA_BUNDLE=ca.pem OTTLA_TOKEN="
@@ -85,41 +86,44 @@ class DefaultTopicsIT {
   }
 
   @Test
-  void theStartWarnsOfAnAdvertisedHostThatTheCertificateLacks()
-      throws IOException, InterruptedException {
-    secure();
+  void startupWarnsIfCertificateLacksAdvertisedHost() throws IOException, InterruptedException {
+    configureSecurity();
 
-    serve("--config", "ottla.yaml", "--kafka-advertised", "other.example.org");
+    startServer("--config", "ottla.yaml", "--kafka-advertised", "other.example.org");
 
     assertThat(server.log())
         .content()
         .containsPattern("WARN .*TLS handshake.*other.example.org.*" + HOST);
   }
 
-  /** Runs the page's commands in the test's directory, without sudo and systemd. */
-  private void secure() throws IOException, InterruptedException {
+  /**
+   * Runs the security setup commands of {@code docs/install.md} in the test directory, without sudo
+   * and systemd.
+   */
+  private void configureSecurity() throws IOException, InterruptedException {
     Files.writeString(
         directory.resolve("ottla.yaml"),
-        relocated(Files.readString(ROOT.resolve("distribution/ottla.yaml"))));
-    String commands = find(page("install.md"), "```sh\n([^`]*sudo -u ottla ottla certs[^`]*)```");
-    String printed =
-        shell(
-            SERVER,
-            "systemctl() { :; }\n" + relocated(commands).replaceAll("sudo (-u ottla )?", ""));
-    token = find(printed, "(?m)^(ottla_\\S+)$");
+        relocatePaths(Files.readString(ROOT.resolve("distribution/ottla.yaml"))));
+    String commands =
+        firstMatch(readDoc("install.md"), "```sh\n([^`]*sudo -u ottla ottla certs[^`]*)```");
+    String output =
+        runShell(
+            SERVER_MACHINE,
+            "systemctl() { :; }\n" + relocatePaths(commands).replaceAll("sudo (-u ottla )?", ""));
+    token = firstMatch(output, "(?m)^(ottla_\\S+)$");
     Files.copy(directory.resolve("certs/ca.pem"), directory.resolve("ca.pem"));
   }
 
-  private String relocated(String text) {
+  private String relocatePaths(String text) {
     return text.replaceAll("/var/lib/ottla|/etc/ottla", directory.toString());
   }
 
-  private void serve(String... arguments) throws IOException, InterruptedException {
+  private void startServer(String... arguments) throws IOException, InterruptedException {
     PackagedServer packaged = PackagedServer.find(ROOT);
     server =
         ServerProcess.start(
             new ServerProcess.Command(
-                launcher(SERVER),
+                launcher(SERVER_MACHINE),
                 packaged.classPath(),
                 packaged.jvmOptions(),
                 List.of(arguments),
@@ -130,18 +134,21 @@ class DefaultTopicsIT {
   }
 
   /**
-   * Creates the topics in three ways, and publishes the values to each in three ways.
+   * Creates one topic each through HTTP, the CLI and the Kafka protocol. Publishes to each topic
+   * with single events, a batch and an NDJSON upload.
    *
-   * @return the records of {@code __consumer_offsets}, each as "partition offset"
+   * @param environment shell assignments that give curl and the CLI the server's URL and
+   *     credentials
+   * @return the positions of the records in {@code __consumer_offsets}, each as "partition offset"
    */
-  private List<String> fill(String variables) throws IOException, InterruptedException {
+  private List<String> populateTopics(String environment) throws IOException, InterruptedException {
     List<String> events = values().map(value -> "{\"value\":" + value + "}").toList();
     Files.write(directory.resolve("singles"), values().limit(3).toList());
     Files.writeString(directory.resolve("batch"), String.join(",", events.subList(3, 1_000)));
     Files.write(directory.resolve("upload"), events.subList(1_000, events.size()));
     String prelude =
         "export "
-            + variables
+            + environment
             + """
 
             post() {
@@ -149,8 +156,8 @@ class DefaultTopicsIT {
                 -H "Content-Type: application/${2:-json}" --data-binary @- "$OTTLA_URL/$1" >&2
             }
             """;
-    shell(
-        CLIENT,
+    runShell(
+        CLIENT_MACHINE,
         prelude
             + """
             post cluster <<<'{"name":"main"}'
@@ -160,10 +167,12 @@ class DefaultTopicsIT {
             post topic <<<'{"name":"wide","partitions":50}'
             post offset <<<'{"group":"billing","topic":"wide","to":"latest"}'
             """);
-    JAVA.launchedBy(launcher(CLIENT)).run("create", BOOTSTRAP, "by-kafka", settings("Java"));
+    JAVA_CLIENT
+        .launchedBy(launcher(CLIENT_MACHINE))
+        .run("create", BOOTSTRAP, "by-kafka", clientSettings("Java"));
     String offsets =
-        shell(
-            CLIENT,
+        runShell(
+            CLIENT_MACHINE,
             prelude
                 + """
                 for topic in by-http by-cli by-kafka; do
@@ -186,74 +195,88 @@ class DefaultTopicsIT {
     return IntStream.range(0, 5_000).mapToObj("{\"order\":%d,\"state\":\"paid\"}"::formatted);
   }
 
-  private Stream<DynamicTest> eachClientReads(List<String> offsets) {
+  private Stream<DynamicTest> readTests(List<String> offsets) {
     assertThat(offsets).hasSizeGreaterThanOrEqualTo(50);
     return Stream.of(
-        reads("kafkajs", Judge.node("kafkajs"), offsets),
-        reads("confluent-kafka", Judge.confluentKafka(), offsets),
-        reads("kafka-python", Judge.python("kafka_python"), offsets),
-        reads("Java", JAVA, offsets));
+        readTest("kafkajs", ReferenceClient.node("kafkajs"), offsets),
+        readTest("confluent-kafka", ReferenceClient.confluentKafka(), offsets),
+        readTest("kafka-python", ReferenceClient.python("kafka_python"), offsets),
+        readTest("Java", JAVA_CLIENT, offsets));
   }
 
-  private DynamicTest reads(String name, Judge client, List<String> offsets) {
+  private DynamicTest readTest(String name, ReferenceClient client, List<String> offsets) {
     return dynamicTest(
         name,
         () -> {
-          String topics = String.join(",", TOPICS) + "," + OFFSETS;
+          String topics = String.join(",", TOPICS) + "," + OFFSETS_TOPIC;
 
-          String printed =
-              client.launchedBy(launcher(CLIENT)).run("read", BOOTSTRAP, topics, settings(name));
+          String output =
+              client
+                  .launchedBy(launcher(CLIENT_MACHINE))
+                  .run("read", BOOTSTRAP, topics, clientSettings(name));
 
           var byTopic =
-              printed
+              output
                   .lines()
                   .map(line -> line.split(" ", 4))
-                  .collect(Collectors.groupingBy(words -> words[0]));
+                  .collect(Collectors.groupingBy(fields -> fields[0]));
           for (String topic : TOPICS) {
             assertThat(
-                    byTopic.getOrDefault(topic, List.of()).stream().map(words -> words[3]).sorted())
+                    byTopic.getOrDefault(topic, List.of()).stream()
+                        .map(fields -> fields[3])
+                        .sorted())
                 .as(topic)
                 .isEqualTo(values().sorted().toList());
           }
-          assertThat(byTopic.get(OFFSETS))
-              .map(words -> words[1] + " " + words[2])
+          assertThat(byTopic.get(OFFSETS_TOPIC))
+              .map(fields -> fields[1] + " " + fields[2])
               .containsAll(offsets);
         });
   }
 
-  /** Returns the documented settings of a client, in its own language; none for a plain server. */
-  private String settings(String client) throws IOException {
+  /**
+   * Returns a client's documented security settings in that client's syntax, or an empty string if
+   * the server is unsecured.
+   */
+  private String clientSettings(String client) throws IOException {
     String pattern =
         client.equals("Java") ? "```properties\n([^`]+)" : "\\| " + client + " \\| `([^`]+)";
-    return token.isEmpty() ? "" : find(page("security.md"), pattern).replace("TOKEN", token);
+    return token.isEmpty()
+        ? ""
+        : firstMatch(readDoc("security.md"), pattern).replace("TOKEN", token);
   }
 
-  private static String page(String name) throws IOException {
+  private static String readDoc(String name) throws IOException {
     return Files.readString(ROOT.resolve("docs").resolve(name));
   }
 
-  private static String find(String text, String pattern) {
-    Matcher found = Pattern.compile(pattern).matcher(text);
-    assertThat(found.find()).as("%s in%n%s", pattern, text).isTrue();
-    return found.group(1);
+  private static String firstMatch(String text, String pattern) {
+    Matcher matcher = Pattern.compile(pattern).matcher(text);
+    assertThat(matcher.find()).as("%s in%n%s", pattern, text).isTrue();
+    return matcher.group(1);
   }
 
-  private String shell(int machine, String script) throws IOException, InterruptedException {
-    // The script ./ottla might begin a build, in the middle of the one that runs this test.
-    String ottla =
+  private String runShell(int machine, String script) throws IOException, InterruptedException {
+    // Bypass the ./ottla script, which could start a second build during the one that runs this
+    // test.
+    String cliFunction =
         "ottla() { '%s/bin/java' -cp '%s/*:%2$s/lib/*' io.ottla.cli.Main \"$@\"; }\n"
             .formatted(System.getProperty("java.home"), ROOT.resolve("cli/target"));
-    return new Judge("bash", List.of("bash"))
+    return new ReferenceClient("bash", List.of("bash"))
         .launchedBy(launcher(machine))
-        .run("-ec", ottla + script);
+        .run("-ec", cliFunction + script);
   }
 
-  /** Returns the launcher of a machine with its own host name, which resolves the server's name. */
+  /**
+   * Returns the command prefix that runs a program on the given simulated machine, with its own
+   * host name and a hosts file that resolves the server's name.
+   */
   private List<String> launcher(int machine) {
-    List<String> words = new ArrayList<>(network.launcher(machine));
-    words.addAll(List.of("unshare", "--mount", "--uts", "--wd", directory.toString(), "sh", "-ec"));
-    words.add("mount --bind hosts /etc/hosts; hostname $0; exec \"$@\"");
-    words.add(machine == SERVER ? HOST : "localhost");
-    return words;
+    List<String> command = new ArrayList<>(network.launcher(machine));
+    command.addAll(
+        List.of("unshare", "--mount", "--uts", "--wd", directory.toString(), "sh", "-ec"));
+    command.add("mount --bind hosts /etc/hosts; hostname $0; exec \"$@\"");
+    command.add(machine == SERVER_MACHINE ? HOST : "localhost");
+    return command;
   }
 }

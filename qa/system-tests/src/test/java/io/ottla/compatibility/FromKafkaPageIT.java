@@ -22,14 +22,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Every command that the page for Kafka's users shows for Kafka's tools works as it is printed
- * there, on a new server. Only the ports are others.
+ * Runs the Kafka tool examples in {@code docs/from-kafka.md} against a fresh server and checks
+ * their documented output. Only the ports are changed.
  */
 class FromKafkaPageIT {
   private static final Path PAGE = Path.of("../../docs/from-kafka.md");
-  private static final String FIRST_SECTION = "## Differences from Kafka";
+  private static final String END_OF_EXAMPLES = "## Differences from Kafka";
 
-  /** The scripts of a Kafka release, each with the class that it starts. */
+  /** Maps the scripts of a Kafka release to their main classes. */
   private static final Map<String, String> SCRIPTS =
       Map.of(
           "kafka-topics.sh", "TopicCommand",
@@ -37,66 +37,69 @@ class FromKafkaPageIT {
           "kafka-console-consumer.sh", "consumer.ConsoleConsumer",
           "kafka-consumer-groups.sh", "consumer.group.ConsumerGroupCommand");
 
-  /** A block of the page: its language, and its lines. */
-  private static final Pattern BLOCK = Pattern.compile("(?ms)^```(\\w+)\n(.*?)^```$");
+  /** Matches a fenced code block. Group 1 is the language and group 2 the content. */
+  private static final Pattern CODE_BLOCK = Pattern.compile("(?ms)^```(\\w+)\n(.*?)^```$");
 
   @TempDir private Path directory;
 
   @Test
-  void kafkasToolsWorkAsShown() throws IOException, InterruptedException {
-    Judge.kcat().assumeInstalled();
+  void kafkaToolsWorkAsDocumented() throws IOException, InterruptedException {
+    ReferenceClient.kcat().assumeInstalled();
     for (var script : SCRIPTS.entrySet()) {
-      write(script.getKey(), Judge.kafkaTool("4.4.0", script.getValue()));
+      writeScript(script.getKey(), ReferenceClient.kafkaTool("4.4.0", script.getValue()));
     }
     int port = FreePorts.find(1 + KafkaCluster.BROKERS).getFirst();
-    try (ServerProcess _ = serve(port)) {
-      String printed = "";
-      for (Shown shown : shown()) {
-        if (shown.isOutput()) {
-          assertThat(printed).containsPattern(shown.pattern());
+    try (ServerProcess _ = startServer(port)) {
+      String output = "";
+      for (CodeBlock block : readCodeBlocks()) {
+        if (block.isOutput()) {
+          assertThat(output).containsPattern(block.pattern());
         } else {
-          printed = run(shown.text().replace("8080", "" + port).replace("9092", "" + (port + 1)));
+          output =
+              runShell(block.text().replace("8080", "" + port).replace("9092", "" + (port + 1)));
         }
       }
     }
   }
 
-  /** A block that shows commands, or what the last ones print. */
-  private record Shown(boolean isOutput, String text) {
+  /** A code block that holds either commands or the expected output of the preceding commands. */
+  private record CodeBlock(boolean isOutput, String text) {
     /**
-     * Matches an output with these lines in this order. Other lines may be between them, columns
-     * may be wider, and … is anything.
+     * Returns a regex that matches output containing this block's lines in order. Extra lines and
+     * differences in column width are allowed, and … is a wildcard.
      */
     String pattern() {
       return text.lines()
           .map(
               line ->
                   Stream.of(line.split("\\s+", -1))
-                      .map(word -> Pattern.quote(word).replace("…", "\\E.*\\Q"))
+                      .map(token -> Pattern.quote(token).replace("…", "\\E.*\\Q"))
                       .collect(Collectors.joining("\\s+")))
           .collect(Collectors.joining("\\s*\\R(?s:.*?)"));
     }
   }
 
-  private static List<Shown> shown() throws IOException {
+  private static List<CodeBlock> readCodeBlocks() throws IOException {
     String page = Files.readString(PAGE);
-    List<Shown> all = new ArrayList<>();
-    var blocks = BLOCK.matcher(page.substring(0, page.indexOf(FIRST_SECTION)));
-    while (blocks.find()) {
-      all.add(new Shown(blocks.group(1).equals("text"), blocks.group(2)));
+    List<CodeBlock> blocks = new ArrayList<>();
+    var matcher = CODE_BLOCK.matcher(page.substring(0, page.indexOf(END_OF_EXAMPLES)));
+    while (matcher.find()) {
+      blocks.add(new CodeBlock(matcher.group(1).equals("text"), matcher.group(2)));
     }
-    assertThat(all).hasSizeGreaterThan(4);
-    return all;
+    assertThat(blocks).hasSizeGreaterThan(4);
+    return blocks;
   }
 
-  private void write(String script, Judge tool) throws IOException {
+  private void writeScript(String script, ReferenceClient tool) throws IOException {
     String command =
-        tool.command().stream().map(word -> "'" + word + "'").collect(Collectors.joining(" "));
+        tool.command().stream()
+            .map(argument -> "'" + argument + "'")
+            .collect(Collectors.joining(" "));
     Path file = Files.writeString(directory.resolve(script), "exec " + command + " \"$@\"\n");
     Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwx------"));
   }
 
-  private ServerProcess serve(int port) throws IOException, InterruptedException {
+  private ServerProcess startServer(int port) throws IOException, InterruptedException {
     PackagedServer packaged = PackagedServer.find(Path.of("../.."));
     List<String> arguments =
         List.of("--port", "" + port, "--kafka-port", "" + (port + 1), "--data-dir", "data");
@@ -113,17 +116,19 @@ class FromKafkaPageIT {
     return server;
   }
 
-  /** Types the commands into a shell, which ends at the first that fails; returns their output. */
-  private String run(String commands) throws IOException, InterruptedException {
+  /** Runs the commands in a shell, asserts that all of them succeed, and returns their output. */
+  private String runShell(String commands) throws IOException, InterruptedException {
     ProcessBuilder shell =
         new ProcessBuilder("bash", "-e", "-o", "pipefail", "-c", commands)
             .redirectErrorStream(true);
-    shell.environment().merge("PATH", directory.toString(), (path, own) -> own + ":" + path);
+    shell
+        .environment()
+        .merge("PATH", directory.toString(), (path, scripts) -> scripts + ":" + path);
     Process process = shell.start();
     process.getOutputStream().close();
-    String printed = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    assertThat(process.waitFor()).as("%s%n%s", commands, printed).isZero();
-    assertThat(printed).as(commands).doesNotContain("\"code\":\"");
-    return printed;
+    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertThat(process.waitFor()).as("%s%n%s", commands, output).isZero();
+    assertThat(output).as(commands).doesNotContain("\"code\":\"");
+    return output;
   }
 }

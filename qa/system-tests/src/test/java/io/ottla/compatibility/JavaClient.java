@@ -14,15 +14,15 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.serialization.StringDeserializer;
 
 /**
- * Kafka's Java client as a program, so that it can run on another machine.
+ * A command-line wrapper around the Kafka Java client, so that tests can run it on another machine.
  *
  * <pre>
- * create SERVERS TOPIC PROPERTIES     creates a topic with all defaults
+ * create SERVERS TOPIC PROPERTIES     creates a topic with default settings
  * read   SERVERS TOPICS PROPERTIES    prints topic, partition, offset and value of all records
  * </pre>
  */
 final class JavaClient {
-  private static final Duration POLL = Duration.ofMillis(200);
+  private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
 
   private JavaClient() {}
 
@@ -50,20 +50,20 @@ final class JavaClient {
         new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
       consumer.subscribe(topics);
       while (consumer.assignment().isEmpty()) {
-        print(consumer.poll(POLL));
+        print(consumer.poll(POLL_TIMEOUT));
       }
-      for (var end : consumer.endOffsets(consumer.assignment()).entrySet()) {
-        while (consumer.position(end.getKey()) < end.getValue()) {
-          print(consumer.poll(POLL));
+      for (var endOffset : consumer.endOffsets(consumer.assignment()).entrySet()) {
+        while (consumer.position(endOffset.getKey()) < endOffset.getValue()) {
+          print(consumer.poll(POLL_TIMEOUT));
         }
       }
     }
   }
 
   private static void print(ConsumerRecords<String, String> records) {
-    for (var one : records) {
+    for (var record : records) {
       System.out.println(
-          one.topic() + " " + one.partition() + " " + one.offset() + " " + one.value());
+          record.topic() + " " + record.partition() + " " + record.offset() + " " + record.value());
     }
   }
 }

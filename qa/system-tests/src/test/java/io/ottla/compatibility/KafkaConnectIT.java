@@ -23,13 +23,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
-/** Kafka Connect, which carries the lines of a file through a topic into another file. */
+/**
+ * Tests Kafka Connect with file connectors that copy lines from one file through a topic to another
+ * file.
+ */
 class KafkaConnectIT {
-  private static final Duration LIMIT = Duration.ofMinutes(3);
+  private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
   private static KafkaCluster cluster;
 
-  @TempDir private static Path shared;
+  @TempDir private static Path serverDirectory;
 
   @TempDir private Path directory;
   private Path source;
@@ -37,7 +40,7 @@ class KafkaConnectIT {
 
   @BeforeAll
   static void start() throws IOException, InterruptedException {
-    cluster = KafkaCluster.start(shared);
+    cluster = KafkaCluster.start(serverDirectory);
   }
 
   @AfterAll
@@ -53,46 +56,46 @@ class KafkaConnectIT {
   }
 
   @Test
-  void aWorkerAloneCarriesLines() throws IOException, InterruptedException {
-    cluster.createTopic("alone", 1);
-    Map<String, String> settings = worker(FreePorts.find(1).getFirst());
+  void standaloneWorkerCopiesLines() throws IOException, InterruptedException {
+    cluster.createTopic("standalone", 1);
+    Map<String, String> settings = workerSettings(FreePorts.find(1).getFirst());
     settings.put("offset.storage.file.filename", directory.resolve("offsets").toString());
 
     Process worker =
-        Judge.kafkaConnect("ConnectStandalone")
-            .startInto(
+        ReferenceClient.kafkaConnect("ConnectStandalone")
+            .startWithLog(
                 directory.resolve("worker.log"),
-                write("worker", settings),
-                write("source", sourceSettings("alone")),
-                write("sink", sinkSettings("alone")));
+                writeProperties("worker", settings),
+                writeProperties("source", sourceSettings("standalone")),
+                writeProperties("sink", sinkSettings("standalone")));
 
-    awaitLines("one", "two");
-    append("three\n");
-    awaitLines("one", "two", "three");
+    awaitSinkLines("one", "two");
+    appendToSource("three\n");
+    awaitSinkLines("one", "two", "three");
     worker.destroy();
     worker.waitFor();
   }
 
   @Test
-  void tasksMoveWhenTheirWorkerIsKilled() throws IOException, InterruptedException {
+  void tasksFailOverWhenWorkerIsKilled() throws IOException, InterruptedException {
     cluster.createTopic("moved", 1);
     List<Integer> ports = FreePorts.find(2);
-    Process first = startMember(ports.get(0));
-    try (Api members = new Api(URI.create("http://127.0.0.1:" + ports.get(0)))) {
-      awaitAnswer(members);
-      create(members, sourceSettings("moved"));
-      create(members, sinkSettings("moved"));
-      awaitLines("one", "two");
+    Process first = startDistributedWorker(ports.get(0));
+    try (Api connectApi = new Api(URI.create("http://127.0.0.1:" + ports.get(0)))) {
+      awaitRestApi(connectApi);
+      createConnector(connectApi, sourceSettings("moved"));
+      createConnector(connectApi, sinkSettings("moved"));
+      awaitSinkLines("one", "two");
     }
-    Process second = startMember(ports.get(1));
-    try (Api members = new Api(URI.create("http://127.0.0.1:" + ports.get(1)))) {
-      awaitAnswer(members);
+    Process second = startDistributedWorker(ports.get(1));
+    try (Api connectApi = new Api(URI.create("http://127.0.0.1:" + ports.get(1)))) {
+      awaitRestApi(connectApi);
       first.destroyForcibly().waitFor();
-      append("three\n");
+      appendToSource("three\n");
 
-      // Lines that were not committed may come again.
+      // Uncommitted lines may be redelivered.
       Awaitility.await()
-          .atMost(LIMIT)
+          .atMost(TIMEOUT)
           .untilAsserted(() -> assertThat(Files.readAllLines(sink)).contains("three"));
       assertThat(Set.copyOf(Files.readAllLines(sink)))
           .containsExactlyInAnyOrder("one", "two", "three");
@@ -100,13 +103,13 @@ class KafkaConnectIT {
     second.destroy();
     second.waitFor();
     for (String topic : List.of("connect-configs", "connect-offsets", "connect-status")) {
-      JsonNode made = cluster.api().get("/topic/" + topic).expect(200);
-      assertThat(made.required("cleanup_policy").asString()).isEqualTo("compact");
+      JsonNode description = cluster.api().get("/topic/" + topic).expect(200);
+      assertThat(description.required("cleanup_policy").asString()).isEqualTo("compact");
     }
   }
 
-  private Process startMember(int port) throws IOException {
-    Map<String, String> settings = worker(port);
+  private Process startDistributedWorker(int port) throws IOException {
+    Map<String, String> settings = workerSettings(port);
     settings.put("group.id", "workers");
     for (String topic : List.of("config", "offset", "status")) {
       settings.put(
@@ -114,31 +117,32 @@ class KafkaConnectIT {
           topic.equals("status") ? "connect-status" : "connect-" + topic + "s");
       settings.put(topic + ".storage.replication.factor", "3");
     }
-    // Both the worker and the consumer of its task are missed after this time.
-    for (String member : List.of("", "consumer.")) {
-      settings.put(member + "session.timeout.ms", "6000");
-      settings.put(member + "heartbeat.interval.ms", "1000");
+    // Shorten the sessions of both the worker and its sink task's consumer, so that a kill is
+    // detected quickly.
+    for (String prefix : List.of("", "consumer.")) {
+      settings.put(prefix + "session.timeout.ms", "6000");
+      settings.put(prefix + "heartbeat.interval.ms", "1000");
     }
     settings.put("scheduled.rebalance.max.delay.ms", "1000");
     String name = "worker-" + port;
-    return Judge.kafkaConnect("ConnectDistributed")
-        .startInto(directory.resolve(name + ".log"), write(name, settings));
+    return ReferenceClient.kafkaConnect("ConnectDistributed")
+        .startWithLog(directory.resolve(name + ".log"), writeProperties(name, settings));
   }
 
-  private static Map<String, String> worker(int port) {
-    String text = "org.apache.kafka.connect.storage.StringConverter";
+  private static Map<String, String> workerSettings(int port) {
+    String converter = "org.apache.kafka.connect.storage.StringConverter";
     return new HashMap<>(
         Map.of(
             "bootstrap.servers",
             cluster.bootstrapServers(),
             "key.converter",
-            text,
+            converter,
             "value.converter",
-            text,
+            converter,
             "offset.flush.interval.ms",
             "500",
             "plugin.path",
-            Judge.connectors().toString(),
+            ReferenceClient.pluginPath().toString(),
             "listeners",
             "http://127.0.0.1:" + port));
   }
@@ -167,39 +171,41 @@ class KafkaConnectIT {
         topic);
   }
 
-  /** Writes settings as a worker reads them; returns the file's name. */
-  private String write(String name, Map<String, String> settings) throws IOException {
+  /** Writes the settings to a properties file and returns its path. */
+  private String writeProperties(String name, Map<String, String> settings) throws IOException {
     Path file = directory.resolve(name + ".properties");
     Files.write(
         file,
-        settings.entrySet().stream().map(one -> one.getKey() + "=" + one.getValue()).toList());
+        settings.entrySet().stream()
+            .map(entry -> entry.getKey() + "=" + entry.getValue())
+            .toList());
     return file.toString();
   }
 
-  private static void create(Api members, Map<String, String> settings) {
+  private static void createConnector(Api connectApi, Map<String, String> settings) {
     var connector = Api.object().put("name", settings.get("name"));
     var config = connector.putObject("config");
     settings.forEach(config::put);
-    // A worker refuses this while tasks are being divided.
+    // Retry, because a worker rejects this request during a rebalance.
     Awaitility.await()
-        .atMost(LIMIT)
-        .until(() -> members.post("/connectors", connector).status() == 201);
+        .atMost(TIMEOUT)
+        .until(() -> connectApi.post("/connectors", connector).status() == 201);
   }
 
-  private static void awaitAnswer(Api members) {
+  private static void awaitRestApi(Api connectApi) {
     Awaitility.await()
-        .atMost(LIMIT)
+        .atMost(TIMEOUT)
         .ignoreExceptions()
-        .until(() -> members.get("/connectors").status() == 200);
+        .until(() -> connectApi.get("/connectors").status() == 200);
   }
 
-  private void append(String line) throws IOException {
+  private void appendToSource(String line) throws IOException {
     Files.writeString(source, line, StandardOpenOption.APPEND);
   }
 
-  private void awaitLines(String... lines) {
+  private void awaitSinkLines(String... lines) {
     Awaitility.await()
-        .atMost(LIMIT)
+        .atMost(TIMEOUT)
         .untilAsserted(
             () -> {
               assertThat(sink).exists();

@@ -14,46 +14,46 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
-/** Kafka Streams, with state, windows and a topic between two steps. */
+/** Tests a Kafka Streams application that uses state stores, windows and a repartition topic. */
 class KafkaStreamsIT {
-  private static final Duration LIMIT = Duration.ofMinutes(2);
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
-  /** The time of all events, so that they are in one window. */
-  private static final long TIME_MS = 1_700_000_000_000L;
+  /** The timestamp of all events, so that they fall into the same window. */
+  private static final long TIMESTAMP_MS = 1_700_000_000_000L;
 
-  private static final String BETWEEN = "word-count-words-repartition";
+  private static final String REPARTITION_TOPIC = "word-count-words-repartition";
 
   @TempDir private Path directory;
 
   @Test
-  void aWordCountGoesOnWhereItWasKilled() throws IOException, InterruptedException {
+  void wordCountResumesAfterKill() throws IOException, InterruptedException {
     try (KafkaCluster cluster = KafkaCluster.start(directory)) {
       cluster.createTopic("text", 3);
       cluster.createTopic("counts", 1);
       cluster.createTopic("counts-by-day", 1);
       publish(cluster, "To be, or not to be");
 
-      Process first = start(cluster, "first");
+      Process first = startWordCount(cluster, "first");
       awaitCounts(cluster, Map.of("to", 2, "be", 2, "or", 1, "not", 1));
-      // The program may count again what it has not committed when it is killed.
+      // Input that is uncommitted at the time of the kill could be counted twice.
       awaitCommits(cluster, "text");
-      awaitCommits(cluster, BETWEEN);
-      // The next one deletes only what it has read itself.
-      awaitTrimmed(cluster);
+      awaitCommits(cluster, REPARTITION_TOPIC);
+      // The next instance purges only the records that it has consumed itself.
+      awaitRepartitionPurge(cluster);
       first.destroyForcibly().waitFor();
       publish(cluster, "Let it be");
-      Process second = start(cluster, "second");
+      Process second = startWordCount(cluster, "second");
       awaitCounts(cluster, Map.of("to", 2, "be", 3, "or", 1, "not", 1, "let", 1, "it", 1));
-      awaitTrimmed(cluster);
+      awaitRepartitionPurge(cluster);
 
       second.getOutputStream().close();
       assertThat(second.waitFor()).isZero();
     }
   }
 
-  private Process start(KafkaCluster cluster, String name) throws IOException {
-    return Judge.kafkaStreams("WordCount")
-        .startInto(
+  private Process startWordCount(KafkaCluster cluster, String name) throws IOException {
+    return ReferenceClient.kafkaStreams("WordCount")
+        .startWithLog(
             directory.resolve(name + ".log"),
             cluster.bootstrapServers(),
             directory.resolve("state").toString());
@@ -61,22 +61,22 @@ class KafkaStreamsIT {
 
   private static void publish(KafkaCluster cluster, String line)
       throws IOException, InterruptedException {
-    var event = Api.object().put("topic", "text").put("value", line).put("timestamp", TIME_MS);
+    var event = Api.object().put("topic", "text").put("value", line).put("timestamp", TIMESTAMP_MS);
     cluster.api().post("/events", event).expect(201);
   }
 
   private static void awaitCounts(KafkaCluster cluster, Map<String, Integer> expected) {
     Awaitility.await()
-        .atMost(LIMIT)
+        .atMost(TIMEOUT)
         .untilAsserted(
             () -> {
-              assertThat(counts(cluster, "counts")).isEqualTo(expected);
-              assertThat(counts(cluster, "counts-by-day")).isEqualTo(expected);
+              assertThat(readCounts(cluster, "counts")).isEqualTo(expected);
+              assertThat(readCounts(cluster, "counts-by-day")).isEqualTo(expected);
             });
   }
 
   /** Returns the latest count of each word. */
-  private static Map<String, Integer> counts(KafkaCluster cluster, String topic)
+  private static Map<String, Integer> readCounts(KafkaCluster cluster, String topic)
       throws IOException, InterruptedException {
     Map<String, Integer> counts = new HashMap<>();
     for (JsonNode event :
@@ -92,7 +92,7 @@ class KafkaStreamsIT {
 
   private static void awaitCommits(KafkaCluster cluster, String topic) {
     Awaitility.await()
-        .atMost(LIMIT)
+        .atMost(TIMEOUT)
         .untilAsserted(
             () -> {
               JsonNode offsets =
@@ -105,14 +105,18 @@ class KafkaStreamsIT {
             });
   }
 
-  /** Waits until the program has deleted all that it has read again of its own topic. */
-  private static void awaitTrimmed(KafkaCluster cluster) {
+  /** Waits until the application has consumed and purged all records of its repartition topic. */
+  private static void awaitRepartitionPurge(KafkaCluster cluster) {
     Awaitility.await()
-        .atMost(LIMIT)
+        .atMost(TIMEOUT)
         .untilAsserted(
             () ->
                 assertThat(
-                        cluster.api().get("/topic/" + BETWEEN).expect(200).required("partitions"))
+                        cluster
+                            .api()
+                            .get("/topic/" + REPARTITION_TOPIC)
+                            .expect(200)
+                            .required("partitions"))
                     .allSatisfy(
                         partition ->
                             assertThat(partition.required("start_offset"))

@@ -24,13 +24,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * The programs that come with Kafka's releases, which its users have in their scripts. {@code
- * -Dottla.megabytes=1000} measures longer. Each test has its own topics, so they run beside each
- * other.
+ * Tests the command-line tools that ship with Kafka releases. {@code -Dottla.megabytes=1000}
+ * lengthens the performance test. Each test uses its own topics, so the tests run concurrently.
  */
 @Execution(ExecutionMode.CONCURRENT)
 class KafkaToolsIT {
-  /** What a client finds here. All other APIs of Kafka are for its own servers. */
+  /** The APIs that the server must advertise to clients, apart from the share group APIs. */
   private static final List<String> APIS =
       List.of(
           "Produce",
@@ -77,7 +76,7 @@ class KafkaToolsIT {
           "ConsumerGroupDescribe",
           "DescribeTopicPartitions");
 
-  /** Clients before 4.1 know other versions of these, or none. */
+  /** The share group APIs. Clients before 4.1 support only other versions of them, or none. */
   private static final List<String> SHARE_APIS =
       List.of(
           "ShareGroupHeartbeat",
@@ -88,7 +87,7 @@ class KafkaToolsIT {
           "AlterShareGroupOffsets",
           "DeleteShareGroupOffsets");
 
-  private static final String GROUPS = "consumer.group.ConsumerGroupCommand";
+  private static final String CONSUMER_GROUP_TOOL = "consumer.group.ConsumerGroupCommand";
 
   private static KafkaCluster cluster;
 
@@ -106,26 +105,28 @@ class KafkaToolsIT {
 
   private static String run(String release, String tool, String... arguments)
       throws IOException, InterruptedException {
-    return run(Judge.kafkaTool(release, tool), "", arguments);
+    return run(ReferenceClient.kafkaTool(release, tool), "", arguments);
   }
 
-  private static String run(Judge tool, String input, String... arguments)
+  private static String run(ReferenceClient tool, String input, String... arguments)
       throws IOException, InterruptedException {
-    List<String> all = new ArrayList<>(List.of("--bootstrap-server", cluster.bootstrapServers()));
-    all.addAll(List.of(arguments));
-    return tool.runWith(input, all.toArray(String[]::new));
+    List<String> allArguments =
+        new ArrayList<>(List.of("--bootstrap-server", cluster.bootstrapServers()));
+    allArguments.addAll(List.of(arguments));
+    return tool.runWithInput(input, allArguments.toArray(String[]::new));
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"4.0.2", "4.3.1", "4.4.0"})
-  void linesGoThroughTheConsole(String release) throws IOException, InterruptedException {
+  void consoleConsumerReadsLinesFromConsoleProducer(String release)
+      throws IOException, InterruptedException {
     String topic = "console-" + release;
     String lines =
         IntStream.range(0, 1_000).mapToObj(i -> "line " + i + "\n").collect(Collectors.joining());
 
     run(release, "TopicCommand", "--create", "--topic", topic, "--partitions", "1");
-    run(Judge.kafkaTool(release, "ConsoleProducer"), lines, "--topic", topic);
-    String read =
+    run(ReferenceClient.kafkaTool(release, "ConsoleProducer"), lines, "--topic", topic);
+    String consumerOutput =
         run(
             release,
             "consumer.ConsoleConsumer",
@@ -135,37 +136,39 @@ class KafkaToolsIT {
             "--max-messages",
             "1000");
 
-    assertThat(read).isEqualTo(lines);
+    assertThat(consumerOutput).isEqualTo(lines);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"4.0.2", "4.4.0"})
-  void clientsFindAllApisThatTheyNeed(String release) throws IOException, InterruptedException {
+  void brokersAdvertiseExpectedApis(String release) throws IOException, InterruptedException {
     String versions = run(release, "BrokerApiVersionsCommand");
 
-    List<String> usable =
+    List<String> usableApis =
         Pattern.compile("(\\w+)\\(\\d+\\): .*\\[usable: \\d+]")
             .matcher(versions)
             .results()
-            .map((MatchResult found) -> found.group(1))
+            .map((MatchResult match) -> match.group(1))
             .toList();
     List<String> expected = new ArrayList<>(APIS);
     expected.addAll(release.equals("4.0.2") ? List.of() : SHARE_APIS);
-    assertThat(usable).hasSize(KafkaCluster.BROKERS * expected.size()).hasSameElementsAs(expected);
+    assertThat(usableApis)
+        .hasSize(KafkaCluster.BROKERS * expected.size())
+        .hasSameElementsAs(expected);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"4.3.1", "4.4.0"})
-  void shareConsumersWorkBesideCurlOnOneQueue(String release)
+  void shareConsumersAndCurlProcessSameQueue(String release)
       throws IOException, InterruptedException {
     String name = "jobs-" + release;
 
-    Judge curl = new Judge("curl", List.of("curl", "-fsS"));
-    String queue = cluster.url() + "/queue/" + name;
-    String verifiable =
+    ReferenceClient curl = new ReferenceClient("curl", List.of("curl", "-fsS"));
+    String queueUrl = cluster.url() + "/queue/" + name;
+    String consumerOptions =
         "--group-id %s --topic %<s --max-messages 100 --offset-reset-strategy earliest"
             .formatted(name);
-    String[] publish = {
+    String[] publishArguments = {
       cluster.url() + "/events?topic=" + name,
       "-d",
       "[{\"value\":7}" + ",{\"value\":7}".repeat(99) + "]"
@@ -175,8 +178,8 @@ class KafkaToolsIT {
         cluster.url() + "/queue",
         "-d",
         "{\"name\":\"%s\",\"topics\":[\"%<s\"],\"lease_ms\":3600000}".formatted(name));
-    curl.run(publish);
-    var held = Api.parse(curl.run(queue + "/take", "-d", "{}"));
+    curl.run(publishArguments);
+    var leasedJob = Api.parse(curl.run(queueUrl + "/take", "-d", "{}"));
 
     assertThat(
             run(
@@ -189,15 +192,15 @@ class KafkaToolsIT {
                 "--max-messages",
                 "99"))
         .isEqualTo("7\n".repeat(99));
-    curl.run(publish);
+    curl.run(publishArguments);
     assertThat(
             run(
                 release,
                 "VerifiableShareConsumer",
-                (verifiable + " --acknowledgement-mode sync").split(" ")))
+                (consumerOptions + " --acknowledgement-mode sync").split(" ")))
         .contains("offsets_acknowledged")
         .doesNotContain("\"success\":false");
-    curl.run(publish);
+    curl.run(publishArguments);
     run(
         release,
         "ShareConsumerPerformance",
@@ -208,21 +211,22 @@ class KafkaToolsIT {
         "--num-records",
         "100");
 
-    assertThat(curl.run(queue + "/ack", "-d", "{\"accept\":" + held.get("lease") + "}"))
+    assertThat(curl.run(queueUrl + "/ack", "-d", "{\"accept\":" + leasedJob.get("lease") + "}"))
         .contains("\"lost\":[]");
-    assertThat(curl.run(queue))
+    assertThat(curl.run(queueUrl))
         .contains("\"new\":0,\"in_flight\":0,\"waiting\":0,\"dead\":0,\"accepted\":300");
-    manageShareGroup(release, name);
+    assertShareGroupToolWorks(release, name);
   }
 
-  private static void manageShareGroup(String release, String name)
+  private static void assertShareGroupToolWorks(String release, String name)
       throws IOException, InterruptedException {
-    String groups = "consumer.group.ShareGroupCommand";
-    assertThat(run(release, groups, "--list").lines()).contains(name);
-    assertThat(run(release, groups, "--describe", "--group", name)).contains("START-OFFSET");
+    String shareGroupTool = "consumer.group.ShareGroupCommand";
+    assertThat(run(release, shareGroupTool, "--list").lines()).contains(name);
+    assertThat(run(release, shareGroupTool, "--describe", "--group", name))
+        .contains("START-OFFSET");
     run(
         release,
-        groups,
+        shareGroupTool,
         "--reset-offsets",
         "--to-earliest",
         "--execute",
@@ -231,13 +235,14 @@ class KafkaToolsIT {
         "--topic",
         name);
     assertThat(cluster.api().text("/queue/" + name)).contains("\"new\":300");
-    run(release, groups, "--delete", "--group", name);
+    run(release, shareGroupTool, "--delete", "--group", name);
     assertThat(cluster.api().get("/queue/" + name).status()).isEqualTo(404);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"4.0.2", "4.3.1", "4.4.0"})
-  void topicsAreManaged(String release) throws IOException, InterruptedException {
+  void toolsCreateAlterDescribeAndDeleteTopic(String release)
+      throws IOException, InterruptedException {
     String topic = "managed-" + release;
 
     run(
@@ -255,12 +260,13 @@ class KafkaToolsIT {
     run(release, "TopicCommand", "--alter", "--topic", topic, "--partitions", "4");
     assertThat(run(release, "TopicCommand", "--describe", "--topic", topic))
         .contains("PartitionCount: 4", "ReplicationFactor: 3", "retention.ms=3600000");
-    Judge configs =
+    ReferenceClient configTool =
         release.equals("4.4.0")
-            ? Judge.kafkaTool(release, "ConfigCommand")
-            : Judge.kafkaClass(release, "kafka.admin.ConfigCommand");
-    run(configs, "", "--alter", "--topic", topic, "--add-config", "retention.ms=7200000");
-    assertThat(run(configs, "", "--describe", "--topic", topic)).contains("retention.ms=7200000");
+            ? ReferenceClient.kafkaTool(release, "ConfigCommand")
+            : ReferenceClient.kafkaClass(release, "kafka.admin.ConfigCommand");
+    run(configTool, "", "--alter", "--topic", topic, "--add-config", "retention.ms=7200000");
+    assertThat(run(configTool, "", "--describe", "--topic", topic))
+        .contains("retention.ms=7200000");
 
     run(release, "TopicCommand", "--delete", "--topic", topic);
     assertThat(run(release, "TopicCommand", "--list").lines()).doesNotContain(topic);
@@ -268,7 +274,8 @@ class KafkaToolsIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"4.0.2", "4.4.0"})
-  void recordsAreFoundMeasuredAndDeleted(String release) throws IOException, InterruptedException {
+  void toolsListOffsetsDeleteRecordsAndDescribeLogDirs(String release)
+      throws IOException, InterruptedException {
     String topic = "records-" + release;
     cluster.createTopic(topic, 2);
     for (int i = 0; i < 10; i++) {
@@ -279,12 +286,12 @@ class KafkaToolsIT {
     assertThat(offsets(release, topic, "latest")).contains(topic + ":0:10", topic + ":1:0");
     assertThat(offsets(release, topic, "1004")).contains(topic + ":0:4");
     assertThat(offsets(release, topic, "max-timestamp")).contains(topic + ":0:9");
-    Path before = Files.createTempFile(directory, "delete", ".json");
+    Path offsetsFile = Files.createTempFile(directory, "delete", ".json");
     Files.writeString(
-        before,
+        offsetsFile,
         "{\"partitions\":[{\"topic\":\"%s\",\"partition\":0,\"offset\":7}],\"version\":1}"
             .formatted(topic));
-    run(release, "DeleteRecordsCommand", "--offset-json-file", before.toString());
+    run(release, "DeleteRecordsCommand", "--offset-json-file", offsetsFile.toString());
     assertThat(offsets(release, topic, "earliest")).contains(topic + ":0:7");
     assertThat(run(release, "LogDirsCommand", "--describe", "--topic-list", topic))
         .contains("\"partition\":\"" + topic + "-0\"");
@@ -297,7 +304,7 @@ class KafkaToolsIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"4.0.2", "4.4.0"})
-  void groupsOfHttpAreShownMovedAndDeleted(String release)
+  void groupToolDescribesResetsAndDeletesHttpGroup(String release)
       throws IOException, InterruptedException {
     String topic = "read-" + release;
     String group = "readers-" + release;
@@ -311,25 +318,34 @@ class KafkaToolsIT {
     offset.put("offset", 18);
     cluster.api().post("/offset", commit).expect(200);
 
-    assertThat(run(release, GROUPS, "--list").lines()).contains(group);
-    assertThat(row(run(release, GROUPS, "--describe", "--group", group), topic))
+    assertThat(run(release, CONSUMER_GROUP_TOOL, "--list").lines()).contains(group);
+    assertThat(topicRow(run(release, CONSUMER_GROUP_TOOL, "--describe", "--group", group), topic))
         .startsWith(group, topic, "0", "18", "20", "2");
-    assertThat(run(release, GROUPS, "--describe", "--group", group, "--members", "--verbose"))
+    assertThat(
+            run(
+                release,
+                CONSUMER_GROUP_TOOL,
+                "--describe",
+                "--group",
+                group,
+                "--members",
+                "--verbose"))
         .contains(topic);
     cluster.api().delete("/consumer/" + consumer).expect(204);
-    String[] toTheBeginning = {
+    String[] resetArguments = {
       "--group", group, "--topic", topic, "--reset-offsets", "--to-earliest", "--execute"
     };
-    run(release, GROUPS, toTheBeginning);
-    long again = join(group, topic);
-    var events = cluster.api().get("/events?wait_ms=5000&consumer_id=" + again).expect(200);
+    run(release, CONSUMER_GROUP_TOOL, resetArguments);
+    long nextConsumer = join(group, topic);
+    var events = cluster.api().get("/events?wait_ms=5000&consumer_id=" + nextConsumer).expect(200);
     assertThat(events.required("events").get(0).required("offset").asLong()).isZero();
 
-    cluster.api().delete("/consumer/" + again).expect(204);
-    run(release, GROUPS, "--delete-offsets", "--group", group, "--topic", topic);
-    assertThat(run(release, GROUPS, "--describe", "--group", group)).doesNotContain(topic);
-    run(release, GROUPS, "--delete", "--group", group);
-    assertThat(run(release, GROUPS, "--list").lines()).doesNotContain(group);
+    cluster.api().delete("/consumer/" + nextConsumer).expect(204);
+    run(release, CONSUMER_GROUP_TOOL, "--delete-offsets", "--group", group, "--topic", topic);
+    assertThat(run(release, CONSUMER_GROUP_TOOL, "--describe", "--group", group))
+        .doesNotContain(topic);
+    run(release, CONSUMER_GROUP_TOOL, "--delete", "--group", group);
+    assertThat(run(release, CONSUMER_GROUP_TOOL, "--list").lines()).doesNotContain(group);
   }
 
   private static long join(String group, String topic) throws IOException, InterruptedException {
@@ -338,8 +354,8 @@ class KafkaToolsIT {
     return cluster.api().post("/consumer", consumer).expect(201).required("consumer_id").asLong();
   }
 
-  /** Returns the words of the line about a topic. */
-  private static List<String> row(String table, String topic) {
+  /** Returns the columns of the first table row that mentions the topic. */
+  private static List<String> topicRow(String table, String topic) {
     return table
         .lines()
         .filter(line -> line.contains(topic))
@@ -348,21 +364,28 @@ class KafkaToolsIT {
         .orElseThrow(() -> new AssertionError(table));
   }
 
-  /** Kafka's own test programs: what the one sent, the other reads. The oldest one is of 2019. */
+  /** Uses the clients from Kafka's system tests. The oldest tested release dates from 2019. */
   @ParameterizedTest
   @ValueSource(strings = {"2.1.1", "4.0.2", "4.3.1", "4.4.0"})
-  void verifiableClientsAgree(String release) throws IOException, InterruptedException {
+  void verifiableConsumerReadsRecordsFromVerifiableProducer(String release)
+      throws IOException, InterruptedException {
     String topic = "verified-" + release;
     cluster.createTopic(topic, 3);
-    String servers = release.equals("2.1.1") ? "--broker-list" : "--bootstrap-server";
+    String serversOption = release.equals("2.1.1") ? "--broker-list" : "--bootstrap-server";
 
-    String sent =
-        Judge.kafkaTool(release, "VerifiableProducer")
-            .run(servers, cluster.bootstrapServers(), "--topic", topic, "--max-messages", "5000");
-    String read =
-        Judge.kafkaTool(release, "VerifiableConsumer")
+    String producerOutput =
+        ReferenceClient.kafkaTool(release, "VerifiableProducer")
             .run(
-                servers,
+                serversOption,
+                cluster.bootstrapServers(),
+                "--topic",
+                topic,
+                "--max-messages",
+                "5000");
+    String consumerOutput =
+        ReferenceClient.kafkaTool(release, "VerifiableConsumer")
+            .run(
+                serversOption,
                 cluster.bootstrapServers(),
                 "--topic",
                 topic,
@@ -373,17 +396,17 @@ class KafkaToolsIT {
                 "--reset-policy",
                 "earliest");
 
-    assertThat(sent).contains("\"sent\":5000", "\"acked\":5000");
-    assertThat(read).contains("\"name\":\"offsets_committed\"", "\"success\":true");
+    assertThat(producerOutput).contains("\"sent\":5000", "\"acked\":5000");
+    assertThat(consumerOutput).contains("\"name\":\"offsets_committed\"", "\"success\":true");
   }
 
   @Test
-  void performanceIsMeasured() throws IOException, InterruptedException {
+  void performanceToolsProduceAndConsumeAllRecords() throws IOException, InterruptedException {
     cluster.createTopic("measured", 3);
     int records = 1_000 * Integer.getInteger("ottla.megabytes", 20);
 
-    String sent =
-        Judge.kafkaTool("4.4.0", "ProducerPerformance")
+    String producerOutput =
+        ReferenceClient.kafkaTool("4.4.0", "ProducerPerformance")
             .run(
                 "--topic",
                 "measured",
@@ -395,7 +418,7 @@ class KafkaToolsIT {
                 "-1",
                 "--producer-props",
                 "bootstrap.servers=" + cluster.bootstrapServers());
-    String read =
+    String consumerOutput =
         run(
             "4.4.0",
             "ConsumerPerformance",
@@ -404,8 +427,8 @@ class KafkaToolsIT {
             "--messages",
             Integer.toString(records));
 
-    assertThat(sent).contains(records + " records sent");
-    assertThat(read.lines().toList().getLast()).contains(", " + records + ", ");
-    System.out.println(sent.lines().toList().getLast());
+    assertThat(producerOutput).contains(records + " records sent");
+    assertThat(consumerOutput.lines().toList().getLast()).contains(", " + records + ", ");
+    System.out.println(producerOutput.lines().toList().getLast());
   }
 }

@@ -18,13 +18,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
-/** kcat, which is librdkafka on the command line. */
+/** Tests kcat, the command-line client built on librdkafka. */
 class KcatIT {
   private static final int LINES = 3_000;
 
   private static KafkaCluster cluster;
 
-  private final Judge kcat = Judge.kcat();
+  private final ReferenceClient kcat = ReferenceClient.kcat();
 
   @TempDir private static Path directory;
 
@@ -39,32 +39,33 @@ class KcatIT {
   }
 
   /**
-   * Lines that each shrink when compressed alone. librdkafka sends a batch uncompressed if the
-   * codec would make it longer, and a busy machine may send the first line as a batch of its own.
+   * Returns lines that are compressible individually. librdkafka sends a batch uncompressed if
+   * compression would enlarge it, and on a busy machine the first batch may hold just one line.
    */
   private static String compressibleLines() {
-    String repeated = "again and ".repeat(30);
+    String padding = "again and ".repeat(30);
     return IntStream.range(0, LINES)
-        .mapToObj(i -> "line " + i + " " + repeated + "\n")
+        .mapToObj(i -> "line " + i + " " + padding + "\n")
         .collect(Collectors.joining());
   }
 
-  /** Kafka's own DumpLogSegments reads the file that Ottla keeps. */
+  /** Verifies Ottla's segment file with Kafka's DumpLogSegments tool. */
   @ParameterizedTest
   @ValueSource(strings = {"none", "gzip", "snappy", "lz4", "zstd"})
-  void eachCodecIsStoredAsItCame(String codec) throws IOException, InterruptedException {
+  void batchesAreStoredWithProducerCodec(String codec) throws IOException, InterruptedException {
     String topic = "codec-" + codec;
     cluster.createTopic(topic, 1);
 
     String lines = compressibleLines();
-    kcat.runWith(lines, "-b", cluster.bootstrapServers(), "-P", "-t", topic, "-z", codec);
+    kcat.runWithInput(lines, "-b", cluster.bootstrapServers(), "-P", "-t", topic, "-z", codec);
 
-    String read = kcat.run("-b", cluster.bootstrapServers(), "-C", "-t", topic, "-e", "-q");
-    assertThat(read).isEqualTo(lines);
-    Path file = onlySegment(topic);
-    Judge dump = Judge.kafkaTool("4.4.0", "DumpLogSegments");
+    String consumed = kcat.run("-b", cluster.bootstrapServers(), "-C", "-t", topic, "-e", "-q");
+    assertThat(consumed).isEqualTo(lines);
+    Path file = leaderSegmentFile(topic);
+    ReferenceClient dumpTool = ReferenceClient.kafkaTool("4.4.0", "DumpLogSegments");
     List<String> batches =
-        dump.run("--files", file.toString())
+        dumpTool
+            .run("--files", file.toString())
             .lines()
             .filter(line -> line.contains("baseOffset"))
             .toList();
@@ -76,23 +77,23 @@ class KcatIT {
                     .contains("compresscodec: " + codec, "isvalid: true"));
   }
 
-  private static Path onlySegment(String topic) throws IOException, InterruptedException {
+  private static Path leaderSegmentFile(String topic) throws IOException, InterruptedException {
     JsonNode partition =
         cluster.api().get("/topic/" + topic).expect(200).required("partitions").get(0);
     int leader = partition.required("leader").asInt();
     for (JsonNode replica : partition.required("replica_details")) {
       if (replica.required("broker").asInt() == leader) {
-        Path of =
+        Path logDirectory =
             KafkaCluster.dataDirectory(directory, leader)
                 .resolve(replica.required("directory").asString());
-        return of.resolve("00000000000000000000.log");
+        return logDirectory.resolve("00000000000000000000.log");
       }
     }
-    throw new AssertionError("no replica of the leader in " + partition);
+    throw new AssertionError("leader replica not found in " + partition);
   }
 
   @Test
-  void clusterAndOffsetsAreShown() throws IOException, InterruptedException {
+  void listsMetadataAndLooksUpOffsets() throws IOException, InterruptedException {
     cluster.createTopic("shown", 3);
     for (int i = 0; i < 5; i++) {
       var event = Api.object().put("topic", "shown").put("partition", 1);
@@ -100,13 +101,13 @@ class KcatIT {
     }
 
     String metadata = kcat.run("-b", cluster.bootstrapServers(), "-L", "-t", "shown");
-    String byTime = kcat.run("-b", cluster.bootstrapServers(), "-Q", "-t", "shown:1:1003");
+    String offsetForTime = kcat.run("-b", cluster.bootstrapServers(), "-Q", "-t", "shown:1:1003");
 
     assertThat(metadata)
         .contains(" " + KafkaCluster.BROKERS + " brokers:", "topic \"shown\" with 3 partitions:");
-    assertThat(byTime.strip()).isEqualTo("shown [1] offset 3");
-    for (String from : List.of("3", "-2", "s@1003")) {
-      String read =
+    assertThat(offsetForTime.strip()).isEqualTo("shown [1] offset 3");
+    for (String startOffset : List.of("3", "-2", "s@1003")) {
+      String consumed =
           kcat.run(
               "-b",
               cluster.bootstrapServers(),
@@ -116,10 +117,10 @@ class KcatIT {
               "-p",
               "1",
               "-o",
-              from,
+              startOffset,
               "-e",
               "-q");
-      assertThat(read).as(from).isEqualTo("3\n4\n");
+      assertThat(consumed).as(startOffset).isEqualTo("3\n4\n");
     }
   }
 }

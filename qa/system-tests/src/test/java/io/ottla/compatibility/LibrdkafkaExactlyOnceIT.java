@@ -11,65 +11,67 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * librdkafka's idempotent producer while brokers, the server and connections fail. {@link
- * ProducerFaultScenario} names the properties that make this longer.
+ * Tests librdkafka's idempotent producer under broker, server and connection failures. See {@link
+ * ProducerFaultScenario} for the system properties that lengthen the run.
  */
 class LibrdkafkaExactlyOnceIT {
   @TempDir private Path directory;
 
   @Test
-  void faultsLoseAndDoubleNothing() throws IOException, InterruptedException {
-    try (ProducerFaultScenario trial = ProducerFaultScenario.start(directory)) {
-      String servers = trial.cluster().bootstrapServers();
+  void faultsCauseNoLossOrDuplicates() throws IOException, InterruptedException {
+    try (ProducerFaultScenario scenario = ProducerFaultScenario.start(directory)) {
+      String servers = scenario.cluster().bootstrapServers();
       Process process =
-          Judge.python("librdkafka").start("number", servers, ProducerFaultScenario.TOPIC);
+          ReferenceClient.python("librdkafka")
+              .start("number", servers, ProducerFaultScenario.TOPIC);
 
-      ProducerFaultScenario.Outcome outcome = trial.run(new Program(process));
+      ProducerFaultScenario.Outcome outcome = scenario.run(new ProducerProcess(process));
 
       String stored =
-          Judge.kcat().run("-b", servers, "-C", "-t", ProducerFaultScenario.TOPIC, "-e", "-q");
-      long next = 0;
-      for (Iterator<String> lines = stored.lines().iterator(); lines.hasNext(); next++) {
-        assertThat(Long.parseLong(lines.next())).as("%s", outcome).isEqualTo(next);
+          ReferenceClient.kcat()
+              .run("-b", servers, "-C", "-t", ProducerFaultScenario.TOPIC, "-e", "-q");
+      long expected = 0;
+      for (Iterator<String> lines = stored.lines().iterator(); lines.hasNext(); expected++) {
+        assertThat(Long.parseLong(lines.next())).as("%s", outcome).isEqualTo(expected);
       }
-      assertThat(next).as("%s", outcome).isEqualTo(outcome.sent());
+      assertThat(expected).as("%s", outcome).isEqualTo(outcome.sent());
       System.out.println("librdkafka: " + outcome);
     }
   }
 
-  /** The producer, a program that says how many records are acknowledged. Thread-safe. */
-  private static final class Program implements ProducerFaultScenario.Sender {
+  /** A producer subprocess that prints its count of acknowledged records. Thread-safe. */
+  private static final class ProducerProcess implements ProducerFaultScenario.Sender {
     private final Process process;
-    private final Thread thread = new Thread(this::listen, "progress-of-librdkafka");
+    private final Thread readerThread = new Thread(this::readProgress, "progress-of-librdkafka");
     private volatile long acked;
-    private volatile String last = "";
+    private volatile String lastLine = "";
 
-    Program(Process process) {
+    ProducerProcess(Process process) {
       this.process = process;
-      thread.start();
+      readerThread.start();
     }
 
-    private void listen() {
-      try (BufferedReader lines = process.inputReader()) {
-        for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-          last = line;
+    private void readProgress() {
+      try (BufferedReader reader = process.inputReader()) {
+        for (String line = reader.readLine(); line != null; line = reader.readLine()) {
+          lastLine = line;
           if (line.startsWith("acked ")) {
-            acked = number(line);
+            acked = parseCount(line);
           }
         }
       } catch (IOException e) {
-        last = e.toString();
+        lastLine = e.toString();
       }
     }
 
-    private static long number(String line) {
+    private static long parseCount(String line) {
       return Long.parseLong(line.substring(line.indexOf(' ') + 1));
     }
 
     @Override
     public long acked() throws IOException {
       if (!process.isAlive()) {
-        throw new IOException("the producer has ended: " + last);
+        throw new IOException("the producer exited early: " + lastLine);
       }
       return acked;
     }
@@ -77,11 +79,11 @@ class LibrdkafkaExactlyOnceIT {
     @Override
     public long finish() throws IOException, InterruptedException {
       process.getOutputStream().close();
-      thread.join();
-      if (process.waitFor() != 0 || !last.startsWith("sent ")) {
-        throw new IOException("the producer has failed: " + last);
+      readerThread.join();
+      if (process.waitFor() != 0 || !lastLine.startsWith("sent ")) {
+        throw new IOException("the producer failed: " + lastLine);
       }
-      return number(last);
+      return parseCount(lastLine);
     }
   }
 }

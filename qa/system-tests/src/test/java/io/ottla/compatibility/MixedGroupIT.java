@@ -18,9 +18,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
-/** One consumer group whose members are clients of three projects. */
+/** Tests a consumer group whose members are kcat, the Java client and kafka-python. */
 class MixedGroupIT {
-  private static final Duration LIMIT = Duration.ofMinutes(2);
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final String TOPIC = "shared";
   private static final String GROUP = "mixed";
   private static final int EVENTS = 300;
@@ -28,21 +28,28 @@ class MixedGroupIT {
   @TempDir private Path directory;
 
   @Test
-  void clientsOfDifferentProjectsShareATopicAndTakeOver() throws IOException, InterruptedException {
+  void differentClientsDividePartitionsAndRebalanceAfterKill()
+      throws IOException, InterruptedException {
     try (KafkaCluster cluster = KafkaCluster.start(directory)) {
       cluster.createTopic(TOPIC, 6);
       Map<String, Process> members =
-          Map.of("kcat", kcat(cluster), "java", java(cluster), "python", python(cluster));
+          Map.of(
+              "kcat",
+              startKcat(cluster),
+              "java",
+              startJavaConsumer(cluster),
+              "python",
+              startPythonConsumer(cluster));
       awaitMembers(cluster, members.size());
 
       publish(cluster, 0);
-      awaitAllRead(EVENTS);
+      awaitConsumed(EVENTS);
       for (String member : members.keySet()) {
-        assertThat(values(member)).as(member).isNotEmpty();
+        assertThat(consumedBy(member)).as(member).isNotEmpty();
       }
       members.get("kcat").destroyForcibly().waitFor();
       publish(cluster, EVENTS);
-      awaitAllRead(2 * EVENTS);
+      awaitConsumed(2 * EVENTS);
 
       for (Process member : members.values()) {
         member.destroyForcibly().waitFor();
@@ -50,9 +57,9 @@ class MixedGroupIT {
     }
   }
 
-  private Process kcat(KafkaCluster cluster) throws IOException {
-    return Judge.kcat()
-        .startInto(
+  private Process startKcat(KafkaCluster cluster) throws IOException {
+    return ReferenceClient.kcat()
+        .startWithLog(
             directory.resolve("kcat"),
             "-b",
             cluster.bootstrapServers(),
@@ -69,9 +76,9 @@ class MixedGroupIT {
             TOPIC);
   }
 
-  private Process java(KafkaCluster cluster) throws IOException {
-    return Judge.kafkaTool("4.0.2", "consumer.ConsoleConsumer")
-        .startInto(
+  private Process startJavaConsumer(KafkaCluster cluster) throws IOException {
+    return ReferenceClient.kafkaTool("4.0.2", "consumer.ConsoleConsumer")
+        .startWithLog(
             directory.resolve("java"),
             "--bootstrap-server",
             cluster.bootstrapServers(),
@@ -84,15 +91,16 @@ class MixedGroupIT {
             "heartbeat.interval.ms=500");
   }
 
-  private Process python(KafkaCluster cluster) throws IOException {
-    return Judge.python("kafka_python")
-        .startInto(directory.resolve("python"), "follow", cluster.bootstrapServers(), TOPIC, GROUP);
+  private Process startPythonConsumer(KafkaCluster cluster) throws IOException {
+    return ReferenceClient.python("kafka_python")
+        .startWithLog(
+            directory.resolve("python"), "follow", cluster.bootstrapServers(), TOPIC, GROUP);
   }
 
-  /** Waits until the group has so many members, and each has partitions. */
+  /** Waits until the group has {@code count} members, each with assigned partitions. */
   private static void awaitMembers(KafkaCluster cluster, int count) {
     Awaitility.await()
-        .atMost(LIMIT)
+        .atMost(TIMEOUT)
         .ignoreExceptions()
         .untilAsserted(
             () -> {
@@ -104,33 +112,33 @@ class MixedGroupIT {
             });
   }
 
-  private static void publish(KafkaCluster cluster, int from)
+  private static void publish(KafkaCluster cluster, int firstValue)
       throws IOException, InterruptedException {
     var request = Api.object();
     var events = request.putArray("events");
-    for (int i = from; i < from + EVENTS; i++) {
+    for (int i = firstValue; i < firstValue + EVENTS; i++) {
       events.addObject().put("key", "k" + i).put("value", i);
     }
     cluster.api().post("/events", request.put("topic", TOPIC)).expect(201);
   }
 
-  private void awaitAllRead(int count) {
+  private void awaitConsumed(int count) {
     Set<String> expected =
         Set.copyOf(IntStream.range(0, count).mapToObj(Integer::toString).toList());
     Awaitility.await()
-        .atMost(LIMIT)
+        .atMost(TIMEOUT)
         .untilAsserted(
             () -> {
-              Set<String> read = new HashSet<>();
+              Set<String> consumed = new HashSet<>();
               for (String member : List.of("kcat", "java", "python")) {
-                read.addAll(values(member));
+                consumed.addAll(consumedBy(member));
               }
-              assertThat(read).containsAll(expected);
+              assertThat(consumed).containsAll(expected);
             });
   }
 
-  /** Returns what a member has printed so far. */
-  private List<String> values(String member) throws IOException {
+  /** Returns the values that a member has printed so far. */
+  private List<String> consumedBy(String member) throws IOException {
     return Files.readAllLines(directory.resolve(member));
   }
 }

@@ -22,13 +22,13 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Clients in Python and JavaScript. */
+/** Tests Kafka clients for Python and JavaScript. */
 class OtherLanguagesIT {
   private static final int RECORDS = 500;
 
-  private static final String COMPACTED = "compacted";
+  private static final String COMPACTED_TOPIC = "compacted";
   private static final int KEYS = 10;
-  private static final int ROUNDS = 100;
+  private static final int UPDATES_PER_KEY = 100;
 
   private static KafkaCluster cluster;
 
@@ -37,7 +37,7 @@ class OtherLanguagesIT {
   @BeforeAll
   static void start() throws IOException, InterruptedException {
     cluster = KafkaCluster.start(directory);
-    publishAgainAndAgain();
+    populateCompactedTopic();
   }
 
   @AfterAll
@@ -45,75 +45,78 @@ class OtherLanguagesIT {
     cluster.close();
   }
 
-  static Stream<Judge> clients() {
+  static Stream<ReferenceClient> clients() {
     return Stream.of(
-        Judge.python("librdkafka"),
-        Judge.confluentKafka(),
-        Judge.python("kafka_python"),
-        Judge.node("kafkajs"),
-        Judge.node("platformatic"));
+        ReferenceClient.python("librdkafka"),
+        ReferenceClient.confluentKafka(),
+        ReferenceClient.python("kafka_python"),
+        ReferenceClient.node("kafkajs"),
+        ReferenceClient.node("platformatic"));
   }
 
   @ParameterizedTest
   @MethodSource("clients")
-  void aGroupReadsEachRecordOnce(Judge client) throws IOException, InterruptedException {
+  void groupConsumesEachRecordOnce(ReferenceClient client)
+      throws IOException, InterruptedException {
     String servers = cluster.bootstrapServers();
     String topic = "by-" + client.name();
     cluster.createTopic(topic, 3);
 
     String group = "group-of-" + client.name();
     client.run("produce", servers, topic, Integer.toString(RECORDS));
-    String first = client.run("consume", servers, topic, group);
+    String firstOutput = client.run("consume", servers, topic, group);
     client.run("produce", servers, topic, "1");
-    String second = client.run("consume", servers, topic, group);
+    String secondOutput = client.run("consume", servers, topic, group);
 
-    assertThat(first.lines())
+    assertThat(firstOutput.lines())
         .containsExactlyInAnyOrderElementsOf(
             IntStream.range(0, RECORDS).mapToObj(i -> "k%1$d v%1$d h%1$d".formatted(i)).toList());
-    assertThat(second.strip()).isEqualTo("k0 v0 h0");
+    assertThat(secondOutput.strip()).isEqualTo("k0 v0 h0");
   }
 
   @Test
-  void aCurrentLibrdkafkaListsTopicsAndSubscribesByPattern()
+  void currentLibrdkafkaListsTopicsAndSubscribesByPattern()
       throws IOException, InterruptedException {
-    Judge client = Judge.confluentKafka();
+    ReferenceClient client = ReferenceClient.confluentKafka();
     String servers = cluster.bootstrapServers();
     cluster.createTopic("matched-1", 2);
     client.run("produce", servers, "matched-1", "1");
 
-    assertThat(client.run("topics", servers).lines()).contains("matched-1 2", COMPACTED + " 1");
+    assertThat(client.run("topics", servers).lines())
+        .contains("matched-1 2", COMPACTED_TOPIC + " 1");
     assertThat(client.run("consume", servers, "^matched-.*", "by-pattern").lines())
         .containsExactly("k0 v0 h0");
   }
 
-  /** In both cases kafkajs commits -2, which stands for the earliest offset. */
+  /** In both cases kafkajs commits -2, the sentinel for the earliest offset. */
   @Test
-  void kafkajsGoesOnBehindRetentionAndAfterAReset() throws IOException, InterruptedException {
-    Judge client = Judge.node("kafkajs");
+  void kafkajsResumesAtLogStartAfterOutOfRangeOffsetOrReset()
+      throws IOException, InterruptedException {
+    ReferenceClient client = ReferenceClient.node("kafkajs");
     String servers = cluster.bootstrapServers();
     cluster.createTopic("trimmed", 1);
     client.run("produce", servers, "trimmed", "10");
-    List<String> left = List.of("k6 v6 h6", "k7 v7 h7", "k8 v8 h8", "k9 v9 h9");
+    List<String> retained = List.of("k6 v6 h6", "k7 v7 h7", "k8 v8 h8", "k9 v9 h9");
 
     for (String step : List.of("lag", "rewind")) {
       client.run(step, servers, "trimmed", "slow");
-      String printed = client.run("consume", servers, "trimmed", "slow");
+      String output = client.run("consume", servers, "trimmed", "slow");
 
-      assertThat(printed.lines().filter(line -> line.startsWith("k"))).as(step).isEqualTo(left);
+      assertThat(output.lines().filter(line -> line.startsWith("k"))).as(step).isEqualTo(retained);
     }
   }
 
-  /** Publishes new values for a few keys, into segments so small that most are soon compacted. */
-  private static void publishAgainAndAgain() throws IOException, InterruptedException {
-    var topic = Api.object().put("name", COMPACTED).put("partitions", 1);
+  /** Updates a few keys repeatedly. The segments are small, so most of them are compacted soon. */
+  private static void populateCompactedTopic() throws IOException, InterruptedException {
+    var topic = Api.object().put("name", COMPACTED_TOPIC).put("partitions", 1);
     topic.put("cleanup_policy", "compact").put("segment_bytes", 1024);
-    // kafkajs reads no LZ4, which would be the usual compression.
+    // kafkajs supports only gzip without an additional codec package.
     cluster.api().post("/topic", topic.put("compression", "gzip")).expect(201);
-    for (int round = 0; round < ROUNDS; round++) {
-      var request = Api.object().put("topic", COMPACTED);
+    for (int update = 0; update < UPDATES_PER_KEY; update++) {
+      var request = Api.object().put("topic", COMPACTED_TOPIC);
       var events = request.putArray("events");
       for (int key = 0; key < KEYS; key++) {
-        var event = events.addObject().put("key", "k" + key).put("value_text", "v" + round);
+        var event = events.addObject().put("key", "k" + key).put("value_text", "v" + update);
         event.putObject("headers").put("h", "h" + key);
       }
       cluster.api().post("/events", request).expect(201);
@@ -122,64 +125,70 @@ class OtherLanguagesIT {
 
   @ParameterizedTest
   @MethodSource("clients")
-  void aCompactedTopicIsReadToItsEnd(Judge client) throws IOException, InterruptedException {
+  void clientReadsCompactedTopicToEnd(ReferenceClient client)
+      throws IOException, InterruptedException {
     Awaitility.await()
         .atMost(Duration.ofMinutes(1))
         .until(
             () -> {
-              var events = cluster.api().get("/events?partition=0&offset=0&topic=" + COMPACTED);
+              var events =
+                  cluster.api().get("/events?partition=0&offset=0&topic=" + COMPACTED_TOPIC);
               return events.expect(200).required("events").get(0).required("offset").asLong() > 0;
             });
 
-    List<String> read =
+    List<String> consumed =
         client
-            .run("consume", cluster.bootstrapServers(), COMPACTED, "newest-" + client.name())
+            .run("consume", cluster.bootstrapServers(), COMPACTED_TOPIC, "newest-" + client.name())
             .lines()
             .toList();
 
-    Map<String, String> newest = new HashMap<>();
-    read.forEach(line -> newest.put(line.split(" ", 2)[0], line));
-    assertThat(read).hasSizeBetween(KEYS, KEYS * ROUNDS - 1);
-    assertThat(newest)
+    Map<String, String> latestByKey = new HashMap<>();
+    consumed.forEach(line -> latestByKey.put(line.split(" ", 2)[0], line));
+    assertThat(consumed).hasSizeBetween(KEYS, KEYS * UPDATES_PER_KEY - 1);
+    assertThat(latestByKey)
         .isEqualTo(
             IntStream.range(0, KEYS)
                 .boxed()
                 .collect(
                     Collectors.toMap(
-                        key -> "k" + key, key -> "k%1$d v%2$d h%1$d".formatted(key, ROUNDS - 1))));
+                        key -> "k" + key,
+                        key -> "k%1$d v%2$d h%1$d".formatted(key, UPDATES_PER_KEY - 1))));
   }
 
   @Test
-  void aMemberThatStoodStillCannotCommitAnyMore() throws IOException, InterruptedException {
+  void rejectsCommitFromMemberWhoseSessionExpired() throws IOException, InterruptedException {
     String servers = cluster.bootstrapServers();
     cluster.createTopic("late", 1);
-    Judge.python("librdkafka").run("produce", servers, "late", "10");
-    Process late = Judge.python("kafka_python").start("late", servers, "late", "zombies");
-    BufferedReader printed = late.inputReader();
-    assertThat(printed.readLine()).isEqualTo("read");
-    signal("STOP", late);
+    ReferenceClient.python("librdkafka").run("produce", servers, "late", "10");
+    Process zombie =
+        ReferenceClient.python("kafka_python").start("late", servers, "late", "zombies");
+    BufferedReader output = zombie.inputReader();
+    assertThat(output.readLine()).isEqualTo("read");
+    signal("STOP", zombie);
 
-    // The group goes on once the session of the first member is over.
-    String read = Judge.python("librdkafka").run("consume", servers, "late", "zombies");
-    assertThat(read.lines()).hasSize(10);
-    signal("CONT", late);
-    late.outputWriter().append('\n').flush();
+    // The group rebalances once the stopped member's session expires.
+    String consumed =
+        ReferenceClient.python("librdkafka").run("consume", servers, "late", "zombies");
+    assertThat(consumed.lines()).hasSize(10);
+    signal("CONT", zombie);
+    zombie.outputWriter().append('\n').flush();
 
-    assertThat(printed.readLine()).isEqualTo("CommitFailedError");
+    assertThat(output.readLine()).isEqualTo("CommitFailedError");
     var offsets = cluster.api().get("/offset?topic=late&group=zombies").expect(200);
     assertThat(offsets.required("partitions").get(0).required("committed").asLong()).isEqualTo(10);
   }
 
   private static void signal(String name, Process process)
       throws IOException, InterruptedException {
-    int code = new ProcessBuilder("kill", "-" + name, "" + process.pid()).start().waitFor();
-    assertThat(code).isZero();
+    int exitCode = new ProcessBuilder("kill", "-" + name, "" + process.pid()).start().waitFor();
+    assertThat(exitCode).isZero();
   }
 
   @Test
-  void librdkafkaCommitsAndAbortsWithTheOlderProtocol() throws IOException, InterruptedException {
+  void librdkafkaCommitsAndAbortsWithOlderTransactionProtocol()
+      throws IOException, InterruptedException {
     cluster.createTopic("transacted", 1);
-    Judge.python("librdkafka").run("transact", cluster.bootstrapServers());
+    ReferenceClient.python("librdkafka").run("transact", cluster.bootstrapServers());
     assertThat(
             cluster
                 .api()

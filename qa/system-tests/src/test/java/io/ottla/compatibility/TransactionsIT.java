@@ -21,15 +21,18 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
-/** Kafka's own programs judge transactions, while they and the server are killed. */
+/**
+ * Verifies transactions with Kafka Streams and Kafka's TransactionalMessageCopier while the clients
+ * and the server are killed.
+ */
 @Timeout(1200)
 class TransactionsIT {
-  private static final Duration LIMIT = Duration.ofMinutes(3);
+  private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
   @TempDir private Path directory;
   @AutoClose private KafkaCluster cluster;
 
-  private Process program;
+  private Process clientProcess;
 
   @BeforeEach
   void start() throws Exception {
@@ -37,23 +40,23 @@ class TransactionsIT {
   }
 
   @AfterEach
-  void endProgram() {
-    Optional.ofNullable(program).ifPresent(Process::destroyForcibly);
+  void killClient() {
+    Optional.ofNullable(clientProcess).ifPresent(Process::destroyForcibly);
   }
 
   @Test
-  void aWordCountIsExactAfterTenKills() throws Exception {
+  void wordCountIsExactAfterTenKills() throws Exception {
     cluster.createTopic("text", 3);
     cluster.createTopic("counts", 1);
     cluster.createTopic("counts-by-day", 1);
-    AtomicInteger lines = new AtomicInteger();
+    AtomicInteger lineCount = new AtomicInteger();
     for (int kill = 0; kill < 10; kill++) {
-      int before = values("counts").size();
-      if (program == null || !program.isAlive()) {
+      int countBefore = readValues("counts").size();
+      if (clientProcess == null || !clientProcess.isAlive()) {
         startWordCount();
       }
       await()
-          .atMost(LIMIT)
+          .atMost(TIMEOUT)
           .pollInterval(Duration.ofMillis(30))
           .until(
               () -> {
@@ -61,17 +64,17 @@ class TransactionsIT {
                     .api()
                     .post("/events", Api.object().put("topic", "text").put("value", "be be"))
                     .expect(201);
-                lines.incrementAndGet();
-                return values("counts").size() > before + 1 && isOpen();
+                lineCount.incrementAndGet();
+                return readValues("counts").size() > countBefore + 1 && hasOpenTransaction();
               });
       if (kill % 2 == 0) {
-        program.destroyForcibly().waitFor();
+        clientProcess.destroyForcibly().waitFor();
       } else {
-        killServer();
+        killAndRestartServer();
       }
     }
     await()
-        .atMost(LIMIT)
+        .atMost(TIMEOUT)
         .untilAsserted(
             () -> {
               assertThat(
@@ -81,17 +84,17 @@ class TransactionsIT {
                           .expect(200)
                           .findValuesAsString("lag"))
                   .containsOnly("0");
-              assertThat(values("counts"))
+              assertThat(readValues("counts"))
                   .isSorted()
                   .doesNotHaveDuplicates()
-                  .endsWith(2 * lines.get());
+                  .endsWith(2 * lineCount.get());
             });
   }
 
   private void startWordCount() throws IOException {
-    program =
-        Judge.kafkaStreams("WordCount")
-            .startInto(
+    clientProcess =
+        ReferenceClient.kafkaStreams("WordCount")
+            .startWithLog(
                 directory.resolve("streams.log"),
                 cluster.bootstrapServers(),
                 directory.resolve("state").toString(),
@@ -99,16 +102,17 @@ class TransactionsIT {
   }
 
   @Test
-  void theCopierWithRandomAbortsCopiesEachRecordOnceAndInOrder() throws Exception {
+  void copierWithRandomAbortsCopiesEachRecordOnceInOrder() throws Exception {
     cluster.createTopic("in", 1);
     cluster.createTopic("out", 1);
     List<Integer> input = IntStream.range(0, 5000).boxed().toList();
     var events = Api.object().put("topic", "in");
     input.forEach(n -> events.withArrayProperty("events").addObject().put("value", n));
     cluster.api().post("/events", events).expect(201);
-    Judge copier = Judge.kafkaTool("4.4.0", "TransactionalMessageCopier");
-    // The copier asks for its offset before it fences its predecessor, and gives up after 60 s.
-    // So a killed one's transaction must time out sooner than that.
+    ReferenceClient copier = ReferenceClient.kafkaTool("4.4.0", "TransactionalMessageCopier");
+    // The copier fetches its committed offset before it fences the previous instance, and that
+    // fetch times out after 60 s. The transaction of a killed instance must therefore time out
+    // sooner.
     String[] arguments =
         ("--input-topic in --input-partition 0 --output-topic out --consumer-group g"
                 + " --transactional-id t --transaction-timeout 30000"
@@ -116,36 +120,41 @@ class TransactionsIT {
                 + cluster.bootstrapServers())
             .split(" ");
     for (int kill = 0; kill < 3; kill++) {
-      int before = values("out").size();
+      int countBefore = readValues("out").size();
       Path log = directory.resolve("copier.log");
-      program = copier.startInto(log, arguments);
-      await().atMost(LIMIT).until(() -> !program.isAlive() || values("out").size() > before);
-      assertThat(values("out")).as("after %s", Files.readString(log)).hasSizeGreaterThan(before);
-      program.destroyForcibly().waitFor();
+      clientProcess = copier.startWithLog(log, arguments);
+      await()
+          .atMost(TIMEOUT)
+          .until(() -> !clientProcess.isAlive() || readValues("out").size() > countBefore);
+      assertThat(readValues("out"))
+          .as("copier log: %s", Files.readString(log))
+          .hasSizeGreaterThan(countBefore);
+      clientProcess.destroyForcibly().waitFor();
     }
-    killServer();
+    killAndRestartServer();
     copier.run(arguments);
-    assertThat(values("out")).isEqualTo(input);
+    assertThat(readValues("out")).isEqualTo(input);
     assertThat(cluster.api().get("/topic/out").expect(200).at("/partitions/0/end_offset").asInt())
-        .as("with the aborted records")
+        .as("end offset, including aborted records")
         .isGreaterThan(input.size());
     assertThat(
-            Judge.kcat()
+            ReferenceClient.kcat()
                 .run("-b", cluster.bootstrapServers(), "-C", "-t", "out", "-e", "-q")
                 .lines()
                 .map(Integer::valueOf)
                 .toList())
         .isEqualTo(input);
-    assertThat(rowsOf("describe-producers --topic out --partition 0"))
+    assertThat(runTransactionsTool("describe-producers --topic out --partition 0"))
         .singleElement()
         .asString()
         .endsWith("None");
-    assertThat(rowsOf("find-hanging --topic out --max-transaction-timeout 0")).isEmpty();
+    assertThat(runTransactionsTool("find-hanging --topic out --max-transaction-timeout 0"))
+        .isEmpty();
   }
 
-  /** Returns the table of {@code kafka-transactions.sh} without its head. */
-  private List<String> rowsOf(String command) throws Exception {
-    return Judge.kafkaTool("4.4.0", "TransactionsCommand")
+  /** Runs {@code kafka-transactions.sh} and returns the rows of its table, without the header. */
+  private List<String> runTransactionsTool(String command) throws Exception {
+    return ReferenceClient.kafkaTool("4.4.0", "TransactionsCommand")
         .run(("--bootstrap-server " + cluster.bootstrapServers() + " " + command).split(" "))
         .lines()
         .skip(1)
@@ -153,19 +162,19 @@ class TransactionsIT {
         .toList();
   }
 
-  private void killServer() throws Exception {
+  private void killAndRestartServer() throws Exception {
     cluster.killAndRestart();
     await()
-        .atMost(LIMIT)
+        .atMost(TIMEOUT)
         .ignoreExceptions()
         .until(() -> cluster.api().get("/health/ready").status() == 200);
   }
 
-  private boolean isOpen() throws Exception {
+  private boolean hasOpenTransaction() throws Exception {
     return !cluster.api().get("/transaction").expect(200).required("transactions").isEmpty();
   }
 
-  private List<Integer> values(String topic) throws Exception {
+  private List<Integer> readValues(String topic) throws Exception {
     return cluster
         .api()
         .get("/events?partition=0&offset=0&max_events=10000&topic=" + topic)

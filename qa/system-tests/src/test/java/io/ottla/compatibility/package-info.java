@@ -1,5 +1,5 @@
 /**
- * Kafka's clients as judges: each runs as a process of its own against a server that is another
- * one.
+ * Compatibility tests against third-party Kafka clients and tools. The server and each client run
+ * in separate processes.
  */
 package io.ottla.compatibility;

@@ -7,29 +7,33 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Options that the server refuses: exit code 2, a sentence, nothing created. */
+/**
+ * Tests that invalid options make the server print an error and exit with code 2 without creating a
+ * data directory.
+ */
 class ArgumentsIT {
   @TempDir private Path directory;
 
   @Test
-  void anUnknownOptionStopsTheServer() throws IOException, InterruptedException {
-    assertRefused("--prot", "--prot", "8080");
+  void rejectsUnknownOption() throws IOException, InterruptedException {
+    assertRejected("--prot", "--prot", "8080");
   }
 
   @Test
-  void anAddressThatOthersCanReachStopsTheServer() throws IOException, InterruptedException {
-    assertRefused(
+  void rejectsNonLoopbackAddressWithoutTlsAndAuthentication()
+      throws IOException, InterruptedException {
+    assertRejected(
         "--tls-cert with --tls-key and --tokens (or --oidc-issuer, or --tls-client-ca) must be set",
         "--host",
         "0.0.0.0");
   }
 
-  private void assertRefused(String sentence, String... arguments)
+  private void assertRejected(String expectedMessage, String... arguments)
       throws IOException, InterruptedException {
-    TestServer.Ended ended = new TestServer(directory).runToItsEnd(arguments);
+    TestServer.ProcessResult result = new TestServer(directory).runUntilExit(arguments);
 
-    assertThat(ended.exitCode()).isEqualTo(2);
-    assertThat(ended.printed()).contains(sentence).doesNotContain("\tat ");
+    assertThat(result.exitCode()).isEqualTo(2);
+    assertThat(result.output()).contains(expectedMessage).doesNotContain("\tat ");
     assertThat(directory.resolve("ottla-data")).doesNotExist();
   }
 }

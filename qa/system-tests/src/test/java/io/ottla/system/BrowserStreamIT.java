@@ -22,12 +22,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
-/** A real browser's {@code EventSource} gets every event in order, whatever the server does. */
+/**
+ * Tests that a real browser's {@code EventSource} receives every event in order across server
+ * crashes.
+ */
 @Tag("slow")
 class BrowserStreamIT {
   private static final String TOPIC = "orders";
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
-  private static final String OPEN =
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final String OPEN_STREAM_SCRIPT =
       """
       window.got = [];
       window.opened = 0;
@@ -41,8 +44,11 @@ class BrowserStreamIT {
       };
       """;
 
-  /** Ready state 2 = the browser has given up. */
-  private static final String STATE =
+  /**
+   * Describes the stream for failure messages. Ready state 2 (CLOSED) means that the browser has
+   * stopped reconnecting.
+   */
+  private static final String STREAM_STATE_SCRIPT =
       "JSON.stringify({readyState: source.readyState, opened: opened, problems: problems})";
 
   private final History produced = new History();
@@ -53,13 +59,12 @@ class BrowserStreamIT {
   @TempDir private Path directory;
 
   @Test
-  void aBrowserMissesNothingWhenTheServerIsKilledAndStartedAgain()
-      throws IOException, InterruptedException {
+  void browserReceivesAllEventsAcrossServerKills() throws IOException, InterruptedException {
     Optional<Path> browser = Chromium.find();
     assumeThat(browser).as("no Chromium or Chrome on the PATH").isPresent();
     TestServer fixture = new TestServer(directory);
     int port = FreePorts.find(1).getFirst();
-    start(fixture, port);
+    startServer(fixture, port);
     api.post("/cluster", Api.object().put("name", "c1")).expect(201);
     api.post("/topic", Api.object().put("name", TOPIC)).expect(201);
     produce(500);
@@ -67,27 +72,27 @@ class BrowserStreamIT {
     try (Chromium chromium =
         Chromium.start(
             browser.get(), directory.resolve("profile"), server.url().resolve("/health/live"))) {
-      chromium.evaluate(OPEN);
+      chromium.evaluate(OPEN_STREAM_SCRIPT);
       awaitCount(chromium, 500);
       for (int kill = 1; kill <= 2; kill++) {
-        Writers writers = Writers.start(api, TOPIC, produced, counter, pace());
+        Writers writers = Writers.start(api, TOPIC, produced, counter, writeRate());
         awaitCount(chromium, produced.ackedCount() + 100);
         server.kill();
         writers.stop();
         api.close();
-        start(fixture, port);
+        startServer(fixture, port);
         produce(300);
-        awaitEverything(chromium);
+        awaitAllEvents(chromium);
       }
 
-      assertThat(produced.contradictions(got(chromium))).isEmpty();
+      assertThat(produced.findViolations(receivedEvents(chromium))).isEmpty();
       assertThat(chromium.evaluate("opened").asInt()).isGreaterThanOrEqualTo(3);
     }
   }
 
-  private void start(TestServer fixture, int port) throws IOException, InterruptedException {
+  private void startServer(TestServer fixture, int port) throws IOException, InterruptedException {
     server = fixture.start(port);
-    api = new Api(server.url(), PATIENCE);
+    api = new Api(server.url(), TIMEOUT);
     TestServer.awaitReady(server, api);
   }
 
@@ -95,42 +100,48 @@ class BrowserStreamIT {
     Writers.produce(api, TOPIC, produced, counter, events);
   }
 
-  private static Writers.Pace pace() {
-    return new Writers.Pace(2, Duration.ofMillis(10));
+  private static Writers.Rate writeRate() {
+    return new Writers.Rate(2, Duration.ofMillis(10));
   }
 
   private static void awaitCount(Chromium chromium, int count) {
     Awaitility.await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .pollInterval(Duration.ofMillis(50))
         .untilAsserted(
             () ->
                 assertThat(chromium.evaluate("got.length").asInt())
-                    .as("%s", chromium.evaluate(STATE))
+                    .as("%s", chromium.evaluate(STREAM_STATE_SCRIPT))
                     .isGreaterThanOrEqualTo(count));
   }
 
-  /** Its reconnects are its own: a few seconds after a failure. */
-  private void awaitEverything(Chromium chromium) throws IOException, InterruptedException {
-    long stored = 0;
+  /**
+   * Waits until the browser has received all stored events. It reconnects automatically a few
+   * seconds after a failure.
+   */
+  private void awaitAllEvents(Chromium chromium) throws IOException, InterruptedException {
+    long storedCount = 0;
     JsonNode topic = api.get("/topic/" + TOPIC).expect(200);
     for (JsonNode partition : topic.required("partitions")) {
-      stored += partition.required("end_offset").asLong();
+      storedCount += partition.required("end_offset").asLong();
     }
-    awaitCount(chromium, (int) stored);
+    awaitCount(chromium, (int) storedCount);
   }
 
-  /** In each partition every event must be the next: none twice, none out of order. */
-  private static Map<Integer, SortedMap<Long, String>> got(Chromium chromium)
+  /**
+   * Returns the received values by partition and offset, and asserts that each partition's offsets
+   * arrived consecutively.
+   */
+  private static Map<Integer, SortedMap<Long, String>> receivedEvents(Chromium chromium)
       throws IOException, InterruptedException {
-    Map<Integer, SortedMap<Long, String>> got = new TreeMap<>();
+    Map<Integer, SortedMap<Long, String>> received = new TreeMap<>();
     for (JsonNode event : chromium.evaluate("got")) {
       SortedMap<Long, String> values =
-          got.computeIfAbsent(event.required(0).asInt(), _ -> new TreeMap<>());
+          received.computeIfAbsent(event.required(0).asInt(), _ -> new TreeMap<>());
       long offset = event.required(1).asLong();
       assertThat(offset).isEqualTo(values.isEmpty() ? 0 : values.lastKey() + 1);
       values.put(offset, event.required(2).asString());
     }
-    return got;
+    return received;
   }
 }

@@ -22,9 +22,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
-/** What the settings of a file change in a running server, seen from outside. */
+/** Black-box tests of the configuration file and of {@code ottla config}. */
 class ConfigurationIT {
-  private static final Duration LONGEST = Duration.ofSeconds(20);
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   @TempDir private Path directory;
 
@@ -33,12 +33,12 @@ class ConfigurationIT {
     Files.createDirectories(file.getParent());
     Files.write(file, List.of(settings));
     return ServerProcess.start(
-        new TestServer(directory).command("--config", file.toString(), "--port", "0"), LONGEST);
+        new TestServer(directory).command("--config", file.toString(), "--port", "0"), TIMEOUT);
   }
 
   private static Socket connect(ServerProcess server) throws IOException {
     Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.url().getPort());
-    socket.setSoTimeout((int) LONGEST.toMillis());
+    socket.setSoTimeout((int) TIMEOUT.toMillis());
     return socket;
   }
 
@@ -46,8 +46,8 @@ class ConfigurationIT {
     socket.getOutputStream().write(request.getBytes(US_ASCII));
   }
 
-  /** Returns the first line of the answer. */
-  private static String status(Socket socket) throws IOException {
+  /** Reads the status line of an HTTP response. */
+  private static String readStatusLine(Socket socket) throws IOException {
     StringBuilder line = new StringBuilder();
     int next = socket.getInputStream().read();
     while (next >= 0 && next != '\r') {
@@ -64,7 +64,7 @@ class ConfigurationIT {
   }
 
   @Test
-  void eachLimitHoldsAndRequestsAreLoggedInTheirFile() throws Exception {
+  void enforcesConfiguredLimitsAndWritesAccessLog() throws Exception {
     try (ServerProcess server =
             start(
                 "data_dir: data",
@@ -81,12 +81,12 @@ class ConfigurationIT {
       api.post("/cluster", Api.object().put("name", "c").put("num_brokers", 1)).expect(201);
       api.post("/topic", Api.object().put("name", "t").put("partitions", 1)).expect(201);
 
-      JsonNode refused =
+      JsonNode error =
           api.post("/topic", Api.object().put("name", "u").put("partitions", 3)).expect(400);
-      assertThat(refused.path("detail").asString()).isEqualTo("partitions must be 1 to 2");
+      assertThat(error.path("detail").asString()).isEqualTo("partitions must be 1 to 2");
       api.post("/events?topic=t", "application/octet-stream", new byte[(1 << 20) + 1]).expect(413);
-      assertSlowClientsAreClosed(server);
-      assertAStalledReaderIsClosed(server, api);
+      assertSlowClientsTimeOut(server);
+      assertStalledReaderTimesOut(server, api);
 
       assertThat(accessLog())
           .anySatisfy(
@@ -104,19 +104,19 @@ class ConfigurationIT {
     }
   }
 
-  private static void assertSlowClientsAreClosed(ServerProcess server) throws IOException {
-    try (Socket halfRequest = connect(server);
+  private static void assertSlowClientsTimeOut(ServerProcess server) throws IOException {
+    try (Socket partialRequest = connect(server);
         Socket idle = connect(server)) {
-      send(halfRequest, "GET /health/live HTTP/1.1\r\nHost: localhost\r\n");
+      send(partialRequest, "GET /health/live HTTP/1.1\r\nHost: localhost\r\n");
       send(idle, "GET /health/live HTTP/1.0\r\nConnection: keep-alive\r\n\r\n");
 
-      assertThat(status(halfRequest)).contains("408");
-      assertThat(status(idle)).contains("200");
-      assertThat(idle.getInputStream().readAllBytes()).isNotEmpty(); // up to the end
+      assertThat(readStatusLine(partialRequest)).contains("408");
+      assertThat(readStatusLine(idle)).contains("200");
+      assertThat(idle.getInputStream().readAllBytes()).isNotEmpty(); // blocks until EOF
     }
   }
 
-  private void assertAStalledReaderIsClosed(ServerProcess server, Api api) throws Exception {
+  private void assertStalledReaderTimesOut(ServerProcess server, Api api) throws Exception {
     for (int i = 0; i < 12; i++) {
       api.post("/events?topic=t", "application/octet-stream", new byte[1_000_000]).expect(201);
     }
@@ -131,7 +131,7 @@ class ConfigurationIT {
           """);
 
       await()
-          .atMost(LONGEST)
+          .atMost(TIMEOUT)
           .untilAsserted(
               () ->
                   assertThat(accessLog())
@@ -140,54 +140,63 @@ class ConfigurationIT {
   }
 
   @Test
-  void furtherConnectionsWaitUntilOthersAreClosed() throws Exception {
+  void connectionOverLimitWaitsUntilAnotherCloses() throws Exception {
     try (ServerProcess server = start("limits:", "  connections: 1");
         Socket first = connect(server);
         Socket second = connect(server)) {
       send(first, "GET /health/live HTTP/1.1\r\nHost: localhost\r\n\r\n");
-      assertThat(status(first)).contains("200");
+      assertThat(readStatusLine(first)).contains("200");
       send(second, "GET /health/live HTTP/1.1\r\nHost: localhost\r\n\r\n");
       second.setSoTimeout(300);
-      assertThatThrownBy(() -> status(second)).isInstanceOf(SocketTimeoutException.class);
+      assertThatThrownBy(() -> readStatusLine(second)).isInstanceOf(SocketTimeoutException.class);
 
       first.shutdownOutput();
 
-      second.setSoTimeout((int) LONGEST.toMillis());
-      assertThat(status(second)).contains("200");
+      second.setSoTimeout((int) TIMEOUT.toMillis());
+      assertThat(readStatusLine(second)).contains("200");
     }
   }
 
   @Test
-  void anAddressWithAllItsConnectionsIsToldSo() throws Exception {
+  void rejectsConnectionOverPerAddressLimitWith429() throws Exception {
     try (ServerProcess server = start("limits:", "  connections_per_address: 1");
-        Socket first = firstServed(server)) {
+        Socket first = awaitConnection(server)) {
       try (Socket second = connect(server)) {
-        assertThat(status(second)).contains("429");
+        assertThat(readStatusLine(second)).contains("429");
       }
 
       first.shutdownOutput();
-      await().atMost(LONGEST).until(() -> isServed(server));
+      await().atMost(TIMEOUT).until(() -> canConnect(server));
     }
   }
 
-  /** The connection that found the server ready may still be closing, and count. */
-  private static Socket firstServed(ServerProcess server) {
-    return await().atMost(LONGEST).until(() -> served(server), Optional::isPresent).orElseThrow();
+  /**
+   * Retries until a connection is served. The connection of the readiness check may still be
+   * closing, and counts toward the limit until it is closed.
+   */
+  private static Socket awaitConnection(ServerProcess server) {
+    return await()
+        .atMost(TIMEOUT)
+        .until(() -> tryConnect(server), Optional::isPresent)
+        .orElseThrow();
   }
 
-  private static boolean isServed(ServerProcess server) throws IOException {
-    Optional<Socket> found = served(server);
-    if (found.isPresent()) {
-      found.get().close();
+  private static boolean canConnect(ServerProcess server) throws IOException {
+    Optional<Socket> socket = tryConnect(server);
+    if (socket.isPresent()) {
+      socket.get().close();
     }
-    return found.isPresent();
+    return socket.isPresent();
   }
 
-  /** Returns a connection on which a request was answered; empty if it was refused. */
-  private static Optional<Socket> served(ServerProcess server) throws IOException {
+  /**
+   * Opens a connection and sends a request. Returns the open socket, or empty if the request was
+   * rejected.
+   */
+  private static Optional<Socket> tryConnect(ServerProcess server) throws IOException {
     Socket socket = connect(server);
     send(socket, "GET /health/live HTTP/1.1\r\nHost: localhost\r\n\r\n");
-    if (status(socket).contains("200")) {
+    if (readStatusLine(socket).contains("200")) {
       return Optional.of(socket);
     }
     socket.close();
@@ -195,15 +204,15 @@ class ConfigurationIT {
   }
 
   @Test
-  void mistakesAreToldAtOnceWithExitCodeTwo() throws Exception {
+  void reportsAllConfigErrorsTogetherWithExitCodeTwo() throws Exception {
     Path file = Files.writeString(directory.resolve("o.yaml"), "prot: 1\nmemory: 2\nhost: [a]\n");
 
-    for (var ended :
+    for (var result :
         List.of(
-            new TestServer(directory).runToItsEnd("--config", file.toString()),
+            new TestServer(directory).runUntilExit("--config", file.toString()),
             new TestServer(directory).config("--config", file.toString()))) {
-      assertThat(ended.exitCode()).isEqualTo(2);
-      assertThat(ended.printed())
+      assertThat(result.exitCode()).isEqualTo(2);
+      assertThat(result.output())
           .contains(
               "o.yaml:1: there is no setting prot; did you mean port?",
               "o.yaml:2: memory must be a size",
@@ -214,22 +223,22 @@ class ConfigurationIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"--tokens=no.json", "--tls-cert=no.pem --tls-key=no.pem"})
-  void configReadsTheFilesThatAStartReads(String options) throws Exception {
+  void configCommandValidatesTokenAndTlsFiles(String options) throws Exception {
     String[] arguments = options.split(" ", -1);
 
-    TestServer.Ended ended = new TestServer(directory).config(arguments);
+    TestServer.ProcessResult result = new TestServer(directory).config(arguments);
 
-    assertThat(ended.exitCode()).isEqualTo(2);
-    assertThat(ended.printed()).startsWith("ottla: ").contains("no.").doesNotContain("\tat ");
-    assertThat(new TestServer(directory).runToItsEnd(arguments).exitCode()).isEqualTo(1);
+    assertThat(result.exitCode()).isEqualTo(2);
+    assertThat(result.output()).startsWith("ottla: ").contains("no.").doesNotContain("\tat ");
+    assertThat(new TestServer(directory).runUntilExit(arguments).exitCode()).isEqualTo(1);
   }
 
   @Test
-  void configPrintsWhatHoldsAndWhereItComesFrom() throws Exception {
-    TestServer.Ended ended = new TestServer(directory).config("--port", "9");
+  void configCommandPrintsEffectiveValuesAndTheirSources() throws Exception {
+    TestServer.ProcessResult result = new TestServer(directory).config("--port", "9");
 
-    assertThat(ended.exitCode()).isZero();
-    assertThat(ended.printed())
+    assertThat(result.exitCode()).isZero();
+    assertThat(result.output())
         .containsPattern("(?m)^port: 9 +# --port$")
         .containsPattern("(?m)^host: 127.0.0.1 +# default$");
     assertThat(directory.resolve("ottla-data")).doesNotExist();

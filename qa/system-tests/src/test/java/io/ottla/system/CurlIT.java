@@ -13,7 +13,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
-/** The five requests that Ottla was asked for, as a person types them. */
+/**
+ * Tests the five basic requests with plain curl commands: create a cluster, create a topic,
+ * publish, poll and commit.
+ */
 class CurlIT {
   @AutoClose private ServerProcess server;
 
@@ -25,7 +28,7 @@ class CurlIT {
   }
 
   @Test
-  void theFiveRequestsWorkAsTyped() throws IOException, InterruptedException {
+  void basicRequestsWorkWithPlainCurl() throws IOException, InterruptedException {
     JsonNode cluster = curl("POST", "/cluster", "{\"name\": \"c1\"}");
     assertThat(cluster.required("brokers").size()).isEqualTo(3);
     assertThat(directory.resolve("data").resolve("c1")).isDirectory();
@@ -42,13 +45,13 @@ class CurlIT {
 
     JsonNode poll = curl("GET", "/events", "{\"topic\": \"liked\"}");
     assertThat(poll.required("events").size()).isEqualTo(1);
-    JsonNode read = poll.required("events").required(0);
-    assertThat(read.required("key").asString()).isEqualTo("u42");
-    assertThat(read.required("value")).isEqualTo(Api.parse("{\"post\": 99}"));
-    assertThat(read.required("offset")).isEqualTo(event.required("offset"));
+    JsonNode polledEvent = poll.required("events").required(0);
+    assertThat(polledEvent.required("key").asString()).isEqualTo("u42");
+    assertThat(polledEvent.required("value")).isEqualTo(Api.parse("{\"post\": 99}"));
+    assertThat(polledEvent.required("offset")).isEqualTo(event.required("offset"));
 
-    long consumer = poll.required("consumer_id").asLong();
-    JsonNode commit = curl("POST", "/offset", "{\"consumer_id\": " + consumer + "}");
+    long consumerId = poll.required("consumer_id").asLong();
+    JsonNode commit = curl("POST", "/offset", "{\"consumer_id\": " + consumerId + "}");
     int partition = event.required("partition").asInt();
     assertThat(commit.required("committed"))
         .filteredOn(row -> row.required("partition").asInt() == partition)
@@ -58,7 +61,7 @@ class CurlIT {
   }
 
   @Test
-  void aClusterIsMadeAsItsFieldsSay() throws IOException, InterruptedException {
+  void createsClusterWithRequestedSettings() throws IOException, InterruptedException {
     JsonNode cluster =
         curl(
             "POST",
@@ -80,10 +83,10 @@ class CurlIT {
                 "curl", "-sS", "-X", method, server.url().resolve(path).toString(), "-d", body)
             .redirectError(ProcessBuilder.Redirect.INHERIT)
             .start();
-    String answer = new String(curl.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    String response = new String(curl.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     assertThat(curl.waitFor()).isZero();
-    JsonNode json = Api.parse(answer);
-    assertThat(json.has("code")).as(answer).isFalse();
+    JsonNode json = Api.parse(response);
+    assertThat(json.has("code")).as(response).isFalse();
     return json;
   }
 }

@@ -9,48 +9,56 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** What writers were told, to be compared with what is read at the end. Thread-safe. */
+/**
+ * Records the outcome of each write, for comparison with the events read at the end of a test. Each
+ * write must have a unique value. Thread-safe.
+ */
 public final class History {
-  /** Where an event is. */
-  public record Place(int partition, long offset) {}
+  /** The position of an event in its topic. */
+  public record Position(int partition, long offset) {}
 
-  private final Map<String, Place> acked = new ConcurrentHashMap<>();
-  private final Set<String> refused = ConcurrentHashMap.newKeySet();
+  private final Map<String, Position> acked = new ConcurrentHashMap<>();
+  private final Set<String> rejected = ConcurrentHashMap.newKeySet();
   private final Set<String> unknown = ConcurrentHashMap.newKeySet();
 
-  public void acked(String value, int partition, long offset) {
-    acked.put(value, new Place(partition, offset));
+  public void recordAcked(String value, int partition, long offset) {
+    acked.put(value, new Position(partition, offset));
   }
 
-  /** Certainly not appended. */
-  public void refused(String value) {
-    refused.add(value);
+  /** Records a write that was definitely not appended. */
+  public void recordRejected(String value) {
+    rejected.add(value);
   }
 
-  /** May have been appended. */
-  public void unknown(String value) {
+  /** Records a write that may or may not have been appended. */
+  public void recordUnknown(String value) {
     unknown.add(value);
   }
 
-  /** Where the acknowledged values are. */
-  public Map<String, Place> acked() {
+  /** Returns a snapshot of the acknowledged values and their positions. */
+  public Map<String, Position> acked() {
     return Map.copyOf(acked);
   }
 
-  /** What is wrong with a value's being read there, if anything. */
-  public Optional<String> complaint(String value, Place place) {
-    Place told = acked.get(value);
-    if (told != null) {
-      return told.equals(place)
+  /**
+   * Checks a value that was read at the given position against the outcome of its write.
+   *
+   * @return a description of the violation, or empty if the read is valid
+   */
+  public Optional<String> checkRead(String value, Position position) {
+    Position ackedAt = acked.get(value);
+    if (ackedAt != null) {
+      return ackedAt.equals(position)
           ? Optional.empty()
-          : Optional.of("inconsistent offset: " + value + " acked at " + told + ", is at " + place);
+          : Optional.of(
+              "inconsistent offset: " + value + " acked at " + ackedAt + ", read at " + position);
     }
-    if (refused.contains(value)) {
-      return Optional.of("aborted read: " + value + " at " + place);
+    if (rejected.contains(value)) {
+      return Optional.of("aborted read: " + value + " at " + position);
     }
     return unknown.contains(value)
         ? Optional.empty()
-        : Optional.of("phantom: " + value + " at " + place);
+        : Optional.of("phantom: " + value + " at " + position);
   }
 
   public int ackedCount() {
@@ -61,38 +69,56 @@ public final class History {
     return unknown.size();
   }
 
-  /** Every way in which what was read contradicts what was told. */
-  public List<String> contradictions(Map<Integer, SortedMap<Long, String>> readByPartition) {
-    List<String> found = new ArrayList<>();
-    Map<String, Place> read = new HashMap<>();
+  /**
+   * Checks a topic's contents for gaps, duplicates, lost writes, and values that were rejected or
+   * never written.
+   *
+   * @param readByPartition all values in the topic, by partition and offset
+   * @return a description of each violation; empty if there are none
+   */
+  public List<String> findViolations(Map<Integer, SortedMap<Long, String>> readByPartition) {
+    List<String> violations = new ArrayList<>();
+    Map<String, Position> readPositions = new HashMap<>();
     readByPartition.forEach(
         (partition, values) -> {
-          long expected = values.isEmpty() ? 0 : values.firstKey();
+          long expectedOffset = values.isEmpty() ? 0 : values.firstKey();
           for (var entry : values.entrySet()) {
-            if (entry.getKey() != expected) {
-              found.add(
-                  "gap: partition " + partition + ", " + entry.getKey() + " after " + expected);
+            if (entry.getKey() != expectedOffset) {
+              violations.add(
+                  "gap: partition "
+                      + partition
+                      + ", "
+                      + entry.getKey()
+                      + " read instead of offset "
+                      + expectedOffset);
             }
-            expected = entry.getKey() + 1;
-            Place place = new Place(partition, entry.getKey());
-            Place other = read.put(entry.getValue(), place);
-            if (other != null) {
-              found.add("duplicate: " + entry.getValue() + " at " + other + " and at " + place);
+            expectedOffset = entry.getKey() + 1;
+            Position position = new Position(partition, entry.getKey());
+            Position previous = readPositions.put(entry.getValue(), position);
+            if (previous != null) {
+              violations.add(
+                  "duplicate: " + entry.getValue() + " at " + previous + " and at " + position);
             }
           }
         });
     acked.forEach(
-        (value, place) -> {
-          if (!place.equals(read.get(value))) {
-            found.add("lost write: " + value + " acked at " + place + ", is at " + read.get(value));
+        (value, position) -> {
+          if (!position.equals(readPositions.get(value))) {
+            violations.add(
+                "lost write: "
+                    + value
+                    + " acked at "
+                    + position
+                    + ", read at "
+                    + readPositions.get(value));
           }
         });
-    read.forEach(
-        (value, place) -> {
+    readPositions.forEach(
+        (value, position) -> {
           if (!acked.containsKey(value)) {
-            complaint(value, place).ifPresent(found::add);
+            checkRead(value, position).ifPresent(violations::add);
           }
         });
-    return found;
+    return violations;
   }
 }

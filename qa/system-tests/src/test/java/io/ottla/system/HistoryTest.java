@@ -7,39 +7,42 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** A checker that has never gone red proves nothing. */
+/** Tests that {@link History} detects the anomalies that the system tests rely on it to find. */
 class HistoryTest {
   private final History history = new History();
 
   HistoryTest() {
-    history.acked("a", 0, 0);
-    history.acked("b", 0, 1);
-    history.unknown("c");
-    history.refused("d");
+    history.recordAcked("a", 0, 0);
+    history.recordAcked("b", 0, 1);
+    history.recordUnknown("c");
+    history.recordRejected("d");
   }
 
   @Test
-  void acceptsWhatWasTold() {
-    assertThat(history.contradictions(read(Map.of(0L, "a", 1L, "b")))).isEmpty();
-    assertThat(history.contradictions(read(Map.of(0L, "a", 1L, "b", 2L, "c")))).isEmpty();
+  void acceptsReadsConsistentWithWriteOutcomes() {
+    assertThat(history.findViolations(singlePartition(Map.of(0L, "a", 1L, "b")))).isEmpty();
+    assertThat(history.findViolations(singlePartition(Map.of(0L, "a", 1L, "b", 2L, "c"))))
+        .isEmpty();
   }
 
   @Test
-  void convictsEveryAnomaly() {
-    assertThat(only(Map.of(0L, "a"))).startsWith("lost write: b");
-    assertThat(only(Map.of(0L, "a", 1L, "b", 2L, "c", 3L, "c"))).startsWith("duplicate: c");
-    assertThat(only(Map.of(0L, "a", 1L, "b", 2L, "d"))).startsWith("aborted read: d");
-    assertThat(only(Map.of(0L, "a", 1L, "b", 2L, "e"))).startsWith("phantom: e");
-    assertThat(only(Map.of(0L, "a", 1L, "b", 3L, "c"))).startsWith("gap: partition 0, 3");
+  void detectsEachKindOfAnomaly() {
+    assertThat(singleViolation(Map.of(0L, "a"))).startsWith("lost write: b");
+    assertThat(singleViolation(Map.of(0L, "a", 1L, "b", 2L, "c", 3L, "c")))
+        .startsWith("duplicate: c");
+    assertThat(singleViolation(Map.of(0L, "a", 1L, "b", 2L, "d"))).startsWith("aborted read: d");
+    assertThat(singleViolation(Map.of(0L, "a", 1L, "b", 2L, "e"))).startsWith("phantom: e");
+    assertThat(singleViolation(Map.of(0L, "a", 1L, "b", 3L, "c")))
+        .startsWith("gap: partition 0, 3");
   }
 
-  private String only(Map<Long, String> values) {
-    var found = history.contradictions(read(values));
-    assertThat(found).hasSize(1);
-    return found.getFirst();
+  private String singleViolation(Map<Long, String> values) {
+    var violations = history.findViolations(singlePartition(values));
+    assertThat(violations).hasSize(1);
+    return violations.getFirst();
   }
 
-  private static Map<Integer, SortedMap<Long, String>> read(Map<Long, String> values) {
+  private static Map<Integer, SortedMap<Long, String>> singlePartition(Map<Long, String> values) {
     return Map.of(0, new TreeMap<>(values));
   }
 }

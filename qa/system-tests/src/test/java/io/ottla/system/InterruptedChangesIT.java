@@ -28,191 +28,206 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Changes of several steps on three processes, whose leading one is killed at any moment. Each
- * change ends whole or not at all, and an answer of success is true.
+ * Kills the controller of a three-node deployment during multi-step administrative operations. Each
+ * operation must be atomic, and must have taken effect if it returned success.
  *
- * <p>The kills of the rounds are spread over the time that the change takes when it is left alone.
- * {@code -Dottla.rounds} says how many there are, and {@code -Dottla.seed} repeats their moments.
+ * <p>The kill times of the rounds are distributed over the operation's normal duration. {@code
+ * -Dottla.rounds} sets the number of kills, and {@code -Dottla.seed} reproduces their timing.
  */
 @Timeout(value = 1, unit = TimeUnit.HOURS)
 @Tag("slow")
 class InterruptedChangesIT {
   private static final int ROUNDS = Integer.getInteger("ottla.rounds", 2);
   private static final long SEED = Long.getLong("ottla.seed", System.nanoTime());
-  private static final List<Integer> ALL = List.of(1, 2, 3);
-  private static final Duration LONG = Duration.ofMinutes(2);
+  private static final List<Integer> NODE_IDS = List.of(1, 2, 3);
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final int EVENTS = 900;
-  private static final int NO_ANSWER = 0;
+  private static final int NO_RESPONSE = 0;
 
   @TempDir private static Path directory;
   @AutoClose private static LocalNodes nodes;
 
   private final Random random = new Random(SEED);
-  private long undisturbedNanos;
+  private long baselineNanos;
 
   private interface Request {
     Reply send(Api api) throws IOException, InterruptedException;
   }
 
   @BeforeAll
-  static void threeNodes() throws IOException, InterruptedException {
+  static void startNodes() throws IOException, InterruptedException {
     System.out.println("seed " + SEED);
-    List<ServerProcess.Command> alone = new ArrayList<>();
-    for (int id : ALL) {
-      Path home = Files.createDirectory(directory.resolve("node-" + id));
-      alone.add(
-          new TestServer(home)
-              .command("--port", "0", "--kafka-port", "off", "--data-dir", data(id).toString()));
+    List<ServerProcess.Command> commands = new ArrayList<>();
+    for (int id : NODE_IDS) {
+      Path nodeDirectory = Files.createDirectory(directory.resolve("node-" + id));
+      commands.add(
+          new TestServer(nodeDirectory)
+              .command(
+                  "--port",
+                  "0",
+                  "--kafka-port",
+                  "off",
+                  "--data-dir",
+                  dataDirectory(id).toString()));
     }
-    nodes = LocalNodes.start(alone, LONG);
+    nodes = LocalNodes.start(commands, TIMEOUT);
   }
 
-  private static Path data(int node) {
+  private static Path dataDirectory(int node) {
     return directory.resolve("node-" + node).resolve("data");
   }
 
-  private static Reply ask(int node, Request request) throws IOException, InterruptedException {
-    try (Api api = new Api(nodes.node(node).url(), LONG)) {
+  private static Reply sendTo(int node, Request request) throws IOException, InterruptedException {
+    try (Api api = new Api(nodes.node(node).url(), TIMEOUT)) {
       return request.send(api);
     }
   }
 
-  /** Repeats a request for as long as the answer says that this may help. */
-  private static Reply ask(Request request) {
-    return await().atMost(LONG).until(() -> ask(1, request), reply -> reply.status() != 503);
+  /** Sends a request to node 1, retrying while the status is 503. */
+  private static Reply sendWithRetries(Request request) {
+    return await().atMost(TIMEOUT).until(() -> sendTo(1, request), reply -> reply.status() != 503);
   }
 
   private static void awaitReady() {
-    for (int node : ALL) {
-      await().atMost(LONG).until(() -> ask(node, api -> api.get("/health/ready")).status() == 200);
+    for (int node : NODE_IDS) {
+      await()
+          .atMost(TIMEOUT)
+          .until(() -> sendTo(node, api -> api.get("/health/ready")).status() == 200);
     }
   }
 
-  private static int leading() throws IOException {
+  private static int findController() throws IOException {
     awaitReady();
-    for (JsonNode node : ask(api -> api.get("/node")).expect(200).required("nodes")) {
+    for (JsonNode node : sendWithRetries(api -> api.get("/node")).expect(200).required("nodes")) {
       if (node.required("leading").asBoolean()) {
         return node.required("id").asInt();
       }
     }
-    throw new IOException("no node leads");
+    throw new IOException("no controller is elected");
   }
 
   /**
-   * Sends a request to the leading node, and returns its status. Round 0 measures its time. In the
-   * others the node is killed meanwhile, and started again.
+   * Sends a request to the controller. Round 0 only measures its duration. Later rounds kill the
+   * controller partway through that duration and restart it.
+   *
+   * @return the HTTP status, or {@link #NO_RESPONSE} if the connection failed
    */
-  private int interrupted(int round, Request request) throws Exception {
-    int leading = leading();
+  private int sendAndKillController(int round, Request request) throws Exception {
+    int controller = findController();
     FutureTask<Integer> status =
         new FutureTask<>(
             () -> {
               try {
-                return ask(leading, request).status();
+                return sendTo(controller, request).status();
               } catch (IOException e) {
-                return NO_ANSWER;
+                return NO_RESPONSE;
               }
             });
     long startNanos = System.nanoTime();
     Thread.startVirtualThread(status);
     if (round == 0) {
       assertThat(status.get()).isBetween(200, 299);
-      undisturbedNanos = System.nanoTime() - startNanos;
+      baselineNanos = System.nanoTime() - startNanos;
     } else {
-      double part = (round - random.nextDouble()) / ROUNDS;
-      LoadPause.pause(Duration.ofNanos((long) (part * undisturbedNanos)));
-      nodes.node(leading).kill();
-      System.out.printf("killed at %.2f of its time: status %d%n", part, status.get());
-      nodes.restart(leading);
+      double fraction = (round - random.nextDouble()) / ROUNDS;
+      LoadPause.pause(Duration.ofNanos((long) (fraction * baselineNanos)));
+      nodes.node(controller).kill();
+      System.out.printf(
+          "controller killed: fractionOfDuration=%.2f status=%d%n", fraction, status.get());
+      nodes.restart(controller);
     }
     awaitReady();
     return status.get();
   }
 
-  private static Request creation(String cluster) {
+  private static Request createClusterRequest(String cluster) {
     return api -> api.post("/cluster", Api.object().put("name", cluster));
   }
 
-  /** Gives a cluster the topic t with its events. */
-  private static void fill(String cluster) throws IOException {
+  /** Creates topic {@code t} in the cluster and publishes {@link #EVENTS} events to it. */
+  private static void populate(String cluster) throws IOException {
     var topic = Api.object().put("cluster", cluster).put("name", "t");
-    assertThat(ask(api -> api.post("/topic", topic)).status()).isIn(201, 409);
+    assertThat(sendWithRetries(api -> api.post("/topic", topic)).status()).isIn(201, 409);
     byte[] lines = "{\"value\":1}\n".repeat(EVENTS).getBytes(UTF_8);
-    String upload = "/events?topic=t&cluster=" + cluster;
-    ask(api -> api.post(upload, "application/x-ndjson", lines)).expect(201);
+    String uploadPath = "/events?topic=t&cluster=" + cluster;
+    sendWithRetries(api -> api.post(uploadPath, "application/x-ndjson", lines)).expect(201);
   }
 
-  private static Reply describe(String cluster, String topic) {
-    return ask(api -> api.get("/topic/" + topic + "?cluster=" + cluster));
+  private static Reply describeTopic(String cluster, String topic) {
+    return sendWithRetries(api -> api.get("/topic/" + topic + "?cluster=" + cluster));
   }
 
-  private static long events(String cluster, String topic) throws IOException {
-    JsonNode partitions = describe(cluster, topic).expect(200).required("partitions");
-    return partitions.valueStream().mapToLong(one -> one.required("end_offset").asLong()).sum();
+  private static long eventCount(String cluster, String topic) throws IOException {
+    JsonNode partitions = describeTopic(cluster, topic).expect(200).required("partitions");
+    return partitions
+        .valueStream()
+        .mapToLong(partition -> partition.required("end_offset").asLong())
+        .sum();
   }
 
-  private static void remove(String cluster) {
-    assertThat(ask(api -> api.delete("/cluster/" + cluster)).status()).isIn(204, 404);
-    awaitGone(cluster);
+  private static void deleteCluster(String cluster) {
+    assertThat(sendWithRetries(api -> api.delete("/cluster/" + cluster)).status()).isIn(204, 404);
+    awaitDirectoriesDeleted(cluster);
   }
 
-  private static void awaitGone(String cluster) {
-    for (int node : ALL) {
-      await().atMost(LONG).until(() -> Files.notExists(data(node).resolve(cluster)));
+  private static void awaitDirectoriesDeleted(String cluster) {
+    for (int node : NODE_IDS) {
+      await().atMost(TIMEOUT).until(() -> Files.notExists(dataDirectory(node).resolve(cluster)));
     }
   }
 
   @Test
-  void aClusterIsCreatedWholeOrNotAtAll() throws Exception {
+  void clusterCreationIsAtomic() throws Exception {
     for (int round = 0; round <= ROUNDS; round++) {
-      int status = interrupted(round, creation("made"));
+      int status = sendAndKillController(round, createClusterRequest("made"));
 
-      int again = ask(creation("made")).status();
-      assertThat(again).isIn(status == 201 ? List.of(409) : List.of(201, 409));
-      fill("made");
-      assertThat(events("made", "t")).isEqualTo(EVENTS);
-      remove("made");
+      int retryStatus = sendWithRetries(createClusterRequest("made")).status();
+      assertThat(retryStatus).isIn(status == 201 ? List.of(409) : List.of(201, 409));
+      populate("made");
+      assertThat(eventCount("made", "t")).isEqualTo(EVENTS);
+      deleteCluster("made");
     }
   }
 
   @Test
-  void aClusterIsDeletedOnAllNodesOrOnNone() throws Exception {
+  void clusterIsDeletedOnAllNodesOrNone() throws Exception {
     for (int round = 0; round <= ROUNDS; round++) {
-      ask(creation("gone")).expect(201);
-      fill("gone");
+      sendWithRetries(createClusterRequest("gone")).expect(201);
+      populate("gone");
 
-      int status = interrupted(round, api -> api.delete("/cluster/gone"));
+      int status = sendAndKillController(round, api -> api.delete("/cluster/gone"));
 
-      if (status == 204 || describe("gone", "t").status() == 404) {
-        awaitGone("gone");
-        ask(api -> api.get("/cluster/gone")).expect(404);
+      if (status == 204 || describeTopic("gone", "t").status() == 404) {
+        awaitDirectoriesDeleted("gone");
+        sendWithRetries(api -> api.get("/cluster/gone")).expect(404);
       } else {
-        assertThat(events("gone", "t")).isEqualTo(EVENTS);
-        remove("gone");
+        assertThat(eventCount("gone", "t")).isEqualTo(EVENTS);
+        deleteCluster("gone");
       }
     }
   }
 
   @Test
-  void aRestoredTopicHasAllItsEventsOrIsNotThere() throws Exception {
-    ask(creation("saved")).expect(201);
-    fill("saved");
+  void restoredTopicIsCompleteOrAbsent() throws Exception {
+    sendWithRetries(createClusterRequest("saved")).expect(201);
+    populate("saved");
     byte[] backup;
     try (InputStream in =
         nodes.node(1).url().resolve("/cluster/saved/backup").toURL().openStream()) {
       backup = in.readAllBytes();
     }
     for (int round = 0; round <= ROUNDS; round++) {
-      String copy = "copy-" + round;
-      Request restore = api -> api.post("/restore?as=" + copy, "application/x-tar", backup);
+      String restoredTopic = "copy-" + round;
+      Request restore =
+          api -> api.post("/restore?as=" + restoredTopic, "application/x-tar", backup);
 
-      int status = interrupted(round, restore);
+      int status = sendAndKillController(round, restore);
 
-      if (status != 201 && describe("saved", copy).status() == 404) {
-        ask(restore).expect(201);
+      if (status != 201 && describeTopic("saved", restoredTopic).status() == 404) {
+        sendWithRetries(restore).expect(201);
       }
-      assertThat(events("saved", copy)).isEqualTo(EVENTS);
+      assertThat(eventCount("saved", restoredTopic)).isEqualTo(EVENTS);
     }
-    remove("saved");
+    deleteCluster("saved");
   }
 }

@@ -22,8 +22,11 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 import tools.jackson.databind.JsonNode;
 
-/** {@code kill -9} under load, again and again, on the same data directory. */
-@Isolated("it measures how long something takes")
+/**
+ * Repeatedly kills a server under load with {@code kill -9} and restarts it on the same data
+ * directory.
+ */
+@Isolated("timing-sensitive")
 class KillIT {
   private static final int KILLS = 3;
   private static final String TOPIC = "orders";
@@ -37,11 +40,11 @@ class KillIT {
   @TempDir private Path directory;
 
   @Test
-  void nothingAcknowledgedIsLostOrDoubledByKills() throws IOException, InterruptedException {
+  void killsNeitherLoseNorDuplicateAcknowledgedWrites() throws IOException, InterruptedException {
     TestServer fixture = new TestServer(directory);
     List<Duration> readyTimes = new ArrayList<>();
     Map<Integer, Long> committed = Map.of();
-    long consumer = -1;
+    long consumerId = -1;
 
     server = fixture.start();
     try (Api api = api()) {
@@ -52,10 +55,10 @@ class KillIT {
       try (Api api = api()) {
         Writers writers = Writers.start(api, TOPIC, history, counter);
         awaitAcks(200 + random.nextInt(1_500));
-        String polling = "/events?topic=" + TOPIC + consumerQuery(consumer);
-        JsonNode poll = onceLed(() -> api.get(polling));
-        consumer = poll.required("consumer_id").asLong();
-        committed = commit(api, consumer, poll.required("cursor").asString());
+        String pollPath = "/events?topic=" + TOPIC + consumerQuery(consumerId);
+        JsonNode poll = sendWithRetries(() -> api.get(pollPath));
+        consumerId = poll.required("consumer_id").asLong();
+        committed = commit(api, consumerId, poll.required("cursor").asString());
         awaitAcks(200 + random.nextInt(1_500));
         server.kill();
         writers.stop();
@@ -63,13 +66,15 @@ class KillIT {
       server = fixture.start();
       try (Api api = api()) {
         readyTimes.add(TestServer.awaitReady(server, api));
-        assertThat(committed(api, consumer)).as("commits, seed %d", seed).isEqualTo(committed);
+        assertThat(committedOffsets(api, consumerId))
+            .as("committed offsets, seed %d", seed)
+            .isEqualTo(committed);
       }
     }
 
     try (Api api = api()) {
-      var read = TopicReader.readAll(api, TOPIC);
-      assertThat(history.contradictions(read)).as("anomalies, seed %d", seed).isEmpty();
+      var contents = TopicReader.readAll(api, TOPIC);
+      assertThat(history.findViolations(contents)).as("anomalies, seed %d", seed).isEmpty();
       awaitIdenticalReplicas(api, fixture.dataDirectory());
     }
     System.out.printf(
@@ -81,47 +86,54 @@ class KillIT {
     return new Api(server.url(), Duration.ofSeconds(20));
   }
 
-  private static String consumerQuery(long consumer) {
-    return "&auto_commit=false&max_events=1000" + (consumer < 0 ? "" : "&consumer_id=" + consumer);
+  private static String consumerQuery(long consumerId) {
+    return "&auto_commit=false&max_events=1000"
+        + (consumerId < 0 ? "" : "&consumer_id=" + consumerId);
   }
 
-  /** While leadership goes back to the preferred brokers the answer may be 503: ask again. */
-  private static JsonNode onceLed(Callable<Api.Reply> request) {
+  /**
+   * Retries a request while the status is 503, which can occur while leadership returns to the
+   * preferred leaders.
+   */
+  private static JsonNode sendWithRetries(Callable<Api.Reply> request) {
     Api.Reply reply =
         Awaitility.await()
             .atMost(Duration.ofSeconds(10))
             .pollInterval(Duration.ofMillis(20))
-            .until(request, answer -> answer.status() != 503);
+            .until(request, response -> response.status() != 503);
     assertThat(reply.status()).as(reply.body().toString()).isEqualTo(200);
     return reply.body();
   }
 
-  /** So many more than now. */
-  private void awaitAcks(int more) {
-    int wanted = history.ackedCount() + more;
+  /** Waits until the given number of additional events is acknowledged. */
+  private void awaitAcks(int count) {
+    int target = history.ackedCount() + count;
     Awaitility.await()
         .atMost(Duration.ofSeconds(30))
         .pollInterval(Duration.ofMillis(5))
-        .until(() -> history.ackedCount() >= wanted);
+        .until(() -> history.ackedCount() >= target);
   }
 
-  /** By cursor, as the coordinator may have moved since the poll and forgotten the position. */
-  private static Map<Integer, Long> commit(Api api, long consumer, String cursor) {
-    var request = Api.object().put("consumer_id", consumer).put("cursor", cursor);
-    JsonNode answer = onceLed(() -> api.post("/offset", request));
+  /**
+   * Commits by cursor, because a coordinator failover since the poll would have lost the consumer's
+   * position.
+   */
+  private static Map<Integer, Long> commit(Api api, long consumerId, String cursor) {
+    var request = Api.object().put("consumer_id", consumerId).put("cursor", cursor);
+    JsonNode response = sendWithRetries(() -> api.post("/offset", request));
     Map<Integer, Long> committed = new TreeMap<>();
-    for (JsonNode row : answer.required("committed")) {
+    for (JsonNode row : response.required("committed")) {
       committed.put(row.required("partition").asInt(), row.required("offset").asLong());
     }
     assertThat(committed).isNotEmpty();
     return committed;
   }
 
-  private static Map<Integer, Long> committed(Api api, long consumer)
+  private static Map<Integer, Long> committedOffsets(Api api, long consumerId)
       throws IOException, InterruptedException {
-    JsonNode answer = onceLed(() -> api.get("/offset?consumer_id=" + consumer));
+    JsonNode response = sendWithRetries(() -> api.get("/offset?consumer_id=" + consumerId));
     Map<Integer, Long> committed = new TreeMap<>();
-    for (JsonNode row : answer.required("partitions")) {
+    for (JsonNode row : response.required("partitions")) {
       if (row.path("committed").isNumber()) {
         committed.put(row.required("partition").asInt(), row.required("committed").asLong());
       }

@@ -22,11 +22,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Clients that open connections and leave them idle, more than the process can hold. */
+/**
+ * Tests a server whose clients open more idle connections than it has file descriptors or memory
+ * for.
+ */
 @Tag("slow")
 class ManyConnectionsIT {
-  private static final Duration PATIENCE = Duration.ofSeconds(10);
-  private static final byte[] GET =
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
+  private static final byte[] HEALTH_REQUEST =
       "GET /health/live HTTP/1.1\r\nHost: ottla\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
 
   @TempDir private Path directory;
@@ -35,44 +38,52 @@ class ManyConnectionsIT {
   @AutoClose private ServerProcess server;
 
   @Test
-  void withFewDescriptorsBrokersGoOnAndConnectionsWait() throws IOException, InterruptedException {
+  void excessConnectionsWaitAndPublishingContinuesWithFewDescriptors()
+      throws IOException, InterruptedException {
     List<String> launcher = List.of("/bin/sh", "-c", "ulimit -n 300; exec \"$@\"", "sh");
 
-    int served = goesOnBeside(400, launcher, List.of());
+    int servedCount = publishAtConnectionLimit(400, launcher, List.of());
 
-    assertThat(served).isBetween(20, 200);
+    assertThat(servedCount).isBetween(20, 200);
   }
 
   @Test
-  void withASmallHeapBrokersGoOnAndConnectionsWait() throws IOException, InterruptedException {
-    int served = goesOnBeside(1_000, List.of(), List.of("-Xmx96m"));
+  void excessConnectionsWaitAndPublishingContinuesWithSmallHeap()
+      throws IOException, InterruptedException {
+    int servedCount = publishAtConnectionLimit(1_000, List.of(), List.of("-Xmx96m"));
 
-    assertThat(served).isBetween(250, 316);
+    assertThat(servedCount).isBetween(250, 316);
   }
 
-  /** Opens so many connections while another publishes; how many of them were answered. */
-  private int goesOnBeside(int count, List<String> launcher, List<String> jvmOptions)
+  /**
+   * Opens idle connections until one gets no response, then checks that an existing connection can
+   * still publish.
+   *
+   * @return the number of idle connections that got a response
+   */
+  private int publishAtConnectionLimit(
+      int maxConnections, List<String> launcher, List<String> jvmOptions)
       throws IOException, InterruptedException {
     server = new TestServer(directory).start(launcher, jvmOptions);
-    try (Api api = new Api(server.url(), PATIENCE)) {
+    try (Api api = new Api(server.url(), TIMEOUT)) {
       api.post("/cluster", Api.object().put("name", "c1")).expect(201);
       api.post("/topic", Api.object().put("name", "t")).expect(201);
       publish(api, 0);
-      int served = 0;
-      for (int i = 0; i < count && served == i; i++) {
-        served += isAnswered() ? 1 : 0;
+      int servedCount = 0;
+      for (int i = 0; i < maxConnections && servedCount == i; i++) {
+        servedCount += probeNewConnection() ? 1 : 0;
       }
 
-      // One is open and was answered before: it is served while the others wait.
+      // The connection established earlier is still served while new ones wait.
       for (int i = 1; i < 50; i++) {
         publish(api, i);
       }
-      assertThat(served).isLessThan(count);
+      assertThat(servedCount).isLessThan(maxConnections);
       closeAll();
-      Awaitility.await().atMost(PATIENCE).until(this::isAnswered);
+      Awaitility.await().atMost(TIMEOUT).until(this::probeNewConnection);
       assertThat(api.get("/events?topic=t").expect(200).path("events").size()).isEqualTo(50);
       assertThat(api.get("/health/ready").status()).isEqualTo(200);
-      return served;
+      return servedCount;
     }
   }
 
@@ -81,14 +92,17 @@ class ManyConnectionsIT {
         .expect(201);
   }
 
-  /** Opens one more connection, and leaves it open. */
-  private boolean isAnswered() throws IOException {
+  /**
+   * Sends a request on a new connection and leaves it open. Returns whether a response arrived
+   * within two seconds.
+   */
+  private boolean probeNewConnection() throws IOException {
     URI url = server.url();
     Socket socket = new Socket();
     connections.add(socket);
     socket.connect(new InetSocketAddress(url.getHost(), url.getPort()));
     socket.setSoTimeout(2_000);
-    socket.getOutputStream().write(GET);
+    socket.getOutputStream().write(HEALTH_REQUEST);
     InputStream in = socket.getInputStream();
     try {
       return in.read() == 'H' && in.skip(in.available()) >= 0;

@@ -27,10 +27,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
-/** Files that are uploaded with curl, as a person does it. */
+/** Tests file uploads with curl. */
 class NdjsonUploadIT {
   private static final Path FILE = Path.of("../../examples/earthquakes.ndjson");
-  private static final String LINES = "Content-Type: application/x-ndjson";
+  private static final String NDJSON_HEADER = "Content-Type: application/x-ndjson";
   private static final int PARTITIONS = 3;
 
   @TempDir private static Path directory;
@@ -38,9 +38,9 @@ class NdjsonUploadIT {
   @RegisterExtension private static final SharedServer SERVER = new SharedServer();
 
   @AutoClose private static Api api;
-  private static int tests;
+  private static int testCounter;
 
-  private final String topic = "quakes-" + tests++;
+  private final String topic = "quakes-" + testCounter++;
 
   @BeforeAll
   static void connect() {
@@ -53,41 +53,48 @@ class NdjsonUploadIT {
   }
 
   @Test
-  void everyLineOfAFileIsAnEvent() throws IOException, InterruptedException {
-    JsonNode answer = curl(uploadPath(), "-H", LINES, "-T", FILE.toString());
+  void storesEachLineAsEvent() throws IOException, InterruptedException {
+    JsonNode response = curl(uploadPath(), "-H", NDJSON_HEADER, "-T", FILE.toString());
 
-    assertThat(answer.required("count").asLong()).isEqualTo(lines().size());
-    Map<String, List<String>> read = readByKey();
-    assertThat(read).isEqualTo(linesByKey());
-    JsonNode partitions = answer.required("partitions");
+    assertThat(response.required("count").asLong()).isEqualTo(fileLines().size());
+    Map<String, List<String>> eventsByKey = readByKey();
+    assertThat(eventsByKey).isEqualTo(linesByKey());
+    JsonNode partitions = response.required("partitions");
     for (Map.Entry<String, JsonNode> partition : partitions.properties()) {
-      JsonNode extent = partition.getValue();
-      assertThat(extent.required("last").asLong() - extent.required("first").asLong() + 1)
-          .isEqualTo(extent.required("count").asLong());
+      JsonNode range = partition.getValue();
+      assertThat(range.required("last").asLong() - range.required("first").asLong() + 1)
+          .isEqualTo(range.required("count").asLong());
     }
   }
 
   @Test
-  void aFileMayBeGzip() throws IOException, InterruptedException {
-    Path zipped = directory.resolve("quakes.gz");
-    try (OutputStream out = new GZIPOutputStream(Files.newOutputStream(zipped))) {
+  void acceptsGzipEncodedUpload() throws IOException, InterruptedException {
+    Path gzipFile = directory.resolve("quakes.gz");
+    try (OutputStream out = new GZIPOutputStream(Files.newOutputStream(gzipFile))) {
       Files.copy(FILE, out);
     }
 
-    JsonNode answer =
-        curl(uploadPath(), "-H", LINES, "-H", "Content-Encoding: gzip", "-T", zipped.toString());
+    JsonNode response =
+        curl(
+            uploadPath(),
+            "-H",
+            NDJSON_HEADER,
+            "-H",
+            "Content-Encoding: gzip",
+            "-T",
+            gzipFile.toString());
 
-    assertThat(answer.required("count").asLong()).isEqualTo(lines().size());
+    assertThat(response.required("count").asLong()).isEqualTo(fileLines().size());
     assertThat(readByKey()).isEqualTo(linesByKey());
   }
 
   @Test
-  void anyBytesComeBack() throws IOException, InterruptedException {
+  void binaryUploadRoundTrips() throws IOException, InterruptedException {
     byte[] bytes = new byte[300_000];
     new Random(1).nextBytes(bytes);
     Path file = Files.write(directory.resolve("bytes"), bytes);
 
-    JsonNode sent =
+    JsonNode response =
         curl(
             "/events?key=k&topic=" + topic,
             "-H",
@@ -97,56 +104,59 @@ class NdjsonUploadIT {
             "--data-binary",
             "@" + file);
     String path =
-        "/events?topic=" + topic + "&partition=" + sent.required("partition") + "&offset=0";
-    JsonNode read = api.get(path).expect(200).required("events").required(0);
+        "/events?topic=" + topic + "&partition=" + response.required("partition") + "&offset=0";
+    JsonNode event = api.get(path).expect(200).required("events").required(0);
 
-    assertThat(Base64.getDecoder().decode(read.required("value_base64").asString()))
+    assertThat(Base64.getDecoder().decode(event.required("value_base64").asString()))
         .isEqualTo(bytes);
-    assertThat(read.required("headers").toString()).isEqualToIgnoringCase("{\"name\":\"bytes\"}");
+    assertThat(event.required("headers").toString()).isEqualToIgnoringCase("{\"name\":\"bytes\"}");
   }
 
   @Test
-  void aFileThatIsCutAgainAndAgainIsThereOnceInTheEnd() throws IOException, InterruptedException {
-    long producer =
+  void repeatedlyInterruptedUploadIsStoredExactlyOnce() throws IOException, InterruptedException {
+    long producerId =
         api.post("/producer", Api.object().put("name", "curl"))
             .expect(201)
             .required("producer_id")
             .asLong();
-    String path = uploadPath() + "&sequence=0&producer_id=" + producer;
-    AtomicLong cutBytes = new AtomicLong(1_000);
-    List<String> answers = new ArrayList<>();
-    try (DisconnectingProxy proxy = DisconnectingProxy.open(SERVER.url(), cuts(cutBytes))) {
+    String path = uploadPath() + "&sequence=0&producer_id=" + producerId;
+    AtomicLong limitBytes = new AtomicLong(1_000);
+    List<String> responses = new ArrayList<>();
+    try (DisconnectingProxy proxy =
+        DisconnectingProxy.open(SERVER.url(), disconnectAfter(limitBytes))) {
       for (long size = 1_000; size < Files.size(FILE); size = size * 7 / 4) {
-        cutBytes.set(size);
-        answers.add(curlAt(proxy.url().toString(), path, "-H", LINES, "-T", FILE.toString()));
+        limitBytes.set(size);
+        responses.add(
+            runCurl(proxy.url().toString(), path, "-H", NDJSON_HEADER, "-T", FILE.toString()));
       }
       assertThat(proxy.requestDisconnects()).isGreaterThan(5);
     }
 
-    JsonNode whole = curl(path, "-H", LINES, "-T", FILE.toString());
-    JsonNode again = curl(path, "-H", LINES, "-T", FILE.toString());
+    JsonNode completed = curl(path, "-H", NDJSON_HEADER, "-T", FILE.toString());
+    JsonNode repeated = curl(path, "-H", NDJSON_HEADER, "-T", FILE.toString());
 
-    assertThat(answers).noneMatch(answer -> answer.contains("\"committed\":true"));
-    assertThat(whole.required("count").asLong()).isEqualTo(lines().size());
-    assertThat(again).isEqualTo(whole);
+    assertThat(responses).noneMatch(response -> response.contains("\"committed\":true"));
+    assertThat(completed.required("count").asLong()).isEqualTo(fileLines().size());
+    assertThat(repeated).isEqualTo(completed);
     assertThat(readByKey()).isEqualTo(linesByKey());
   }
 
   @Test
-  void whatTricklesInCanBeReadAtOnce() throws IOException, InterruptedException {
+  void streamedLinesAreStoredBeforeUploadEnds() throws IOException, InterruptedException {
     Process curl =
-        curlProcess(SERVER.url() + "/events?lines=value&topic=" + topic, "-H", LINES, "-T", "-");
+        startCurl(
+            SERVER.url() + "/events?lines=value&topic=" + topic, "-H", NDJSON_HEADER, "-T", "-");
     try (OutputStream input = curl.getOutputStream()) {
       for (int i = 1; i <= 3; i++) {
         input.write(("{\"n\":" + i + "}\n").getBytes(StandardCharsets.UTF_8));
         input.flush();
         int expected = i;
-        await().until(() -> stored() == expected);
+        await().until(() -> storedCount() == expected);
       }
     }
 
-    String answer = new String(curl.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    assertThat(Api.parse(answer).required("count").asInt()).isEqualTo(3);
+    String response = new String(curl.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertThat(Api.parse(response).required("count").asInt()).isEqualTo(3);
     assertThat(curl.waitFor()).isZero();
   }
 
@@ -154,7 +164,7 @@ class NdjsonUploadIT {
     return "/events?lines=value&key=/net&topic=" + topic;
   }
 
-  private static DisconnectingProxy.DisconnectPolicy cuts(AtomicLong requestBytes) {
+  private static DisconnectingProxy.DisconnectPolicy disconnectAfter(AtomicLong requestBytes) {
     return new DisconnectingProxy.DisconnectPolicy() {
       @Override
       public long requestBytes() {
@@ -173,21 +183,21 @@ class NdjsonUploadIT {
     };
   }
 
-  private long stored() throws IOException, InterruptedException {
-    long stored = 0;
+  private long storedCount() throws IOException, InterruptedException {
+    long count = 0;
     for (JsonNode partition : api.get("/topic/" + topic).expect(200).required("partitions")) {
-      stored += partition.required("end_offset").asLong();
+      count += partition.required("end_offset").asLong();
     }
-    return stored;
+    return count;
   }
 
-  private static List<String> lines() throws IOException {
+  private static List<String> fileLines() throws IOException {
     return Files.readAllLines(FILE);
   }
 
   private static Map<String, List<String>> linesByKey() throws IOException {
     Map<String, List<String>> lines = new TreeMap<>();
-    for (String line : lines()) {
+    for (String line : fileLines()) {
       JsonNode value = Api.parse(line);
       lines
           .computeIfAbsent(value.required("net").asString(), _ -> new ArrayList<>())
@@ -196,38 +206,39 @@ class NdjsonUploadIT {
     return lines;
   }
 
-  /** What is stored, in the order of each key. */
+  /** Returns the stored values grouped by key, each list in offset order. */
   private Map<String, List<String>> readByKey() throws IOException, InterruptedException {
-    Map<String, List<String>> read = new TreeMap<>();
+    Map<String, List<String>> eventsByKey = new TreeMap<>();
     for (int partition = 0; partition < PARTITIONS; partition++) {
       String path = "/events?topic=" + topic + "&max_events=100000&max_bytes=16777216&partition=";
-      JsonNode answer = api.get(path + partition).expect(200);
-      for (JsonNode event : answer.required("events")) {
-        read.computeIfAbsent(event.required("key").asString(), _ -> new ArrayList<>())
+      JsonNode response = api.get(path + partition).expect(200);
+      for (JsonNode event : response.required("events")) {
+        eventsByKey
+            .computeIfAbsent(event.required("key").asString(), _ -> new ArrayList<>())
             .add(event.required("value").toString());
       }
-      assertThat(answer.required("next_offset")).isEqualTo(answer.required("end_offset"));
+      assertThat(response.required("next_offset")).isEqualTo(response.required("end_offset"));
     }
-    return read;
+    return eventsByKey;
   }
 
   private JsonNode curl(String path, String... options) throws IOException, InterruptedException {
-    String answer = curlAt(SERVER.url().toString(), path, options);
-    JsonNode json = Api.parse(answer);
-    assertThat(json.has("code")).as(answer).isFalse();
+    String response = runCurl(SERVER.url().toString(), path, options);
+    JsonNode json = Api.parse(response);
+    assertThat(json.has("code")).as(response).isFalse();
     return json;
   }
 
-  /** What was answered; empty if nothing was. */
-  private static String curlAt(String url, String path, String... options)
+  /** Runs curl and returns the response body, or an empty string if there was no response. */
+  private static String runCurl(String url, String path, String... options)
       throws IOException, InterruptedException {
-    Process curl = curlProcess(url + path, options);
-    String answer = new String(curl.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    Process curl = startCurl(url + path, options);
+    String response = new String(curl.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     curl.waitFor();
-    return answer;
+    return response;
   }
 
-  private static Process curlProcess(String url, String... options) throws IOException {
+  private static Process startCurl(String url, String... options) throws IOException {
     List<String> command = new ArrayList<>(List.of("curl", "-sS", "-X", "POST", url));
     command.addAll(List.of(options));
     return new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.DISCARD).start();

@@ -32,12 +32,15 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
-/** A deployment of three processes on this machine. One is killed, and one loses its disk. */
+/**
+ * Tests a deployment of three local processes under node failures, restarts, disk loss and
+ * corruption.
+ */
 @Tag("slow")
 class NodesIT {
   private static final int NODES = 3;
   private static final String TOPIC = "orders";
-  private static final Duration LONG = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   private final History history = new History();
   private final AtomicLong counter = new AtomicLong();
@@ -46,15 +49,15 @@ class NodesIT {
   @TempDir private Path directory;
 
   @BeforeEach
-  void threeNodes() throws IOException, InterruptedException {
-    List<ServerProcess.Command> alone = new ArrayList<>();
+  void startNodes() throws IOException, InterruptedException {
+    List<ServerProcess.Command> commands = new ArrayList<>();
     for (int id = 1; id <= NODES; id++) {
-      Path home = Files.createDirectory(directory.resolve("node-" + id));
-      alone.add(
-          new TestServer(home)
-              .command("--port", "0", "--data-dir", home.resolve("data").toString()));
+      Path nodeDirectory = Files.createDirectory(directory.resolve("node-" + id));
+      commands.add(
+          new TestServer(nodeDirectory)
+              .command("--port", "0", "--data-dir", nodeDirectory.resolve("data").toString()));
     }
-    nodes = LocalNodes.start(alone, LONG);
+    nodes = LocalNodes.start(commands, TIMEOUT);
     try (Api api = api(2)) {
       api.post("/cluster", Api.object().put("name", "c1")).expect(201);
       api.post("/topic", Api.object().put("name", TOPIC)).expect(201);
@@ -65,7 +68,7 @@ class NodesIT {
     return new Api(nodes.node(node).url(), Duration.ofSeconds(20));
   }
 
-  private int leading() throws IOException, InterruptedException {
+  private int findController() throws IOException, InterruptedException {
     try (Api api = api(1)) {
       for (JsonNode node : api.get("/node").expect(200).required("nodes")) {
         if (node.required("leading").asBoolean()) {
@@ -73,38 +76,38 @@ class NodesIT {
         }
       }
     }
-    throw new IOException("no node leads");
+    throw new IOException("no controller is elected");
   }
 
-  /** Writes through two nodes while something happens to the third. */
-  private void whileWritingBeside(int node, Step step) throws Exception {
-    try (Api one = api(node % NODES + 1);
-        Api other = api((node + 1) % NODES + 1)) {
-      Writers first = Writers.start(one, TOPIC, history, counter);
-      Writers second = Writers.start(other, TOPIC, history, counter);
+  /** Injects a fault into the given node while writing through the other two. */
+  private void injectFaultUnderLoad(int faultyNode, Fault fault) throws Exception {
+    try (Api firstApi = api(faultyNode % NODES + 1);
+        Api secondApi = api((faultyNode + 1) % NODES + 1)) {
+      Writers first = Writers.start(firstApi, TOPIC, history, counter);
+      Writers second = Writers.start(secondApi, TOPIC, history, counter);
       awaitAcks(300);
-      step.run();
+      fault.run();
       awaitAcks(300);
       first.stop();
       second.stop();
     }
   }
 
-  /** What a test does meanwhile. */
-  private interface Step {
+  /** A fault to inject while writes are in flight. */
+  private interface Fault {
     void run() throws Exception;
   }
 
-  private void awaitAcks(int more) {
-    int wanted = history.ackedCount() + more;
-    Awaitility.await().atMost(LONG).until(() -> history.ackedCount() >= wanted);
+  private void awaitAcks(int count) {
+    int target = history.ackedCount() + count;
+    Awaitility.await().atMost(TIMEOUT).until(() -> history.ackedCount() >= target);
   }
 
-  private void assertEachNodeHasEverything() throws IOException, InterruptedException {
+  private void assertAllNodesHaveAllEvents() throws IOException, InterruptedException {
     for (int node = 1; node <= NODES; node++) {
       try (Api api = api(node)) {
         Awaitility.await()
-            .atMost(LONG)
+            .atMost(TIMEOUT)
             .untilAsserted(
                 () -> {
                   for (JsonNode partition : api.get("/topic/" + TOPIC).body().path("partitions")) {
@@ -115,7 +118,7 @@ class NodesIT {
                     }
                   }
                 });
-        assertThat(history.contradictions(TopicReader.readAll(api, TOPIC)))
+        assertThat(history.findViolations(TopicReader.readAll(api, TOPIC)))
             .as("node %d", node)
             .isEmpty();
       }
@@ -123,131 +126,136 @@ class NodesIT {
   }
 
   @Test
-  void theLogOfAStartIsShortAndANodeThatIsLeftAloneSaysSo() throws Exception {
+  void startupLogIsShortAndLastLiveNodeLogsLeaderLoss() throws Exception {
     for (ServerProcess node : nodes.all()) {
-      StartLogIT.assertStaysShort(node);
+      StartupLogIT.assertLogStaysShort(node);
     }
 
     nodes.node(2).kill();
     nodes.node(3).kill();
-    StartLogIT.awaitLine(nodes.node(1), "leader lost");
+    StartupLogIT.awaitLogLine(nodes.node(1), "leader lost");
     Files.delete(nodes.node(2).log());
     nodes.restart(2);
 
-    StartLogIT.awaitLine(nodes.node(1), "leader back");
-    StartLogIT.assertStaysShort(nodes.node(2));
+    StartupLogIT.awaitLogLine(nodes.node(1), "leader back");
+    StartupLogIT.assertLogStaysShort(nodes.node(2));
   }
 
   @Test
-  void whenTheLeadingNodeIsKilledTheOthersGoOn() throws Exception {
-    int leading = leading();
+  void writesContinueAfterControllerIsKilled() throws Exception {
+    int controller = findController();
 
-    whileWritingBeside(leading, () -> nodes.node(leading).kill());
+    injectFaultUnderLoad(controller, () -> nodes.node(controller).kill());
 
-    nodes.restart(leading);
-    assertEachNodeHasEverything();
+    nodes.restart(controller);
+    assertAllNodesHaveAllEvents();
   }
 
   @Test
-  void aNodeThatLostItsDiskIsReplacedAndHasEverythingAgain() throws Exception {
-    int lost = leading() % NODES + 1;
-    whileWritingBeside(
-        lost,
+  void nodeReplacedAfterDiskLossRecoversAllEvents() throws Exception {
+    int lostNode = findController() % NODES + 1;
+    injectFaultUnderLoad(
+        lostNode,
         () -> {
-          nodes.node(lost).kill();
-          delete(directory.resolve("node-" + lost).resolve("data"));
-          CompletableFuture<Void> waiting =
+          nodes.node(lostNode).kill();
+          deleteTree(directory.resolve("node-" + lostNode).resolve("data"));
+          CompletableFuture<Void> restart =
               CompletableFuture.runAsync(
                   () -> {
                     try {
-                      nodes.restart(lost);
+                      nodes.restart(lostNode);
                     } catch (IOException | InterruptedException e) {
                       throw new IllegalStateException(e);
                     }
                   });
-          try (Api api = api(lost % NODES + 1)) {
+          try (Api api = api(lostNode % NODES + 1)) {
             Awaitility.await()
-                .atMost(LONG)
-                .until(() -> api.post("/node/" + lost + "/replace", Api.object()).status() == 200);
+                .atMost(TIMEOUT)
+                .until(
+                    () -> api.post("/node/" + lostNode + "/replace", Api.object()).status() == 200);
           }
-          waiting.join();
+          restart.join();
         });
 
-    assertEachNodeHasEverything();
+    assertAllNodesHaveAllEvents();
   }
 
   @Test
-  void whenAllNodesAreRestartedInTurnARetryingProducerNoticesNothing() throws Exception {
+  void rollingRestartIsTransparentToRetryingProducer() throws Exception {
     String urls =
         nodes.all().stream().map(node -> node.url().toString()).collect(Collectors.joining(","));
-    List<CompletableFuture<RecordMetadata>> sent = new ArrayList<>();
-    AtomicBoolean isOver = new AtomicBoolean();
+    List<CompletableFuture<RecordMetadata>> futures = new ArrayList<>();
+    AtomicBoolean stopped = new AtomicBoolean();
     try (OttlaProducer producer = new OttlaProducer(ProducerConfig.builder(urls).build())) {
-      Thread sending = Thread.ofVirtual().start(() -> sendUntil(isOver, producer, sent));
+      Thread sender = Thread.ofVirtual().start(() -> sendUntil(stopped, producer, futures));
       for (int id = 1; id <= NODES; id++) {
-        assertThat(nodes.node(id).terminate(LONG)).as("exit code of node %d", id).contains(0);
+        assertThat(nodes.node(id).terminate(TIMEOUT)).as("exit code of node %d", id).contains(0);
         nodes.restart(id);
       }
-      isOver.set(true);
-      sending.join();
+      stopped.set(true);
+      sender.join();
     }
 
-    assertThat(sent).hasSizeGreaterThan(100).allSatisfy(one -> assertThat(one).isCompleted());
-    long stored = 0;
+    assertThat(futures)
+        .hasSizeGreaterThan(100)
+        .allSatisfy(future -> assertThat(future).isCompleted());
+    long storedCount = 0;
     try (Api api = api(1)) {
       for (JsonNode partition : api.get("/topic/" + TOPIC).expect(200).required("partitions")) {
-        stored += partition.required("end_offset").asLong();
+        storedCount += partition.required("end_offset").asLong();
       }
     }
-    assertThat(stored).as("events stored, each once").isEqualTo(sent.size());
+    assertThat(storedCount).as("number of stored events").isEqualTo(futures.size());
   }
 
   @Test
   @Timeout(180)
-  void aBitThatFlipsOnAnyNodeHidesNothingAndIsMendedWithinAMinute() throws Exception {
-    int leading = leading();
-    try (Api api = api(leading)) {
-      var topic = Api.object().put("name", "rotten").put("partitions", 1);
+  void bitFlipsOnAllNodesDoNotAffectReadsAndAreRepairedWithinAMinute() throws Exception {
+    int controller = findController();
+    try (Api api = api(controller)) {
+      var topic = Api.object().put("name", "corrupt").put("partitions", 1);
       api.post("/topic", topic.put("segment_bytes", 1 << 20).put("compression", "none"))
           .expect(201);
       String value = "x".repeat(100_000);
       for (int i = 0; i < 30; i++) {
-        api.post("/events", Api.object().put("topic", "rotten").put("value", value)).expect(201);
+        api.post("/events", Api.object().put("topic", "corrupt").put("value", value)).expect(201);
       }
-      awaitEqualOnAllNodes(api);
-      byte[] whole = Files.readAllBytes(firstSegment(leading));
+      awaitIdenticalReplicas(api);
+      byte[] intactBytes = Files.readAllBytes(firstSegment(controller));
 
       for (int node = 1; node <= NODES; node++) {
         try (RandomAccessFile file = new RandomAccessFile(firstSegment(node).toFile(), "rw")) {
-          file.seek(50_000 + node * 100_000L); // in the event whose offset is the node's number
+          file.seek(50_000 + node * 100_000L); // inside the event whose offset is the node id
           file.write('x' ^ 1);
         }
       }
 
-      JsonNode read =
-          api.get("/events?topic=rotten&partition=0&max_events=1&offset=" + leading).expect(200);
-      assertThat(read.required("events").get(0).required("value").asString()).isEqualTo(value);
+      JsonNode response =
+          api.get("/events?topic=corrupt&partition=0&max_events=1&offset=" + controller)
+              .expect(200);
+      assertThat(response.required("events").get(0).required("value").asString()).isEqualTo(value);
       for (int node = 1; node <= NODES; node++) {
         Path segment = firstSegment(node);
         Awaitility.await()
             .atMost(Duration.ofMinutes(1))
-            .until(() -> Arrays.equals(Files.readAllBytes(segment), whole));
+            .until(() -> Arrays.equals(Files.readAllBytes(segment), intactBytes));
       }
-      awaitEqualOnAllNodes(api);
+      awaitIdenticalReplicas(api);
     }
   }
 
   private Path firstSegment(int node) {
     return directory.resolve(
-        "node-%d/data/c1/broker-%d/topics/rotten-0/00000000000000000000.log".formatted(node, node));
+        "node-%d/data/c1/broker-%d/topics/corrupt-0/00000000000000000000.log"
+            .formatted(node, node));
   }
 
-  private static void awaitEqualOnAllNodes(Api api) {
+  private static void awaitIdenticalReplicas(Api api) {
     Awaitility.await()
-        .atMost(LONG)
+        .atMost(TIMEOUT)
         .untilAsserted(
             () -> {
-              JsonNode check = api.get("/cluster/c1/check?topic=rotten").expect(200);
+              JsonNode check = api.get("/cluster/c1/check?topic=corrupt").expect(200);
               JsonNode partition = check.required("partitions").get(0);
               assertThat(partition.required("brokers")).hasSize(NODES);
               assertThat(partition.required("compared_offsets").asInt()).isEqualTo(30);
@@ -256,55 +264,57 @@ class NodesIT {
   }
 
   @Test
-  void anAnswerThatWasPassedOnNamesTheShortWay() {
+  void forwardedResponseHasUrlOfHandlingNode() {
     Awaitility.await()
-        .atMost(LONG)
+        .atMost(TIMEOUT)
         .untilAsserted(
             () -> {
-              List<String> named = new ArrayList<>();
+              List<String> nodeHeaders = new ArrayList<>();
               for (ServerProcess node : nodes.all()) {
-                var answer =
+                var response =
                     node.url().resolve("/events?group=g&topic=" + TOPIC).toURL().openConnection();
-                named.add(answer.getHeaderField("Ottla-Node"));
+                nodeHeaders.add(response.getHeaderField("Ottla-Node"));
               }
-              assertThat(named).containsNull();
-              String direct = nodes.all().get(named.indexOf(null)).url().toString();
-              assertThat(named).containsExactlyInAnyOrder(null, direct, direct);
+              assertThat(nodeHeaders).containsNull();
+              String directUrl = nodes.all().get(nodeHeaders.indexOf(null)).url().toString();
+              assertThat(nodeHeaders).containsExactlyInAnyOrder(null, directUrl, directUrl);
             });
   }
 
   @Test
-  void theOnlyNodeThatIsLeftGoesOnAlone() throws Exception {
+  void recoversLastSurvivingNodeAsStandaloneServer() throws Exception {
     try (Api api = api(1)) {
       Writers writers = Writers.start(api, TOPIC, history, counter);
       awaitAcks(300);
       writers.stop();
     }
-    assertEachNodeHasEverything();
+    assertAllNodesHaveAllEvents();
     nodes.close();
-    TestServer left = new TestServer(directory.resolve("node-1"));
-    String data = left.dataDirectory().toString();
+    TestServer survivor = new TestServer(directory.resolve("node-1"));
+    String data = survivor.dataDirectory().toString();
 
     for (String step : List.of("--standalone", "--cluster=c1 --all-groups --from-broker=1")) {
       List<String> options = new ArrayList<>(List.of("--data-dir", data, "--execute"));
       options.addAll(List.of(step.split(" ", -1)));
-      TestServer.Ended ended = left.recover(options.toArray(String[]::new));
-      assertThat(ended.exitCode()).as(ended.printed()).isZero();
+      TestServer.ProcessResult result = survivor.recover(options.toArray(String[]::new));
+      assertThat(result.exitCode()).as(result.output()).isZero();
     }
 
-    try (ServerProcess alone = left.start();
-        Api api = new Api(alone.url(), Duration.ofSeconds(20))) {
-      TestServer.awaitReady(alone, api);
-      assertThat(history.contradictions(TopicReader.readAll(api, TOPIC))).isEmpty();
+    try (ServerProcess standalone = survivor.start();
+        Api api = new Api(standalone.url(), Duration.ofSeconds(20))) {
+      TestServer.awaitReady(standalone, api);
+      assertThat(history.findViolations(TopicReader.readAll(api, TOPIC))).isEmpty();
       api.post("/events", Api.object().put("topic", TOPIC).put("value", 1)).expect(201);
     }
   }
 
   private static void sendUntil(
-      AtomicBoolean isOver, OttlaProducer producer, List<CompletableFuture<RecordMetadata>> sent) {
+      AtomicBoolean stopped,
+      OttlaProducer producer,
+      List<CompletableFuture<RecordMetadata>> futures) {
     try {
-      while (!isOver.get()) {
-        sent.add(producer.send(ProducerRecord.ofJson(TOPIC, null, "1")));
+      while (!stopped.get()) {
+        futures.add(producer.send(ProducerRecord.ofJson(TOPIC, null, "1")));
         LoadPause.pause(Duration.ofMillis(2));
       }
     } catch (InterruptedException e) {
@@ -312,8 +322,8 @@ class NodesIT {
     }
   }
 
-  private static void delete(Path tree) throws IOException {
-    try (var paths = Files.walk(tree)) {
+  private static void deleteTree(Path root) throws IOException {
+    try (var paths = Files.walk(root)) {
       for (Path path : paths.sorted(Comparator.reverseOrder()).toList()) {
         Files.delete(path);
       }

@@ -32,164 +32,177 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Numbered events at random nodes, and a group, a queue and a webhook that get them. Each request
- * is repeated until it is answered.
+ * A background workload that publishes numbered events through random nodes and verifies that a
+ * consumer group, a queue and a webhook receive them all. Requests are retried after connection
+ * failures and 503 responses.
  */
 final class NumberedLoad implements AutoCloseable {
   private static final int PARTITIONS = 9;
 
   /**
-   * The events of a request, of which there are ten in a second. The default leaves two processors
-   * no time for copying at full pace.
+   * The number of events per publish request. There are about ten requests per second. On two CPUs,
+   * the default load keeps reassignments from copying at full speed.
    */
-  private static final int RUN = Integer.getInteger("ottla.run", 10);
+  private static final int EVENTS_PER_REQUEST = Integer.getInteger("ottla.run", 10);
 
   private final LocalNodes nodes;
   private final Map<URI, Api> apis = new ConcurrentHashMap<>();
-  private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+  private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
   private final List<Future<?>> publishers = new ArrayList<>();
   private final List<Future<?>> readers = new ArrayList<>();
-  private final AtomicInteger published = new AtomicInteger();
-  private final AtomicInteger read = new AtomicInteger();
-  private final Set<String> accepted = ConcurrentHashMap.newKeySet();
-  private final Set<String> hooked = ConcurrentHashMap.newKeySet();
-  private final AtomicLong longestAckNanos = new AtomicLong();
-  private final HttpServer target;
-  private volatile boolean publishes = true;
+  private final AtomicInteger publishedCount = new AtomicInteger();
+  private final AtomicInteger consumedCount = new AtomicInteger();
+  private final Set<String> acceptedValues = ConcurrentHashMap.newKeySet();
+  private final Set<String> webhookValues = ConcurrentHashMap.newKeySet();
+  private final AtomicLong maxAckLatencyNanos = new AtomicLong();
+  private final HttpServer webhookEndpoint;
+  private volatile boolean publishing = true;
 
-  interface Asking {
-    Api.Reply at(Api api) throws IOException, InterruptedException;
+  interface Request {
+    Api.Reply send(Api api) throws IOException, InterruptedException;
   }
 
   NumberedLoad(LocalNodes nodes, int brokers) throws IOException, InterruptedException {
     this.nodes = nodes;
-    target =
+    webhookEndpoint =
         HttpServer.create(
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
             500,
             "/",
-            request -> {
-              hooked.add(
-                  new String(request.getRequestBody().readAllBytes(), StandardCharsets.UTF_8));
-              request.sendResponseHeaders(204, -1);
-              request.close();
+            exchange -> {
+              webhookValues.add(
+                  new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8));
+              exchange.sendResponseHeaders(204, -1);
+              exchange.close();
             });
-    target.start();
+    webhookEndpoint.start();
     create("/cluster", "{'name':'c1','kafka_port':0,'num_brokers':" + brokers + "}");
     create("/topic", "{'name':'t','partitions':" + PARTITIONS + "}");
     create("/queue", "{'name':'q','topics':['t']}");
     create(
         "/webhook",
         "{'name':'w','topics':['t'],'url':'http://127.0.0.1:"
-            + target.getAddress().getPort()
+            + webhookEndpoint.getAddress().getPort()
             + "'}");
     IntStream.range(0, PARTITIONS)
-        .forEach(partition -> publishers.add(threads.submit(() -> publish(partition))));
-    readers.add(threads.submit(this::consume));
-    readers.add(threads.submit(this::work));
+        .forEach(partition -> publishers.add(executor.submit(() -> publish(partition))));
+    readers.add(executor.submit(this::consume));
+    readers.add(executor.submit(this::processQueue));
   }
 
   private void create(String path, String body) throws InterruptedException {
-    Api.Reply reply = ask(api -> api.post(path, Api.parse(body.replace('\'', '"'))));
+    Api.Reply reply = sendWithRetries(api -> api.post(path, Api.parse(body.replace('\'', '"'))));
     assertThat(reply.status()).as("%s", reply).isIn(201, 409);
   }
 
-  /** Asks random nodes until one gives another answer than 503. */
-  Api.Reply ask(Asking request) throws InterruptedException {
+  /** Sends the request to random nodes until one responds with a status other than 503. */
+  Api.Reply sendWithRetries(Request request) throws InterruptedException {
     while (true) {
-      List<ServerProcess> all = nodes.all();
+      List<ServerProcess> servers = nodes.all();
       Api api =
           apis.computeIfAbsent(
-              all.get(ThreadLocalRandom.current().nextInt(all.size())).url(),
+              servers.get(ThreadLocalRandom.current().nextInt(servers.size())).url(),
               url -> new Api(url, Duration.ofSeconds(30)));
       try {
-        Api.Reply reply = request.at(api);
+        Api.Reply reply = request.send(api);
         if (reply.status() != 503) {
           return reply;
         }
-      } catch (IOException e) { // The node is down.
+      } catch (IOException e) { // The node is down. Retry.
       }
       LoadPause.pause(Duration.ofMillis(10));
     }
   }
 
   private Void publish(int partition) throws IOException, InterruptedException {
-    for (int first = 0; publishes; first += RUN) {
+    for (int first = 0; publishing; first += EVENTS_PER_REQUEST) {
       ObjectNode body = Api.object().put("topic", "t");
       var events = body.putArray("events");
-      for (int number = first; number < first + RUN; number++) {
+      for (int number = first; number < first + EVENTS_PER_REQUEST; number++) {
         events
             .addObject()
             .put("partition", partition)
             .put("id", "n" + number)
             .put("value", number * PARTITIONS + partition);
       }
-      long begunNanos = System.nanoTime();
-      Api.Reply reply = ask(api -> api.post("/events", body));
-      Duration took = Duration.ofNanos(System.nanoTime() - begunNanos);
-      longestAckNanos.accumulateAndGet(took.toNanos(), Math::max);
-      if (took.toSeconds() >= 2) {
+      long startNanos = System.nanoTime();
+      Api.Reply reply = sendWithRetries(api -> api.post("/events", body));
+      Duration latency = Duration.ofNanos(System.nanoTime() - startNanos);
+      maxAckLatencyNanos.accumulateAndGet(latency.toNanos(), Math::max);
+      if (latency.toSeconds() >= 2) {
         System.out.printf(
-            "%s: partition %d took %d ms%n", Instant.now(), partition, took.toMillis());
+            "%s: slow publish: partition=%d latencyMs=%d%n",
+            Instant.now(), partition, latency.toMillis());
       }
       assertThat(reply.status()).as("%s", reply).isIn(200, 201);
-      published.addAndGet(RUN);
+      publishedCount.addAndGet(EVENTS_PER_REQUEST);
       LoadPause.pause(Duration.ofMillis(900));
     }
     return null;
   }
 
   private Void consume() throws IOException, InterruptedException {
-    int[] next = new int[PARTITIONS];
-    JsonNode answer = ask(api -> api.get("/events?topic=t&group=g&from=earliest")).expect(200);
+    int[] nextNumbers = new int[PARTITIONS];
+    JsonNode response =
+        sendWithRetries(api -> api.get("/events?topic=t&group=g&from=earliest")).expect(200);
     while (true) {
-      for (JsonNode event : answer.required("events")) {
+      for (JsonNode event : response.required("events")) {
         int partition = event.required("partition").asInt();
         assertThat(event.required("value").asInt())
             .as("%s", event)
-            .isEqualTo(next[partition]++ * PARTITIONS + partition);
-        read.incrementAndGet();
+            .isEqualTo(nextNumbers[partition]++ * PARTITIONS + partition);
+        consumedCount.incrementAndGet();
       }
-      String poll = "/events?topic=t&wait_ms=1000&cursor=" + answer.required("cursor").asString();
+      String pollPath =
+          "/events?topic=t&wait_ms=1000&cursor=" + response.required("cursor").asString();
       Api.Reply reply;
       do {
-        reply = ask(api -> api.get(poll));
+        reply = sendWithRetries(api -> api.get(pollPath));
       } while (reply.body().path("code").asString("").equals("poll_superseded"));
-      answer = reply.expect(200);
+      response = reply.expect(200);
     }
   }
 
-  private Void work() throws IOException, InterruptedException {
+  private Void processQueue() throws IOException, InterruptedException {
     while (true) {
-      ObjectNode take =
+      ObjectNode takeRequest =
           Api.object()
               .put("id", UUID.randomUUID().toString())
               .put("max_events", 100)
               .put("wait_ms", 1000);
-      JsonNode job = ask(api -> api.post("/queue/q/take", take)).expect(200);
+      JsonNode job = sendWithRetries(api -> api.post("/queue/q/take", takeRequest)).expect(200);
       List<String> values = job.findValuesAsString("value");
-      assertThat(values).as("given after its accept").noneMatch(accepted::contains);
+      assertThat(values)
+          .as("accepted events must not be redelivered")
+          .noneMatch(acceptedValues::contains);
       if (!values.isEmpty()) {
-        JsonNode acked =
-            ask(api -> api.post("/queue/q/ack", Api.object().set("accept", job.required("lease"))))
+        JsonNode ackResponse =
+            sendWithRetries(
+                    api ->
+                        api.post("/queue/q/ack", Api.object().set("accept", job.required("lease"))))
                 .expect(200);
-        if (acked.required("lost").isEmpty()) {
-          accepted.addAll(values);
+        if (ackResponse.required("lost").isEmpty()) {
+          acceptedValues.addAll(values);
         }
       }
     }
   }
 
-  /** Returns the longest time from a first attempt to its ack since the last call. */
-  Duration longestAck() {
-    return Duration.ofNanos(longestAckNanos.getAndSet(0));
+  /**
+   * Returns the maximum publish latency since the previous call, including retries, and resets it.
+   */
+  Duration takeMaxAckLatency() {
+    return Duration.ofNanos(maxAckLatencyNanos.getAndSet(0));
   }
 
   /**
-   * Ends the publishing, and waits until all three readers have each event. Returns their number.
+   * Stops publishing and waits until the group, the queue and the webhook have received every
+   * event.
+   *
+   * @return the number of events published
    */
   int finish() throws Exception {
-    publishes = false;
+    publishing = false;
     for (Future<?> publisher : publishers) {
       publisher.get();
     }
@@ -202,19 +215,19 @@ final class NumberedLoad implements AutoCloseable {
                   reader.get();
                 }
               }
-              assertThat(List.of(read.get(), accepted.size(), hooked.size()))
-                  .as("group, queue, webhook")
-                  .containsOnly(published.get());
+              assertThat(List.of(consumedCount.get(), acceptedValues.size(), webhookValues.size()))
+                  .as("events received by the group, the queue and the webhook")
+                  .containsOnly(publishedCount.get());
             });
-    assertThat(ask(api -> api.get("/queue/q")).expect(200).required("accepted").asInt())
-        .isEqualTo(published.get());
-    return published.get();
+    assertThat(sendWithRetries(api -> api.get("/queue/q")).expect(200).required("accepted").asInt())
+        .isEqualTo(publishedCount.get());
+    return publishedCount.get();
   }
 
   @Override
   public void close() {
-    threads.shutdownNow();
-    target.stop(0);
+    executor.shutdownNow();
+    webhookEndpoint.stop(0);
     apis.values().forEach(Api::close);
   }
 }

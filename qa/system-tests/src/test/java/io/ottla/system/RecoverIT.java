@@ -15,78 +15,83 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code ./ottla recover} as a process beside a server's data: what its options do. */
+/**
+ * Tests the options of {@code ./ottla recover} by running it as a process on a server's data
+ * directory.
+ */
 @Tag("slow")
 class RecoverIT {
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final int EVENTS = 30;
 
   @TempDir private Path directory;
 
   @Test
-  void itShowsFirstAndOneReplicaBecomesAllOfThemWhereNothingElseHelps()
+  void uncleanRecoveryDefaultsToDryRunAndRestoresGroupsFromOneReplica()
       throws IOException, InterruptedException {
     var server = new TestServer(directory);
-    ServerProcess running = server.start();
-    try (Api api = new Api(running.url(), PATIENCE)) {
+    ServerProcess process = server.start();
+    try (Api api = new Api(process.url(), TIMEOUT)) {
       api.post("/cluster", Api.object().put("name", "c1")).expect(201);
       api.post("/topic", Api.object().put("name", "t").put("partitions", 3)).expect(201);
       for (int i = 0; i < EVENTS; i++) {
         api.post("/events", Api.object().put("topic", "t").put("value", i)).expect(201);
       }
 
-      TestServer.Ended beside = recover(server);
-      assertThat(beside.exitCode()).isEqualTo(1);
-      assertThat(beside.printed()).contains("cannot recover").doesNotContain("\tat ");
+      TestServer.ProcessResult whileRunning = recover(server);
+      assertThat(whileRunning.exitCode()).isEqualTo(1);
+      assertThat(whileRunning.output()).contains("cannot recover").doesNotContain("\tat ");
     } finally {
-      running.terminate(PATIENCE);
+      process.terminate(TIMEOUT);
     }
 
-    assertThat(recover(server).printed()).contains("c1");
+    assertThat(recover(server).output()).contains("c1");
     assertThat(recover(server, "--cluster", "c1", "--group", "1").exitCode()).isEqualTo(2);
-    TestServer.Ended well = salvage(server, 1);
-    assertThat(well.exitCode()).isEqualTo(1);
-    assertThat(well.printed()).contains("nothing has to be given up");
+    TestServer.ProcessResult healthyGroup = dryRunRecovery(server, 1);
+    assertThat(healthyGroup.exitCode()).isEqualTo(1);
+    assertThat(healthyGroup.output()).contains("nothing has to be given up");
 
     deleteTree(server.dataDirectory().resolve("c1/broker-2/raft"));
     deleteTree(server.dataDirectory().resolve("c1/broker-3/raft"));
-    TestServer.Ended shown = salvage(server, 1);
-    assertThat(shown.exitCode()).as(shown.printed()).isZero();
-    assertThat(shown.printed()).contains("group 1 of cluster c1").contains("with --execute");
-    TestServer.Ended both =
+    TestServer.ProcessResult dryRun = dryRunRecovery(server, 1);
+    assertThat(dryRun.exitCode()).as(dryRun.output()).isZero();
+    assertThat(dryRun.output()).contains("group 1 of cluster c1").contains("with --execute");
+    TestServer.ProcessResult conflictingOptions =
         recover(server, "--cluster", "c1", "--group", "1", "--all-groups", "--from-broker", "1");
-    assertThat(both.exitCode()).as(both.printed()).isEqualTo(2);
-    String[] all = {"--cluster", "c1", "--all-groups", "--from-broker", "1"};
-    TestServer.Ended allShown = recover(server, all);
-    assertThat(allShown.exitCode()).as(allShown.printed()).isZero();
-    assertThat(allShown.printed()).contains("group 3 of cluster c1").contains("with --execute");
-    TestServer.Ended fromNobody =
+    assertThat(conflictingOptions.exitCode()).as(conflictingOptions.output()).isEqualTo(2);
+    String[] allGroups = {"--cluster", "c1", "--all-groups", "--from-broker", "1"};
+    TestServer.ProcessResult allGroupsDryRun = recover(server, allGroups);
+    assertThat(allGroupsDryRun.exitCode()).as(allGroupsDryRun.output()).isZero();
+    assertThat(allGroupsDryRun.output())
+        .contains("group 3 of cluster c1")
+        .contains("with --execute");
+    TestServer.ProcessResult unknownBroker =
         recover(server, "--cluster", "c1", "--all-groups", "--from-broker", "9");
-    assertThat(fromNobody.exitCode()).as(fromNobody.printed()).isEqualTo(1);
-    all = Stream.concat(Stream.of(all), Stream.of("--execute")).toArray(String[]::new);
-    TestServer.Ended done = recover(server, all);
-    assertThat(done.exitCode()).as(done.printed()).isZero();
+    assertThat(unknownBroker.exitCode()).as(unknownBroker.output()).isEqualTo(1);
+    allGroups = Stream.concat(Stream.of(allGroups), Stream.of("--execute")).toArray(String[]::new);
+    TestServer.ProcessResult executed = recover(server, allGroups);
+    assertThat(executed.exitCode()).as(executed.output()).isZero();
 
-    ServerProcess again = server.start();
-    try (Api api = new Api(again.url(), PATIENCE)) {
-      TestServer.awaitReady(again, api);
-      int read = 0;
+    ServerProcess restarted = server.start();
+    try (Api api = new Api(restarted.url(), TIMEOUT)) {
+      TestServer.awaitReady(restarted, api);
+      int eventCount = 0;
       for (int partition = 0; partition < 3; partition++) {
         String path = "/events?topic=t&offset=0&max_events=100&partition=" + partition;
-        read += api.get(path).expect(200).path("events").size();
+        eventCount += api.get(path).expect(200).path("events").size();
       }
-      assertThat(read).isEqualTo(EVENTS);
+      assertThat(eventCount).isEqualTo(EVENTS);
     } finally {
-      again.terminate(PATIENCE);
+      restarted.terminate(TIMEOUT);
     }
   }
 
-  private static TestServer.Ended salvage(TestServer server, int group)
+  private static TestServer.ProcessResult dryRunRecovery(TestServer server, int group)
       throws IOException, InterruptedException {
-    return server.recover(salvaging(server, group));
+    return server.recover(recoveryArguments(server, group));
   }
 
-  private static String[] salvaging(TestServer server, int group) {
+  private static String[] recoveryArguments(TestServer server, int group) {
     List<String> arguments =
         new ArrayList<>(List.of("--data-dir", server.dataDirectory().toString()));
     arguments.addAll(
@@ -99,11 +104,11 @@ class RecoverIT {
     new SystemDisk().deleteTree(path);
   }
 
-  private static TestServer.Ended recover(TestServer server, String... more)
+  private static TestServer.ProcessResult recover(TestServer server, String... extraArguments)
       throws IOException, InterruptedException {
     List<String> arguments =
         new ArrayList<>(List.of("--data-dir", server.dataDirectory().toString()));
-    arguments.addAll(List.of(more));
+    arguments.addAll(List.of(extraArguments));
     return server.recover(arguments.toArray(String[]::new));
   }
 }

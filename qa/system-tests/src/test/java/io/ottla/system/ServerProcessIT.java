@@ -19,8 +19,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** How the process starts, refuses to start, and stops. Each test leaves a server to the next. */
-@Isolated("it measures how long something takes")
+/**
+ * Tests startup, startup failures and shutdown of the server process. Each test must leave a
+ * running server for the next.
+ */
+@Isolated("timing-sensitive")
 class ServerProcessIT {
   @TempDir private static Path directory;
 
@@ -37,15 +40,15 @@ class ServerProcessIT {
   }
 
   @Test
-  void aSecondProcessOnTheSameDirectoryIsRefused() throws IOException, InterruptedException {
+  void secondProcessOnSameDataDirectoryFailsToStart() throws IOException, InterruptedException {
     try (Api api = new Api(server.url(), Duration.ofSeconds(20))) {
       api.post("/topic", Api.object().put("name", "beside")).expect(201);
 
       var second =
-          fixture.runToItsEnd("--port", "0", "--data-dir", fixture.dataDirectory().toString());
+          fixture.runUntilExit("--port", "0", "--data-dir", fixture.dataDirectory().toString());
 
       assertThat(second.exitCode()).isEqualTo(1);
-      assertThat(second.printed())
+      assertThat(second.output())
           .contains(fixture.dataDirectory().toString())
           .contains("in use")
           .doesNotContain("\tat ");
@@ -53,18 +56,21 @@ class ServerProcessIT {
     }
   }
 
-  /** Leaders go home before a server says that it is ready, not behind it. */
+  /**
+   * Leadership must return to the preferred leaders before the server reports ready, not
+   * afterwards.
+   */
   @Test
-  void aServerThatSaysThatItIsReadyStaysSo() throws IOException, InterruptedException {
+  void serverStaysReadyAfterReportingReady() throws IOException, InterruptedException {
     for (int restart = 0; restart < 3; restart++) {
       server.kill();
       server = fixture.start();
       try (Api api = new Api(server.url(), Duration.ofSeconds(20))) {
         long startedNanos = System.nanoTime();
         while (System.nanoTime() - startedNanos < TimeUnit.MILLISECONDS.toNanos(500)) {
-          Api.Reply ready = api.get("/health/ready");
-          if (ready.status() != 200) {
-            fail(ready.body() + "\n" + Files.readString(server.log()));
+          Api.Reply readiness = api.get("/health/ready");
+          if (readiness.status() != 200) {
+            fail(readiness.body() + "\n" + Files.readString(server.log()));
           }
         }
       }
@@ -72,26 +78,26 @@ class ServerProcessIT {
   }
 
   @Test
-  void aTakenPortIsNamed() throws IOException, InterruptedException {
+  void startupErrorNamesPortInUse() throws IOException, InterruptedException {
     String port = Integer.toString(server.url().getPort());
 
     var second =
-        fixture.runToItsEnd("--port", port, "--data-dir", directory.resolve("other").toString());
+        fixture.runUntilExit("--port", port, "--data-dir", directory.resolve("other").toString());
 
     assertThat(second.exitCode()).isEqualTo(1);
-    assertThat(second.printed()).contains("port " + port).doesNotContain("\tat ");
+    assertThat(second.output()).contains("port " + port).doesNotContain("\tat ");
     assertThat(directory.resolve("other")).doesNotExist();
   }
 
-  /** When a terminal is closed, both the shell and the kernel send this signal. */
+  /** When a terminal is closed, both the shell and the kernel send SIGHUP. */
   @Test
-  void aClosedTerminalEndsItCleanly() throws IOException, InterruptedException {
+  void sighupShutsDownCleanly() throws IOException, InterruptedException {
     server.kill();
-    // Under nohup, the server would inherit that the signal is ignored.
+    // Restore the default action. Under nohup, the server would inherit an ignored SIGHUP.
     server = fixture.start(List.of("perl", "-e", "$SIG{HUP} = 'DEFAULT'; exec @ARGV"), List.of());
 
-    String twice = "kill -HUP $0; kill -HUP $0";
-    new ProcessBuilder("sh", "-c", twice, Long.toString(server.pid())).start().waitFor();
+    String sendSighupTwice = "kill -HUP $0; kill -HUP $0";
+    new ProcessBuilder("sh", "-c", sendSighupTwice, Long.toString(server.pid())).start().waitFor();
 
     Optional<Integer> exitCode = server.awaitExit(Duration.ofSeconds(10));
     server.kill();
@@ -100,7 +106,7 @@ class ServerProcessIT {
   }
 
   @Test
-  void sigtermEndsItCleanlyAndNothingIsLost() throws IOException, InterruptedException {
+  void sigtermShutsDownCleanlyWithoutDataLoss() throws IOException, InterruptedException {
     try (Api api = new Api(server.url(), Duration.ofSeconds(20))) {
       api.post("/topic", Api.object().put("name", "t")).expect(201);
       api.post("/events", Api.object().put("topic", "t").put("key", "k").put("value", "kept"))

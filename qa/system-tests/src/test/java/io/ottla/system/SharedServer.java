@@ -16,33 +16,35 @@ import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * One server with the cluster {@code c1}, for all classes that only talk to it. A start costs
- * seconds, and a topic almost nothing. The classes run side by side, so each needs names of its own
- * for topics and groups. None may create a cluster, or stop a broker. Thread-safe.
+ * A JUnit extension that provides one server with cluster {@code c1} to all test classes that only
+ * send requests. Starting a server takes seconds, whereas creating a topic is cheap.
+ *
+ * <p>The classes run concurrently, so each must use its own topic and group names, and none may
+ * create a cluster or stop a broker. Thread-safe.
  */
 public final class SharedServer implements BeforeAllCallback, AfterAllCallback {
-  private static final Duration READY_LIMIT = Duration.ofSeconds(30);
+  private static final Duration READY_TIMEOUT = Duration.ofSeconds(30);
 
-  private volatile Running running;
+  private volatile RunningServer server;
 
-  /** The server, which ends after the last test of the run. */
-  private record Running(Path directory, KafkaCluster cluster) implements AutoCloseable {
-    static Running start() {
+  /** The shared server, which JUnit closes after the last test of the run. */
+  private record RunningServer(Path directory, KafkaCluster cluster) implements AutoCloseable {
+    static RunningServer start() {
       try {
         Path directory = Files.createTempDirectory("ottla-shared-");
-        return new Running(directory, KafkaCluster.start(directory));
+        return new RunningServer(directory, KafkaCluster.start(directory));
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       } catch (InterruptedException e) {
-        throw new IllegalStateException("interrupted while the server started", e);
+        throw new IllegalStateException("interrupted while starting the server", e);
       }
     }
 
     @Override
     public void close() throws IOException {
       cluster.close();
-      try (Stream<Path> all = Files.walk(directory)) {
-        for (Path path : all.sorted(Comparator.reverseOrder()).toList()) {
+      try (Stream<Path> paths = Files.walk(directory)) {
+        for (Path path : paths.sorted(Comparator.reverseOrder()).toList()) {
           Files.delete(path);
         }
       }
@@ -51,24 +53,27 @@ public final class SharedServer implements BeforeAllCallback, AfterAllCallback {
 
   @Override
   public void beforeAll(ExtensionContext context) {
-    running =
+    server =
         context
             .getRoot()
             .getStore(ExtensionContext.Namespace.GLOBAL)
-            .computeIfAbsent(Running.class, _ -> Running.start(), Running.class);
+            .computeIfAbsent(RunningServer.class, _ -> RunningServer.start(), RunningServer.class);
   }
 
-  /** Fails the class that leaves the server unready, rather than the next one. */
+  /**
+   * Checks that the server is still ready, so that a failure is attributed to the class that caused
+   * it rather than to the next one.
+   */
   @Override
   public void afterAll(ExtensionContext context) {
     await()
-        .atMost(READY_LIMIT)
+        .atMost(READY_TIMEOUT)
         .ignoreExceptions()
         .untilAsserted(() -> cluster().api().get("/health/ready").expect(200));
   }
 
   public KafkaCluster cluster() {
-    return running.cluster();
+    return server.cluster();
   }
 
   public URI url() {
@@ -76,6 +81,6 @@ public final class SharedServer implements BeforeAllCallback, AfterAllCallback {
   }
 
   public Path dataDirectory() {
-    return running.directory().resolve("data");
+    return server.directory().resolve("data");
   }
 }

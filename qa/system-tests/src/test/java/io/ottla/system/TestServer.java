@@ -12,10 +12,18 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 
-/** Starts the packaged server as a process of its own, in a directory of the test's. */
+/**
+ * Runs the packaged server and its offline commands as subprocesses.
+ *
+ * @param directory the working directory, which also holds the logs and the data directory
+ */
 public record TestServer(Path directory) {
   private static final Duration START_TIMEOUT = Duration.ofSeconds(30);
 
+  /**
+   * Returns the command that runs the server with exactly the given arguments and logs to {@code
+   * server.log}.
+   */
   public ServerProcess.Command command(String... arguments) {
     var packaged = PackagedServer.find(Path.of("../.."));
     return new ServerProcess.Command(
@@ -26,27 +34,32 @@ public record TestServer(Path directory) {
         directory.resolve("server.log"));
   }
 
-  /** On any free port, with the test's one data directory. */
+  /** Starts the server on a free port, using {@link #dataDirectory}. */
   public ServerProcess start() throws IOException, InterruptedException {
     return start(0);
   }
 
-  /** On that port. */
+  /** Starts the server on the given port, or on a free port if it is 0. */
   public ServerProcess start(int port) throws IOException, InterruptedException {
-    String number = Integer.toString(port);
+    String portArgument = Integer.toString(port);
     return ServerProcess.start(
-        command("--port", number, "--data-dir", dataDirectory().toString()), START_TIMEOUT);
+        command("--port", portArgument, "--data-dir", dataDirectory().toString()), START_TIMEOUT);
   }
 
-  /** On any free port, launched by that and with more options for Java. */
+  /**
+   * Starts the server on a free port with a customized command line.
+   *
+   * @param launcher a command that wraps the JVM, or empty to run it directly
+   * @param jvmOptions additional JVM options
+   */
   public ServerProcess start(List<String> launcher, List<String> jvmOptions)
       throws IOException, InterruptedException {
-    var usual = command("--port", "0", "--data-dir", dataDirectory().toString());
-    List<String> options = new ArrayList<>(usual.jvmOptions());
+    var base = command("--port", "0", "--data-dir", dataDirectory().toString());
+    List<String> options = new ArrayList<>(base.jvmOptions());
     options.addAll(jvmOptions);
     return ServerProcess.start(
         new ServerProcess.Command(
-            launcher, usual.classPath(), options, usual.arguments(), directory, usual.log()),
+            launcher, base.classPath(), options, base.arguments(), directory, base.log()),
         START_TIMEOUT);
   }
 
@@ -54,7 +67,11 @@ public record TestServer(Path directory) {
     return directory.resolve("data");
   }
 
-  /** Waits until every group has a leader; the time since the process was launched. */
+  /**
+   * Waits until the readiness check passes, which requires a leader for every Raft group.
+   *
+   * @return the startup time of the process plus the time spent waiting here
+   */
   public static Duration awaitReady(ServerProcess server, Api api) {
     long startedNanos = System.nanoTime();
     Awaitility.await()
@@ -64,41 +81,46 @@ public record TestServer(Path directory) {
     return server.startupTime().plusNanos(System.nanoTime() - startedNanos);
   }
 
-  /** Runs a server that is expected to refuse to start. */
-  public Ended runToItsEnd(String... arguments) throws IOException, InterruptedException {
-    return runToItsEnd("io.ottla.server.Main", arguments);
+  /** Runs a server that is expected to fail at startup, and waits for it to exit. */
+  public ProcessResult runUntilExit(String... arguments) throws IOException, InterruptedException {
+    return runUntilExit("io.ottla.server.Main", arguments);
   }
 
   /** Runs {@code ./ottla recover}. */
-  public Ended recover(String... arguments) throws IOException, InterruptedException {
-    return runToItsEnd("io.ottla.server.RecoverMain", arguments);
+  public ProcessResult recover(String... arguments) throws IOException, InterruptedException {
+    return runUntilExit("io.ottla.server.RecoverMain", arguments);
   }
 
   /** Runs {@code ./ottla config}. */
-  public Ended config(String... arguments) throws IOException, InterruptedException {
-    return runToItsEnd("io.ottla.server.ConfigMain", arguments);
+  public ProcessResult config(String... arguments) throws IOException, InterruptedException {
+    return runUntilExit("io.ottla.server.ConfigMain", arguments);
   }
 
-  private Ended runToItsEnd(String mainClass, String... arguments)
+  private ProcessResult runUntilExit(String mainClass, String... arguments)
       throws IOException, InterruptedException {
-    ServerProcess.Command usual = command(arguments);
+    ServerProcess.Command base = command(arguments);
     Path log = Files.createTempFile(directory, "run-", ".log");
-    List<String> words = new ArrayList<>();
-    words.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    words.addAll(usual.jvmOptions());
-    words.addAll(List.of("-cp", usual.classPath(), mainClass));
-    words.addAll(usual.arguments());
+    List<String> commandLine = new ArrayList<>();
+    commandLine.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    commandLine.addAll(base.jvmOptions());
+    commandLine.addAll(List.of("-cp", base.classPath(), mainClass));
+    commandLine.addAll(base.arguments());
     Process process =
-        new ProcessBuilder(words)
+        new ProcessBuilder(commandLine)
             .directory(directory.toFile())
             .redirectErrorStream(true)
             .redirectOutput(log.toFile())
             .start();
-    boolean ended = process.waitFor(START_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+    boolean exited = process.waitFor(START_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     process.destroyForcibly().waitFor();
-    return new Ended(ended ? process.exitValue() : -1, Files.readString(log));
+    return new ProcessResult(exited ? process.exitValue() : -1, Files.readString(log));
   }
 
-  /** How a process ended; the exit code is -1 if it had to be killed. */
-  public record Ended(int exitCode, String printed) {}
+  /**
+   * The result of a finished process.
+   *
+   * @param exitCode the exit code, or -1 if the process timed out and was killed
+   * @param output standard output and standard error, combined
+   */
+  public record ProcessResult(int exitCode, String output) {}
 }

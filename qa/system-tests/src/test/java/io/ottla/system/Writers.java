@@ -13,12 +13,13 @@ import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Clients that produce as fast as they are answered until the server is gone or they are told to
- * stop. Nothing is sent twice, so nothing may be stored twice.
+ * Concurrent writers that publish unique values and record each outcome in a {@link History}. A
+ * writer runs until it is stopped, its connection fails or it gets a non-retriable error. Values
+ * are never resent, so any stored duplicate is a server bug.
  */
 public final class Writers {
-  private static final int WRITERS = 8;
-  private static final int BATCH = 200;
+  private static final int DEFAULT_WRITERS = 8;
+  private static final int BATCH_SIZE = 200;
 
   private final Api api;
   private final String topic;
@@ -34,44 +35,54 @@ public final class Writers {
     this.counter = counter;
   }
 
-  /** So many clients that each send 7 events at a time and pause in between. */
+  /** Starts throttled writers that each send 7 events per request. */
   public static Writers start(
-      Api api, String topic, History history, AtomicLong counter, Pace pace) {
+      Api api, String topic, History history, AtomicLong counter, Rate rate) {
     Writers writers = new Writers(api, topic, history, counter);
-    for (int i = 0; i < pace.writers(); i++) {
-      writers.threads.add(Thread.ofVirtual().start(() -> writers.write(7, pace.pause())));
+    for (int i = 0; i < rate.writers(); i++) {
+      writers.threads.add(Thread.ofVirtual().start(() -> writers.writeLoop(7, rate.pause())));
     }
     return writers;
   }
 
-  /** How many clients, and how long each pauses between its requests. */
-  public record Pace(int writers, Duration pause) {}
+  /** The number of writers, and the pause between the requests of each writer. */
+  public record Rate(int writers, Duration pause) {}
 
-  /** So many events, all of them acknowledged. */
-  public static void produce(Api api, String topic, History history, AtomicLong counter, int events)
+  /**
+   * Publishes the given number of events and blocks until all are acknowledged.
+   *
+   * @throws IOException if a request fails
+   */
+  public static void produce(
+      Api api, String topic, History history, AtomicLong counter, int eventCount)
       throws IOException, InterruptedException {
     Writers writers = new Writers(api, topic, history, counter);
-    for (int left = events; left > 0; left -= BATCH) {
-      List<String> values = writers.values(Math.min(left, BATCH));
-      Api.Reply reply = api.post("/events", writers.request(values));
+    for (int remaining = eventCount; remaining > 0; remaining -= BATCH_SIZE) {
+      List<String> values = writers.nextValues(Math.min(remaining, BATCH_SIZE));
+      Api.Reply reply = api.post("/events", writers.publishRequest(values));
       reply.expect(201);
-      writers.record(values, reply);
+      writers.recordOutcomes(values, reply);
     }
   }
 
-  /** Half of them send single events, half of them batches; {@code counter} numbers the values. */
+  /**
+   * Starts unthrottled writers. Half of them send single events and the other half send batches.
+   *
+   * @param counter the source of the unique number in each value
+   */
   public static Writers start(Api api, String topic, History history, AtomicLong counter) {
     Writers writers = new Writers(api, topic, history, counter);
-    for (int i = 0; i < WRITERS; i++) {
-      int events = i % 2 == 0 ? 1 : 7;
-      writers.threads.add(Thread.ofVirtual().start(() -> writers.write(events, Duration.ZERO)));
+    for (int i = 0; i < DEFAULT_WRITERS; i++) {
+      int eventCount = i % 2 == 0 ? 1 : 7;
+      writers.threads.add(
+          Thread.ofVirtual().start(() -> writers.writeLoop(eventCount, Duration.ZERO)));
     }
     return writers;
   }
 
-  private void write(int events, Duration pause) {
+  private void writeLoop(int eventCount, Duration pause) {
     try {
-      while (!stopping && send(events)) {
+      while (!stopping && send(eventCount)) {
         LoadPause.pause(pause);
       }
     } catch (InterruptedException e) {
@@ -79,25 +90,25 @@ public final class Writers {
     }
   }
 
-  /** Returns whether this writer has more to do. */
-  private boolean send(int events) throws InterruptedException {
-    List<String> values = values(events);
+  /** Sends one request and returns whether the writer should continue. */
+  private boolean send(int eventCount) throws InterruptedException {
+    List<String> values = nextValues(eventCount);
     try {
-      return record(values, api.post("/events", request(values)));
+      return recordOutcomes(values, api.post("/events", publishRequest(values)));
     } catch (IOException | RuntimeException e) {
-      values.forEach(history::unknown);
+      values.forEach(history::recordUnknown);
       return false;
     } catch (InterruptedException e) {
-      values.forEach(history::unknown);
+      values.forEach(history::recordUnknown);
       throw e;
     }
   }
 
-  private List<String> values(int count) {
+  private List<String> nextValues(int count) {
     return Stream.generate(() -> "value-" + counter.incrementAndGet()).limit(count).toList();
   }
 
-  private ObjectNode request(List<String> values) {
+  private ObjectNode publishRequest(List<String> values) {
     ObjectNode request = Api.object().put("topic", topic);
     ArrayNode events = request.putArray("events");
     for (String value : values) {
@@ -106,36 +117,39 @@ public final class Writers {
     return request;
   }
 
-  /** False if this writer has nothing more to do. */
-  private boolean record(List<String> values, Api.Reply reply) {
+  /**
+   * Records the outcome of each value. Returns false if the request failed with a non-retriable
+   * error.
+   */
+  private boolean recordOutcomes(List<String> values, Api.Reply reply) {
     if (reply.status() == 201 || reply.status() == 207) {
       for (int i = 0; i < values.size(); i++) {
-        JsonNode answer = reply.body().required("events").required(i);
-        if (answer.has("error")) {
-          refusedOrUnknown(values.get(i), answer.path("error"));
+        JsonNode result = reply.body().required("events").required(i);
+        if (result.has("error")) {
+          recordFailure(values.get(i), result.path("error"));
         } else {
-          history.acked(
+          history.recordAcked(
               values.get(i),
-              answer.required("partition").asInt(),
-              answer.required("offset").asLong());
+              result.required("partition").asInt(),
+              result.required("offset").asLong());
         }
       }
       return true;
     }
-    values.forEach(value -> refusedOrUnknown(value, reply.body()));
+    values.forEach(value -> recordFailure(value, reply.body()));
     return reply.body().path("retriable").asBoolean(false);
   }
 
-  private void refusedOrUnknown(String value, JsonNode problem) {
+  private void recordFailure(String value, JsonNode problem) {
     JsonNode appended = problem.path("appended");
     if (appended.isBoolean() && !appended.asBoolean()) {
-      history.refused(value);
+      history.recordRejected(value);
     } else {
-      history.unknown(value);
+      history.recordUnknown(value);
     }
   }
 
-  /** Returns when every request has ended. */
+  /** Stops the writers and blocks until their in-flight requests have completed. */
   public void stop() throws InterruptedException {
     stopping = true;
     for (Thread thread : threads) {

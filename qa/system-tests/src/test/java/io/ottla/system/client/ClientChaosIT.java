@@ -26,7 +26,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A seed that failed can be given as the system property {@code seed}. */
+/**
+ * Tests the Java client under random disconnects and a server crash. Use {@code -Dottla.seed} to
+ * rerun with the seed of a failed run.
+ */
 @Tag("slow")
 class ClientChaosIT {
   private static final int RECORDS = 100_000;
@@ -35,32 +38,35 @@ class ClientChaosIT {
   @TempDir private Path directory;
 
   @Test
-  void cutConnectionsAndAKilledServerNeitherLoseNorDoubleNorReorderRecords() throws Exception {
+  void disconnectsAndServerKillCauseNoLossDuplicatesOrReordering() throws Exception {
     long seed = Long.getLong("ottla.seed", System.nanoTime());
-    TestServer files = new TestServer(directory);
-    ServerProcess server = files.start();
-    RandomCuts cuts = new RandomCuts(seed);
-    try (DisconnectingProxy proxy = DisconnectingProxy.open(server.url(), cuts)) {
+    TestServer fixture = new TestServer(directory);
+    ServerProcess server = fixture.start();
+    RandomDisconnects disconnects = new RandomDisconnects(seed);
+    try (DisconnectingProxy proxy = DisconnectingProxy.open(server.url(), disconnects)) {
       createTopic(server);
-      List<CompletableFuture<RecordMetadata>> sent = new ArrayList<>();
+      List<CompletableFuture<RecordMetadata>> futures = new ArrayList<>();
       try (OttlaProducer producer = new OttlaProducer(config(proxy))) {
         for (int i = 0; i < RECORDS; i++) {
           if (i == RECORDS / 2) {
             server.kill();
-            server = files.start();
+            server = fixture.start();
             proxy.redirect(server.url());
           }
           ProducerRecord record = ProducerRecord.ofJson("t", "key-" + i % KEYS, "" + i);
-          boolean hasId =
-              i % 1_000 < 10; // few, as their answers are long and seldom pass the proxy
-          sent.add(producer.send(hasId ? record.withId("id-" + i) : record));
+          boolean hasId = i % 1_000 < 10; // rare: their long responses seldom survive the proxy
+          futures.add(producer.send(hasId ? record.withId("id-" + i) : record));
         }
       }
 
-      assertThat(proxy.requestDisconnects()).as("requests cut, seed %d", seed).isGreaterThan(10);
-      assertThat(proxy.responseDisconnects()).as("answers cut, seed %d", seed).isGreaterThan(10);
-      cuts.reading();
-      assertEachIsThereOnce(sent, proxy, seed);
+      assertThat(proxy.requestDisconnects())
+          .as("disconnects during requests, seed %d", seed)
+          .isGreaterThan(10);
+      assertThat(proxy.responseDisconnects())
+          .as("disconnects during responses, seed %d", seed)
+          .isGreaterThan(10);
+      disconnects.startConsumePhase();
+      assertConsumedOnceInOrder(futures, proxy, seed);
     } finally {
       server.kill();
     }
@@ -82,57 +88,57 @@ class ClientChaosIT {
         .build();
   }
 
-  /** Reads through the same proxy, so that answers to polls are lost as well. */
-  private static void assertEachIsThereOnce(
-      List<CompletableFuture<RecordMetadata>> sent, DisconnectingProxy proxy, long seed)
+  /** Consumes through the same proxy, so that poll responses are lost as well. */
+  private static void assertConsumedOnceInOrder(
+      List<CompletableFuture<RecordMetadata>> futures, DisconnectingProxy proxy, long seed)
       throws Exception {
-    Map<String, Integer> lastOfKey = new HashMap<>();
-    Map<TopicPartition, Long> next = new HashMap<>();
+    Map<String, Integer> lastNumberByKey = new HashMap<>();
+    Map<TopicPartition, Long> nextOffsets = new HashMap<>();
     ConsumerConfig config = ConsumerConfig.builder(proxy.url().toString()).build();
-    int read = 0;
+    int consumedCount = 0;
     try (OttlaConsumer consumer = new OttlaConsumer(config)) {
       consumer.subscribe("t");
-      while (read < RECORDS) {
+      while (consumedCount < RECORDS) {
         List<ConsumerRecord> records = consumer.poll(Duration.ofSeconds(30));
-        assertThat(records).as("after %d records, seed %d", read, seed).isNotEmpty();
+        assertThat(records).as("after %d records, seed %d", consumedCount, seed).isNotEmpty();
         for (ConsumerRecord record : records) {
           int number = Integer.parseInt(record.valueText());
-          RecordMetadata metadata = sent.get(number).get();
+          RecordMetadata metadata = futures.get(number).get();
           assertThat(record.offset())
               .as("record %d, seed %d", number, seed)
               .isEqualTo(metadata.offset())
-              .isEqualTo(next.getOrDefault(record.topicPartition(), 0L));
-          next.put(record.topicPartition(), record.offset() + 1);
-          Integer before = lastOfKey.put(record.keyText(), number);
-          assertThat(number - (before == null ? number - KEYS : before))
-              .as("record %d after %d of its key, seed %d", number, before, seed)
+              .isEqualTo(nextOffsets.getOrDefault(record.topicPartition(), 0L));
+          nextOffsets.put(record.topicPartition(), record.offset() + 1);
+          Integer previous = lastNumberByKey.put(record.keyText(), number);
+          assertThat(number - (previous == null ? number - KEYS : previous))
+              .as("record %d follows record %d with the same key, seed %d", number, previous, seed)
               .isEqualTo(KEYS);
-          read++;
+          consumedCount++;
         }
       }
     }
-    assertThat(read).isEqualTo(RECORDS);
+    assertThat(consumedCount).isEqualTo(RECORDS);
   }
 
   /**
-   * Cuts every connection, after several requests on average while records are sent, and after
-   * several polls while they are read. Thread-safe.
+   * Closes every connection after a random number of bytes. On average, a connection lasts for
+   * several publish requests or several polls. Thread-safe.
    */
-  private static final class RandomCuts implements DisconnectingProxy.DisconnectPolicy {
+  private static final class RandomDisconnects implements DisconnectingProxy.DisconnectPolicy {
     private static final int MEAN_REQUEST_BYTES = 120_000;
-    private static final int MEAN_ANSWER_BYTES = 1_500;
+    private static final int MEAN_RESPONSE_BYTES = 1_500;
     private static final int MEAN_POLL_BYTES = 300_000;
 
     private final Random random;
-    private volatile int meanAnswerBytes = MEAN_ANSWER_BYTES;
+    private volatile int meanResponseBytes = MEAN_RESPONSE_BYTES;
 
-    RandomCuts(long seed) {
+    RandomDisconnects(long seed) {
       random = new Random(seed);
     }
 
-    /** From now on records are read. */
-    void reading() {
-      meanAnswerBytes = MEAN_POLL_BYTES;
+    /** Raises the response limit to suit the larger poll responses. */
+    void startConsumePhase() {
+      meanResponseBytes = MEAN_POLL_BYTES;
     }
 
     @Override
@@ -142,7 +148,7 @@ class ClientChaosIT {
 
     @Override
     public synchronized long responseBytes() {
-      return (long) (meanAnswerBytes * random.nextExponential());
+      return (long) (meanResponseBytes * random.nextExponential());
     }
 
     @Override

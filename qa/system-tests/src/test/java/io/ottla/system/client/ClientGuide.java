@@ -12,7 +12,10 @@ import io.ottla.client.producer.ProducerConfig;
 import io.ottla.client.producer.ProducerRecord;
 import java.time.Duration;
 
-/** The code that docs/java.md quotes. */
+/**
+ * The code examples of {@code docs/java.md}. {@link JavaExampleTest} checks that the marked blocks
+ * match the guide.
+ */
 final class ClientGuide {
   private ClientGuide() {}
 
@@ -34,7 +37,7 @@ final class ClientGuide {
     // docs/java.md: end
   }
 
-  static void work(String url) {
+  static void consume(String url) {
     // docs/java.md: work
     var config = ConsumerConfig.builder(url).group("shipping").clientId("web-1").autoCommit(false);
     try (var consumer = new OttlaConsumer(config.build())) {

@@ -38,18 +38,18 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** The client library against a server that runs as a process of its own. */
+/** Tests the Java client library against a server in a separate process. */
 class ClientIT {
   private static final int RECORDS = 10_000;
-  private static final Duration SOON = Duration.ofSeconds(20);
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   @RegisterExtension private static final SharedServer SERVER = new SharedServer();
 
   @AutoClose private static Api api;
-  private static int tests;
+  private static int testCounter;
 
-  /** Of one test, as members of others may still be known. */
-  private final String group = "g" + tests++;
+  /** Unique per test, because members from earlier tests may still be registered. */
+  private final String group = "g" + testCounter++;
 
   @BeforeAll
   static void connect() {
@@ -66,30 +66,31 @@ class ClientIT {
     api.delete("/topic/t").expect(204);
   }
 
-  private OttlaProducer producer() {
+  private OttlaProducer newProducer() {
     return new OttlaProducer(ProducerConfig.builder(SERVER.url().toString()).build());
   }
 
-  private ConsumerConfig.Builder config() {
+  private ConsumerConfig.Builder consumerConfig() {
     return ConsumerConfig.builder(SERVER.url().toString()).group(group).autoCommit(false);
   }
 
-  private OttlaConsumer consumer() {
-    OttlaConsumer consumer = new OttlaConsumer(config().build());
+  private OttlaConsumer newConsumer() {
+    OttlaConsumer consumer = new OttlaConsumer(consumerConfig().build());
     consumer.subscribe("t");
     return consumer;
   }
 
   private List<RecordMetadata> produce(int count) throws Exception {
-    List<CompletableFuture<RecordMetadata>> sent = new ArrayList<>();
-    try (OttlaProducer producer = producer()) {
+    List<CompletableFuture<RecordMetadata>> futures = new ArrayList<>();
+    try (OttlaProducer producer = newProducer()) {
       for (int i = 0; i < count; i++) {
-        sent.add(producer.send(ProducerRecord.ofJson("t", "key-" + i % 50, "{\"n\": " + i + "}")));
+        futures.add(
+            producer.send(ProducerRecord.ofJson("t", "key-" + i % 50, "{\"n\": " + i + "}")));
       }
     }
     List<RecordMetadata> appended = new ArrayList<>();
-    for (CompletableFuture<RecordMetadata> one : sent) {
-      appended.add(one.get(1, TimeUnit.SECONDS));
+    for (CompletableFuture<RecordMetadata> future : futures) {
+      appended.add(future.get(1, TimeUnit.SECONDS));
     }
     return appended;
   }
@@ -97,20 +98,20 @@ class ClientIT {
   private static List<ConsumerRecord> read(OttlaConsumer consumer, int count) {
     List<ConsumerRecord> records = new ArrayList<>();
     while (records.size() < count) {
-      List<ConsumerRecord> some = consumer.poll(SOON);
-      assertThat(some).as("after %d records", records.size()).isNotEmpty();
-      records.addAll(some);
+      List<ConsumerRecord> batch = consumer.poll(TIMEOUT);
+      assertThat(batch).as("after %d records", records.size()).isNotEmpty();
+      records.addAll(batch);
     }
     return records;
   }
 
   @Test
-  void whatIsProducedIsConsumedOnceInOrderAtItsOffsets() throws Exception {
+  void recordsAreConsumedOnceInOrderAtAcknowledgedOffsets() throws Exception {
     List<RecordMetadata> appended = produce(RECORDS);
 
-    try (OttlaConsumer consumer = consumer()) {
-      Map<String, Integer> lastOfKey = new HashMap<>();
-      Map<TopicPartition, Long> lastOffset = new HashMap<>();
+    try (OttlaConsumer consumer = newConsumer()) {
+      Map<String, Integer> lastNumberByKey = new HashMap<>();
+      Map<TopicPartition, Long> lastOffsets = new HashMap<>();
       for (ConsumerRecord record : read(consumer, RECORDS)) {
         int number = Integer.parseInt(record.valueText().replaceAll("\\D", ""));
         RecordMetadata metadata = appended.get(number);
@@ -119,10 +120,10 @@ class ClientIT {
         assertThat(record.partition()).isEqualTo(metadata.partition());
         assertThat(record.offset()).isEqualTo(metadata.offset());
         assertThat(record.timestamp()).isEqualTo(metadata.timestamp());
-        Integer before = lastOfKey.put(record.keyText(), number);
-        assertThat(number).isGreaterThan(before == null ? -1 : before);
-        Long offset = lastOffset.put(record.topicPartition(), record.offset());
-        assertThat(record.offset()).isEqualTo(offset == null ? 0 : offset + 1);
+        Integer previousNumber = lastNumberByKey.put(record.keyText(), number);
+        assertThat(number).isGreaterThan(previousNumber == null ? -1 : previousNumber);
+        Long previousOffset = lastOffsets.put(record.topicPartition(), record.offset());
+        assertThat(record.offset()).isEqualTo(previousOffset == null ? 0 : previousOffset + 1);
       }
       assertThat(consumer.poll(Duration.ZERO)).isEmpty();
       assertThat(consumer.assignment()).hasSize(3);
@@ -130,27 +131,27 @@ class ClientIT {
   }
 
   @Test
-  void aLaterConsumerStartsAtTheCommit() throws Exception {
+  void newConsumerResumesFromCommittedOffsets() throws Exception {
     produce(100);
-    int committed;
-    try (OttlaConsumer consumer = consumer()) {
-      committed = consumer.poll(SOON).size();
+    int committedCount;
+    try (OttlaConsumer consumer = newConsumer()) {
+      committedCount = consumer.poll(TIMEOUT).size();
       consumer.commitSync();
       produce(100);
-      consumer.poll(SOON); // and not committed
+      consumer.poll(TIMEOUT); // left uncommitted
     }
 
-    try (OttlaConsumer consumer = consumer()) {
-      assertThat(read(consumer, 200 - committed)).hasSize(200 - committed);
+    try (OttlaConsumer consumer = newConsumer()) {
+      assertThat(read(consumer, 200 - committedCount)).hasSize(200 - committedCount);
       TopicPartition partition = consumer.assignment().iterator().next();
 
       consumer.commitSync(Map.of(partition, 5L));
-      assertThat(committed(group, "t").get(partition.partition())).isEqualTo(5);
+      assertThat(committedOffsets(group, "t").get(partition.partition())).isEqualTo(5);
     }
   }
 
   @Test
-  void bytesOfEveryKindComeBackAsTheyWere() throws Exception {
+  void arbitraryKeysValuesAndHeadersRoundTrip() throws Exception {
     byte[] binary = {0, (byte) 0xff, '\n', '"'};
     List<byte[]> values =
         List.of(
@@ -163,7 +164,7 @@ class ClientIT {
             utf8("hello"),
             utf8("-0"),
             utf8("[".repeat(70) + "]".repeat(70)));
-    try (OttlaProducer producer = producer()) {
+    try (OttlaProducer producer = newProducer()) {
       for (byte[] value : values) {
         producer
             .send(
@@ -176,7 +177,7 @@ class ClientIT {
       producer.send(ProducerRecord.of("t", utf8("k"), null)).get(20, TimeUnit.SECONDS);
     }
 
-    try (OttlaConsumer consumer = consumer()) {
+    try (OttlaConsumer consumer = newConsumer()) {
       List<ConsumerRecord> records = new ArrayList<>(read(consumer, values.size() + 1));
       ConsumerRecord tombstone =
           records.stream().filter(record -> record.value() == null).findAny().orElseThrow();
@@ -192,20 +193,20 @@ class ClientIT {
   }
 
   @Test
-  void anInvalidRecordFailsAloneWithItsCode() throws Exception {
+  void oversizedRecordFailsWithoutAffectingRestOfBatch() throws Exception {
     ProducerConfig config =
         ProducerConfig.builder(SERVER.url().toString()).linger(Duration.ofMinutes(1)).build();
     try (OttlaProducer producer = new OttlaProducer(config)) {
-      CompletableFuture<RecordMetadata> good = producer.send(ProducerRecord.ofJson("t", "k", "1"));
-      CompletableFuture<RecordMetadata> large =
+      CompletableFuture<RecordMetadata> valid = producer.send(ProducerRecord.ofJson("t", "k", "1"));
+      CompletableFuture<RecordMetadata> oversized =
           producer.send(ProducerRecord.of("t", utf8("k"), new byte[1_100_000]));
       CompletableFuture<RecordMetadata> next = producer.send(ProducerRecord.ofJson("t", "k", "2"));
       producer.flush();
 
-      assertThat(good.get().offset()).isZero();
+      assertThat(valid.get().offset()).isZero();
       assertThat(next.get().offset()).isEqualTo(1);
-      assertThat(large)
-          .failsWithin(SOON)
+      assertThat(oversized)
+          .failsWithin(TIMEOUT)
           .withThrowableOfType(ExecutionException.class)
           .havingCause()
           .isInstanceOfSatisfying(
@@ -218,61 +219,67 @@ class ClientIT {
   }
 
   @Test
-  void aRecordWithAnIdIsStoredOnceWhicheverClientRepeatsIt() throws Exception {
-    try (OttlaProducer producer = producer()) {
+  void deduplicatesRecordIdAcrossClients() throws Exception {
+    try (OttlaProducer producer = newProducer()) {
       for (int i = 0; i < 10; i++) {
         var event = Api.object().put("topic", "t").put("id", "o-" + i).put("value", 1);
         var first = api.post("/events", event).expect(201);
 
-        var again = producer.send(ProducerRecord.ofJson("t", null, "1").withId("o-" + i)).join();
+        var duplicate =
+            producer.send(ProducerRecord.ofJson("t", null, "1").withId("o-" + i)).join();
 
-        assertThat(again.repeated()).isTrue();
-        assertThat(again.partition()).isEqualTo(first.required("partition").asInt());
-        assertThat(again.offset()).isEqualTo(first.required("offset").asLong());
+        assertThat(duplicate.repeated()).isTrue();
+        assertThat(duplicate.partition()).isEqualTo(first.required("partition").asInt());
+        assertThat(duplicate.offset()).isEqualTo(first.required("offset").asLong());
       }
     }
   }
 
   @Test
-  void aReusedIdFailsAloneAndTheOthersKeepTheirOrder() {
-    var config = ProducerConfig.builder(SERVER.url().toString()).linger(SOON).build();
-    ProducerRecord one = ProducerRecord.ofJson("t", "k", "1").withPartition(0);
+  void reusedIdFailsOnlyThatRecordAndPreservesOrder() {
+    var config = ProducerConfig.builder(SERVER.url().toString()).linger(TIMEOUT).build();
+    ProducerRecord record = ProducerRecord.ofJson("t", "k", "1").withPartition(0);
     ProducerRecord reused = ProducerRecord.ofJson("t", "k", "2").withPartition(0).withId("a");
-    List<CompletableFuture<RecordMetadata>> sent;
+    List<CompletableFuture<RecordMetadata>> futures;
 
     try (OttlaProducer producer = new OttlaProducer(config)) {
-      sent =
+      futures =
           Stream.of(
-                  one.withId("a"),
+                  record.withId("a"),
                   reused,
-                  one.withId("b"),
-                  one,
-                  one.withId("c"),
+                  record.withId("b"),
+                  record,
+                  record.withId("c"),
                   reused,
-                  one.withId("d").withPartition(1),
-                  one.withId("a"))
+                  record.withId("d").withPartition(1),
+                  record.withId("a"))
               .map(producer::send)
               .toList();
     }
 
-    assertThat(sent)
+    assertThat(futures)
         .map(result -> result.handle(ClientIT::describe).join())
         .containsExactly("0", "id_reused", "1", "2", "3", "id_reused", "0", "0 repeated");
   }
 
-  private static String describe(RecordMetadata stored, Throwable failure) {
+  private static String describe(RecordMetadata metadata, Throwable failure) {
     return failure instanceof OttlaException e
         ? e.code()
-        : stored.offset() + (stored.repeated() ? " repeated" : "");
+        : metadata.offset() + (metadata.repeated() ? " repeated" : "");
   }
 
   @Test
-  void aProgramThatHangsLosesItsPartitions() throws Exception {
+  void consumerThatStopsPollingLosesItsPartitions() throws Exception {
     produce(10);
-    Duration second = Duration.ofSeconds(1);
-    var config = config().clientId("stuck").sessionTimeout(second).maxPollInterval(second).build();
+    Duration oneSecond = Duration.ofSeconds(1);
+    var config =
+        consumerConfig()
+            .clientId("stuck")
+            .sessionTimeout(oneSecond)
+            .maxPollInterval(oneSecond)
+            .build();
     try (OttlaConsumer stuck = new OttlaConsumer(config);
-        OttlaConsumer other = consumer();
+        OttlaConsumer other = newConsumer();
         OttlaAdmin admin = new OttlaAdmin(SERVER.url().toString())) {
       stuck.subscribe("t");
       read(stuck, 10);
@@ -285,19 +292,19 @@ class ClientIT {
   }
 
   @Test
-  void theExamplesOfTheGuideRun() throws Exception {
+  void guideExamplesRun() throws Exception {
     String url = SERVER.url().toString();
 
     ClientGuide.create(url);
     ClientGuide.publish(url);
     ClientGuide.publish(url);
-    ClientGuide.work(url);
+    ClientGuide.consume(url);
     ClientGuide.replay(url);
 
-    assertThat(committed("shipping", "web-orders")).containsExactlyInAnyOrder(1L, 0L, 0L);
+    assertThat(committedOffsets("shipping", "web-orders")).containsExactlyInAnyOrder(1L, 0L, 0L);
   }
 
-  private static List<Long> committed(String group, String topic) throws Exception {
+  private static List<Long> committedOffsets(String group, String topic) throws Exception {
     List<Long> offsets = new ArrayList<>();
     api.get("/offset?group=" + group + "&topic=" + topic)
         .expect(200)
@@ -307,7 +314,7 @@ class ClientIT {
   }
 
   @Test
-  void aPartitionIsReadFromAnyOffset() throws Exception {
+  void readerReadsPartitionFromGivenOffset() throws Exception {
     produce(100);
     RecordMetadata last = produce(51).get(50);
 

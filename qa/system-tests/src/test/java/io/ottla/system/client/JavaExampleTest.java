@@ -10,27 +10,33 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
+/**
+ * Checks that the examples in {@code docs/java.md} match the compiled code in {@link ClientGuide}.
+ */
 class JavaExampleTest {
-  private static final Pattern SHOWN = Pattern.compile("(?s)```java\\n(.*?)\\n```");
+  private static final Pattern JAVA_CODE_BLOCK = Pattern.compile("(?s)```java\\n(.*?)\\n```");
 
   @Test
-  void thePageShowsCodeThatCompiles() throws IOException {
+  void guideExamplesMatchCompiledCode() throws IOException {
     Path root = Path.of("../..");
-    Path quoted =
+    Path sourceFile =
         root.resolve("qa/system-tests/src/test/java/io/ottla/system/client/ClientGuide.java");
-    Pattern blocks =
+    Pattern markedBlock =
         Pattern.compile("(?s)// docs/java.md: [\\w ]+\\n(.*?)\\n\\s*// docs/java.md: end");
 
-    List<String> shown = blocks(SHOWN, Files.readString(root.resolve("docs/java.md")));
+    List<String> documented =
+        extractBlocks(JAVA_CODE_BLOCK, Files.readString(root.resolve("docs/java.md")));
 
-    assertThat(shown).isEqualTo(blocks(blocks, Files.readString(quoted))).hasSize(4);
+    assertThat(documented)
+        .isEqualTo(extractBlocks(markedBlock, Files.readString(sourceFile)))
+        .hasSize(4);
   }
 
-  private static List<String> blocks(Pattern pattern, String text) {
-    return pattern.matcher(text).results().map(found -> flush(found.group(1))).toList();
+  private static List<String> extractBlocks(Pattern pattern, String text) {
+    return pattern.matcher(text).results().map(match -> stripIndentation(match.group(1))).toList();
   }
 
-  private static String flush(String code) {
+  private static String stripIndentation(String code) {
     return code.lines().map(String::strip).collect(Collectors.joining("\n")).strip();
   }
 }

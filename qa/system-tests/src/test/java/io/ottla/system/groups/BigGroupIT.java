@@ -28,23 +28,26 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 import tools.jackson.databind.JsonNode;
 
-/** A thousand members come and go; then the group comes to rest within the contract's time. */
-@Isolated("it measures how long something takes")
+/**
+ * Tests that a group of a thousand members becomes stable within the guaranteed time after a period
+ * of joins and leaves.
+ */
+@Isolated("timing-sensitive")
 @Tag("slow")
 class BigGroupIT {
   private static final int MEMBERS = 1_000;
   private static final int PARTITIONS = 200;
   private static final String TOPIC = "orders";
   private static final String GROUP = "g1";
-  private static final Duration COMING_AND_GOING = Duration.ofSeconds(8);
-  private static final Duration SETTLES_WITHIN = Duration.ofSeconds(10);
-  private static final Duration SESSION = Duration.ofSeconds(45);
+  private static final Duration CHURN_DURATION = Duration.ofSeconds(8);
+  private static final Duration MAX_STABILIZATION_TIME = Duration.ofSeconds(10);
+  private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(45);
 
   private final long seed = Long.getLong("ottla.seed", System.nanoTime());
   private final SplittableRandom random = new SplittableRandom(seed);
-  private final GroupHistory history = new GroupHistory(SESSION.toNanos());
+  private final GroupHistory history = new GroupHistory(SESSION_TIMEOUT.toNanos());
   private final Map<Long, GroupMember> members = new ConcurrentHashMap<>();
-  private final Queue<String> unexpected = new ConcurrentLinkedQueue<>();
+  private final Queue<String> errors = new ConcurrentLinkedQueue<>();
   private final AtomicLong lastChangeNanos = new AtomicLong();
   private final List<Thread> threads = new ArrayList<>();
   @AutoClose private ServerProcess server;
@@ -53,7 +56,7 @@ class BigGroupIT {
   @TempDir private Path directory;
 
   @AfterEach
-  void end() throws InterruptedException {
+  void stopMembers() throws InterruptedException {
     for (Thread thread : threads) {
       thread.interrupt();
       thread.join();
@@ -61,70 +64,77 @@ class BigGroupIT {
   }
 
   @Test
-  void aThousandMembersComeToRest() throws IOException, InterruptedException {
+  void groupOfThousandMembersStabilizesAfterChurn() throws IOException, InterruptedException {
     server = new TestServer(directory).start();
     api = new Api(server.url(), Duration.ofSeconds(60));
     api.post("/cluster", Api.object().put("name", "c1")).expect(201);
     api.post("/topic", Api.object().put("name", TOPIC).put("partitions", PARTITIONS)).expect(201);
 
     for (int i = 0; i < MEMBERS; i++) {
-      SplittableRandom own = random.split();
-      threads.add(Thread.ofVirtual().start(() -> take(own)));
+      SplittableRandom memberRandom = random.split();
+      threads.add(Thread.ofVirtual().start(() -> runMember(memberRandom)));
     }
     Awaitility.await()
-        .atMost(COMING_AND_GOING.plus(Duration.ofSeconds(60)))
+        .atMost(CHURN_DURATION.plus(Duration.ofSeconds(60)))
         .pollInterval(Duration.ofMillis(20))
-        .until(() -> members.size() == MEMBERS || !unexpected.isEmpty());
-    assertThat(unexpected).as("answers, seed %d", seed).isEmpty();
-    long changedNanos = lastChangeNanos.get();
+        .until(() -> members.size() == MEMBERS || !errors.isEmpty());
+    assertThat(errors).as("unexpected responses, seed %d", seed).isEmpty();
+    long churnEndNanos = lastChangeNanos.get();
     Awaitility.await()
         .atMost(Duration.ofSeconds(60))
         .pollInterval(Duration.ofMillis(50))
-        .until(this::isAtRest);
-    Duration took = Duration.ofNanos(System.nanoTime() - changedNanos);
+        .until(this::isStable);
+    Duration elapsed = Duration.ofNanos(System.nanoTime() - churnEndNanos);
 
-    System.out.printf("seed %d: %d members at rest after %s%n", seed, MEMBERS, took);
-    assertThat(took).as("seed %d", seed).isLessThanOrEqualTo(SETTLES_WITHIN);
-    assertThat(unexpected).as("answers, seed %d", seed).isEmpty();
-    assertThat(history.contradictions(new History())).as("seed %d", seed).isEmpty();
+    System.out.printf("seed %d: group of %d members stable after %s%n", seed, MEMBERS, elapsed);
+    assertThat(elapsed).as("seed %d", seed).isLessThanOrEqualTo(MAX_STABILIZATION_TIME);
+    assertThat(errors).as("unexpected responses, seed %d", seed).isEmpty();
+    assertThat(history.findViolations(new History())).as("seed %d", seed).isEmpty();
   }
 
-  /** Joins, perhaps leaves and joins again, all within a time; then polls until it is ended. */
-  private void take(SplittableRandom own) {
+  /**
+   * Joins during the churn period, sometimes leaves and rejoins, and then polls until interrupted.
+   */
+  private void runMember(SplittableRandom memberRandom) {
     try {
-      LoadPause.pause(Duration.ofMillis(own.nextInt((int) COMING_AND_GOING.toMillis() / 2)));
-      if (own.nextInt(3) == 0) {
-        GroupMember passing = join();
-        passing.poll(api, "wait_ms=" + own.nextInt(1_000));
-        LoadPause.pause(Duration.ofMillis(own.nextInt((int) COMING_AND_GOING.toMillis() / 2)));
-        expect(passing.leave(api), "leave");
+      LoadPause.pause(Duration.ofMillis(memberRandom.nextInt((int) CHURN_DURATION.toMillis() / 2)));
+      if (memberRandom.nextInt(3) == 0) {
+        GroupMember temporary = join();
+        temporary.poll(api, "wait_ms=" + memberRandom.nextInt(1_000));
+        LoadPause.pause(
+            Duration.ofMillis(memberRandom.nextInt((int) CHURN_DURATION.toMillis() / 2)));
+        expectSuccess(temporary.leave(api), "leave");
         lastChangeNanos.accumulateAndGet(System.nanoTime(), Math::max);
       }
       GroupMember member = join();
       lastChangeNanos.accumulateAndGet(System.nanoTime(), Math::max);
       members.put(member.id(), member);
       while (!Thread.currentThread().isInterrupted()) {
-        expect(member.poll(api, "wait_ms=" + (5_000 + own.nextInt(5_000))), "poll");
+        expectSuccess(member.poll(api, "wait_ms=" + (5_000 + memberRandom.nextInt(5_000))), "poll");
       }
     } catch (IOException e) {
-      unexpected.add(e.toString());
+      errors.add(e.toString());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
   private GroupMember join() throws IOException, InterruptedException {
-    return GroupMember.join(api, new GroupMember.Joining(TOPIC, GROUP, SESSION, false), history);
+    return GroupMember.join(
+        api, new GroupMember.JoinRequest(TOPIC, GROUP, SESSION_TIMEOUT, false), history);
   }
 
-  private void expect(Api.Reply reply, String request) {
+  private void expectSuccess(Api.Reply reply, String request) {
     if (reply.status() / 100 != 2) {
-      unexpected.add(request + ": " + reply);
+      errors.add(request + ": " + reply);
     }
   }
 
-  /** Every partition has one owner, who knows it, and nobody has two while somebody has none. */
-  private boolean isAtRest() throws IOException, InterruptedException {
+  /**
+   * Returns whether the group is stable and balanced: every partition is assigned, no revocation is
+   * pending, and no member has more than one partition.
+   */
+  private boolean isStable() throws IOException, InterruptedException {
     JsonNode group = api.get("/group/" + GROUP).expect(200);
     Map<Integer, Long> owners = new TreeMap<>();
     for (JsonNode member : group.required("members")) {

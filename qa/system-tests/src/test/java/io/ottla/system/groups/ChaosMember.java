@@ -12,55 +12,58 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Supplier;
 
 /**
- * A client that does to its group whatever a client may do, at random: it polls with and without a
- * cursor, commits in every way, streams, leaves and joins again, falls silent and comes back. One
- * owner, the thread that runs it.
+ * A group member that performs random client operations: it polls with and without a cursor,
+ * commits in every mode, streams, leaves and rejoins, and stalls. Confined to the thread that runs
+ * it.
  */
 final class ChaosMember implements Runnable {
-  private static final Duration RETRY_PAUSE = Duration.ofMillis(20);
-  private static final int RETRIES = 50;
+  private static final Duration RETRY_BACKOFF = Duration.ofMillis(20);
+  private static final int MAX_RETRIES = 50;
 
   private final SplittableRandom random;
   private final Context context;
   private GroupMember member;
 
-  /** Whether its answers since it joined, or since the server was restarted, were all seen. */
-  private boolean knowsItsPosition;
+  /**
+   * Whether the position that the coordinator tracks for this member is safe to use. After a lost
+   * response or a stream, it may be past the events that the member received.
+   */
+  private boolean positionInSync;
 
-  private Server seen;
+  private Server lastServer;
 
-  /** A server between two restarts. */
-  record Server(int number, Api api) {}
+  /** One incarnation of the server, from its start until it is killed. */
+  record Server(int incarnation, Api api) {}
 
   /**
-   * What members share.
+   * State shared by all members of the group.
    *
-   * @param server the one that runs now
-   * @param streams whether they stream: a stream that commits by itself may commit what its cut end
-   *     held
+   * @param server supplies the currently running server
+   * @param streamingEnabled whether members may stream. Must be false with auto-commit, because a
+   *     stream could then commit events that were lost in a disconnect
    */
   record Context(
-      GroupMember.Joining joining,
+      GroupMember.JoinRequest joinRequest,
       GroupHistory history,
       Supplier<Server> server,
-      boolean streams,
-      Queue<String> unexpected) {
+      boolean streamingEnabled,
+      Queue<String> unexpectedResponses) {
     Context(
-        GroupMember.Joining joining,
+        GroupMember.JoinRequest joinRequest,
         GroupHistory history,
         Supplier<Server> server,
-        boolean streams) {
-      this(joining, history, server, streams, new ConcurrentLinkedQueue<>());
+        boolean streamingEnabled) {
+      this(joinRequest, history, server, streamingEnabled, new ConcurrentLinkedQueue<>());
     }
   }
 
   ChaosMember(SplittableRandom random, Context context) {
     this.random = random;
     this.context = context;
-    this.seen = context.server().get();
+    this.lastServer = context.server().get();
   }
 
-  /** Until it is interrupted. */
+  /** Performs random operations until the thread is interrupted. */
   @Override
   public void run() {
     try {
@@ -74,128 +77,148 @@ final class ChaosMember implements Runnable {
 
   private void step() throws InterruptedException {
     Server server = context.server().get();
-    if (!server.equals(seen)) {
-      seen = server;
-      knowsItsPosition = true;
+    if (!server.equals(lastServer)) {
+      lastServer = server;
+      positionInSync = true;
     }
     try {
       if (member == null) {
-        member = GroupMember.join(server.api(), context.joining(), context.history());
-        knowsItsPosition = true;
+        member = GroupMember.join(server.api(), context.joinRequest(), context.history());
+        positionInSync = true;
       } else {
-        act(server.api());
+        runRandomAction(server.api());
       }
     } catch (IOException e) {
-      // The server is gone, or was when this was asked: its next life knows no position.
-      knowsItsPosition = false;
-      awaitServer(server);
+      // The response was lost, probably because the server was killed. A restarted server has no
+      // positions, so the flag is set again after the restart.
+      positionInSync = false;
+      awaitRestart(server);
     }
   }
 
-  /** The next one; or the same, if it is not gone after all. */
-  private void awaitServer(Server gone) throws InterruptedException {
-    for (int i = 0; i < RETRIES && context.server().get().equals(gone); i++) {
-      LoadPause.pause(RETRY_PAUSE);
+  /**
+   * Waits briefly for a new server incarnation. The wait is bounded because the server may not have
+   * been killed.
+   */
+  private void awaitRestart(Server failedServer) throws InterruptedException {
+    for (int i = 0; i < MAX_RETRIES && context.server().get().equals(failedServer); i++) {
+      LoadPause.pause(RETRY_BACKOFF);
     }
   }
 
-  private void act(Api api) throws IOException, InterruptedException {
-    int chance = random.nextInt(100);
-    if (chance < 50) {
+  private void runRandomAction(Api api) throws IOException, InterruptedException {
+    int roll = random.nextInt(100);
+    if (roll < 50) {
       poll(api);
-    } else if (chance < 75) {
+    } else if (roll < 75) {
       commit(api);
-    } else if (chance < 80) {
-      check(member.heartbeat(api), "heartbeat", "");
-    } else if (chance < 84) {
+    } else if (roll < 80) {
+      checkResponse(member.heartbeat(api), "heartbeat", "");
+    } else if (roll < 84) {
       leave(api);
-    } else if (chance < 89) {
-      fallSilent(api);
-    } else if (chance < 93 && context.streams() && (knowsItsPosition || member.hasCursor())) {
-      follow(api);
+    } else if (roll < 89) {
+      stall(api);
+    } else if (roll < 93 && context.streamingEnabled() && (positionInSync || member.hasCursor())) {
+      stream(api);
     } else {
       LoadPause.pause(Duration.ofMillis(random.nextInt(100)));
     }
   }
 
-  /** Mostly for longer than its session; then it often commits as if nothing had happened. */
-  private void fallSilent(Api api) throws IOException, InterruptedException {
+  /**
+   * Pauses, usually for longer than the session timeout, and then often attempts a stale commit.
+   */
+  private void stall(Api api) throws IOException, InterruptedException {
     LoadPause.pause(
-        context.joining().sessionTimeout().multipliedBy(60 + random.nextInt(140)).dividedBy(100));
+        context
+            .joinRequest()
+            .sessionTimeout()
+            .multipliedBy(60 + random.nextInt(140))
+            .dividedBy(100));
     if (random.nextInt(3) > 0) {
       commit(api);
     }
   }
 
   /**
-   * Without a cursor only if every answer was seen: else the coordinator may be ahead, and what the
-   * lost answer held would be passed over, as the contract says.
+   * Polls, omitting the cursor only if the position is in sync. Otherwise the coordinator may be
+   * ahead, and the API contract allows it to skip the events of the lost response.
    */
   private void poll(Api api) throws IOException, InterruptedException {
     String limits = "max_events=" + (1 + random.nextInt(200)) + "&wait_ms=" + random.nextInt(300);
-    boolean byCursor = member.hasCursor() && (!knowsItsPosition || random.nextBoolean());
-    if (!byCursor && !knowsItsPosition) {
+    boolean byCursor = member.hasCursor() && (!positionInSync || random.nextBoolean());
+    if (!byCursor && !positionInSync) {
       leave(api);
       return;
     }
     Api.Reply reply = byCursor ? member.pollFromCursor(api, limits) : member.poll(api, limits);
-    check(reply, "poll", "");
+    checkResponse(reply, "poll", "");
     if (reply.status() == 200 && byCursor) {
-      knowsItsPosition = true;
+      positionInSync = true;
     }
   }
 
   private void commit(Api api) throws IOException, InterruptedException {
-    int way = random.nextInt(3);
-    if (way == 0 && knowsItsPosition) {
-      check(member.commitPosition(api), "commit", "not_assigned position_lost");
-    } else if (way == 1 && member.hasCursor()) {
-      check(member.commitCursor(api), "commit", "not_assigned");
-    } else if (!member.given().isEmpty()) {
-      check(member.commitOffsets(api, someOfTheGiven()), "commit", "not_assigned");
+    int commitType = random.nextInt(3);
+    if (commitType == 0 && positionInSync) {
+      checkResponse(member.commitPosition(api), "commit", "not_assigned position_lost");
+    } else if (commitType == 1 && member.hasCursor()) {
+      checkResponse(member.commitCursor(api), "commit", "not_assigned");
+    } else if (!member.positions().isEmpty()) {
+      checkResponse(member.commitOffsets(api, randomDeliveredOffsets()), "commit", "not_assigned");
     }
   }
 
-  /** Some of the partitions, rarely not quite up to what was given. */
-  private Map<Integer, Long> someOfTheGiven() {
+  /**
+   * Returns offsets to commit for a random subset of the partitions. Occasionally an offset is
+   * slightly below the delivered position.
+   */
+  private Map<Integer, Long> randomDeliveredOffsets() {
     Map<Integer, Long> offsets = new TreeMap<>();
     member
-        .given()
+        .positions()
         .forEach(
             (partition, offset) -> {
               if (offsets.isEmpty() || random.nextBoolean()) {
-                long back = random.nextInt(10) == 0 ? random.nextInt(5) : 0;
-                offsets.put(partition, Math.max(0, offset - back));
+                long rewind = random.nextInt(10) == 0 ? random.nextInt(5) : 0;
+                offsets.put(partition, Math.max(0, offset - rewind));
               }
             });
     return offsets;
   }
 
-  /** Once asked to leave it may be gone, also if the answer is lost: nobody asks for it again. */
+  /**
+   * Leaves the group. The member is discarded first, because the request may take effect even if
+   * its response is lost.
+   */
   private void leave(Api api) throws IOException, InterruptedException {
-    GroupMember leaving = member;
+    GroupMember leavingMember = member;
     member = null;
-    check(leaving.leave(api), leaving, "leave", "");
+    checkResponse(leavingMember.leave(api), leavingMember, "leave", "");
   }
 
-  private void follow(Api api) throws IOException {
-    knowsItsPosition = false;
+  private void stream(Api api) throws IOException {
+    positionInSync = false;
     member.follow(api, Duration.ofMillis(50 + random.nextInt(400)));
   }
 
-  /** Busy and refused for the moment is fine, and the conflicts named. */
-  private void check(Api.Reply reply, String request, String conflicts) {
-    check(reply, member, request, conflicts);
+  /**
+   * Records the response as unexpected unless it is a success, a retriable 503, or a 409 with one
+   * of the given space-separated error codes.
+   */
+  private void checkResponse(Api.Reply reply, String request, String allowedConflicts) {
+    checkResponse(reply, member, request, allowedConflicts);
   }
 
-  private void check(Api.Reply reply, GroupMember asking, String request, String conflicts) {
+  private void checkResponse(
+      Api.Reply reply, GroupMember sender, String request, String allowedConflicts) {
     String code = reply.body().path("code").asString("");
     boolean expected =
         reply.status() / 100 == 2
             || (reply.status() == 503 && reply.body().path("retriable").asBoolean(false))
-            || (reply.status() == 409 && conflicts.contains(code));
+            || (reply.status() == 409 && allowedConflicts.contains(code));
     if (!expected) {
-      context.unexpected().add(request + " of " + asking.id() + ": " + reply);
+      context.unexpectedResponses().add(request + " by consumer " + sender.id() + ": " + reply);
     }
   }
 }

@@ -1,8 +1,8 @@
 package io.ottla.system.groups;
 
 import io.ottla.system.groups.GroupHistory.Commit;
+import io.ottla.system.groups.GroupHistory.OffsetObservation;
 import io.ottla.system.groups.GroupHistory.Outcome;
-import io.ottla.system.groups.GroupHistory.Shown;
 import io.ottla.system.groups.GroupHistory.Span;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -11,95 +11,109 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Below which offset a partition's commit cannot be at a time: everything that was shown before
- * holds, unless a commit of explicit offsets may have lowered it since. Immutable.
+ * Computes lower bounds (floors) on committed offsets over time. Once observed, a committed offset
+ * is a lower bound, unless a commit with explicit offsets may have lowered it since. Immutable.
  */
 final class CommitFloors {
-  private final List<Lowering> lowerings;
-  private final List<Shown> shown;
-  private final Map<Integer, List<Row>> rows = new HashMap<>();
+  private final List<ExplicitCommit> explicitCommits;
+  private final List<OffsetObservation> observations;
+  private final Map<Integer, List<OffsetSample>> samplesByPartition = new HashMap<>();
 
-  /** A partition's commit as it was shown once. */
-  private record Row(Span time, long offset) {}
+  /** One observation of a partition's committed offset. */
+  private record OffsetSample(Span time, long offset) {}
 
-  /** A commit of explicit offsets, in force from some moment of the time on. */
-  private record Lowering(Span time, Map<Integer, Long> asked) {
-    boolean mayLower(int partition, Row row, long until) {
-      return asked.containsKey(partition) && time.from() <= until && time.to() >= row.time().from();
+  /**
+   * A commit with explicit offsets, which may have taken effect at any point within {@code time}.
+   */
+  private record ExplicitCommit(Span time, Map<Integer, Long> offsets) {
+    boolean mayLower(int partition, OffsetSample sample, long until) {
+      return offsets.containsKey(partition)
+          && time.from() <= until
+          && time.to() >= sample.time().from();
     }
   }
 
-  CommitFloors(List<Commit> commits, List<Shown> shown, List<Span> unsettled) {
-    this.lowerings =
+  CommitFloors(List<Commit> commits, List<OffsetObservation> observations, List<Span> failovers) {
+    this.explicitCommits =
         commits.stream()
-            .filter(commit -> commit.outcome() != Outcome.FAILED && !commit.asked().isEmpty())
-            .map(commit -> lowering(commit, unsettled))
+            .filter(
+                commit ->
+                    commit.outcome() != Outcome.FAILED && !commit.requestedOffsets().isEmpty())
+            .map(commit -> toExplicitCommit(commit, failovers))
             .toList();
-    this.shown = shown;
-    for (Shown one : shown) {
-      one.committed()
+    this.observations = observations;
+    for (OffsetObservation observation : observations) {
+      observation
+          .committed()
           .forEach(
               (partition, offset) ->
-                  rows.computeIfAbsent(partition, _ -> new ArrayList<>())
-                      .add(new Row(one.time(), offset)));
+                  samplesByPartition
+                      .computeIfAbsent(partition, _ -> new ArrayList<>())
+                      .add(new OffsetSample(observation.time(), offset)));
     }
-    rows.values().forEach(list -> list.sort(Comparator.comparingLong(row -> row.time().to())));
-  }
-
-  /** What was not answered is decided at the latest when a restart is over. */
-  private static Lowering lowering(Commit commit, List<Span> unsettled) {
-    long end = commit.time().to();
-    if (commit.outcome() == Outcome.UNKNOWN) {
-      long asked = end;
-      end =
-          unsettled.stream()
-              .mapToLong(Span::to)
-              .filter(settledAt -> settledAt >= asked)
-              .min()
-              .orElse(Long.MAX_VALUE);
-    }
-    return new Lowering(new Span(commit.time().from(), end), commit.asked());
+    samplesByPartition
+        .values()
+        .forEach(samples -> samples.sort(Comparator.comparingLong(sample -> sample.time().to())));
   }
 
   /**
-   * The lowest offset that the partition's commit can have had at every moment from {@code from} to
-   * {@code until}; 0 if nothing is known.
+   * Determines when a commit may have taken effect. A commit with an unknown outcome is resolved by
+   * the end of the next failover at the latest.
+   */
+  private static ExplicitCommit toExplicitCommit(Commit commit, List<Span> failovers) {
+    long end = commit.time().to();
+    if (commit.outcome() == Outcome.UNKNOWN) {
+      long requestEnd = end;
+      end =
+          failovers.stream()
+              .mapToLong(Span::to)
+              .filter(failoverEnd -> failoverEnd >= requestEnd)
+              .min()
+              .orElse(Long.MAX_VALUE);
+    }
+    return new ExplicitCommit(new Span(commit.time().from(), end), commit.requestedOffsets());
+  }
+
+  /**
+   * Returns a lower bound on the partition's committed offset that holds from {@code from} to
+   * {@code until}, or 0 if there is no earlier observation.
    */
   long floor(int partition, long from, long until) {
     long floor = 0;
-    for (Row row : rows.getOrDefault(partition, List.of())) {
-      if (row.time().to() >= from) {
+    for (OffsetSample sample : samplesByPartition.getOrDefault(partition, List.of())) {
+      if (sample.time().to() >= from) {
         break;
       }
-      if (row.offset() > floor) {
-        floor = Math.max(floor, lowered(row, partition, until));
+      if (sample.offset() > floor) {
+        floor = Math.max(floor, lowestOffsetSince(sample, partition, until));
       }
     }
     return floor;
   }
 
-  private long lowered(Row row, int partition, long until) {
-    return lowerings.stream()
-        .filter(lowering -> lowering.mayLower(partition, row, until))
-        .mapToLong(lowering -> lowering.asked().get(partition))
-        .reduce(row.offset(), Math::min);
+  private long lowestOffsetSince(OffsetSample sample, int partition, long until) {
+    return explicitCommits.stream()
+        .filter(commit -> commit.mayLower(partition, sample, until))
+        .mapToLong(commit -> commit.offsets().get(partition))
+        .reduce(sample.offset(), Math::min);
   }
 
-  /** Every answer that showed less than had been shown before. */
-  List<String> goneBack() {
-    List<String> found = new ArrayList<>();
-    for (Shown one : shown) {
-      one.committed()
+  /** Returns a violation for each observed committed offset that is below its lower bound. */
+  List<String> findRegressions() {
+    List<String> violations = new ArrayList<>();
+    for (OffsetObservation observation : observations) {
+      observation
+          .committed()
           .forEach(
               (partition, offset) -> {
-                long floor = floor(partition, one.time().from(), one.time().to());
+                long floor = floor(partition, observation.time().from(), observation.time().to());
                 if (offset < floor) {
-                  found.add(
-                      "commit back: partition %d shows %d after %d was committed"
+                  violations.add(
+                      "commit regression: partition %d shows %d after %d was committed"
                           .formatted(partition, offset, floor));
                 }
               });
     }
-    return found;
+    return violations;
   }
 }

@@ -1,10 +1,10 @@
 package io.ottla.system.groups;
 
-import io.ottla.system.groups.GroupHistory.Answer;
-import io.ottla.system.groups.GroupHistory.Delivered;
-import io.ottla.system.groups.GroupHistory.Owned;
+import io.ottla.system.groups.GroupHistory.Assignment;
+import io.ottla.system.groups.GroupHistory.DeliveredEvent;
+import io.ottla.system.groups.GroupHistory.RequestSpan;
+import io.ottla.system.groups.GroupHistory.Response;
 import io.ottla.system.groups.GroupHistory.Span;
-import io.ottla.system.groups.GroupHistory.Unanswered;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -15,178 +15,210 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 
 /**
- * Whether each member's events followed one another: within an answer and, while it certainly owned
- * the partition, from one answer to the next; and never from below what had been committed before
- * it came to own the partition.
+ * Checks the order in which each member received events. A partition's offsets must be consecutive
+ * within a response, and across responses while the member definitely owned the partition. Delivery
+ * must not start below the offset that was committed before the member acquired the partition.
  */
 final class DeliveryCheck {
-  private final List<Answer> answers;
-  private final List<Unanswered> unanswered;
-  private final List<Unanswered> seeks;
-  private final List<Span> unsettled;
+  private final List<Response> responses;
+  private final List<RequestSpan> incompletePolls;
+  private final List<RequestSpan> seeks;
+  private final List<Span> failovers;
   private final long sessionTimeout;
   private final CommitFloors floors;
-  private final List<String> found = new ArrayList<>();
+  private final List<String> violations = new ArrayList<>();
 
-  /** Per answer and partition the next offset, where it is certain. */
+  /**
+   * The next expected offset, by response number and partition. Absent if it cannot be determined.
+   */
   private final Map<Integer, Map<Integer, Long>> nextOffsets = new HashMap<>();
 
   DeliveryCheck(
-      List<Answer> answers,
-      List<Unanswered> unanswered,
-      List<Unanswered> seeks,
-      List<Span> unsettled,
+      List<Response> responses,
+      List<RequestSpan> incompletePolls,
+      List<RequestSpan> seeks,
+      List<Span> failovers,
       long sessionTimeout,
       CommitFloors floors) {
-    this.answers = answers;
-    this.unanswered = unanswered;
+    this.responses = responses;
+    this.incompletePolls = incompletePolls;
     this.seeks = seeks;
-    this.unsettled = unsettled;
+    this.failovers = failovers;
     this.sessionTimeout = sessionTimeout;
     this.floors = floors;
   }
 
-  List<String> contradictions() {
-    Map<Long, List<Answer>> byConsumer = new TreeMap<>();
-    answers.forEach(
-        answer ->
-            byConsumer.computeIfAbsent(answer.consumer(), _ -> new ArrayList<>()).add(answer));
+  List<String> findViolations() {
+    Map<Long, List<Response>> byConsumer = new TreeMap<>();
+    responses.forEach(
+        response ->
+            byConsumer.computeIfAbsent(response.consumer(), _ -> new ArrayList<>()).add(response));
     byConsumer.forEach(
-        (consumer, own) -> {
-          own.sort(Comparator.comparingLong(answer -> answer.time().to()));
-          new OneConsumer(own, spansOf(consumer, unanswered), spansOf(consumer, seeks)).check();
+        (consumer, consumerResponses) -> {
+          consumerResponses.sort(Comparator.comparingLong(response -> response.time().to()));
+          new ConsumerCheck(
+                  consumerResponses, spansOf(consumer, incompletePolls), spansOf(consumer, seeks))
+              .checkAll();
         });
-    return found;
+    return violations;
   }
 
-  private static List<Span> spansOf(long consumer, List<Unanswered> requests) {
+  private static List<Span> spansOf(long consumer, List<RequestSpan> requests) {
     return requests.stream()
         .filter(request -> request.consumer() == consumer)
-        .map(Unanswered::time)
+        .map(RequestSpan::time)
         .toList();
   }
 
-  /** One consumer's answers in their order, its polls that were not answered, and its seeks. */
-  private final class OneConsumer {
-    private final List<Answer> own;
-    private final List<Span> lost;
-    private final List<Span> moved;
-    private final Map<Integer, Integer> indexOf = new HashMap<>();
+  /**
+   * Checks one consumer's responses in order, taking its incomplete polls and its seeks into
+   * account.
+   */
+  private final class ConsumerCheck {
+    private final List<Response> consumerResponses;
+    private final List<Span> incompleteSpans;
+    private final List<Span> seekSpans;
+    private final Map<Integer, Integer> indexByNumber = new HashMap<>();
 
-    /** Per partition when this ownership can have begun at the earliest. */
-    private final Map<Integer, Long> runs = new HashMap<>();
+    /** For each partition, the earliest time at which the current ownership can have started. */
+    private final Map<Integer, Long> ownedSince = new HashMap<>();
 
-    /** After it came the first request that may have brought new ownerships. */
-    private long lastAnswerAt = Long.MIN_VALUE;
+    /**
+     * When the previous response arrived. Only a later request can have acquired new partitions.
+     */
+    private long lastResponseAt = Long.MIN_VALUE;
 
-    private OneConsumer(List<Answer> own, List<Span> lost, List<Span> moved) {
-      this.own = own;
-      this.lost = lost;
-      this.moved = moved;
+    private ConsumerCheck(
+        List<Response> consumerResponses, List<Span> incompleteSpans, List<Span> seekSpans) {
+      this.consumerResponses = consumerResponses;
+      this.incompleteSpans = incompleteSpans;
+      this.seekSpans = seekSpans;
     }
 
-    private void check() {
-      for (int i = 0; i < own.size(); i++) {
-        indexOf.put(own.get(i).number(), i);
-        check(i);
-        lastAnswerAt = own.get(i).time().to();
+    private void checkAll() {
+      for (int i = 0; i < consumerResponses.size(); i++) {
+        indexByNumber.put(consumerResponses.get(i).number(), i);
+        checkResponse(i);
+        lastResponseAt = consumerResponses.get(i).time().to();
       }
     }
 
-    private void check(int index) {
-      Answer answer = own.get(index);
-      Optional<Owned> owned = answer.owned();
-      owned.ifPresent(now -> runs.keySet().removeIf(partition -> !now.has(partition)));
-      long begun = firstRequestAfter(lastAnswerAt, answer);
-      owned.ifPresent(now -> now.assigned().forEach(p -> runs.putIfAbsent(p, begun)));
-      answer.events().forEach(event -> runs.putIfAbsent(event.partition(), begun));
+    private void checkResponse(int index) {
+      Response response = consumerResponses.get(index);
+      Optional<Assignment> assignment = response.assignment();
+      assignment.ifPresent(
+          current -> ownedSince.keySet().removeIf(partition -> !current.owns(partition)));
+      long earliestStart = firstRequestAfter(lastResponseAt, response);
+      assignment.ifPresent(
+          current -> current.assigned().forEach(p -> ownedSince.putIfAbsent(p, earliestStart)));
+      response.events().forEach(event -> ownedSince.putIfAbsent(event.partition(), earliestStart));
 
-      int base = answer.base() >= 0 ? indexOf.getOrDefault(answer.base(), -1) : index - 1;
-      Map<Integer, Long> next = new HashMap<>();
-      if (base >= 0) {
+      int baseIndex =
+          response.base() >= 0 ? indexByNumber.getOrDefault(response.base(), -1) : index - 1;
+      Map<Integer, Long> expectedOffsets = new HashMap<>();
+      if (baseIndex >= 0) {
         nextOffsets
-            .get(own.get(base).number())
+            .get(consumerResponses.get(baseIndex).number())
             .forEach(
                 (partition, offset) -> {
-                  if (isCertain(base, index, partition)) {
-                    next.put(partition, offset);
+                  if (mustContinueFromBase(baseIndex, index, partition)) {
+                    expectedOffsets.put(partition, offset);
                   }
                 });
       }
-      Map<Integer, Long> seen = new HashMap<>();
-      answer
+      Map<Integer, Long> nextInResponse = new HashMap<>();
+      response
           .events()
-          .forEach(event -> check(answer, event, seen, optional(next.get(event.partition()))));
-      next.putAll(seen);
-      nextOffsets.put(answer.number(), next);
+          .forEach(
+              event ->
+                  checkEvent(
+                      response,
+                      event,
+                      nextInResponse,
+                      optional(expectedOffsets.get(event.partition()))));
+      expectedOffsets.putAll(nextInResponse);
+      nextOffsets.put(response.number(), expectedOffsets);
     }
 
-    /** {@code seen} has the next offsets within the answer. */
-    private void check(
-        Answer answer, Delivered event, Map<Integer, Long> seen, OptionalLong before) {
+    /**
+     * Checks the offset of one delivered event.
+     *
+     * @param nextInResponse the next offset per partition after the earlier events of this
+     *     response; updated by this call
+     * @param nextAfterBase the offset at which this response must continue the partition, if known
+     */
+    private void checkEvent(
+        Response response,
+        DeliveredEvent event,
+        Map<Integer, Long> nextInResponse,
+        OptionalLong nextAfterBase) {
       int partition = event.partition();
-      Long within = seen.put(partition, event.offset() + 1);
-      boolean stream = answer.owned().isEmpty();
-      if (within == null ? before.isEmpty() : stream && within != event.offset()) {
-        long floor = floors.floor(partition, runs.get(partition), answer.time().to());
-        boolean sought = moved.stream().anyMatch(span -> span.from() < answer.time().to());
-        if (event.offset() < floor && !sought) {
-          found.add(
-              "delivered twice: %d was given %s, but %d was committed before"
-                  .formatted(answer.consumer(), event, floor));
+      Long nextOffset = nextInResponse.put(partition, event.offset() + 1);
+      boolean isStream = response.assignment().isEmpty();
+      if (nextOffset == null ? nextAfterBase.isEmpty() : isStream && nextOffset != event.offset()) {
+        long floor = floors.floor(partition, ownedSince.get(partition), response.time().to());
+        boolean afterSeek = seekSpans.stream().anyMatch(span -> span.from() < response.time().to());
+        if (event.offset() < floor && !afterSeek) {
+          violations.add(
+              "delivered twice: %d received %s, but offset %d was already committed"
+                  .formatted(response.consumer(), event, floor));
         }
         return;
       }
-      long expected = within == null ? before.getAsLong() : within;
+      long expected = nextOffset == null ? nextAfterBase.getAsLong() : nextOffset;
       if (event.offset() != expected) {
-        String kind = event.offset() > expected ? "poll skip" : "step back";
-        found.add(
-            "%s: %d was given %s after %d".formatted(kind, answer.consumer(), event, expected - 1));
+        String kind = event.offset() > expected ? "poll skip" : "poll rewind";
+        violations.add(
+            "%s: %d received %s after offset %d"
+                .formatted(kind, response.consumer(), event, expected - 1));
       }
     }
 
-    private long firstRequestAfter(long time, Answer answer) {
-      return lost.stream()
-          .filter(span -> span.to() >= time && span.from() < answer.time().from())
+    private long firstRequestAfter(long time, Response response) {
+      return incompleteSpans.stream()
+          .filter(span -> span.to() >= time && span.from() < response.time().from())
           .mapToLong(Span::from)
           .min()
-          .orElse(answer.time().from());
+          .orElse(response.time().from());
     }
 
-    /** Whether the answer certainly goes on where its base ended. */
-    private boolean isCertain(int base, int index, int partition) {
-      Answer first = own.get(base);
-      Answer last = own.get(index);
+    /**
+     * Returns whether the response at {@code index} must continue the partition exactly where its
+     * base response ended.
+     */
+    private boolean mustContinueFromBase(int baseIndex, int index, int partition) {
+      Response first = consumerResponses.get(baseIndex);
+      Response last = consumerResponses.get(index);
       if (last.base() < 0
-          && (anyOverlaps(unsettled, first, last)
-              || anyOverlaps(lost, first, last)
-              || anyOverlaps(moved, first, last))) {
+          && (anyOverlaps(failovers, first, last)
+              || anyOverlaps(incompleteSpans, first, last)
+              || anyOverlaps(seekSpans, first, last))) {
         return false;
       }
-      for (int i = base; i < index; i++) {
-        if (!isSameOwnership(own.get(i), own.get(i + 1), partition)) {
+      for (int i = baseIndex; i < index; i++) {
+        if (!isOwnedThroughout(consumerResponses.get(i), consumerResponses.get(i + 1), partition)) {
           return false;
         }
       }
       return true;
     }
 
-    private boolean isSameOwnership(Answer one, Answer next, int partition) {
-      if (one.owned().isEmpty() || next.owned().isEmpty()) {
+    private boolean isOwnedThroughout(Response previous, Response next, int partition) {
+      if (previous.assignment().isEmpty() || next.assignment().isEmpty()) {
         return false;
       }
-      Owned before = one.owned().get();
-      Owned after = next.owned().get();
-      if (!before.has(partition) || !after.has(partition)) {
+      Assignment before = previous.assignment().get();
+      Assignment after = next.assignment().get();
+      if (!before.owns(partition) || !after.owns(partition)) {
         return false;
       }
       return before.generation() == after.generation()
           || (before.assigned().contains(partition)
-              && !anyOverlaps(lost, one, next)
-              && next.time().to() - one.time().from() < sessionTimeout);
+              && !anyOverlaps(incompleteSpans, previous, next)
+              && next.time().to() - previous.time().from() < sessionTimeout);
     }
 
-    private static boolean anyOverlaps(List<Span> spans, Answer first, Answer last) {
+    private static boolean anyOverlaps(List<Span> spans, Response first, Response last) {
       return spans.stream().anyMatch(span -> span.overlaps(first.time().from(), last.time().to()));
     }
   }

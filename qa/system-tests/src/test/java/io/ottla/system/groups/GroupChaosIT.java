@@ -29,17 +29,17 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /**
- * A group whose members do anything at random while the server is killed and started again. Every
- * round is a group and a topic of its own; {@code -Dottla.rounds} says how many, {@code
- * -Dottla.seed} repeats a run's choices.
+ * Tests a consumer group whose members perform random operations while the server is killed and
+ * restarted. Each round uses a new group and topic. {@code -Dottla.rounds} sets the number of
+ * rounds, and {@code -Dottla.seed} reproduces the random choices of a run.
  */
 @Tag("slow")
 class GroupChaosIT {
   private static final int ROUNDS = Integer.getInteger("ottla.rounds", 1);
   private static final int KILLS = 2;
-  private static final Duration SESSION = Duration.ofMillis(1_500);
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
-  private static final Writers.Pace PACE = new Writers.Pace(2, Duration.ofMillis(10));
+  private static final Duration SESSION_TIMEOUT = Duration.ofMillis(1_500);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final Writers.Rate WRITE_RATE = new Writers.Rate(2, Duration.ofMillis(10));
 
   private final long seed = Long.getLong("ottla.seed", System.nanoTime());
   private final SplittableRandom random = new SplittableRandom(seed);
@@ -52,7 +52,7 @@ class GroupChaosIT {
   @TempDir private Path directory;
 
   @AfterEach
-  void end() throws InterruptedException {
+  void tearDown() throws InterruptedException {
     stopMembers();
     if (server != null) {
       server.api().close();
@@ -60,10 +60,10 @@ class GroupChaosIT {
   }
 
   @Test
-  void everyEventIsDeliveredAndNoCommitIsLostWhateverMembersDo()
+  void noEventOrCommitIsLostUnderRandomOperationsAndKills()
       throws IOException, InterruptedException {
     fixture = new TestServer(directory);
-    start();
+    startServer();
     server.api().post("/cluster", Api.object().put("name", "c1")).expect(201);
 
     for (int number = 0; number < ROUNDS; number++) {
@@ -71,16 +71,16 @@ class GroupChaosIT {
     }
   }
 
-  /** The first server of the test, or the next. */
-  private void start() throws IOException, InterruptedException {
+  /** Starts or restarts the server and makes it visible to the members once it is ready. */
+  private void startServer() throws IOException, InterruptedException {
     process = fixture.start();
     Api api = new Api(process.url(), Duration.ofSeconds(20));
     TestServer.awaitReady(process, api);
-    int number = server == null ? 0 : server.number() + 1;
+    int incarnation = server == null ? 0 : server.incarnation() + 1;
     if (server != null) {
       server.api().close();
     }
-    server = new ChaosMember.Server(number, api);
+    server = new ChaosMember.Server(incarnation, api);
   }
 
   private void stopMembers() throws InterruptedException {
@@ -91,12 +91,12 @@ class GroupChaosIT {
     threads.clear();
   }
 
-  /** One group's life. */
+  /** One round of the test, with its own group and topic. */
   private final class Round {
     private final String topic;
     private final String group;
     private final History produced = new History();
-    private final GroupHistory history = new GroupHistory(SESSION.toNanos());
+    private final GroupHistory history = new GroupHistory(SESSION_TIMEOUT.toNanos());
     private Context context;
 
     private Round(String topic, String group) {
@@ -110,64 +110,72 @@ class GroupChaosIT {
       boolean autoCommit = random.nextBoolean();
       context =
           new Context(
-              new GroupMember.Joining(topic, group, SESSION, autoCommit),
+              new GroupMember.JoinRequest(topic, group, SESSION_TIMEOUT, autoCommit),
               history,
               () -> server,
               !autoCommit);
-      int members = 3 + random.nextInt(4);
-      for (int i = 0; i < members; i++) {
+      int memberCount = 3 + random.nextInt(4);
+      for (int i = 0; i < memberCount; i++) {
         threads.add(Thread.ofVirtual().start(new ChaosMember(random.split(), context)));
       }
       for (int kill = 0; kill < KILLS; kill++) {
         produceFor(Duration.ofMillis(1_200 + random.nextInt(1_500)), true);
         long killedAt = System.nanoTime();
-        start();
+        startServer();
         awaitCoordinators(leaders);
-        history.unsettled(new Span(killedAt, System.nanoTime()));
+        history.recordFailover(new Span(killedAt, System.nanoTime()));
       }
       produceFor(Duration.ofMillis(1_500), false);
       stopMembers();
       drain();
-      check(members, autoCommit);
+      verify(memberCount, autoCommit);
     }
 
-    /** At its end the writers have been answered, or the server is gone. */
-    private void produceFor(Duration time, boolean kill) throws InterruptedException {
-      Writers writers = Writers.start(server.api(), topic, produced, counter, PACE);
-      LoadPause.pause(time);
+    /**
+     * Produces for the given duration, optionally kills the server, and waits for in-flight writes
+     * to complete or fail.
+     */
+    private void produceFor(Duration duration, boolean kill) throws InterruptedException {
+      Writers writers = Writers.start(server.api(), topic, produced, counter, WRITE_RATE);
+      LoadPause.pause(duration);
       if (kill) {
         process.kill();
       }
       writers.stop();
     }
 
-    /** One more member reads what the others have left, once their sessions are over. */
+    /**
+     * Consumes and commits the remaining events with a new member, which acquires all partitions
+     * once the other members' sessions expire.
+     */
     private void drain() throws IOException, InterruptedException {
-      GroupMember last = GroupMember.join(server.api(), context.joining(), history);
-      Map<Integer, Long> ends = endOffsets();
+      GroupMember finalMember = GroupMember.join(server.api(), context.joinRequest(), history);
+      Map<Integer, Long> endOffsets = endOffsets();
       Awaitility.await()
-          .atMost(PATIENCE)
+          .atMost(TIMEOUT)
           .pollInterval(Duration.ofMillis(5))
           .until(
               () -> {
-                Api.Reply reply = last.poll(server.api(), "max_events=5000&wait_ms=100");
-                if (reply.status() == 200 && last.commitCursor(server.api()).status() == 200) {
-                  return GroupMember.look(server.api(), group, topic, history).equals(ends);
+                Api.Reply reply = finalMember.poll(server.api(), "max_events=5000&wait_ms=100");
+                if (reply.status() == 200
+                    && finalMember.commitCursor(server.api()).status() == 200) {
+                  return GroupMember.fetchCommittedOffsets(server.api(), group, topic, history)
+                      .equals(endOffsets);
                 }
                 return false;
               });
     }
 
-    private void check(int members, boolean autoCommit) {
-      assertThat(history.contradictions(produced)).as("anomalies, seed %d", seed).isEmpty();
-      assertThat(context.unexpected()).as("answers, seed %d", seed).isEmpty();
+    private void verify(int memberCount, boolean autoCommit) {
+      assertThat(history.findViolations(produced)).as("anomalies, seed %d", seed).isEmpty();
+      assertThat(context.unexpectedResponses()).as("unexpected responses, seed %d", seed).isEmpty();
       assertThat(produced.ackedCount()).isPositive();
       System.out.printf(
           "seed %d: %s, %d members, auto_commit %b: %d acked, %d delivered, commits %d acked, %d"
-              + " refused, %d unknown%n",
+              + " rejected, %d unknown%n",
           seed,
           group,
-          members,
+          memberCount,
           autoCommit,
           produced.ackedCount(),
           history.deliveredCount(),
@@ -177,28 +185,31 @@ class GroupChaosIT {
     }
 
     private Map<Integer, Long> endOffsets() throws IOException, InterruptedException {
-      return GroupMember.offsets(topic(topic).required("partitions"), "end_offset");
+      return GroupMember.parseOffsets(describeTopic(topic).required("partitions"), "end_offset");
     }
   }
 
-  /** After a restart leadership goes home; until then coordinators move. */
+  /**
+   * Waits until leadership has returned to the preferred leaders after a restart. Until then,
+   * coordinators can still change.
+   */
   private void awaitCoordinators(Map<Integer, Integer> leaders) {
     Awaitility.await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .pollInterval(Duration.ofMillis(20))
         .until(() -> coordinators().equals(leaders));
   }
 
-  /** Per partition of the offsets' topic the broker that leads it. */
+  /** Returns the leader of each partition of {@code __consumer_offsets}. */
   private Map<Integer, Integer> coordinators() throws IOException, InterruptedException {
     Map<Integer, Integer> leaders = new TreeMap<>();
-    for (JsonNode partition : topic("__consumer_offsets").required("partitions")) {
+    for (JsonNode partition : describeTopic("__consumer_offsets").required("partitions")) {
       leaders.put(partition.required("partition").asInt(), partition.path("leader").asInt(-1));
     }
     return leaders;
   }
 
-  private JsonNode topic(String name) throws IOException, InterruptedException {
+  private JsonNode describeTopic(String name) throws IOException, InterruptedException {
     return server.api().get("/topic/" + name).expect(200);
   }
 }

@@ -8,74 +8,83 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * What the members of one consumer group were told, to be judged at the end. The group reads one
- * topic whose partitions have no gaps.
+ * Records the requests and responses of one consumer group's members, for verification at the end
+ * of a test. The group must read a single topic without offset gaps.
  *
- * <p>Times are of one clock that only grows. A request took effect somewhere between {@code sentAt}
- * and {@code answeredAt}, so that one is certainly before another only if its answer came before
- * the other was sent. Whatever is not certain convicts nobody. Thread-safe.
+ * <p>All times come from one monotonic clock. A request takes effect at some point within its
+ * {@link Span}, so it definitely precedes another request only if its response arrived before the
+ * other was sent. Only definite violations are reported. Thread-safe.
  */
 final class GroupHistory {
-  /** Instead of an answer's number: the request carried no cursor. */
+  /** Used in place of a response number if the request had no cursor. */
   static final int NO_CURSOR = -1;
 
   private final long sessionTimeout;
-  private final List<Answer> answers = new ArrayList<>();
-  private final List<Unanswered> unanswered = new ArrayList<>();
+  private final List<Response> responses = new ArrayList<>();
+  private final List<RequestSpan> incompletePolls = new ArrayList<>();
   private final List<Commit> commits = new ArrayList<>();
-  private final List<Shown> shown = new ArrayList<>();
-  private final List<Unanswered> seeks = new ArrayList<>();
-  private final List<Span> unsettled = new ArrayList<>();
+  private final List<OffsetObservation> observations = new ArrayList<>();
+  private final List<RequestSpan> seeks = new ArrayList<>();
+  private final List<Span> failovers = new ArrayList<>();
 
-  /** Members silent for less than {@code sessionTimeout} keep what they own. */
+  /**
+   * Creates an empty history.
+   *
+   * @param sessionTimeout how long an inactive member keeps its partitions, in the same unit as the
+   *     recorded times
+   */
   GroupHistory(long sessionTimeout) {
     this.sessionTimeout = sessionTimeout;
   }
 
-  /** A time span, both ends included. */
+  /** A time interval, inclusive at both ends. */
   record Span(long from, long to) {
     boolean overlaps(long otherFrom, long otherTo) {
       return from <= otherTo && otherFrom <= to;
     }
   }
 
-  /** One event as it was delivered. */
-  record Delivered(int partition, long offset, String value) {}
+  /** An event as a member received it. */
+  record DeliveredEvent(int partition, long offset, String value) {}
 
-  /** What an answer said about who owns what. */
-  record Owned(int generation, Set<Integer> assigned, Set<Integer> revoking) {
-    boolean has(int partition) {
+  /** A member's partition assignment, as reported in a response. */
+  record Assignment(int generation, Set<Integer> assigned, Set<Integer> revoking) {
+    boolean owns(int partition) {
       return assigned.contains(partition) || revoking.contains(partition);
     }
   }
 
   /**
-   * A poll's answer, or a stream's events up to a cursor.
+   * A join or poll response, or the events of a stream up to a cursor.
    *
-   * @param number counts the answers of the history
-   * @param base whose answer's cursor was sent, or {@link #NO_CURSOR}
-   * @param owned empty for a stream, whose ownership may change unsaid
+   * @param number the index of this response in the history
+   * @param base the number of the response whose cursor was sent, or {@link #NO_CURSOR}
+   * @param assignment the member's assignment; empty for a stream, whose assignment can change
+   *     without notice
    */
-  record Answer(
+  record Response(
       int number,
       long consumer,
       Span time,
       int base,
-      Optional<Owned> owned,
-      List<Delivered> events) {}
+      Optional<Assignment> assignment,
+      List<DeliveredEvent> events) {}
 
-  /** A poll or stream whose answer was not seen, or not seen whole. */
-  record Unanswered(long consumer, Span time) {}
+  /**
+   * A request for which only the consumer and the time are recorded: a seek, or a poll or stream
+   * whose response was lost in full or in part.
+   */
+  record RequestSpan(long consumer, Span time) {}
 
-  /** How a commit said what it commits. */
-  enum By {
+  /** How a commit request specifies its offsets. */
+  enum CommitType {
     POSITION,
     CURSOR,
     OFFSETS,
     RESET
   }
 
-  /** What became of a commit. */
+  /** The outcome of a commit, as seen by the client. */
   enum Outcome {
     ACKED,
     FAILED,
@@ -83,51 +92,66 @@ final class GroupHistory {
   }
 
   /**
-   * A commit.
+   * A commit request and its outcome.
    *
-   * @param base the answer whose cursor was sent; for a position the consumer's last answer
-   * @param asked the offsets named in the request, if any
+   * @param base the number of the response whose cursor was sent, or of the consumer's last
+   *     response for a commit by position
+   * @param requestedOffsets the explicit offsets in the request; empty if it had none
    */
   record Commit(
-      long consumer, Span time, By by, int base, Map<Integer, Long> asked, Outcome outcome) {}
+      long consumer,
+      Span time,
+      CommitType type,
+      int base,
+      Map<Integer, Long> requestedOffsets,
+      Outcome outcome) {}
 
   /**
-   * Committed offsets that an answer showed.
+   * The committed offsets reported in a response.
    *
-   * @param by the commit that was answered so; empty for a mere look
+   * @param commit the commit that returned these offsets; empty for an offset fetch
    */
-  record Shown(Span time, Optional<Commit> by, Map<Integer, Long> committed) {}
+  record OffsetObservation(Span time, Optional<Commit> commit, Map<Integer, Long> committed) {}
 
-  /** The number of the answer. */
-  synchronized int answered(
-      long consumer, Span time, int base, Optional<Owned> owned, List<Delivered> events) {
-    answers.add(new Answer(answers.size(), consumer, time, base, owned, List.copyOf(events)));
-    return answers.size() - 1;
+  /** Records a response and returns its number. */
+  synchronized int recordResponse(
+      long consumer,
+      Span time,
+      int base,
+      Optional<Assignment> assignment,
+      List<DeliveredEvent> events) {
+    responses.add(
+        new Response(responses.size(), consumer, time, base, assignment, List.copyOf(events)));
+    return responses.size() - 1;
   }
 
-  synchronized void unanswered(long consumer, Span time) {
-    unanswered.add(new Unanswered(consumer, time));
+  synchronized void recordIncompletePoll(long consumer, Span time) {
+    incompletePolls.add(new RequestSpan(consumer, time));
   }
 
-  synchronized void committed(Commit commit, Map<Integer, Long> committed) {
+  synchronized void recordCommit(Commit commit, Map<Integer, Long> committed) {
     commits.add(commit);
     if (commit.outcome() == Outcome.ACKED) {
-      shown.add(new Shown(commit.time(), Optional.of(commit), Map.copyOf(committed)));
+      observations.add(
+          new OffsetObservation(commit.time(), Optional.of(commit), Map.copyOf(committed)));
     }
   }
 
-  synchronized void looked(Span time, Map<Integer, Long> committed) {
-    shown.add(new Shown(time, Optional.empty(), Map.copyOf(committed)));
+  synchronized void recordOffsetFetch(Span time, Map<Integer, Long> committed) {
+    observations.add(new OffsetObservation(time, Optional.empty(), Map.copyOf(committed)));
   }
 
-  /** The consumer asked to be moved; whether it was does not matter. */
-  synchronized void sought(long consumer, Span time) {
-    seeks.add(new Unanswered(consumer, time));
+  /** Records a seek request, whether or not it succeeded. */
+  synchronized void recordSeek(long consumer, Span time) {
+    seeks.add(new RequestSpan(consumer, time));
   }
 
-  /** In this span the coordinator may have moved, and forgotten the positions. */
-  synchronized void unsettled(Span time) {
-    unsettled.add(time);
+  /**
+   * Records an interval in which the coordinator may have changed and lost the consumers'
+   * positions.
+   */
+  synchronized void recordFailover(Span time) {
+    failovers.add(time);
   }
 
   synchronized int commitCount(Outcome outcome) {
@@ -135,25 +159,30 @@ final class GroupHistory {
   }
 
   synchronized int deliveredCount() {
-    return answers.stream().mapToInt(answer -> answer.events().size()).sum();
+    return responses.stream().mapToInt(response -> response.events().size()).sum();
   }
 
-  /** Every way in which the group's answers contradict the contract, or what was produced. */
-  synchronized List<String> contradictions(History produced) {
-    CommitFloors floors = new CommitFloors(commits, shown, unsettled);
-    List<String> found = new ArrayList<>(floors.goneBack());
-    found.addAll(new OwnershipCheck(answers, unanswered, commits, shown).contradictions());
-    found.addAll(
-        new DeliveryCheck(answers, unanswered, seeks, unsettled, sessionTimeout, floors)
-            .contradictions());
-    found.addAll(new ContentCheck(answers, lastCommitted()).contradictions(produced));
-    return found;
+  /**
+   * Checks the history against the consumer group guarantees and the produced events.
+   *
+   * @return a description of each violation; empty if there are none
+   */
+  synchronized List<String> findViolations(History produced) {
+    CommitFloors floors = new CommitFloors(commits, observations, failovers);
+    List<String> violations = new ArrayList<>(floors.findRegressions());
+    violations.addAll(
+        new OwnershipCheck(responses, incompletePolls, commits, observations).findViolations());
+    violations.addAll(
+        new DeliveryCheck(responses, incompletePolls, seeks, failovers, sessionTimeout, floors)
+            .findViolations());
+    violations.addAll(new ContentCheck(responses, lastCommitted()).findViolations(produced));
+    return violations;
   }
 
   private Map<Integer, Long> lastCommitted() {
-    return shown.stream()
+    return observations.stream()
         .reduce((first, second) -> first.time().from() > second.time().from() ? first : second)
-        .map(Shown::committed)
+        .map(OffsetObservation::committed)
         .orElse(Map.of());
   }
 }

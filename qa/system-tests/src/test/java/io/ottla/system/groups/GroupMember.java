@@ -1,10 +1,10 @@
 package io.ottla.system.groups;
 
-import io.ottla.system.groups.GroupHistory.By;
+import io.ottla.system.groups.GroupHistory.Assignment;
 import io.ottla.system.groups.GroupHistory.Commit;
-import io.ottla.system.groups.GroupHistory.Delivered;
+import io.ottla.system.groups.GroupHistory.CommitType;
+import io.ottla.system.groups.GroupHistory.DeliveredEvent;
 import io.ottla.system.groups.GroupHistory.Outcome;
-import io.ottla.system.groups.GroupHistory.Owned;
 import io.ottla.system.groups.GroupHistory.Span;
 import io.ottla.testkit.Api;
 import io.ottla.testkit.LineStream;
@@ -23,30 +23,31 @@ import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * One consumer of a group as a plain client: it remembers its id and its last cursor, and a {@link
- * GroupHistory} what it was told. One owner at a time.
+ * A consumer group member that uses the HTTP API directly. It keeps its consumer id and latest
+ * cursor, and records its join, polls and commits in a {@link GroupHistory}. Not thread-safe.
  */
 final class GroupMember {
   private final long id;
   private final String topic;
   private final GroupHistory history;
-  private int lastAnswer;
+  private int lastResponseIndex;
   private Optional<String> cursor = Optional.empty();
-  private Owned owned;
+  private Assignment assignment;
 
-  /** Per partition the next offset after what it was given. */
-  private final Map<Integer, Long> given = new TreeMap<>();
+  /** Offset after the last delivered event, by partition. */
+  private final Map<Integer, Long> positions = new TreeMap<>();
 
-  private GroupMember(long id, String topic, GroupHistory history, int joined, Owned owned) {
+  private GroupMember(
+      long id, String topic, GroupHistory history, int joinResponseIndex, Assignment assignment) {
     this.id = id;
     this.topic = topic;
     this.history = history;
-    this.lastAnswer = joined;
-    this.owned = owned;
+    this.lastResponseIndex = joinResponseIndex;
+    this.assignment = assignment;
   }
 
-  /** How a member joins. */
-  record Joining(String topic, String group, Duration sessionTimeout, boolean autoCommit) {
+  /** Parameters for joining a group. */
+  record JoinRequest(String topic, String group, Duration sessionTimeout, boolean autoCommit) {
     ObjectNode body() {
       ObjectNode body = Api.object().put("group", group).put("auto_commit", autoCommit);
       body.putArray("topics").add(topic);
@@ -54,132 +55,148 @@ final class GroupMember {
     }
   }
 
-  /** Makes a consumer; an answer other than 201 is an exception. */
-  static GroupMember join(Api api, Joining joining, GroupHistory history)
+  /**
+   * Creates a consumer in the group.
+   *
+   * @throws IOException if the request fails or the response status is not 201
+   */
+  static GroupMember join(Api api, JoinRequest request, GroupHistory history)
       throws IOException, InterruptedException {
-    long sentAt = System.nanoTime();
-    JsonNode answer = api.post("/consumer", joining.body()).expect(201);
-    Span time = new Span(sentAt, System.nanoTime());
-    long id = answer.required("consumer_id").asLong();
-    Owned owned = owned(answer);
-    int number = history.answered(id, time, GroupHistory.NO_CURSOR, Optional.of(owned), List.of());
-    return new GroupMember(id, joining.topic(), history, number, owned);
+    long sentAtNanos = System.nanoTime();
+    JsonNode response = api.post("/consumer", request.body()).expect(201);
+    Span time = new Span(sentAtNanos, System.nanoTime());
+    long id = response.required("consumer_id").asLong();
+    Assignment assignment = parseAssignment(response);
+    int responseIndex =
+        history.recordResponse(
+            id, time, GroupHistory.NO_CURSOR, Optional.of(assignment), List.of());
+    return new GroupMember(id, request.topic(), history, responseIndex, assignment);
   }
 
   long id() {
     return id;
   }
 
-  /** As its last answer said. */
-  Owned owned() {
-    return owned;
+  /** Returns the assignment from the latest join or poll response. */
+  Assignment assignment() {
+    return assignment;
   }
 
   boolean hasCursor() {
     return cursor.isPresent();
   }
 
-  /** Per partition the next offset after what it was given last. */
-  Map<Integer, Long> given() {
-    return given;
+  /** Returns the offset after the last delivered event, by partition. */
+  Map<Integer, Long> positions() {
+    return positions;
   }
 
-  /** Polls on from where the coordinator thinks that it is. */
+  /** Polls without a cursor, from the position that the coordinator tracks. */
   Api.Reply poll(Api api, String limits) throws IOException, InterruptedException {
     return poll(api, GroupHistory.NO_CURSOR, "&" + limits);
   }
 
-  /** Polls on from its last answer's cursor. */
+  /** Polls from the cursor of the latest response. */
   Api.Reply pollFromCursor(Api api, String limits) throws IOException, InterruptedException {
-    return poll(api, lastAnswer, "&cursor=" + cursor.orElseThrow() + "&" + limits);
+    return poll(api, lastResponseIndex, "&cursor=" + cursor.orElseThrow() + "&" + limits);
   }
 
-  private Api.Reply poll(Api api, int base, String query) throws IOException, InterruptedException {
-    long sentAt = System.nanoTime();
+  private Api.Reply poll(Api api, int baseResponse, String query)
+      throws IOException, InterruptedException {
+    long sentAtNanos = System.nanoTime();
     Optional<Api.Reply> reply = Optional.empty();
     try {
       reply = Optional.of(api.get("/events?consumer_id=" + id + query));
     } finally {
-      Span time = new Span(sentAt, System.nanoTime());
-      if (reply.filter(answer -> answer.status() == 200).isPresent()) {
-        answered(time, base, reply.get().body());
+      Span time = new Span(sentAtNanos, System.nanoTime());
+      if (reply.filter(response -> response.status() == 200).isPresent()) {
+        onPollResponse(time, baseResponse, reply.get().body());
       } else {
-        history.unanswered(id, time);
+        history.recordIncompletePoll(id, time);
       }
     }
     return reply.get();
   }
 
-  private void answered(Span time, int base, JsonNode answer) {
-    List<Delivered> events = new ArrayList<>();
-    answer.required("events").forEach(event -> events.add(delivered(event)));
-    owned = owned(answer);
-    lastAnswer = history.answered(id, time, base, Optional.of(owned), events);
-    cursor = Optional.of(answer.required("cursor").asString());
-    given.keySet().removeIf(partition -> !owned.has(partition));
-    events.forEach(event -> given.put(event.partition(), event.offset() + 1));
+  private void onPollResponse(Span time, int baseResponse, JsonNode response) {
+    List<DeliveredEvent> events = new ArrayList<>();
+    response.required("events").forEach(event -> events.add(parseEvent(event)));
+    assignment = parseAssignment(response);
+    lastResponseIndex =
+        history.recordResponse(id, time, baseResponse, Optional.of(assignment), events);
+    cursor = Optional.of(response.required("cursor").asString());
+    positions.keySet().removeIf(partition -> !assignment.owns(partition));
+    events.forEach(event -> positions.put(event.partition(), event.offset() + 1));
   }
 
   /**
-   * Follows a stream for a while and cuts it. Only what came before a cursor counts as delivered;
-   * what came after it comes again.
+   * Reads a stream for the given duration, then disconnects. Only events that precede a cursor
+   * count as delivered; those after the last cursor will be redelivered.
    */
-  void follow(Api api, Duration time) throws IOException {
-    long sentAt = System.nanoTime();
+  void follow(Api api, Duration duration) throws IOException {
+    long sentAtNanos = System.nanoTime();
     String query = "&follow=true&cursors=true" + cursor.map(text -> "&cursor=" + text).orElse("");
     String path = "/events?topic=" + topic + "&consumer_id=" + id + query;
     try (LineStream lines =
         LineStream.open(api.url(), path, Map.of("Accept", "application/x-ndjson"))) {
       if (lines.status() == 200) {
-        readUntil(lines, sentAt, sentAt + time.toNanos());
+        readUntil(lines, sentAtNanos, sentAtNanos + duration.toNanos());
       }
     } finally {
-      history.unanswered(id, new Span(sentAt, System.nanoTime()));
+      history.recordIncompletePoll(id, new Span(sentAtNanos, System.nanoTime()));
     }
   }
 
-  private void readUntil(LineStream lines, long sentAt, long deadline) throws IOException {
-    List<Delivered> events = new ArrayList<>();
-    int base = cursor.isPresent() ? lastAnswer : GroupHistory.NO_CURSOR;
+  private void readUntil(LineStream lines, long sentAtNanos, long deadlineNanos)
+      throws IOException {
+    List<DeliveredEvent> events = new ArrayList<>();
+    int baseResponse = cursor.isPresent() ? lastResponseIndex : GroupHistory.NO_CURSOR;
     while (true) {
-      long left = deadline - System.nanoTime();
-      Optional<String> line = left <= 0 ? Optional.empty() : readLine(lines, left);
+      long remainingNanos = deadlineNanos - System.nanoTime();
+      Optional<String> line =
+          remainingNanos <= 0 ? Optional.empty() : readLine(lines, remainingNanos);
       if (line.isEmpty()) {
         return;
       }
       if (line.get().isEmpty()) {
-        continue; // a sign of life
+        continue; // keep-alive
       }
       JsonNode json = Api.parse(line.get());
       if (json.has("cursor")) {
-        Span time = new Span(sentAt, System.nanoTime());
-        lastAnswer = history.answered(id, time, base, Optional.empty(), events);
-        base = lastAnswer;
+        Span time = new Span(sentAtNanos, System.nanoTime());
+        lastResponseIndex =
+            history.recordResponse(id, time, baseResponse, Optional.empty(), events);
+        baseResponse = lastResponseIndex;
         cursor = Optional.of(json.required("cursor").asString());
-        events.forEach(event -> given.put(event.partition(), event.offset() + 1));
+        events.forEach(event -> positions.put(event.partition(), event.offset() + 1));
         events.clear();
       } else {
-        events.add(delivered(json));
+        events.add(parseEvent(json));
       }
     }
   }
 
-  /** Empty at the end and when the time is over. */
-  private static Optional<String> readLine(LineStream lines, long nanos) throws IOException {
+  /** Returns the next line, or empty at the end of the stream or on timeout. */
+  private static Optional<String> readLine(LineStream lines, long timeoutNanos) throws IOException {
     try {
-      return lines.readLine(Duration.ofNanos(nanos));
+      return lines.readLine(Duration.ofNanos(timeoutNanos));
     } catch (SocketTimeoutException e) {
       return Optional.empty();
     }
   }
 
-  /** Commits what the coordinator thinks that it was given. */
+  /** Commits the position that the coordinator tracks for this member. */
   Api.Reply commitPosition(Api api) throws IOException, InterruptedException {
-    return commit(api, By.POSITION, lastAnswer, Map.of(), body());
+    return commit(api, CommitType.POSITION, lastResponseIndex, Map.of(), body());
   }
 
   Api.Reply commitCursor(Api api) throws IOException, InterruptedException {
-    return commit(api, By.CURSOR, lastAnswer, Map.of(), body().put("cursor", cursor.orElseThrow()));
+    return commit(
+        api,
+        CommitType.CURSOR,
+        lastResponseIndex,
+        Map.of(),
+        body().put("cursor", cursor.orElseThrow()));
   }
 
   Api.Reply commitOffsets(Api api, Map<Integer, Long> offsets)
@@ -193,27 +210,33 @@ final class GroupMember {
                 .put("topic", topic)
                 .put("partition", partition)
                 .put("offset", offset));
-    return commit(api, By.OFFSETS, GroupHistory.NO_CURSOR, Map.copyOf(offsets), body);
+    return commit(api, CommitType.OFFSETS, GroupHistory.NO_CURSOR, Map.copyOf(offsets), body);
   }
 
   private ObjectNode body() {
     return Api.object().put("consumer_id", id);
   }
 
-  private Api.Reply commit(Api api, By by, int base, Map<Integer, Long> asked, ObjectNode body)
+  private Api.Reply commit(
+      Api api,
+      CommitType commitType,
+      int baseResponse,
+      Map<Integer, Long> requested,
+      ObjectNode body)
       throws IOException, InterruptedException {
-    long sentAt = System.nanoTime();
+    long sentAtNanos = System.nanoTime();
     Optional<Api.Reply> reply = Optional.empty();
     try {
       reply = Optional.of(api.post("/offset", body));
     } finally {
-      Span time = new Span(sentAt, System.nanoTime());
-      Outcome outcome = reply.map(answer -> outcome(answer.status())).orElse(Outcome.UNKNOWN);
+      Span time = new Span(sentAtNanos, System.nanoTime());
+      Outcome outcome = reply.map(response -> outcome(response.status())).orElse(Outcome.UNKNOWN);
       Map<Integer, Long> committed =
           outcome == Outcome.ACKED
-              ? offsets(reply.get().body().required("committed"), "offset")
+              ? parseOffsets(reply.get().body().required("committed"), "offset")
               : Map.of();
-      history.committed(new Commit(id, time, by, base, asked, outcome), committed);
+      history.recordCommit(
+          new Commit(id, time, commitType, baseResponse, requested, outcome), committed);
     }
     return reply.get();
   }
@@ -234,18 +257,19 @@ final class GroupMember {
     return api.delete("/consumer/" + id);
   }
 
-  /** Asks where a group is committed, and writes it down. */
-  static Map<Integer, Long> look(Api api, String group, String topic, GroupHistory history)
+  /** Fetches the committed offsets of a group and records them in the history. */
+  static Map<Integer, Long> fetchCommittedOffsets(
+      Api api, String group, String topic, GroupHistory history)
       throws IOException, InterruptedException {
-    long sentAt = System.nanoTime();
-    JsonNode answer = api.get("/offset?group=" + group + "&topic=" + topic).expect(200);
-    Map<Integer, Long> committed = offsets(answer.required("partitions"), "committed");
-    history.looked(new Span(sentAt, System.nanoTime()), committed);
+    long sentAtNanos = System.nanoTime();
+    JsonNode response = api.get("/offset?group=" + group + "&topic=" + topic).expect(200);
+    Map<Integer, Long> committed = parseOffsets(response.required("partitions"), "committed");
+    history.recordOffsetFetch(new Span(sentAtNanos, System.nanoTime()), committed);
     return committed;
   }
 
-  /** Per partition the number in that field; partitions without one are left out. */
-  static Map<Integer, Long> offsets(JsonNode rows, String field) {
+  /** Returns the value of {@code field} by partition, omitting rows where it is not a number. */
+  static Map<Integer, Long> parseOffsets(JsonNode rows, String field) {
     Map<Integer, Long> offsets = new TreeMap<>();
     for (JsonNode row : rows) {
       if (row.path(field).isNumber()) {
@@ -255,21 +279,21 @@ final class GroupMember {
     return offsets;
   }
 
-  private static Delivered delivered(JsonNode event) {
-    return new Delivered(
+  private static DeliveredEvent parseEvent(JsonNode event) {
+    return new DeliveredEvent(
         event.required("partition").asInt(),
         event.required("offset").asLong(),
         event.required("value").asString());
   }
 
-  private static Owned owned(JsonNode answer) {
-    return new Owned(
-        answer.required("generation").asInt(),
-        partitions(answer.required("assignment")),
-        partitions(answer.path("revoking")));
+  private static Assignment parseAssignment(JsonNode response) {
+    return new Assignment(
+        response.required("generation").asInt(),
+        parsePartitions(response.required("assignment")),
+        parsePartitions(response.path("revoking")));
   }
 
-  private static Set<Integer> partitions(JsonNode rows) {
+  private static Set<Integer> parsePartitions(JsonNode rows) {
     Set<Integer> partitions = new TreeSet<>();
     rows.forEach(row -> partitions.add(row.required("partition").asInt()));
     return partitions;

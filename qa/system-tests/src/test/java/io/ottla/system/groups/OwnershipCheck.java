@@ -1,12 +1,12 @@
 package io.ottla.system.groups;
 
-import io.ottla.system.groups.GroupHistory.Answer;
-import io.ottla.system.groups.GroupHistory.By;
+import io.ottla.system.groups.GroupHistory.Assignment;
 import io.ottla.system.groups.GroupHistory.Commit;
+import io.ottla.system.groups.GroupHistory.CommitType;
+import io.ottla.system.groups.GroupHistory.OffsetObservation;
 import io.ottla.system.groups.GroupHistory.Outcome;
-import io.ottla.system.groups.GroupHistory.Owned;
-import io.ottla.system.groups.GroupHistory.Shown;
-import io.ottla.system.groups.GroupHistory.Unanswered;
+import io.ottla.system.groups.GroupHistory.RequestSpan;
+import io.ottla.system.groups.GroupHistory.Response;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -17,85 +17,95 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Who owned what: overlaps, generations that go back, commits of members that had lost theirs. */
+/**
+ * Checks partition ownership in a group history. Detects partitions with two owners in one
+ * generation, generation regressions, and commits by members that no longer own the partition.
+ */
 final class OwnershipCheck {
-  private final List<Answer> answers;
-  private final List<Unanswered> unanswered;
+  private final List<Response> responses;
+  private final List<RequestSpan> incompletePolls;
   private final List<Commit> commits;
-  private final List<Shown> shown;
-  private final Map<Place, Owner> owners = new HashMap<>();
-  private final Map<Integer, Long> lastSentIn = new HashMap<>();
-  private final List<String> found = new ArrayList<>();
+  private final List<OffsetObservation> observedOffsets;
+  private final Map<GenerationPartition, Owner> owners = new HashMap<>();
+  private final Map<Integer, Long> lastSendTimeByGeneration = new HashMap<>();
+  private final List<String> violations = new ArrayList<>();
 
   /** A partition in one generation. */
-  private record Place(int generation, int partition) {}
+  private record GenerationPartition(int generation, int partition) {}
 
-  /** Who said to own it, and when that was first known. */
-  private record Owner(long consumer, long knownAt) {}
+  /** The consumer that owns a partition, and the time of the first response that showed this. */
+  private record Owner(long consumer, long observedAt) {}
 
   OwnershipCheck(
-      List<Answer> answers, List<Unanswered> unanswered, List<Commit> commits, List<Shown> shown) {
-    this.answers = answers;
-    this.unanswered = unanswered;
+      List<Response> responses,
+      List<RequestSpan> incompletePolls,
+      List<Commit> commits,
+      List<OffsetObservation> observedOffsets) {
+    this.responses = responses;
+    this.incompletePolls = incompletePolls;
     this.commits = commits;
-    this.shown = shown;
+    this.observedOffsets = observedOffsets;
   }
 
-  List<String> contradictions() {
-    List<Answer> byTime =
-        answers.stream()
-            .filter(answer -> answer.owned().isPresent())
-            .sorted(Comparator.comparingLong(answer -> answer.time().to()))
+  List<String> findViolations() {
+    List<Response> byReceiveTime =
+        responses.stream()
+            .filter(response -> response.assignment().isPresent())
+            .sorted(Comparator.comparingLong(response -> response.time().to()))
             .toList();
-    byTime.forEach(this::learnOwners);
-    findGenerationsGoingBack(byTime);
-    shown.forEach(this::findCommitOfAnothersPartition);
+    byReceiveTime.forEach(this::recordOwners);
+    findGenerationRegressions(byReceiveTime);
+    observedOffsets.forEach(this::findCommitByNonOwner);
     commits.stream()
         .filter(commit -> commit.outcome() == Outcome.ACKED && commit.base() >= 0)
-        .forEach(this::findCommitOfAnEndedOwnership);
-    return found;
+        .forEach(this::findCommitByFormerOwner);
+    return violations;
   }
 
-  private void learnOwners(Answer answer) {
-    Owned owned = answer.owned().orElseThrow();
-    lastSentIn.merge(owned.generation(), answer.time().from(), Math::max);
-    Stream.concat(owned.assigned().stream(), owned.revoking().stream())
+  private void recordOwners(Response response) {
+    Assignment assignment = response.assignment().orElseThrow();
+    lastSendTimeByGeneration.merge(assignment.generation(), response.time().from(), Math::max);
+    Stream.concat(assignment.assigned().stream(), assignment.revoking().stream())
         .forEach(
             partition -> {
-              Place place = new Place(owned.generation(), partition);
-              Owner owner = new Owner(answer.consumer(), answer.time().to());
-              Owner other = owners.putIfAbsent(place, owner);
+              GenerationPartition key = new GenerationPartition(assignment.generation(), partition);
+              Owner owner = new Owner(response.consumer(), response.time().to());
+              Owner other = owners.putIfAbsent(key, owner);
               if (other != null && other.consumer() != owner.consumer()) {
-                found.add(
+                violations.add(
                     "overlap: partition %d in generation %d belongs to %d and to %d"
                         .formatted(
-                            partition, place.generation(), other.consumer(), owner.consumer()));
+                            partition, key.generation(), other.consumer(), owner.consumer()));
               }
             });
   }
 
-  private void findGenerationsGoingBack(List<Answer> byTime) {
-    List<Answer> bySending =
-        byTime.stream().sorted(Comparator.comparingLong(answer -> answer.time().from())).toList();
-    Optional<Answer> highest = Optional.empty();
-    Set<Answer> convicted = new HashSet<>();
+  private void findGenerationRegressions(List<Response> byReceiveTime) {
+    List<Response> bySendTime =
+        byReceiveTime.stream()
+            .sorted(Comparator.comparingLong(response -> response.time().from()))
+            .toList();
+    Optional<Response> highest = Optional.empty();
+    Set<Response> reported = new HashSet<>();
     int next = 0;
-    for (Answer answer : bySending) {
-      while (next < byTime.size() && byTime.get(next).time().to() < answer.time().from()) {
-        Answer before = byTime.get(next++);
-        if (highest.isEmpty() || generation(highest.get()) < generation(before)) {
-          highest = Optional.of(before);
+    for (Response response : bySendTime) {
+      while (next < byReceiveTime.size()
+          && byReceiveTime.get(next).time().to() < response.time().from()) {
+        Response earlier = byReceiveTime.get(next++);
+        if (highest.isEmpty() || generation(highest.get()) < generation(earlier)) {
+          highest = Optional.of(earlier);
         }
       }
       if (highest.isPresent()
-          && generation(answer) < generation(highest.get())
-          && convicted.add(highest.get())) {
-        found.add(
-            "generation back: %d was told %d at %s after %d was told %d at %s"
+          && generation(response) < generation(highest.get())
+          && reported.add(highest.get())) {
+        violations.add(
+            ("generation regression: consumer %d received generation %d at %s after consumer %d"
+                    + " received generation %d at %s")
                 .formatted(
-                    answer.consumer(),
-                    generation(answer),
-                    answer.time(),
+                    response.consumer(),
+                    generation(response),
+                    response.time(),
                     highest.get().consumer(),
                     generation(highest.get()),
                     highest.get().time()));
@@ -103,55 +113,64 @@ final class OwnershipCheck {
     }
   }
 
-  private static int generation(Answer answer) {
-    return answer.owned().orElseThrow().generation();
+  private static int generation(Response response) {
+    return response.assignment().orElseThrow().generation();
   }
 
-  /** Before and after the commit one generation gave the partition to somebody else. */
-  private void findCommitOfAnothersPartition(Shown one) {
-    if (one.by().isEmpty() || one.by().get().by() == By.RESET) {
+  /**
+   * Reports a commit if another member owned the partition in a generation that was current both
+   * before and after the commit.
+   */
+  private void findCommitByNonOwner(OffsetObservation observation) {
+    if (observation.commit().isEmpty() || observation.commit().get().type() == CommitType.RESET) {
       return;
     }
-    Commit commit = one.by().get();
-    for (int partition : one.committed().keySet()) {
-      lastSentIn.forEach(
-          (generation, lastSent) -> {
-            Owner owner = owners.get(new Place(generation, partition));
+    Commit commit = observation.commit().get();
+    for (int partition : observation.committed().keySet()) {
+      lastSendTimeByGeneration.forEach(
+          (generation, lastSendTime) -> {
+            Owner owner = owners.get(new GenerationPartition(generation, partition));
             if (owner != null
                 && owner.consumer() != commit.consumer()
-                && owner.knownAt() < commit.time().from()
-                && lastSent > commit.time().to()) {
-              found.add(zombie(commit, partition, owner.consumer(), generation));
+                && owner.observedAt() < commit.time().from()
+                && lastSendTime > commit.time().to()) {
+              violations.add(zombieCommitMessage(commit, partition, owner.consumer(), generation));
             }
           });
     }
   }
 
-  /** The commit rests on an answer, and since that answer somebody else had the partition. */
-  private void findCommitOfAnEndedOwnership(Commit commit) {
-    Answer base = answers.get(commit.base());
-    if (commit.by() == By.POSITION && !restsOn(base, commit)) {
+  /**
+   * Reports a commit if another member has owned the partition since the poll response on which the
+   * commit is based.
+   */
+  private void findCommitByFormerOwner(Commit commit) {
+    Response base = responses.get(commit.base());
+    if (commit.type() == CommitType.POSITION && !determinesPosition(base, commit)) {
       return;
     }
-    Set<Integer> convicted = new HashSet<>();
-    for (int partition : givenUpTo(base)) {
-      for (Answer other : answers) {
+    Set<Integer> reported = new HashSet<>();
+    for (int partition : deliveredPartitions(base)) {
+      for (Response other : responses) {
         if (other.consumer() != commit.consumer()
             && other.time().to() < commit.time().from()
-            && other.owned().filter(owned -> owned.has(partition)).isPresent()
+            && other.assignment().filter(assignment -> assignment.owns(partition)).isPresent()
             && isLater(other, base)
-            && convicted.add(partition)) {
+            && reported.add(partition)) {
           int generation = generation(other);
-          found.add(zombie(commit, partition, other.consumer(), generation));
+          violations.add(zombieCommitMessage(commit, partition, other.consumer(), generation));
         }
       }
     }
   }
 
-  /** Whether the coordinator can know no other position of the consumer's than the answer's. */
-  private boolean restsOn(Answer base, Commit commit) {
-    return base.owned().isPresent()
-        && unanswered.stream()
+  /**
+   * Returns whether the coordinator's position for the consumer must be that of {@code base}. A
+   * stream, or a poll whose response was lost, may have advanced it further.
+   */
+  private boolean determinesPosition(Response base, Commit commit) {
+    return base.assignment().isPresent()
+        && incompletePolls.stream()
             .noneMatch(
                 poll ->
                     poll.consumer() == commit.consumer()
@@ -159,20 +178,22 @@ final class OwnershipCheck {
                         && poll.time().from() <= commit.time().to());
   }
 
-  /** The partitions that the answer's position or cursor certainly holds. */
-  private static Set<Integer> givenUpTo(Answer base) {
-    Set<Integer> given = new HashSet<>();
-    base.events().forEach(event -> given.add(event.partition()));
-    return given;
+  /** Returns the partitions that the response's position or cursor is certain to cover. */
+  private static Set<Integer> deliveredPartitions(Response base) {
+    Set<Integer> partitions = new HashSet<>();
+    base.events().forEach(event -> partitions.add(event.partition()));
+    return partitions;
   }
 
-  private static boolean isLater(Answer other, Answer base) {
-    boolean byGeneration = base.owned().isPresent() && generation(other) > generation(base);
-    return byGeneration || other.time().from() > base.time().to();
+  private static boolean isLater(Response other, Response base) {
+    boolean hasHigherGeneration =
+        base.assignment().isPresent() && generation(other) > generation(base);
+    return hasHigherGeneration || other.time().from() > base.time().to();
   }
 
-  private static String zombie(Commit commit, int partition, long owner, int generation) {
+  private static String zombieCommitMessage(
+      Commit commit, int partition, long owner, int generation) {
     return "zombie commit: %d committed partition %d by %s, which %d owned in generation %d"
-        .formatted(commit.consumer(), partition, commit.by(), owner, generation);
+        .formatted(commit.consumer(), partition, commit.type(), owner, generation);
   }
 }

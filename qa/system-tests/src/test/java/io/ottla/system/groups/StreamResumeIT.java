@@ -29,33 +29,33 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /**
- * A stream that broke goes on from the last id that was seen: nothing is missed, nothing twice.
- * Each test has a topic of its own, and leaves a server to the next.
+ * Verifies that an interrupted SSE stream resumes from the last event id without gaps or
+ * duplicates. Each test uses its own topic and leaves the server running for the next test.
  */
 @Tag("slow")
 class StreamResumeIT {
-  private static final Duration SOON = Duration.ofSeconds(20);
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   @TempDir private static Path directory;
 
   private static TestServer fixture;
   @AutoClose private static ServerProcess server;
   @AutoClose private static Api api;
-  private static int tests;
+  private static int testCount;
 
   private final long seed = Long.getLong("ottla.seed", System.nanoTime());
   private final SplittableRandom random = new SplittableRandom(seed);
   private final History produced = new History();
   private final AtomicLong counter = new AtomicLong();
-  private final Map<Integer, SortedMap<Long, String>> read = new TreeMap<>();
-  private final String topic = "orders-" + tests++;
-  private String lastId = "";
+  private final Map<Integer, SortedMap<Long, String>> consumed = new TreeMap<>();
+  private final String topic = "orders-" + testCount++;
+  private String lastEventId = "";
 
   @BeforeAll
   static void start() throws IOException, InterruptedException {
     fixture = new TestServer(directory);
     server = fixture.start();
-    api = new Api(server.url(), SOON);
+    api = new Api(server.url(), TIMEOUT);
     api.post("/cluster", Api.object().put("name", "c1")).expect(201);
   }
 
@@ -65,82 +65,85 @@ class StreamResumeIT {
   }
 
   @Test
-  void aClientThatIsCutMissesNothing() throws IOException, InterruptedException {
-    Writers writers = writers();
+  void resumesWithoutLossAfterDisconnect() throws IOException, InterruptedException {
+    Writers writers = startWriters();
 
-    for (int cut = 0; cut < 20; cut++) {
-      readSome(1 + random.nextInt(200));
+    for (int connection = 0; connection < 20; connection++) {
+      readAndDisconnect(1 + random.nextInt(200));
     }
     writers.stop();
 
-    readTheRest();
+    readToEnd();
     assertEverythingWasRead();
   }
 
   @Test
-  void aClientOfAServerThatIsKilledMissesNothing() throws IOException, InterruptedException {
+  void resumesWithoutLossAfterServerIsKilled() throws IOException, InterruptedException {
     for (int kill = 0; kill < 2; kill++) {
-      Writers writers = writers();
-      readSome(100 + random.nextInt(300));
+      Writers writers = startWriters();
+      readAndDisconnect(100 + random.nextInt(300));
       server.kill();
       writers.stop();
       api.close();
       server = fixture.start();
-      api = new Api(server.url(), SOON);
+      api = new Api(server.url(), TIMEOUT);
       TestServer.awaitReady(server, api);
     }
 
-    readTheRest();
+    readToEnd();
     assertEverythingWasRead();
   }
 
   @Test
-  void aStatelessStreamGoesOnFromItsOffset() throws IOException, InterruptedException {
+  void statelessStreamResumesFromItsOffset() throws IOException, InterruptedException {
     Writers.produce(api, topic, produced, counter, 900);
     String path = "/events?topic=" + topic + "&partition=0";
-    long next = 0;
+    long nextOffset = 0;
 
-    for (int cut = 0; cut < 5; cut++) {
-      try (EventSource source = open(path)) {
+    for (int connection = 0; connection < 5; connection++) {
+      try (EventSource source = openStream(path)) {
         for (int i = 0; i < 40; i++) {
-          JsonNode event = source.readEvent(SOON).orElseThrow().json();
-          assertThat(event.required("offset").asLong()).isEqualTo(next++);
+          JsonNode event = source.readEvent(TIMEOUT).orElseThrow().json();
+          assertThat(event.required("offset").asLong()).isEqualTo(nextOffset++);
         }
-        lastId = source.lastId();
+        lastEventId = source.lastId();
       }
-      assertThat(lastId).isEqualTo(Long.toString(next));
+      assertThat(lastEventId).isEqualTo(Long.toString(nextOffset));
     }
   }
 
-  private Writers writers() {
-    return Writers.start(api, topic, produced, counter, new Writers.Pace(3, Duration.ofMillis(3)));
+  private Writers startWriters() {
+    return Writers.start(api, topic, produced, counter, new Writers.Rate(3, Duration.ofMillis(3)));
   }
 
-  /** Reads so many events and cuts the connection. */
-  private void readSome(int events) throws IOException {
-    int wanted = readCount() + events;
-    readUntil(() -> readCount() >= wanted);
+  /** Reads the given number of events, then closes the connection. */
+  private void readAndDisconnect(int eventCount) throws IOException {
+    int targetCount = readCount() + eventCount;
+    readUntil(() -> readCount() >= targetCount);
   }
 
-  private void readTheRest() throws IOException, InterruptedException {
-    Map<Integer, Long> ends =
-        GroupMember.offsets(
+  private void readToEnd() throws IOException, InterruptedException {
+    Map<Integer, Long> endOffsets =
+        GroupMember.parseOffsets(
             api.get("/topic/" + topic).expect(200).required("partitions"), "end_offset");
-    readUntil(() -> nextOffsets().equals(ends));
+    readUntil(() -> nextOffsets().equals(endOffsets));
   }
 
-  /** A stream that the server ends, as coordinators move after a restart, is opened again. */
-  private void readUntil(BooleanSupplier isOver) throws IOException {
-    while (!isOver.getAsBoolean()) {
-      try (EventSource source = open("/events?topic=" + topic)) {
-        Optional<Event> message = source.readEvent(SOON);
+  /**
+   * Reads until the condition holds. Reopens the stream if the server ends it, which happens when
+   * coordinators move after a restart.
+   */
+  private void readUntil(BooleanSupplier isDone) throws IOException {
+    while (!isDone.getAsBoolean()) {
+      try (EventSource source = openStream("/events?topic=" + topic)) {
+        Optional<Event> message = source.readEvent(TIMEOUT);
         while (message.isPresent() && message.get().type().equals("message")) {
-          take(message.get().json());
-          lastId = source.lastId();
-          if (isOver.getAsBoolean()) {
+          recordEvent(message.get().json());
+          lastEventId = source.lastId();
+          if (isDone.getAsBoolean()) {
             return;
           }
-          message = source.readEvent(SOON);
+          message = source.readEvent(TIMEOUT);
         }
         message.ifPresent(
             problem ->
@@ -152,37 +155,40 @@ class StreamResumeIT {
   }
 
   private int readCount() {
-    return read.values().stream().mapToInt(Map::size).sum();
+    return consumed.values().stream().mapToInt(Map::size).sum();
   }
 
   private Map<Integer, Long> nextOffsets() {
-    Map<Integer, Long> next = new TreeMap<>();
-    read.forEach((partition, values) -> next.put(partition, values.lastKey() + 1));
-    return next;
+    Map<Integer, Long> offsets = new TreeMap<>();
+    consumed.forEach((partition, values) -> offsets.put(partition, values.lastKey() + 1));
+    return offsets;
   }
 
-  /** In each partition it must be the next. */
-  private void take(JsonNode event) {
+  /** Records an event, and asserts that it has the next offset of its partition. */
+  private void recordEvent(JsonNode event) {
     int partition = event.required("partition").asInt();
     long offset = event.required("offset").asLong();
-    SortedMap<Long, String> values = read.computeIfAbsent(partition, _ -> new TreeMap<>());
+    SortedMap<Long, String> values = consumed.computeIfAbsent(partition, _ -> new TreeMap<>());
     assertThat(offset)
         .as("partition %d, seed %d", partition, seed)
         .isEqualTo(values.isEmpty() ? 0 : values.lastKey() + 1);
     values.put(offset, event.required("value").asString());
   }
 
-  /** While leadership goes home the server may have no stream to give: ask again. */
-  private EventSource open(String path) {
+  /**
+   * Opens a stream with retries, because opening can fail while leadership moves back to the
+   * preferred leaders.
+   */
+  private EventSource openStream(String path) {
     return Awaitility.await()
-        .atMost(SOON)
+        .atMost(TIMEOUT)
         .pollInterval(Duration.ofMillis(20))
         .ignoreExceptionsInstanceOf(IOException.class)
-        .until(() -> EventSource.open(server.url(), path, lastId), source -> true);
+        .until(() -> EventSource.open(server.url(), path, lastEventId), source -> true);
   }
 
   private void assertEverythingWasRead() {
-    assertThat(produced.contradictions(read)).as("seed %d", seed).isEmpty();
+    assertThat(produced.findViolations(consumed)).as("seed %d", seed).isEmpty();
     assertThat(produced.ackedCount()).isPositive();
   }
 }

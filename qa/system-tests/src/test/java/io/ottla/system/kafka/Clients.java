@@ -17,47 +17,47 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
-/** Kafka's Java clients for a cluster, with the client's own settings unless others are given. */
+/** Creates Kafka Java clients for a test cluster, with default settings unless overridden. */
 final class Clients {
   private Clients() {}
 
   static KafkaProducer<byte[], byte[]> producer(
-      KafkaCluster cluster, Map<String, Object> settings) {
-    Map<String, Object> all = new HashMap<>(settings);
-    all.put(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG, cluster.bootstrapServers());
-    return new KafkaProducer<>(all, new ByteArraySerializer(), new ByteArraySerializer());
+      KafkaCluster cluster, Map<String, Object> overrides) {
+    Map<String, Object> config = new HashMap<>(overrides);
+    config.put(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG, cluster.bootstrapServers());
+    return new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer());
   }
 
-  /** Returns a consumer that begins with the oldest records. */
+  /** Returns a consumer whose {@code auto.offset.reset} defaults to {@code earliest}. */
   static KafkaConsumer<byte[], byte[]> consumer(
-      KafkaCluster cluster, Map<String, Object> settings) {
-    Map<String, Object> all = new HashMap<>(settings);
-    all.put(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG, cluster.bootstrapServers());
-    all.putIfAbsent(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
-    return new KafkaConsumer<>(all, new ByteArrayDeserializer(), new ByteArrayDeserializer());
+      KafkaCluster cluster, Map<String, Object> overrides) {
+    Map<String, Object> config = new HashMap<>(overrides);
+    config.put(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG, cluster.bootstrapServers());
+    config.putIfAbsent(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
+    return new KafkaConsumer<>(config, new ByteArrayDeserializer(), new ByteArrayDeserializer());
   }
 
   /**
-   * Reads records of all partitions of a topic by a consumer without a group.
+   * Reads all partitions of a topic from the beginning, without a consumer group.
    *
-   * @return so many records, or fewer if no more come for 20 seconds
+   * @return at least the expected number of records, or fewer if none arrives for 20 seconds
    */
   static List<ConsumerRecord<byte[], byte[]>> readAll(
-      KafkaCluster cluster, String topic, int partitions, int records) {
-    List<ConsumerRecord<byte[], byte[]>> found = new ArrayList<>();
+      KafkaCluster cluster, String topic, int partitionCount, int expectedCount) {
+    List<ConsumerRecord<byte[], byte[]>> consumed = new ArrayList<>();
     try (KafkaConsumer<byte[], byte[]> consumer = consumer(cluster, Map.of())) {
-      List<TopicPartition> all =
-          IntStream.range(0, partitions).mapToObj(i -> new TopicPartition(topic, i)).toList();
-      consumer.assign(all);
-      consumer.seekToBeginning(all);
-      while (found.size() < records) {
-        ConsumerRecords<byte[], byte[]> more = consumer.poll(Duration.ofSeconds(20));
-        if (more.isEmpty()) {
-          return found;
+      List<TopicPartition> topicPartitions =
+          IntStream.range(0, partitionCount).mapToObj(i -> new TopicPartition(topic, i)).toList();
+      consumer.assign(topicPartitions);
+      consumer.seekToBeginning(topicPartitions);
+      while (consumed.size() < expectedCount) {
+        ConsumerRecords<byte[], byte[]> batch = consumer.poll(Duration.ofSeconds(20));
+        if (batch.isEmpty()) {
+          return consumed;
         }
-        more.forEach(found::add);
+        batch.forEach(consumed::add);
       }
     }
-    return found;
+    return consumed;
   }
 }

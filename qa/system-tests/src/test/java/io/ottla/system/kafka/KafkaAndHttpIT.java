@@ -33,22 +33,24 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/** One topic and one group, used by Kafka's Java client and over HTTP. */
+/**
+ * Verifies that Kafka Java clients and HTTP clients can use the same topics and consumer groups.
+ */
 class KafkaAndHttpIT {
-  private static final Duration SOON = Duration.ofSeconds(20);
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   @RegisterExtension private static final SharedServer SHARED = new SharedServer();
 
-  private static KafkaCluster server;
+  private static KafkaCluster cluster;
 
   @BeforeAll
-  static void find() {
-    server = SHARED.cluster();
+  static void setUp() {
+    cluster = SHARED.cluster();
   }
 
   @Test
-  void whatHttpPublishesKafkaReads() throws IOException, InterruptedException {
-    server.createTopic("from-http", 3);
+  void kafkaConsumerReadsEventsPublishedOverHttp() throws IOException, InterruptedException {
+    cluster.createTopic("from-http", 3);
     byte[] binary = {0, (byte) 0xff, 10, 13};
     String base64 = Base64.getEncoder().encodeToString(binary);
     var events = Api.object().put("topic", "from-http").putArray("events");
@@ -56,15 +58,19 @@ class KafkaAndHttpIT {
     events.addObject().put("key", "").putObject("value").put("any", "json");
     events.addObject().put("key", "gone");
     events.addObject().put("key_base64", base64).put("value_base64", base64);
-    ObjectNode twice = events.addObject().put("value_text", "plain text");
-    twice.putArray("header_list").addObject().put("name", "h").put("value", "1");
-    twice.withArray("header_list").addObject().put("name", "h").put("value_base64", base64);
+    ObjectNode eventWithHeaders = events.addObject().put("value_text", "plain text");
+    eventWithHeaders.putArray("header_list").addObject().put("name", "h").put("value", "1");
+    eventWithHeaders
+        .withArray("header_list")
+        .addObject()
+        .put("name", "h")
+        .put("value_base64", base64);
     ObjectNode request = Api.object().put("topic", "from-http").set("events", events);
-    server.api().post("/events", request).expect(201);
+    cluster.api().post("/events", request).expect(201);
 
     Map<String, ConsumerRecord<byte[], byte[]>> byValue = new HashMap<>();
-    for (var read : Clients.readAll(server, "from-http", 3, 5)) {
-      byValue.put(text(read.value()), read);
+    for (var record : Clients.readAll(cluster, "from-http", 3, 5)) {
+      byValue.put(text(record.value()), record);
     }
 
     assertThat(byValue)
@@ -83,30 +89,33 @@ class KafkaAndHttpIT {
   }
 
   @Test
-  void whatKafkaPublishesHttpReads() throws IOException, InterruptedException, ExecutionException {
-    int largest = 3 << 20;
+  void httpClientReadsRecordsFromKafkaProducer()
+      throws IOException, InterruptedException, ExecutionException {
+    int maxRecordBytes = 3 << 20;
     var topic = Api.object().put("name", "from-kafka").put("partitions", 3);
-    server.api().post("/topic", topic.put("max_record_bytes", largest)).expect(201);
+    cluster.api().post("/topic", topic.put("max_record_bytes", maxRecordBytes)).expect(201);
     byte[] binary = {0, (byte) 0xff, 10, 13};
-    byte[] large = bytes("\"" + "x".repeat(largest - 2) + "\"");
-    List<Header> twice = List.of(new RecordHeader("h", bytes("1")), new RecordHeader("h", binary));
+    byte[] largeValue = bytes("\"" + "x".repeat(maxRecordBytes - 2) + "\"");
+    List<Header> repeatedHeaders =
+        List.of(new RecordHeader("h", bytes("1")), new RecordHeader("h", binary));
     for (String compression : List.of("none", "gzip", "snappy", "lz4", "zstd")) {
       try (KafkaProducer<byte[], byte[]> producer =
           Clients.producer(
-              server,
+              cluster,
               Map.of(
                   ProducerConfig.COMPRESSION_TYPE_CONFIG,
                   compression,
                   ProducerConfig.MAX_REQUEST_SIZE_CONFIG,
-                  2 * largest))) {
+                  2 * maxRecordBytes))) {
         var _ =
             producer.send(
                 new ProducerRecord<>("from-kafka", 1, 17L, bytes("k"), bytes("{\"a\":1}")));
         var _ =
-            producer.send(new ProducerRecord<>("from-kafka", 1, 18L, new byte[0], binary, twice));
+            producer.send(
+                new ProducerRecord<>("from-kafka", 1, 18L, new byte[0], binary, repeatedHeaders));
         var _ = producer.send(new ProducerRecord<>("from-kafka", 1, 19L, binary, null, List.of()));
         RecordMetadata last =
-            producer.send(new ProducerRecord<>("from-kafka", 1, 20L, null, large)).get();
+            producer.send(new ProducerRecord<>("from-kafka", 1, 20L, null, largeValue)).get();
 
         JsonNode events = read("from-kafka", 1, last.offset() - 3);
 
@@ -119,38 +128,39 @@ class KafkaAndHttpIT {
         assertThat(events.get(1).required("header_list")).hasSize(2);
         assertThat(events.get(2).required("key_base64").binaryValue()).isEqualTo(binary);
         assertThat(events.get(2).required("value").isNull()).isTrue();
-        JsonNode alone = read("from-kafka", 1, last.offset());
-        assertThat(alone.get(0).required("value").asString()).hasSize(largest - 2);
+        JsonNode largeEvents = read("from-kafka", 1, last.offset());
+        assertThat(largeEvents.get(0).required("value").asString()).hasSize(maxRecordBytes - 2);
       }
     }
   }
 
   @Test
-  void aKeyHasOnePartitionForAll() throws IOException, InterruptedException, ExecutionException {
-    server.createTopic("keyed", 7);
-    try (KafkaProducer<byte[], byte[]> producer = Clients.producer(server, Map.of())) {
+  void keyMapsToSamePartitionOverHttpAndKafka()
+      throws IOException, InterruptedException, ExecutionException {
+    cluster.createTopic("keyed", 7);
+    try (KafkaProducer<byte[], byte[]> producer = Clients.producer(cluster, Map.of())) {
       for (int key = 0; key < 20; key++) {
         ObjectNode event = Api.object().put("topic", "keyed").put("key", "u" + key).put("value", 1);
-        int overHttp =
-            server.api().post("/events", event).expect(201).required("partition").asInt();
-        int overKafka =
+        int httpPartition =
+            cluster.api().post("/events", event).expect(201).required("partition").asInt();
+        int kafkaPartition =
             producer
                 .send(new ProducerRecord<>("keyed", bytes("u" + key), bytes("1")))
                 .get()
                 .partition();
-        assertThat(overKafka).as("u%d", key).isEqualTo(overHttp);
+        assertThat(kafkaPartition).as("u%d", key).isEqualTo(httpPartition);
       }
     }
   }
 
   @Test
-  void aGroupGoesOnWhereTheOtherInterfaceLeftIt() throws IOException, InterruptedException {
-    server.createTopic("shared", 1);
+  void groupResumesFromOffsetCommittedOverOtherProtocol() throws IOException, InterruptedException {
+    cluster.createTopic("shared", 1);
     for (int i = 0; i < 30; i++) {
       ObjectNode event = Api.object().put("topic", "shared").put("value", i);
-      server.api().post("/events", event).expect(201);
+      cluster.api().post("/events", event).expect(201);
     }
-    Map<String, Object> member =
+    Map<String, Object> consumerConfig =
         Map.of(
             ConsumerConfig.GROUP_ID_CONFIG,
             "both",
@@ -159,58 +169,62 @@ class KafkaAndHttpIT {
             ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG,
             false);
 
-    long http = joinOverHttp("both");
-    JsonNode first = poll(http, 10);
-    assertThat(first).hasSize(10);
-    server.api().post("/offset", Api.object().put("consumer_id", http)).expect(200);
-    try (KafkaConsumer<byte[], byte[]> tooEarly = Clients.consumer(server, member)) {
-      tooEarly.subscribe(List.of("shared"));
-      assertThatThrownBy(() -> tooEarly.poll(SOON))
+    long httpConsumerId = joinOverHttp("both");
+    JsonNode firstEvents = poll(httpConsumerId, 10);
+    assertThat(firstEvents).hasSize(10);
+    cluster.api().post("/offset", Api.object().put("consumer_id", httpConsumerId)).expect(200);
+    try (KafkaConsumer<byte[], byte[]> rejectedConsumer =
+        Clients.consumer(cluster, consumerConfig)) {
+      rejectedConsumer.subscribe(List.of("shared"));
+      assertThatThrownBy(() -> rejectedConsumer.poll(TIMEOUT))
           .isInstanceOf(InconsistentGroupProtocolException.class);
     }
-    server.api().delete("/consumer/" + http).expect(204);
+    cluster.api().delete("/consumer/" + httpConsumerId).expect(204);
 
-    try (KafkaConsumer<byte[], byte[]> kafka = Clients.consumer(server, member)) {
-      kafka.subscribe(List.of("shared"));
+    try (KafkaConsumer<byte[], byte[]> kafkaConsumer = Clients.consumer(cluster, consumerConfig)) {
+      kafkaConsumer.subscribe(List.of("shared"));
       List<String> values = new ArrayList<>();
-      long deadlineNanos = System.nanoTime() + SOON.toNanos();
+      long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
       while (values.size() < 10 && System.nanoTime() < deadlineNanos) {
-        kafka.poll(Duration.ofMillis(200)).forEach(found -> values.add(text(found.value())));
+        kafkaConsumer
+            .poll(Duration.ofMillis(200))
+            .forEach(record -> values.add(text(record.value())));
       }
       assertThat(values).startsWith("10").hasSize(10);
-      kafka.commitSync(
+      kafkaConsumer.commitSync(
           Map.of(new TopicPartition("shared", 0), new OffsetAndMetadata(18, "by Kafka")));
-      JsonNode refused = join("both").expect(409);
-      assertThat(refused.required("code").asString()).isEqualTo("group_protocol");
-      JsonNode progress = server.api().get("/offset?group=both").expect(200);
+      JsonNode error = join("both").expect(409);
+      assertThat(error.required("code").asString()).isEqualTo("group_protocol");
+      JsonNode progress = cluster.api().get("/offset?group=both").expect(200);
       assertThat(progress.required("partitions").get(0).required("committed").asInt())
           .isEqualTo(18);
       assertThat(progress.required("partitions").get(0).required("lag").asInt()).isEqualTo(12);
     }
 
-    JsonNode rest = poll(joinOverHttp("both"), 100);
-    assertThat(rest).hasSize(12);
-    assertThat(rest.get(0).required("value").asInt()).isEqualTo(18);
+    JsonNode remainingEvents = poll(joinOverHttp("both"), 100);
+    assertThat(remainingEvents).hasSize(12);
+    assertThat(remainingEvents.get(0).required("value").asInt()).isEqualTo(18);
   }
 
   private static Api.Reply join(String group) throws IOException, InterruptedException {
-    ObjectNode consumer = Api.object().put("group", group).put("from", "earliest");
-    consumer.put("auto_commit", false).putArray("topics").add("shared");
-    return server.api().post("/consumer", consumer);
+    ObjectNode request = Api.object().put("group", group).put("from", "earliest");
+    request.put("auto_commit", false).putArray("topics").add("shared");
+    return cluster.api().post("/consumer", request);
   }
 
   private static long joinOverHttp(String group) throws IOException, InterruptedException {
     return join(group).expect(201).required("consumer_id").asLong();
   }
 
-  private static JsonNode poll(long consumer, int most) throws IOException, InterruptedException {
-    String path = "/events?wait_ms=5000&max_events=" + most + "&consumer_id=" + consumer;
-    return server.api().get(path).expect(200).required("events");
+  private static JsonNode poll(long consumerId, int maxEvents)
+      throws IOException, InterruptedException {
+    String path = "/events?wait_ms=5000&max_events=" + maxEvents + "&consumer_id=" + consumerId;
+    return cluster.api().get(path).expect(200).required("events");
   }
 
   private static JsonNode read(String topic, int partition, long offset)
       throws IOException, InterruptedException {
-    return server
+    return cluster
         .api()
         .get(
             "/events?topic=%s&partition=%d&offset=%d&max_events=100"

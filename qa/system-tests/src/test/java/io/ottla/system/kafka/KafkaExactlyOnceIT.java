@@ -19,10 +19,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Kafka's producer while brokers, the server and connections fail. With idempotence, which it has
- * unless told otherwise, each record is stored once and in the order of sending. Without it, none
- * is lost. The client never reports an error. {@link ProducerFaultScenario} names the properties
- * that make this longer.
+ * Runs the Kafka producer while brokers, the server process and connections fail. With idempotence
+ * (the default), each record is stored exactly once and in send order. Without it, no record is
+ * lost. In both cases the client reports no error.
+ *
+ * <p>See {@link ProducerFaultScenario} for the system properties that extend the run.
  */
 @Tag("slow")
 class KafkaExactlyOnceIT {
@@ -31,40 +32,43 @@ class KafkaExactlyOnceIT {
   @TempDir private Path directory;
 
   @Test
-  void faultsLoseAndDoubleNothing() throws IOException, InterruptedException {
-    try (ProducerFaultScenario trial = ProducerFaultScenario.start(directory)) {
-      KafkaCluster server = trial.cluster();
-      server.createTopic(AT_LEAST_ONCE, 1);
-      try (NumberedWriter once =
-              NumberedWriter.start(server, ProducerFaultScenario.TOPIC, trial.random(), true);
-          NumberedWriter atLeastOnce =
-              NumberedWriter.start(server, AT_LEAST_ONCE, trial.random(), false)) {
-        ProducerFaultScenario.Outcome outcome = trial.run(once);
-        long alsoSent = atLeastOnce.finish();
+  void faultsCauseNoLossAndIdempotencePreventsDuplicates()
+      throws IOException, InterruptedException {
+    try (ProducerFaultScenario scenario = ProducerFaultScenario.start(directory)) {
+      KafkaCluster cluster = scenario.cluster();
+      cluster.createTopic(AT_LEAST_ONCE, 1);
+      try (NumberedWriter idempotentWriter =
+              NumberedWriter.start(cluster, ProducerFaultScenario.TOPIC, scenario.random(), true);
+          NumberedWriter plainWriter =
+              NumberedWriter.start(cluster, AT_LEAST_ONCE, scenario.random(), false)) {
+        ProducerFaultScenario.Outcome outcome = scenario.run(idempotentWriter);
+        long plainSentCount = plainWriter.finish();
 
-        assertThat(numbers(server, ProducerFaultScenario.TOPIC).toArray())
+        assertThat(readNumbers(cluster, ProducerFaultScenario.TOPIC).toArray())
             .as("%s", outcome)
             .isEqualTo(LongStream.range(0, outcome.sent()).toArray());
-        long[] found = numbers(server, AT_LEAST_ONCE).toArray();
-        assertThat(LongStream.of(found).distinct().count()).as("%s", outcome).isEqualTo(alsoSent);
+        long[] stored = readNumbers(cluster, AT_LEAST_ONCE).toArray();
+        assertThat(LongStream.of(stored).distinct().count())
+            .as("%s", outcome)
+            .isEqualTo(plainSentCount);
         System.out.printf(
-            "Java: %s; without idempotence %d records, stored %d times in all%n",
-            outcome, alsoSent, found.length);
+            "Java: %s; without idempotence: %d records sent, %d stored%n",
+            outcome, plainSentCount, stored.length);
       }
     }
   }
 
-  /** Reads the numbers of a topic's only partition with Kafka's consumer. */
-  private static LongStream numbers(KafkaCluster server, String topic) {
+  /** Reads all numbers from a single-partition topic with a Kafka consumer. */
+  private static LongStream readNumbers(KafkaCluster cluster, String topic) {
     TopicPartition partition = new TopicPartition(topic, 0);
     LongStream.Builder numbers = LongStream.builder();
-    try (KafkaConsumer<byte[], byte[]> consumer = Clients.consumer(server, Map.of())) {
+    try (KafkaConsumer<byte[], byte[]> consumer = Clients.consumer(cluster, Map.of())) {
       consumer.assign(List.of(partition));
       consumer.seekToBeginning(List.of(partition));
-      long end = consumer.endOffsets(List.of(partition)).get(partition);
-      while (consumer.position(partition) < end) {
-        for (ConsumerRecord<byte[], byte[]> found : consumer.poll(Duration.ofSeconds(1))) {
-          numbers.add(Long.parseLong(new String(found.value(), StandardCharsets.US_ASCII)));
+      long endOffset = consumer.endOffsets(List.of(partition)).get(partition);
+      while (consumer.position(partition) < endOffset) {
+        for (ConsumerRecord<byte[], byte[]> record : consumer.poll(Duration.ofSeconds(1))) {
+          numbers.add(Long.parseLong(new String(record.value(), StandardCharsets.US_ASCII)));
         }
       }
     }

@@ -35,28 +35,28 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Groups of Kafka's Java consumers whose members come, leave and fall silent. {@code
- * -Dottla.rounds=200} makes more changes.
+ * Tests groups of Kafka Java consumers whose members join, leave and time out. Use {@code
+ * -Dottla.rounds=200} for more membership changes.
  */
 class KafkaGroupsIT {
   private static final int PARTITIONS = 6;
-  private static final Duration SETTLES_WITHIN = Duration.ofSeconds(20);
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   @RegisterExtension private static final SharedServer SHARED = new SharedServer();
 
-  private static KafkaCluster server;
+  private static KafkaCluster cluster;
 
   private final int rounds = Integer.getInteger("ottla.rounds", 4);
   private final long seed = Long.getLong("ottla.seed", System.nanoTime());
   private final SplittableRandom random = new SplittableRandom(seed);
   private final List<Member> members = new ArrayList<>();
 
-  /** How often each record was handled by somebody. */
-  private final Map<String, Integer> handled = new ConcurrentHashMap<>();
+  /** Number of deliveries to any member, by record value. */
+  private final Map<String, Integer> deliveryCounts = new ConcurrentHashMap<>();
 
   @BeforeAll
-  static void find() {
-    server = SHARED.cluster();
+  static void setUp() {
+    cluster = SHARED.cluster();
   }
 
   @ParameterizedTest
@@ -64,9 +64,9 @@ class KafkaGroupsIT {
   void eachPartitionHasOneOwnerAndNoRecordIsMissed(String assignor)
       throws IOException, InterruptedException {
     String topic = assignor.toLowerCase(Locale.ROOT);
-    server.createTopic(topic, PARTITIONS);
+    cluster.createTopic(topic, PARTITIONS);
     int sent = 0;
-    try (KafkaProducer<byte[], byte[]> producer = Clients.producer(server, Map.of())) {
+    try (KafkaProducer<byte[], byte[]> producer = Clients.producer(cluster, Map.of())) {
       for (int round = 0; round < rounds; round++) {
         if (members.size() < 2 || (random.nextInt(3) > 0 && members.size() < 5)) {
           members.add(new Member(topic, assignor));
@@ -78,46 +78,48 @@ class KafkaGroupsIT {
           var _ = producer.send(new ProducerRecord<>(topic, value));
         }
         producer.flush();
-        awaitOneOwnerEach(round);
+        awaitOneOwnerPerPartition(round);
       }
-      int all = sent;
-      Awaitility.await("all are handled, seed " + seed)
-          .atMost(SETTLES_WITHIN)
-          .until(() -> handled.size() == all);
+      int totalSent = sent;
+      Awaitility.await("all records are consumed, seed " + seed)
+          .atMost(TIMEOUT)
+          .until(() -> deliveryCounts.size() == totalSent);
     } finally {
       for (Member member : members) {
         member.leave(true);
       }
     }
-    System.out.printf("%s, seed %d: %d changes, %d records%n", assignor, seed, rounds, sent);
+    System.out.printf(
+        "%s, seed %d: %d membership changes, %d records%n", assignor, seed, rounds, sent);
   }
 
-  private void awaitOneOwnerEach(int round) {
+  private void awaitOneOwnerPerPartition(int round) {
     Awaitility.await("round " + round + ", seed " + seed)
-        .atMost(SETTLES_WITHIN)
+        .atMost(TIMEOUT)
         .pollInterval(Duration.ofMillis(20))
         .untilAsserted(
             () -> {
-              Map<Integer, Integer> owners = new TreeMap<>();
-              Set<Integer> sizes = new TreeSet<>();
+              Map<Integer, Integer> ownerCounts = new TreeMap<>();
+              Set<Integer> assignmentSizes = new TreeSet<>();
               for (Member member : members) {
-                member.owned.forEach(partition -> owners.merge(partition, 1, Integer::sum));
-                sizes.add(member.owned.size());
+                member.assignedPartitions.forEach(
+                    partition -> ownerCounts.merge(partition, 1, Integer::sum));
+                assignmentSizes.add(member.assignedPartitions.size());
               }
-              assertThat(owners)
+              assertThat(ownerCounts)
                   .hasSize(PARTITIONS)
                   .allSatisfy((_, count) -> assertThat(count).isOne());
-              assertThat(sizes).doesNotContain(0);
+              assertThat(assignmentSizes).doesNotContain(0);
             });
   }
 
-  /** A consumer on a thread of its own, which commits what it has handled. */
+  /** A consumer that runs on its own thread and commits the records it has processed. */
   private final class Member {
     private final KafkaConsumer<byte[], byte[]> consumer;
     private final Thread thread = new Thread(this::run, "member");
     private volatile boolean leaving;
-    private volatile boolean silently;
-    private volatile Set<Integer> owned = Set.of();
+    private volatile boolean skipLeaveGroup;
+    private volatile Set<Integer> assignedPartitions = Set.of();
 
     Member(String topic, String assignor) {
       Map<String, Object> settings = new HashMap<>();
@@ -128,7 +130,7 @@ class KafkaGroupsIT {
       settings.put(
           ConsumerConfig.PARTITION_ASSIGNMENT_STRATEGY_CONFIG,
           "org.apache.kafka.clients.consumer." + assignor);
-      consumer = Clients.consumer(server, settings);
+      consumer = Clients.consumer(cluster, settings);
       consumer.subscribe(List.of(topic));
       thread.start();
     }
@@ -137,34 +139,39 @@ class KafkaGroupsIT {
       try {
         while (!leaving) {
           ConsumerRecords<byte[], byte[]> records = consumer.poll(Duration.ofMillis(100));
-          owned = partitions(consumer.assignment());
+          assignedPartitions = partitions(consumer.assignment());
           records.forEach(
-              found ->
-                  handled.merge(
-                      new String(found.value(), StandardCharsets.US_ASCII), 1, Integer::sum));
+              record ->
+                  deliveryCounts.merge(
+                      new String(record.value(), StandardCharsets.US_ASCII), 1, Integer::sum));
           if (!records.isEmpty()) {
             try {
               consumer.commitSync();
             } catch (CommitFailedException | RebalanceInProgressException e) {
-              // Somebody else has them now, and handles them again.
+              // The group is rebalancing. A new owner will process these records again.
             }
           }
         }
       } catch (WakeupException e) {
-        // It leaves.
+        // Woken up by leave().
       } finally {
-        owned = Set.of();
+        assignedPartitions = Set.of();
         consumer.close(
             CloseOptions.groupMembershipOperation(
-                silently
+                skipLeaveGroup
                     ? GroupMembershipOperation.REMAIN_IN_GROUP
                     : GroupMembershipOperation.LEAVE_GROUP));
       }
     }
 
-    /** Ends the member. If it does not say so, the group learns it from its silence. */
-    void leave(boolean says) throws InterruptedException {
-      silently = !says;
+    /**
+     * Stops the member and waits for its thread.
+     *
+     * @param sendLeaveGroup whether to send LeaveGroup; if false, the member is removed when its
+     *     session expires
+     */
+    void leave(boolean sendLeaveGroup) throws InterruptedException {
+      skipLeaveGroup = !sendLeaveGroup;
       leaving = true;
       consumer.wakeup();
       thread.join();

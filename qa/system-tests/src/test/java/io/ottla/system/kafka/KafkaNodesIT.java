@@ -55,32 +55,32 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
-/** Kafka's clients and three nodes, each of which has the port of its broker. */
+/** Tests Kafka clients against three nodes, each of which serves the Kafka port of its broker. */
 @Tag("slow")
 class KafkaNodesIT {
   private static final int NODES = 3;
   private static final int RECORDS = 200;
   private static final String TOPIC = "orders";
-  private static final Duration LONG = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @AutoClose private LocalNodes nodes;
   @TempDir private Path directory;
 
   @BeforeEach
-  void threeNodes() throws IOException, InterruptedException {
-    List<ServerProcess.Command> alone = new ArrayList<>();
+  void startNodes() throws IOException, InterruptedException {
+    List<ServerProcess.Command> commands = new ArrayList<>();
     for (int id = 1; id <= NODES; id++) {
-      Path home = Files.createDirectory(directory.resolve("node-" + id));
-      alone.add(
-          new TestServer(home)
+      Path nodeDirectory = Files.createDirectory(directory.resolve("node-" + id));
+      commands.add(
+          new TestServer(nodeDirectory)
               .command(
                   "--port",
                   "0",
                   "--data-dir",
-                  home.resolve("data").toString(),
+                  nodeDirectory.resolve("data").toString(),
                   "--kafka-auto-create-topics"));
     }
-    nodes = LocalNodes.start(alone, LONG);
+    nodes = LocalNodes.start(commands, TIMEOUT);
     try (Api api = api(1)) {
       api.post("/cluster", Api.object().put("name", "c1").put("kafka_port", 0)).expect(201);
     }
@@ -90,26 +90,26 @@ class KafkaNodesIT {
     return new Api(nodes.node(node).url(), Duration.ofSeconds(20));
   }
 
-  /** Returns the address of each node's broker, once all nodes have told theirs. */
-  private List<String> addresses() {
+  /** Waits until all nodes have reported their Kafka ports, and returns the broker addresses. */
+  private List<String> awaitBrokerAddresses() {
     return Awaitility.await()
-        .atMost(LONG)
+        .atMost(TIMEOUT)
         .until(
             () -> {
-              List<String> found = new ArrayList<>();
+              List<String> addresses = new ArrayList<>();
               try (Api api = api(2)) {
                 for (JsonNode broker : api.get("/cluster/c1").expect(200).required("brokers")) {
                   if (broker.has("kafka_port")) {
-                    found.add("127.0.0.1:" + broker.required("kafka_port").asInt());
+                    addresses.add("127.0.0.1:" + broker.required("kafka_port").asInt());
                   }
                 }
               }
-              return found;
+              return addresses;
             },
-            found -> found.size() == NODES);
+            addresses -> addresses.size() == NODES);
   }
 
-  private int leading() throws IOException, InterruptedException {
+  private int controllerId() throws IOException, InterruptedException {
     try (Api api = api(1)) {
       for (JsonNode node : api.get("/node").expect(200).required("nodes")) {
         if (node.required("leading").asBoolean()) {
@@ -117,63 +117,64 @@ class KafkaNodesIT {
         }
       }
     }
-    throw new IOException("no node leads");
+    throw new IOException("no node is the controller");
   }
 
-  private static void send(KafkaProducer<String, String> producer, int from) throws Exception {
-    for (int i = from; i < from + RECORDS; i++) {
+  private static void send(KafkaProducer<String, String> producer, int firstValue)
+      throws Exception {
+    for (int i = firstValue; i < firstValue + RECORDS; i++) {
       var _ = producer.send(new ProducerRecord<>(TOPIC, Integer.toString(i), Integer.toString(i)));
     }
     producer.flush();
   }
 
   @Test
-  void clientsFindTheLeadingNodeFromAnyOtherAndAgainAfterItsLoss() throws Exception {
-    List<String> addresses = addresses();
-    int leading = leading();
-    String other = addresses.get(leading % NODES);
+  void clientsBootstrapFromNonControllerAndSurviveControllerFailure() throws Exception {
+    List<String> addresses = awaitBrokerAddresses();
+    int controllerId = controllerId();
+    String otherAddress = addresses.get(controllerId % NODES);
 
-    try (Admin admin = Admin.create(Map.of("bootstrap.servers", other))) {
+    try (Admin admin = Admin.create(Map.of("bootstrap.servers", otherAddress))) {
       assertThat(admin.describeCluster().nodes().get(1, TimeUnit.MINUTES)).hasSize(NODES);
       NewTopic topic = new NewTopic(TOPIC, 3, (short) -1);
       admin.createTopics(List.of(topic)).all().get(1, TimeUnit.MINUTES);
     }
     Map<String, Object> settings =
-        Map.of("bootstrap.servers", other, "delivery.timeout.ms", 120_000);
+        Map.of("bootstrap.servers", otherAddress, "delivery.timeout.ms", 120_000);
     try (KafkaProducer<String, String> producer =
         new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
       send(producer, 0);
-      nodes.node(leading).kill();
+      nodes.node(controllerId).kill();
       send(producer, RECORDS);
     }
 
-    assertThat(read(other)).hasSize(2 * RECORDS);
+    assertThat(consumeAll(otherAddress)).hasSize(2 * RECORDS);
   }
 
   @Test
-  void recordsAreDeletedAtEachLeaderAlsoIfItIsNotTheController() throws Exception {
+  void deleteRecordsSucceedsOnLeadersOtherThanController() throws Exception {
     try (Api api = api(1);
-        Admin admin = Admin.create(Map.of("bootstrap.servers", addresses()))) {
+        Admin admin = Admin.create(Map.of("bootstrap.servers", awaitBrokerAddresses()))) {
       api.post("/topic", Api.object().put("name", TOPIC).put("partitions", NODES)).expect(201);
-      for (int number = 0; number < NODES; number++) {
-        var event = Api.object().put("topic", TOPIC).put("partition", number).put("value", 1);
+      for (int partitionId = 0; partitionId < NODES; partitionId++) {
+        var event = Api.object().put("topic", TOPIC).put("partition", partitionId).put("value", 1);
         api.post("/events", event).expect(201);
-        var partition = new TopicPartition(TOPIC, number);
+        var partition = new TopicPartition(TOPIC, partitionId);
 
-        var deleted =
+        var deletion =
             admin
                 .deleteRecords(Map.of(partition, RecordsToDelete.beforeOffset(1)))
                 .lowWatermarks()
                 .get(partition);
 
-        assertThat(deleted.get(1, TimeUnit.MINUTES).lowWatermark()).isEqualTo(1);
+        assertThat(deletion.get(1, TimeUnit.MINUTES).lowWatermark()).isEqualTo(1);
       }
     }
   }
 
   @Test
-  void aTopicIsCreatedAtItsFirstUseWhicheverNodeIsAsked() throws Exception {
-    for (String address : addresses()) {
+  void topicIsAutoCreatedThroughAnyNode() throws Exception {
+    for (String address : awaitBrokerAddresses()) {
       Map<String, Object> settings = Map.of("bootstrap.servers", address);
       try (KafkaProducer<String, String> producer =
           new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
@@ -185,23 +186,24 @@ class KafkaNodesIT {
   }
 
   /**
-   * For all that the node knows, it has just woken from a pause, and the others have gone on
-   * without it. It believes for another second that it leads.
+   * An isolated node stays in the leader role for another second. It must not serve offsets in that
+   * time, because it may just have resumed from a pause during which the other nodes elected a new
+   * leader.
    */
   @Test
-  void aNodeThatHearsNoOtherOneTellsNeitherCommitsNorEnds() throws Exception {
-    List<String> addresses = addresses();
+  void isolatedLeaderServesNeitherOffsetFetchNorListOffsets() throws Exception {
+    List<String> addresses = awaitBrokerAddresses();
     try (Api api = api(1)) {
       api.post("/topic", Api.object().put("name", TOPIC).put("partitions", 1)).expect(201);
     }
-    List<AbstractRequest> reads =
+    List<AbstractRequest> requests =
         List.of(
             OffsetFetchRequest.Builder.forTopicNames(
                     new OffsetFetchRequestData()
                         .setGroups(
                             List.of(
                                 new OffsetFetchRequestGroup()
-                                    .setGroupId(groupOfFirstDataGroup())
+                                    .setGroupId(groupIdInFirstDataGroup())
                                     .setTopics(null))),
                     false)
                 .build((short) 8),
@@ -212,20 +214,20 @@ class KafkaNodesIT {
                             .setName(TOPIC)
                             .setPartitions(List.of(new ListOffsetsPartition().setTimestamp(-1)))))
                 .build((short) 5));
-    int leading = 1; // the first partition of a cluster is in the group that prefers broker 1
-    String address = addresses.get(leading - 1);
-    for (AbstractRequest read : reads) {
-      Awaitility.await().atMost(LONG).until(() -> isAnswered(address, read));
+    int leaderId = 1; // broker 1 is the preferred leader of a cluster's first partition
+    String address = addresses.get(leaderId - 1);
+    for (AbstractRequest request : requests) {
+      Awaitility.await().atMost(TIMEOUT).until(() -> succeeds(address, request));
     }
 
-    for (int other : List.of(leading % NODES + 1, (leading + 1) % NODES + 1)) {
-      new ProcessBuilder("kill", "-STOP", "" + nodes.node(other).pid()).start().waitFor();
+    for (int followerId : List.of(leaderId % NODES + 1, (leaderId + 1) % NODES + 1)) {
+      new ProcessBuilder("kill", "-STOP", "" + nodes.node(followerId).pid()).start().waitFor();
     }
 
-    assertThat(reads.parallelStream().filter(read -> isAnswered(address, read))).isEmpty();
+    assertThat(requests.parallelStream().filter(request -> succeeds(address, request))).isEmpty();
   }
 
-  private static String groupOfFirstDataGroup() {
+  private static String groupIdInFirstDataGroup() {
     return Stream.iterate("g", name -> name + "g")
         .filter(
             name ->
@@ -234,20 +236,20 @@ class KafkaNodesIT {
         .orElseThrow();
   }
 
-  /** Returns whether the broker answers without any error. */
-  private static boolean isAnswered(String address, AbstractRequest request) {
-    RequestHeader head = new RequestHeader(request.apiKey(), request.version(), "test", 1);
-    ByteBuffer bytes = request.serializeWithHeader(head);
+  /** Sends the request and returns whether the broker responds without an error. */
+  private static boolean succeeds(String address, AbstractRequest request) {
+    RequestHeader header = new RequestHeader(request.apiKey(), request.version(), "test", 1);
+    ByteBuffer bytes = request.serializeWithHeader(header);
     try (Socket socket =
         new Socket(InetAddress.getLoopbackAddress(), Integer.parseInt(address.split(":", 2)[1]))) {
-      socket.setSoTimeout((int) LONG.toMillis());
+      socket.setSoTimeout((int) TIMEOUT.toMillis());
       DataOutputStream out = new DataOutputStream(socket.getOutputStream());
       out.writeInt(bytes.remaining());
       out.write(bytes.array(), bytes.arrayOffset(), bytes.remaining());
       DataInputStream in = new DataInputStream(socket.getInputStream());
-      ByteBuffer answer = ByteBuffer.wrap(in.readNBytes(in.readInt()));
+      ByteBuffer response = ByteBuffer.wrap(in.readNBytes(in.readInt()));
       return Set.of(Errors.NONE)
-          .containsAll(AbstractResponse.parseResponse(answer, head).errorCounts().keySet());
+          .containsAll(AbstractResponse.parseResponse(response, header).errorCounts().keySet());
     } catch (EOFException e) {
       return false;
     } catch (IOException e) {
@@ -255,15 +257,16 @@ class KafkaNodesIT {
     }
   }
 
-  private static Set<String> read(String server) {
+  private static Set<String> consumeAll(String bootstrapServer) {
     Map<String, Object> settings =
-        Map.of("bootstrap.servers", server, "group.id", "g", "auto.offset.reset", "earliest");
+        Map.of(
+            "bootstrap.servers", bootstrapServer, "group.id", "g", "auto.offset.reset", "earliest");
     Set<String> values = new HashSet<>();
     try (KafkaConsumer<String, String> consumer =
         new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
       consumer.subscribe(List.of(TOPIC));
       Awaitility.await()
-          .atMost(LONG)
+          .atMost(TIMEOUT)
           .until(
               () -> {
                 for (ConsumerRecord<String, String> record :

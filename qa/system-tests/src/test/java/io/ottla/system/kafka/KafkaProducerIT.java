@@ -29,69 +29,70 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What Kafka's Java producer learns about its records. */
+/** Tests the offsets and errors that the Kafka Java producer receives for its records. */
 @Tag("slow")
 class KafkaProducerIT {
-  private static KafkaCluster server;
+  private static KafkaCluster cluster;
 
   @TempDir private static Path directory;
 
   @BeforeAll
   static void start() throws IOException, InterruptedException {
-    server = KafkaCluster.start(directory);
+    cluster = KafkaCluster.start(directory);
   }
 
   @AfterAll
   static void stop() {
-    server.close();
+    cluster.close();
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"0", "1", "all"})
-  void offsetsAreToldToWhoWantsAnAnswer(String acks)
+  void returnsOffsetsUnlessAcksIsZero(String acks)
       throws IOException, InterruptedException, ExecutionException {
     String topic = "acks-" + acks;
-    int records = 10_000;
-    server.createTopic(topic, 1);
-    List<Future<RecordMetadata>> answers = new ArrayList<>();
+    int recordCount = 10_000;
+    cluster.createTopic(topic, 1);
+    List<Future<RecordMetadata>> futures = new ArrayList<>();
     try (KafkaProducer<byte[], byte[]> producer =
-        Clients.producer(server, Map.of(ProducerConfig.ACKS_CONFIG, acks))) {
-      for (int i = 0; i < records; i++) {
-        answers.add(producer.send(new ProducerRecord<>(topic, bytes("v" + i))));
+        Clients.producer(cluster, Map.of(ProducerConfig.ACKS_CONFIG, acks))) {
+      for (int i = 0; i < recordCount; i++) {
+        futures.add(producer.send(new ProducerRecord<>(topic, bytes("v" + i))));
       }
     }
 
-    assertThat(Clients.readAll(server, topic, 1, records)).hasSize(records);
-    for (int i = 0; i < records; i++) {
-      assertThat(answers.get(i).get().offset()).isEqualTo(acks.equals("0") ? -1 : i);
+    assertThat(Clients.readAll(cluster, topic, 1, recordCount)).hasSize(recordCount);
+    for (int i = 0; i < recordCount; i++) {
+      assertThat(futures.get(i).get().offset()).isEqualTo(acks.equals("0") ? -1 : i);
     }
   }
 
   @Test
-  void onlyTheRecordThatIsTooLargeFails() throws IOException, InterruptedException {
+  void onlyOversizedRecordOfBatchFails() throws IOException, InterruptedException {
     var topic = Api.object().put("name", "limited").put("partitions", 1);
-    server.api().post("/topic", topic.put("max_record_bytes", 10_000)).expect(201);
-    List<Future<RecordMetadata>> answers = new ArrayList<>();
-    Map<String, Object> together =
+    cluster.api().post("/topic", topic.put("max_record_bytes", 10_000)).expect(201);
+    List<Future<RecordMetadata>> futures = new ArrayList<>();
+    Map<String, Object> batchingConfig =
         Map.of(ProducerConfig.LINGER_MS_CONFIG, 1_000, ProducerConfig.BATCH_SIZE_CONFIG, 100_000);
-    try (KafkaProducer<byte[], byte[]> producer = Clients.producer(server, together)) {
+    try (KafkaProducer<byte[], byte[]> producer = Clients.producer(cluster, batchingConfig)) {
       for (int i = 0; i < 101; i++) {
         byte[] value = new byte[i == 50 ? 10_001 : 10];
-        answers.add(producer.send(new ProducerRecord<>("limited", value)));
+        futures.add(producer.send(new ProducerRecord<>("limited", value)));
       }
     }
 
-    assertThatThrownBy(() -> answers.get(50).get())
+    assertThatThrownBy(() -> futures.get(50).get())
         .hasCauseInstanceOf(RecordTooLargeException.class);
-    assertThat(Clients.readAll(server, "limited", 1, 100)).hasSize(100);
+    assertThat(Clients.readAll(cluster, "limited", 1, 100)).hasSize(100);
   }
 
   @Test
-  void recordsThatATopicCannotTakeAreRefused() throws IOException, InterruptedException {
+  void rejectsKeylessCompactedRecordAndInternalOrUnknownTopic()
+      throws IOException, InterruptedException {
     var compacted = Api.object().put("name", "compacted").put("cleanup_policy", "compact");
-    server.api().post("/topic", compacted).expect(201);
+    cluster.api().post("/topic", compacted).expect(201);
     try (KafkaProducer<byte[], byte[]> producer =
-        Clients.producer(server, Map.of(ProducerConfig.MAX_BLOCK_MS_CONFIG, 1_000))) {
+        Clients.producer(cluster, Map.of(ProducerConfig.MAX_BLOCK_MS_CONFIG, 1_000))) {
       assertThatThrownBy(() -> send(producer, "compacted"))
           .hasCauseInstanceOf(InvalidRecordException.class);
       assertThatThrownBy(() -> send(producer, "__consumer_offsets"))
@@ -103,15 +104,15 @@ class KafkaProducerIT {
   }
 
   @Test
-  void aProducerGoesOnWhenItsTopicIsMadeAgain()
+  void producerContinuesAfterTopicIsRecreated()
       throws IOException, InterruptedException, ExecutionException {
-    server.createTopic("again", 1);
-    try (KafkaProducer<byte[], byte[]> producer = Clients.producer(server, Map.of())) {
+    cluster.createTopic("again", 1);
+    try (KafkaProducer<byte[], byte[]> producer = Clients.producer(cluster, Map.of())) {
       for (int i = 0; i < 10; i++) {
         send(producer, "again");
       }
-      server.api().delete("/topic/again").expect(204);
-      server.createTopic("again", 1);
+      cluster.api().delete("/topic/again").expect(204);
+      cluster.createTopic("again", 1);
 
       for (int i = 0; i < 10; i++) {
         assertThat(send(producer, "again").offset()).isEqualTo(i);
@@ -120,27 +121,27 @@ class KafkaProducerIT {
   }
 
   @Test
-  void aHundredProducersAtFullSpeedAreServedAndSoIsHttp()
+  void servesHundredUnthrottledProducersWithoutStarvingHttp()
       throws IOException, InterruptedException, ExecutionException {
-    server.createTopic("crowded", 3);
+    cluster.createTopic("crowded", 3);
     List<KafkaProducer<byte[], byte[]>> producers = new ArrayList<>();
-    List<Future<RecordMetadata>> answers = new ArrayList<>();
+    List<Future<RecordMetadata>> futures = new ArrayList<>();
     try {
       for (int i = 0; i < 100; i++) {
         producers.add(
-            Clients.producer(server, Map.of(ProducerConfig.BUFFER_MEMORY_CONFIG, 50_000)));
+            Clients.producer(cluster, Map.of(ProducerConfig.BUFFER_MEMORY_CONFIG, 50_000)));
       }
       for (int round = 0; round < 200; round++) {
         for (KafkaProducer<byte[], byte[]> producer : producers) {
-          answers.add(producer.send(new ProducerRecord<>("crowded", new byte[1_000])));
+          futures.add(producer.send(new ProducerRecord<>("crowded", new byte[1_000])));
         }
         if (round % 20 == 0) {
           var event = Api.object().put("topic", "crowded").put("value", round);
-          server.api().post("/events", event).expect(201);
+          cluster.api().post("/events", event).expect(201);
         }
       }
-      for (Future<RecordMetadata> answer : answers) {
-        answer.get();
+      for (Future<RecordMetadata> future : futures) {
+        future.get();
       }
     } finally {
       producers.forEach(KafkaProducer::close);

@@ -33,13 +33,16 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
-/** Transactions of Kafka's Java client, as all kinds of readers see them. */
+/**
+ * Tests how transactions of the Kafka Java client appear to Kafka consumers, HTTP readers, queues,
+ * searches and backups.
+ */
 class KafkaTransactionsIT {
   @RegisterExtension static final SharedServer SERVER = new SharedServer();
-  private static final Duration LONG = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   private final String name = "t" + UUID.randomUUID();
-  private final TopicPartition first = new TopicPartition(name, 0);
+  private final TopicPartition firstPartition = new TopicPartition(name, 0);
   private final KafkaCluster cluster = SERVER.cluster();
   private final Api api = cluster.api();
 
@@ -49,20 +52,20 @@ class KafkaTransactionsIT {
   }
 
   @Test
-  void readersGetWhatIsCommittedAndSayWhatTheyWaitFor() throws Exception {
+  void readersSeeOnlyCommittedRecordsAndTopicReportsBlockingTransaction() throws Exception {
     try (var producer = producer(60_000)) {
-      send(producer, 1).commitTransaction();
-      send(producer, 2).abortTransaction();
-      send(producer, 3);
+      beginAndSend(producer, 1).commitTransaction();
+      beginAndSend(producer, 2).abortTransaction();
+      beginAndSend(producer, 3);
       api.post("/events", Api.object().put("topic", name).put("partition", 0).put("value", 4))
           .expect(201);
-      assertThat(overHttp(name)).containsExactly("1");
-      assertThat(overKafka("read_committed")).containsExactly("1");
-      assertThat(overKafka("read_uncommitted")).containsExactly("1", "2", "3", "4");
+      assertThat(readOverHttp(name)).containsExactly("1");
+      assertThat(readOverKafka("read_committed")).containsExactly("1");
+      assertThat(readOverKafka("read_uncommitted")).containsExactly("1", "2", "3", "4");
       JsonNode partition = api.get("/topic/" + name).expect(200).at("/partitions/0");
       assertThat(partition.path("stable_offset").asInt()).isEqualTo(2);
       assertThat(partition.at("/waits_for/transactional_id").asString()).isEqualTo(name);
-      assertThat(overHttp(restoredBackup())).containsExactly("1", "4");
+      assertThat(readOverHttp(backUpAndRestoreTopic())).containsExactly("1", "4");
       api.post(
               "/queue",
               Api.object()
@@ -70,21 +73,21 @@ class KafkaTransactionsIT {
                   .put("from", "earliest")
                   .set("topics", Api.parse("[\"" + name + "\"]")))
           .expect(201);
-      assertThat(taken()).containsExactly("1", "1", "1");
+      assertThat(takeFromQueue()).containsExactly("1", "1", "1");
 
       producer.commitTransaction();
-      send(producer, 5).abortTransaction();
-      assertThat(overHttp(name))
+      beginAndSend(producer, 5).abortTransaction();
+      assertThat(readOverHttp(name))
           .containsExactly("1", "3", "4")
-          .isEqualTo(overKafka("read_committed"));
-      assertThat(taken()).containsExactlyInAnyOrder("3", "3", "3", "4");
+          .isEqualTo(readOverKafka("read_committed"));
+      assertThat(takeFromQueue()).containsExactlyInAnyOrder("3", "3", "3", "4");
       assertThat(api.get("/search?topic=" + name).expect(200).findValuesAsString("value"))
           .hasSize(7);
     }
   }
 
   @Test
-  void aWorkerOfSingleEventsGetsPastALargeAbort() throws Exception {
+  void singleEventTakeSkipsLargeAbortedTransaction() throws Exception {
     try (var producer = producer(60_000)) {
       producer.beginTransaction();
       for (int i = 0; i < 50_000; i++) {
@@ -105,50 +108,53 @@ class KafkaTransactionsIT {
           .expect(201);
     }
     for (String value : List.of("1", "2")) {
-      JsonNode taken =
+      JsonNode response =
           api.post(
                   "/queue/" + name + "/take",
                   Api.object().put("max_events", 1).put("wait_ms", 30_000))
               .expect(200);
-      assertThat(taken.findValuesAsString("value")).containsExactly(value);
-      assertThat(taken.findValuesAsString("delivery")).containsExactly("1");
+      assertThat(response.findValuesAsString("value")).containsExactly(value);
+      assertThat(response.findValuesAsString("delivery")).containsExactly("1");
     }
   }
 
   @Test
-  void aPartitionTellsWhereAnOpenTransactionBegins() throws Exception {
+  void describeProducersReportsStartOffsetOfOpenTransaction() throws Exception {
     api.post("/events", Api.object().put("topic", name).put("partition", 1).put("value", 0))
         .expect(201);
     var partition = new TopicPartition(name, 1);
-    try (var producer = send(producer(60_000), 1);
+    try (var producer = beginAndSend(producer(60_000), 1);
         Admin admin = Admin.create(Map.of("bootstrap.servers", cluster.bootstrapServers()))) {
       producer.send(new ProducerRecord<>(name, 1, null, new byte[] {'2'})).get();
       var transaction = admin.describeTransactions(List.of(name)).description(name).get();
 
-      var open = admin.describeProducers(List.of(partition)).partitionResult(partition).get();
+      var beforeCommit =
+          admin.describeProducers(List.of(partition)).partitionResult(partition).get();
       producer.commitTransaction();
-      var ended = admin.describeProducers(List.of(partition)).partitionResult(partition).get();
+      var afterCommit =
+          admin.describeProducers(List.of(partition)).partitionResult(partition).get();
 
-      assertThat(open.activeProducers())
+      assertThat(beforeCommit.activeProducers())
           .singleElement()
           .returns(transaction.producerId(), ProducerState::producerId)
           .returns(transaction.producerEpoch(), ProducerState::producerEpoch)
           .returns(1, ProducerState::lastSequence)
           .returns(OptionalLong.of(1), ProducerState::currentTransactionStartOffset);
-      assertThat(ended.activeProducers())
+      assertThat(afterCommit.activeProducers())
           .singleElement()
           .returns(OptionalLong.empty(), ProducerState::currentTransactionStartOffset);
     }
   }
 
   @Test
-  void aNewProducerAnOperatorAndTheTimeOutEndWhatIsOpen() throws Exception {
-    try (var former = send(producer(60_000), 1);
-        var next = send(producer(60_000), 2);
+  void openTransactionIsAbortedByNewProducerOperatorOrTimeout() throws Exception {
+    try (var oldProducer = beginAndSend(producer(60_000), 1);
+        var newProducer = beginAndSend(producer(60_000), 2);
         Admin admin = Admin.create(Map.of("bootstrap.servers", cluster.bootstrapServers()))) {
-      assertThatThrownBy(former::commitTransaction).isInstanceOf(ProducerFencedException.class);
+      assertThatThrownBy(oldProducer::commitTransaction)
+          .isInstanceOf(ProducerFencedException.class);
       assertThat(admin.listTransactions().all().get())
-          .anyMatch(one -> one.transactionalId().equals(name));
+          .anyMatch(listing -> listing.transactionalId().equals(name));
       assertThat(
               admin.describeTransactions(List.of(name)).description(name).get().topicPartitions())
           .hasSize(3);
@@ -156,11 +162,12 @@ class KafkaTransactionsIT {
           .contains(name);
       api.delete("/transaction/" + name + "?cluster=c1").expect(204);
       api.delete("/transaction/" + name + "?cluster=c1").expect(404);
-      assertThatThrownBy(next::commitTransaction).isInstanceOf(ProducerFencedException.class);
+      assertThatThrownBy(newProducer::commitTransaction)
+          .isInstanceOf(ProducerFencedException.class);
     }
-    try (var slow = producer(2000)) {
-      slow.beginTransaction();
-      slow.send(new ProducerRecord<>(name, 0, null, new byte[] {'3'})).get();
+    try (var slowProducer = producer(2000)) {
+      slowProducer.beginTransaction();
+      slowProducer.send(new ProducerRecord<>(name, 0, null, new byte[] {'3'})).get();
       api.post("/events", Api.object().put("topic", name).put("partition", 0).put("value", 4))
           .expect(201);
       assertThat(
@@ -168,41 +175,46 @@ class KafkaTransactionsIT {
                   .expect(200)
                   .findValuesAsString("value"))
           .containsExactly("4");
-      assertThatThrownBy(slow::commitTransaction).isInstanceOf(ProducerFencedException.class);
+      assertThatThrownBy(slowProducer::commitTransaction)
+          .isInstanceOf(ProducerFencedException.class);
     }
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"classic", "consumer"})
-  void offsetsAreHeldUntilTheEndAndNoFormerMemberCommits(String protocol) throws Exception {
+  void offsetsArePendingUntilCommitAndFormerMemberIsFenced(String protocol) throws Exception {
     try (var producer = producer(60_000);
         var consumer =
             Clients.consumer(
                 cluster,
                 Map.of(
                     "group.id", name, "enable.auto.commit", false, "group.protocol", protocol))) {
-      send(producer, 1).commitTransaction();
+      beginAndSend(producer, 1).commitTransaction();
       consumer.subscribe(List.of(name));
       await()
-          .atMost(LONG)
+          .atMost(TIMEOUT)
           .pollInSameThread()
           .until(() -> !consumer.poll(Duration.ofMillis(100)).isEmpty());
       ConsumerGroupMetadata member = consumer.groupMetadata();
-      send(producer, 2).sendOffsetsToTransaction(Map.of(first, new OffsetAndMetadata(1)), member);
-      assertThatThrownBy(() -> consumer.committed(Set.of(first), Duration.ofMillis(500)))
+      beginAndSend(producer, 2)
+          .sendOffsetsToTransaction(Map.of(firstPartition, new OffsetAndMetadata(1)), member);
+      assertThatThrownBy(() -> consumer.committed(Set.of(firstPartition), Duration.ofMillis(500)))
           .isInstanceOf(TimeoutException.class);
       producer.commitTransaction();
-      send(producer, 3).sendOffsetsToTransaction(Map.of(first, new OffsetAndMetadata(2)), member);
+      beginAndSend(producer, 3)
+          .sendOffsetsToTransaction(Map.of(firstPartition, new OffsetAndMetadata(2)), member);
       producer.abortTransaction();
-      assertThat(consumer.committed(Set.of(first)).get(first).offset()).isEqualTo(1);
+      assertThat(consumer.committed(Set.of(firstPartition)).get(firstPartition).offset())
+          .isEqualTo(1);
       consumer.unsubscribe();
       await()
-          .atMost(LONG)
+          .atMost(TIMEOUT)
           .until(() -> !api.get("/group/" + name).body().toString().contains(member.memberId()));
       assertThatThrownBy(
               () ->
-                  send(producer, 4)
-                      .sendOffsetsToTransaction(Map.of(first, new OffsetAndMetadata(3)), member))
+                  beginAndSend(producer, 4)
+                      .sendOffsetsToTransaction(
+                          Map.of(firstPartition, new OffsetAndMetadata(3)), member))
           .isInstanceOf(CommitFailedException.class);
       producer.abortTransaction();
     }
@@ -216,9 +228,9 @@ class KafkaTransactionsIT {
     return producer;
   }
 
-  /** Begins a transaction with this value in each partition. */
-  private KafkaProducer<byte[], byte[]> send(KafkaProducer<byte[], byte[]> producer, int value)
-      throws Exception {
+  /** Begins a transaction and sends the value to each partition. Leaves the transaction open. */
+  private KafkaProducer<byte[], byte[]> beginAndSend(
+      KafkaProducer<byte[], byte[]> producer, int value) throws Exception {
     producer.beginTransaction();
     for (int partition = 0; partition < 3; partition++) {
       producer
@@ -228,28 +240,29 @@ class KafkaTransactionsIT {
     return producer;
   }
 
-  private List<String> overHttp(String topic) throws Exception {
+  private List<String> readOverHttp(String topic) throws Exception {
     return api.get("/events?partition=0&offset=0&topic=" + topic)
         .expect(200)
         .findValuesAsString("value");
   }
 
-  private List<String> overKafka(String isolation) {
+  private List<String> readOverKafka(String isolationLevel) {
     List<String> values = new ArrayList<>();
     try (var consumer =
-        Clients.consumer(cluster, Map.of("isolation.level", isolation, "fetch.max.wait.ms", 20))) {
-      consumer.assign(List.of(first));
-      long end = consumer.endOffsets(List.of(first)).get(first);
-      while (consumer.position(first) < end) {
+        Clients.consumer(
+            cluster, Map.of("isolation.level", isolationLevel, "fetch.max.wait.ms", 20))) {
+      consumer.assign(List.of(firstPartition));
+      long endOffset = consumer.endOffsets(List.of(firstPartition)).get(firstPartition);
+      while (consumer.position(firstPartition) < endOffset) {
         consumer
             .poll(Duration.ofMillis(50))
-            .forEach(one -> values.add(new String(one.value(), UTF_8)));
+            .forEach(record -> values.add(new String(record.value(), UTF_8)));
       }
     }
     return values;
   }
 
-  private List<String> taken() throws Exception {
+  private List<String> takeFromQueue() throws Exception {
     List<String> values = new ArrayList<>();
     for (int i = 0; i < 6; i++) {
       values.addAll(
@@ -260,7 +273,8 @@ class KafkaTransactionsIT {
     return values;
   }
 
-  private String restoredBackup() throws Exception {
+  /** Backs up the topic, restores it under a new name, and returns that name. */
+  private String backUpAndRestoreTopic() throws Exception {
     try (InputStream backup =
         cluster.url().resolve("/cluster/c1/backup?topics=" + name).toURL().openStream()) {
       api.post(

@@ -17,21 +17,21 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.awaitility.Awaitility;
 
 /**
- * Sends the numbers from 0 to one partition, in this order, with Kafka's producer. Many small
- * batches are under way at once. One thread sends; the others may ask how far it is.
+ * Sends consecutive numbers, starting at 0, to one partition with a Kafka producer. Many small
+ * batches are in flight at once. A dedicated thread sends; other threads may query the progress.
  */
 final class NumberedWriter implements ProducerFaultScenario.Sender, AutoCloseable {
-  private static final int MAX_UNANSWERED = 2_000;
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final int MAX_IN_FLIGHT_RECORDS = 2_000;
+  private static final Duration ACK_TIMEOUT = Duration.ofSeconds(60);
   private static final Duration PAUSE = Duration.ofNanos(100_000);
 
   private final KafkaProducer<byte[], byte[]> producer;
   private final String topic;
   private final Thread thread = new Thread(this::run, "numbered-writer");
-  private final Semaphore room = new Semaphore(MAX_UNANSWERED);
+  private final Semaphore inFlightPermits = new Semaphore(MAX_IN_FLIGHT_RECORDS);
   private final AtomicLong acked = new AtomicLong();
   private final AtomicReference<Exception> failure = new AtomicReference<>();
-  private volatile long longestWaitNanos;
+  private volatile long maxAckGapNanos;
   private volatile boolean stopping;
   private long lastAckNanos;
   private long sent;
@@ -44,11 +44,12 @@ final class NumberedWriter implements ProducerFaultScenario.Sender, AutoCloseabl
   /**
    * Starts a writer.
    *
-   * @param random chooses the size of batches
-   * @param idempotent whether each record has to be stored once and in order
+   * @param random source of the batch size and linger time
+   * @param idempotent whether to enable idempotence, so that each record is stored once and in
+   *     order
    */
   static NumberedWriter start(
-      KafkaCluster server, String topic, SplittableRandom random, boolean idempotent) {
+      KafkaCluster cluster, String topic, SplittableRandom random, boolean idempotent) {
     Map<String, Object> settings =
         Map.of(
             ProducerConfig.ENABLE_IDEMPOTENCE_CONFIG,
@@ -63,7 +64,7 @@ final class NumberedWriter implements ProducerFaultScenario.Sender, AutoCloseabl
             200,
             ProducerConfig.RETRY_BACKOFF_MAX_MS_CONFIG,
             200);
-    NumberedWriter writer = new NumberedWriter(Clients.producer(server, settings), topic);
+    NumberedWriter writer = new NumberedWriter(Clients.producer(cluster, settings), topic);
     writer.thread.start();
     return writer;
   }
@@ -79,16 +80,16 @@ final class NumberedWriter implements ProducerFaultScenario.Sender, AutoCloseabl
   @SuppressWarnings("FutureReturnValueIgnored") // the callback gets the result
   private void send() throws InterruptedException {
     while (!stopping && failure.get() == null) {
-      room.acquireUninterruptibly();
+      inFlightPermits.acquireUninterruptibly();
       byte[] value = Long.toString(sent++).getBytes(StandardCharsets.US_ASCII);
       producer.send(
           new ProducerRecord<>(topic, 0, null, value),
-          (_, problem) -> {
-            room.release();
-            if (problem == null) {
-              noteAck();
+          (_, exception) -> {
+            inFlightPermits.release();
+            if (exception == null) {
+              recordAck();
             } else {
-              failure.compareAndSet(null, problem);
+              failure.compareAndSet(null, exception);
             }
           });
       if (sent % 10 == 0) {
@@ -97,33 +98,34 @@ final class NumberedWriter implements ProducerFaultScenario.Sender, AutoCloseabl
     }
   }
 
-  /** Called by the one thread of the producer. */
-  private void noteAck() {
+  /** Counts an acknowledged record. Called only on the producer's I/O thread. */
+  private void recordAck() {
     long nowNanos = System.nanoTime();
     if (acked.getAndIncrement() > 0) {
-      longestWaitNanos = Math.max(longestWaitNanos, nowNanos - lastAckNanos);
+      maxAckGapNanos = Math.max(maxAckGapNanos, nowNanos - lastAckNanos);
     }
     lastAckNanos = nowNanos;
   }
 
-  /** Returns the longest time between two acknowledged records so far. */
-  Duration longestWait() {
-    return Duration.ofNanos(longestWaitNanos);
+  /** Returns the maximum time between two consecutive acknowledgements so far. */
+  Duration maxAckGap() {
+    return Duration.ofNanos(maxAckGapNanos);
   }
 
-  /** Waits until so many more numbers than now are acknowledged. */
-  void awaitAcks(int more) throws IOException {
-    long wanted = acked() + more;
+  /** Waits until the given number of additional records have been acknowledged. */
+  void awaitAcks(int count) throws IOException {
+    long targetCount = acked() + count;
     Awaitility.await()
-        .atMost(PATIENCE)
+        .atMost(ACK_TIMEOUT)
         .pollInterval(Duration.ofMillis(5))
-        .until(() -> acked() >= wanted);
+        .until(() -> acked() >= targetCount);
   }
 
   @Override
   public long acked() throws IOException {
     if (failure.get() != null) {
-      throw new IOException("a record failed after " + acked, failure.get());
+      throw new IOException(
+          "a send failed after " + acked + " acknowledged records", failure.get());
     }
     return acked.get();
   }
@@ -134,7 +136,7 @@ final class NumberedWriter implements ProducerFaultScenario.Sender, AutoCloseabl
     thread.join();
     producer.flush();
     if (acked() != sent) {
-      throw new IOException("only " + acked + " of " + sent + " records are acknowledged");
+      throw new IOException("only " + acked + " of " + sent + " records were acknowledged");
     }
     return sent;
   }

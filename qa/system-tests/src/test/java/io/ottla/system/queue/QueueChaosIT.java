@@ -51,9 +51,11 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Workers over HTTP and Kafka on one queue die, sleep and lie, while answers are cut and the
- * leading process is killed. A webhook sends the same events. {@code -Dottla.queue.kills} says how
- * many kills there are.
+ * Runs HTTP workers and Kafka share consumers on one queue under faults. Workers crash, stall past
+ * their leases and send forged leases, while responses are dropped and the server (with three
+ * nodes, the controller) is killed. A webhook delivers the same events.
+ *
+ * <p>{@code -Dottla.queue.kills} sets the number of kills.
  */
 @Timeout(value = 3, unit = TimeUnit.HOURS)
 @Tag("slow")
@@ -62,24 +64,24 @@ class QueueChaosIT {
   private static final int LEASE_MS = 2000;
   private static final int CLOCK_SLACK_MS = 200;
   private static final int WORKERS = 3;
-  private static final Duration LONG = Duration.ofMinutes(3);
+  private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
   private final long seed = Long.getLong("ottla.seed", System.nanoTime());
   private final Random random = new Random(seed);
   private final long startNanos = System.nanoTime();
-  private final Queue<Sighting> history = new ConcurrentLinkedQueue<>();
-  private final Set<String> hooked = ConcurrentHashMap.newKeySet();
-  private final AtomicInteger byKafka = new AtomicInteger();
-  private final AtomicInteger byHttp = new AtomicInteger();
-  private final AtomicInteger cuts = new AtomicInteger();
-  private volatile boolean isCalm;
-  private volatile boolean isOver;
+  private final Queue<ObservedDelivery> history = new ConcurrentLinkedQueue<>();
+  private final Set<String> webhookBodies = ConcurrentHashMap.newKeySet();
+  private final AtomicInteger kafkaDeliveries = new AtomicInteger();
+  private final AtomicInteger httpDeliveries = new AtomicInteger();
+  private final AtomicInteger droppedResponses = new AtomicInteger();
+  private volatile boolean isDraining;
+  private volatile boolean isStopped;
   @TempDir private Path directory;
 
   @Test
-  void onOneServer() throws Exception {
+  void deliveryGuaranteesHoldOnSingleNode() throws Exception {
     try (KafkaCluster server = KafkaCluster.start(directory)) {
-      attack(
+      runScenario(
           server::url,
           server.bootstrapServers(),
           () -> {
@@ -90,274 +92,287 @@ class QueueChaosIT {
   }
 
   @Test
-  void onThreeNodes() throws Exception {
-    List<ServerProcess.Command> alone = new ArrayList<>();
+  void deliveryGuaranteesHoldOnThreeNodes() throws Exception {
+    List<ServerProcess.Command> commands = new ArrayList<>();
     for (int port : FreePorts.find(3)) {
-      Path home = Files.createDirectory(directory.resolve("node-" + port));
-      alone.add(
-          new TestServer(home)
-              .command("--port", "" + port, "--data-dir", home.resolve("data").toString()));
+      Path nodeDirectory = Files.createDirectory(directory.resolve("node-" + port));
+      commands.add(
+          new TestServer(nodeDirectory)
+              .command(
+                  "--port", "" + port, "--data-dir", nodeDirectory.resolve("data").toString()));
     }
-    try (LocalNodes nodes = LocalNodes.start(alone, LONG);
+    try (LocalNodes nodes = LocalNodes.start(commands, TIMEOUT);
         Api api = new Api(nodes.node(1).url())) {
-      // With port 0, each start has another port, and new workers would soon know no broker.
+      // Port 0 would change on each restart, leaving new workers without a valid bootstrap server.
       int kafkaPort = FreePorts.find(3).getFirst();
       api.post("/cluster", Api.object().put("name", "c1").put("kafka_port", kafkaPort)).expect(201);
       List<URI> urls = nodes.all().stream().map(ServerProcess::url).toList();
       var ports =
           await()
-              .atMost(LONG)
+              .atMost(TIMEOUT)
               .until(
                   () ->
                       api.get("/cluster/c1")
                           .body()
                           .path("brokers")
                           .findValuesAsString("kafka_port"),
-                  all -> all.size() == 3);
-      attack(
+                  reportedPorts -> reportedPorts.size() == 3);
+      runScenario(
           () -> urls.get(random.nextInt(3)),
           "127.0.0.1:" + String.join(",127.0.0.1:", ports),
           () -> {
-            int leading =
+            int controllerId =
                 await()
-                    .atMost(LONG)
+                    .atMost(TIMEOUT)
                     .until(
                         () ->
                             api.get("/node").body().findValuesAsString("leading").indexOf("true")
                                 + 1,
                         id -> id > 0);
-            nodes.node(leading).kill();
-            awaitWork();
-            nodes.restart(leading);
+            nodes.node(controllerId).kill();
+            awaitDeliveries();
+            nodes.restart(controllerId);
             return null;
           });
     }
   }
 
-  private void attack(Supplier<URI> urls, String brokers, Callable<?> kill) throws Exception {
-    HttpServer target = listen();
-    ExecutorService threads = Executors.newCachedThreadPool();
+  private void runScenario(Supplier<URI> urls, String bootstrapServers, Callable<?> kill)
+      throws Exception {
+    HttpServer endpoint = startWebhookEndpoint();
+    ExecutorService executor = Executors.newCachedThreadPool();
     try {
-      insist(urls, "/topic", "{'name':'t'}");
-      insist(
+      sendWithRetries(urls, "/topic", "{'name':'t'}");
+      sendWithRetries(
           urls,
           "/queue",
           "{'name':'q','topics':['t'],'max_deliveries':1000,'lease_ms':" + LEASE_MS + "}");
-      insist(
+      sendWithRetries(
           urls,
           "/webhook",
           "{'name':'w','topics':['t'],'url':'http://127.0.0.1:"
-              + target.getAddress().getPort()
+              + endpoint.getAddress().getPort()
               + "'}");
-      Future<Integer> publisher = threads.submit(() -> publish(urls));
+      Future<Integer> publisher = executor.submit(() -> publish(urls));
       List<Future<?>> workers = new ArrayList<>();
       for (int i = 0; i < WORKERS; i++) {
-        workers.add(threads.submit(() -> workOverHttp(urls)));
-        workers.add(threads.submit(() -> workOverKafka(brokers)));
+        workers.add(executor.submit(() -> runHttpWorker(urls)));
+        workers.add(executor.submit(() -> runKafkaWorker(bootstrapServers)));
       }
       for (int i = 0; i < KILLS; i++) {
-        awaitWork();
+        awaitDeliveries();
         kill.call();
       }
-      awaitWork();
-      isCalm = true;
+      awaitDeliveries();
+      isDraining = true;
       int events = publisher.get();
       JsonNode queue =
           await()
-              .atMost(LONG)
+              .atMost(TIMEOUT)
               .until(
-                  () -> insist(urls, "/queue/q", null),
-                  now ->
+                  () -> sendWithRetries(urls, "/queue/q", null),
+                  status ->
                       Stream.of("new", "in_flight", "waiting")
-                          .allMatch(count -> now.get(count).asInt() == 0));
-      isOver = true;
+                          .allMatch(field -> status.get(field).asInt() == 0));
+      isStopped = true;
       for (Future<?> worker : workers) {
         worker.get();
       }
 
       System.out.printf(
-          "seed %d: %d kills, %d cuts, %d events, %s deliveries over HTTP, %s over Kafka%n",
-          seed, KILLS, cuts.get(), events, byHttp, byKafka);
-      assertThat(Sighting.breaches(history, events)).as("seed %d", seed).isEmpty();
+          "seed %d: %d kills, %d dropped responses, %d events, %s deliveries over HTTP, %s over"
+              + " Kafka%n",
+          seed, KILLS, droppedResponses.get(), events, httpDeliveries, kafkaDeliveries);
+      assertThat(ObservedDelivery.findViolations(history, events)).as("seed %d", seed).isEmpty();
       assertThat(queue.get("accepted").asInt()).as("seed %d", seed).isEqualTo(events);
-      await().atMost(LONG).until(hooked::size, size -> size == events);
+      await().atMost(TIMEOUT).until(webhookBodies::size, size -> size == events);
     } finally {
-      isCalm = true;
-      isOver = true;
-      threads.shutdownNow();
-      target.stop(0);
+      isDraining = true;
+      isStopped = true;
+      executor.shutdownNow();
+      endpoint.stop(0);
     }
   }
 
-  private HttpServer listen() throws IOException {
-    HttpServer target =
+  private HttpServer startWebhookEndpoint() throws IOException {
+    HttpServer endpoint =
         HttpServer.create(
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
             100,
             "/",
-            request -> {
-              hooked.add(new String(request.getRequestBody().readAllBytes(), UTF_8));
-              request.sendResponseHeaders(204, -1);
+            exchange -> {
+              webhookBodies.add(new String(exchange.getRequestBody().readAllBytes(), UTF_8));
+              exchange.sendResponseHeaders(204, -1);
             });
-    target.start();
-    return target;
+    endpoint.start();
+    return endpoint;
   }
 
-  private void awaitWork() {
-    int kafka = byKafka.get() + 100;
-    int http = byHttp.get() + 100;
-    await().atMost(LONG).until(() -> byKafka.get() > kafka && byHttp.get() > http);
+  private void awaitDeliveries() {
+    int kafkaTarget = kafkaDeliveries.get() + 100;
+    int httpTarget = httpDeliveries.get() + 100;
+    await()
+        .atMost(TIMEOUT)
+        .until(() -> kafkaDeliveries.get() > kafkaTarget && httpDeliveries.get() > httpTarget);
   }
 
   private int publish(Supplier<URI> urls) throws InterruptedException {
     int events = 0;
-    for (; !isCalm; events += 10) {
+    for (; !isDraining; events += 10) {
       var batch =
           IntStream.range(events, events + 10)
               .mapToObj(
                   n ->
                       "{'id':'%d','key':'%d','value':%d,'delay_ms':%d}"
                           .formatted(n, n / 10, n, n % 7 == 0 ? 500 : 0));
-      insist(urls, "/events?topic=t", "{'events':" + batch.toList() + "}");
+      sendWithRetries(urls, "/events?topic=t", "{'events':" + batch.toList() + "}");
       LoadPause.pause(Duration.ofMillis(50));
     }
     return events;
   }
 
-  private boolean chance(int oneIn) {
-    return !isCalm && random.nextInt(oneIn) == 0;
+  private boolean shouldInject(int oneIn) {
+    return !isDraining && random.nextInt(oneIn) == 0;
   }
 
-  private Void workOverHttp(Supplier<URI> urls) throws InterruptedException {
-    String verdict = "";
-    List<Sighting> accepting = List.of();
-    while (!isOver || !accepting.isEmpty()) {
-      long askedMs = nowMs();
-      JsonNode job =
-          insist(
+  private Void runHttpWorker(Supplier<URI> urls) throws InterruptedException {
+    String ackField = "";
+    List<ObservedDelivery> pendingAccepts = List.of();
+    while (!isStopped || !pendingAccepts.isEmpty()) {
+      long requestedMs = nowMs();
+      JsonNode response =
+          sendWithRetries(
               urls,
               "/queue/q/take",
               "{'max_events':5,'wait_ms':200,'delay_ms':0,'id':'"
                   + UUID.randomUUID()
                   + "'"
-                  + verdict
+                  + ackField
                   + "}");
-      long gotMs = nowMs();
-      long acceptedMs = job.get("lost").isEmpty() ? gotMs : Sighting.UNSURE;
-      accepting.forEach(one -> history.add(one.acceptedAt(acceptedMs)));
-      if (chance(100)) {
+      long receivedMs = nowMs();
+      long acceptedMs = response.get("lost").isEmpty() ? receivedMs : ObservedDelivery.UNCONFIRMED;
+      pendingAccepts.forEach(delivery -> history.add(delivery.withAcceptedMs(acceptedMs)));
+      if (shouldInject(100)) {
         LoadPause.pause(Duration.ofMillis(LEASE_MS + 500));
       }
-      String kind =
-          job.get("lease").isNull() || chance(15)
+      String action =
+          response.get("lease").isNull() || shouldInject(15)
               ? "die"
-              : chance(15) ? "lie" : chance(8) ? "release" : "accept";
-      long letGoMs =
+              : shouldInject(15) ? "lie" : shouldInject(8) ? "release" : "accept";
+      long heldUntilMs =
           Math.min(
-              askedMs + LEASE_MS - CLOCK_SLACK_MS,
-              kind.equals("release") ? nowMs() : Sighting.NEVER);
-      var seen =
-          job.get("events")
+              requestedMs + LEASE_MS - CLOCK_SLACK_MS,
+              action.equals("release") ? nowMs() : ObservedDelivery.NEVER);
+      var deliveries =
+          response
+              .get("events")
               .valueStream()
               .map(
-                  one ->
-                      new Sighting(
-                          one.get("value").asInt(),
-                          one.get("delivery").asInt(),
-                          askedMs,
-                          gotMs,
-                          letGoMs,
-                          Sighting.NEVER))
+                  event ->
+                      new ObservedDelivery(
+                          event.get("value").asInt(),
+                          event.get("delivery").asInt(),
+                          requestedMs,
+                          receivedMs,
+                          heldUntilMs,
+                          ObservedDelivery.NEVER))
               .toList();
-      byHttp.addAndGet(seen.size());
-      accepting = kind.equals("accept") ? seen : List.of();
-      history.addAll(kind.equals("accept") ? List.of() : seen);
-      verdict =
-          switch (kind) {
+      httpDeliveries.addAndGet(deliveries.size());
+      pendingAccepts = action.equals("accept") ? deliveries : List.of();
+      history.addAll(action.equals("accept") ? List.of() : deliveries);
+      ackField =
+          switch (action) {
             case "die" -> "";
-            case "lie" -> ",'accept':'" + forged(job.get("lease").asString()) + "'";
-            default -> ",'" + kind + "':" + job.get("lease");
+            case "lie" -> ",'accept':'" + forgeLease(response.get("lease").asString()) + "'";
+            default -> ",'" + action + "':" + response.get("lease");
           };
     }
     return null;
   }
 
-  /** Returns a lease of another id, for these events and their neighbours. */
-  private static String forged(String lease) {
+  /** Returns a lease with a different id that covers the same events and adjacent ones. */
+  private static String forgeLease(String lease) {
     byte[] bytes = Base64.getUrlDecoder().decode(lease);
     bytes[12] ^= 1;
     bytes[bytes.length - 1] = 100;
     return Base64.getUrlEncoder().encodeToString(bytes);
   }
 
-  private Void workOverKafka(String brokers) throws InterruptedException {
+  private Void runKafkaWorker(String bootstrapServers) throws InterruptedException {
     Map<String, Object> settings =
         Map.of(
             "bootstrap.servers",
-            brokers,
+            bootstrapServers,
             "group.id",
             "q",
             "share.acknowledgement.mode",
             "explicit",
             "max.poll.records",
             5);
-    while (!isOver) {
+    while (!isStopped) {
       var consumer =
           new KafkaShareConsumer<>(settings, new StringDeserializer(), new StringDeserializer());
       try {
         consumer.subscribe(List.of("t"));
-        while (!isOver && pollOnce(consumer)) {}
+        while (!isStopped && pollOnce(consumer)) {}
       } finally {
         try {
           consumer.close(Duration.ZERO);
         } catch (KafkaException e) {
-          // A worker that dies does not say goodbye.
+          // Closing without waiting simulates a crash, so errors are expected.
         }
       }
     }
     return null;
   }
 
-  /** Returns false if the worker dies with its events. */
+  /**
+   * Polls and acknowledges one batch.
+   *
+   * @return false if the worker simulates a crash and leaves the batch unacknowledged
+   */
   private boolean pollOnce(KafkaShareConsumer<String, String> consumer)
       throws InterruptedException {
     var records = consumer.poll(Duration.ofMillis(200));
-    long gotMs = nowMs();
-    boolean lives = records.isEmpty() || !chance(50);
-    boolean accepts = lives && !chance(8);
-    long acceptedMs = Sighting.NEVER;
-    if (chance(100)) {
+    long receivedMs = nowMs();
+    boolean survives = records.isEmpty() || !shouldInject(50);
+    boolean accepts = survives && !shouldInject(8);
+    long acceptedMs = ObservedDelivery.NEVER;
+    if (shouldInject(100)) {
       LoadPause.pause(Duration.ofMillis(LEASE_MS + 500));
     }
-    if (lives) {
+    if (survives) {
       records.forEach(
-          one ->
+          record ->
               consumer.acknowledge(
-                  one, accepts ? AcknowledgeType.ACCEPT : AcknowledgeType.RELEASE));
+                  record, accepts ? AcknowledgeType.ACCEPT : AcknowledgeType.RELEASE));
       var results = consumer.commitSync(Duration.ofSeconds(5)).values();
-      boolean isSure =
+      boolean isConfirmed =
           results.size() == records.partitions().size()
               && results.stream().allMatch(Optional::isEmpty);
-      acceptedMs = !accepts ? Sighting.NEVER : isSure ? nowMs() : Sighting.UNSURE;
+      acceptedMs =
+          !accepts ? ObservedDelivery.NEVER : isConfirmed ? nowMs() : ObservedDelivery.UNCONFIRMED;
     }
-    for (var one : records) {
+    for (var record : records) {
       history.add(
-          new Sighting(
-              Integer.parseInt(one.value()),
-              one.deliveryCount().orElseThrow(),
+          new ObservedDelivery(
+              Integer.parseInt(record.value()),
+              record.deliveryCount().orElseThrow(),
               0,
-              gotMs,
+              receivedMs,
               0,
               acceptedMs));
     }
-    byKafka.addAndGet(records.count());
-    return lives;
+    kafkaDeliveries.addAndGet(records.count());
+    return survives;
   }
 
   /**
-   * Repeats a request until it succeeds. Some answers to workers are cut after their first byte.
+   * Retries a request until it succeeds. Randomly drops take responses after their first byte.
+   *
+   * @param body JSON with single quotes to POST, or null for a GET
    */
-  private JsonNode insist(Supplier<URI> urls, String path, String body)
+  private JsonNode sendWithRetries(Supplier<URI> urls, String path, String body)
       throws InterruptedException {
     String json = body == null ? "" : body.replace('\'', '"');
     String request =
@@ -367,14 +382,14 @@ class QueueChaosIT {
       try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), urls.get().getPort())) {
         socket.setSoTimeout(60_000);
         socket.getOutputStream().write(request.getBytes(UTF_8));
-        if (path.endsWith("/take") && chance(10) && socket.getInputStream().read() >= 0) {
-          cuts.incrementAndGet();
+        if (path.endsWith("/take") && shouldInject(10) && socket.getInputStream().read() >= 0) {
+          droppedResponses.incrementAndGet();
           continue;
         }
-        String answer = new String(socket.getInputStream().readAllBytes(), UTF_8);
-        if (answer.endsWith("}\n") && !answer.startsWith(" 503", 8)) {
-          assertThat(answer).containsPattern("^HTTP/1.. 20[01]");
-          return Api.parse(answer.substring(answer.indexOf('{')));
+        String response = new String(socket.getInputStream().readAllBytes(), UTF_8);
+        if (response.endsWith("}\n") && !response.startsWith(" 503", 8)) {
+          assertThat(response).containsPattern("^HTTP/1.. 20[01]");
+          return Api.parse(response.substring(response.indexOf('{')));
         }
       } catch (IOException e) {
         // The process was killed.

@@ -19,14 +19,14 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** The Java library's worker, against a server. */
+/** Tests {@link OttlaWorker} against a running server. */
 class WorkerIT {
   @RegisterExtension private static final SharedServer SERVER = new SharedServer();
 
   @Test
-  void aHandlerRejectsReleasesAndKeepsItsEventBeyondTheLease() throws Exception {
+  void workerRejectsOrReleasesFailedEventsAndRenewsLease() throws Exception {
     String url = SERVER.url().toString();
-    List<String> seen = new CopyOnWriteArrayList<>();
+    List<String> deliveredValues = new CopyOnWriteArrayList<>();
     try (var admin = new OttlaAdmin(url);
         var api = new Api(SERVER.url());
         var producer = new OttlaProducer(ProducerConfig.builder(url).build())) {
@@ -45,20 +45,20 @@ class WorkerIT {
 
       worker.run(
           event -> {
-            seen.add(event.valueText());
-            if (seen.size() <= 2) {
+            deliveredValues.add(event.valueText());
+            if (deliveredValues.size() <= 2) {
               throw event.offset() == 0
                   ? new OttlaWorker.RejectedEvent("never")
                   : new IOException();
             }
             worker.close();
-            seen.addAll(
+            deliveredValues.addAll(
                 api.post("/queue/workers/take", Api.object().put("wait_ms", 4500))
                     .expect(200)
                     .findValuesAsString("value"));
           });
 
-      assertThat(seen).containsExactly("0", "1", "1");
+      assertThat(deliveredValues).containsExactly("0", "1", "1");
       assertThat(admin.describeQueue(null, "workers").json())
           .contains("\"waiting\":1,\"dead\":1,\"accepted\":1");
       admin.deleteQueue(null, "workers");

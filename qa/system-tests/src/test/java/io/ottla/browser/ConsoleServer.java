@@ -17,36 +17,40 @@ import java.util.List;
 import tools.jackson.databind.JsonNode;
 
 /**
- * A running server, whose console can be opened. Immutable.
+ * A running server whose web console the browser tests can open. Immutable.
  *
- * @param directory where the server has its log and, in {@code data}, its data
- * @param end ends the server
+ * @param directory holds the server's log and its {@code data} directory
+ * @param stopAction stops the server
  */
-record Served(URI url, Path directory, Runnable end) implements AutoCloseable {
+record ConsoleServer(URI url, Path directory, Runnable stopAction) implements AutoCloseable {
   private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
 
   /**
-   * Starts a server in a directory of its own, which is deleted after its end.
+   * Starts a server in a temporary directory, which is deleted on close.
    *
-   * @param jvmOptions more options for Java
-   * @param arguments more arguments for the server
+   * @param jvmOptions additional JVM options
+   * @param arguments additional server arguments
    */
-  static Served start(List<String> jvmOptions, String... arguments) {
+  static ConsoleServer start(List<String> jvmOptions, String... arguments) {
     try {
       Path directory = Files.createTempDirectory("ottla-");
       PackagedServer packaged = PackagedServer.find(Path.of("../.."));
       List<String> options = new ArrayList<>(packaged.jvmOptions());
       options.addAll(jvmOptions);
-      List<String> all =
+      List<String> allArguments =
           new ArrayList<>(
               List.of("--port", "0", "--data-dir", directory.resolve("data").toString()));
-      all.addAll(List.of(arguments));
+      allArguments.addAll(List.of(arguments));
       ServerProcess server =
           ServerProcess.start(
               new ServerProcess.Command(
-                  packaged.classPath(), options, all, directory, directory.resolve("server.log")),
+                  packaged.classPath(),
+                  options,
+                  allArguments,
+                  directory,
+                  directory.resolve("server.log")),
               START_TIMEOUT);
-      return new Served(server.url(), directory, () -> end(server, directory));
+      return new ConsoleServer(server.url(), directory, () -> stopAndDelete(server, directory));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } catch (InterruptedException e) {
@@ -54,7 +58,7 @@ record Served(URI url, Path directory, Runnable end) implements AutoCloseable {
     }
   }
 
-  private static void end(ServerProcess server, Path directory) {
+  private static void stopAndDelete(ServerProcess server, Path directory) {
     server.close();
     try {
       new SystemDisk().deleteTree(directory);
@@ -64,24 +68,28 @@ record Served(URI url, Path directory, Runnable end) implements AutoCloseable {
   }
 
   /**
-   * Starts a server with the cluster {@code c1}, and the earthquakes in its topic {@code quakes}.
+   * Starts a server with cluster {@code c1} and loads the sample earthquakes into topic {@code
+   * quakes}.
    */
-  static Served withQuakes() {
-    Served served = start(List.of());
-    try (Api api = new Api(served.url)) {
+  static ConsoleServer startWithQuakes() {
+    ConsoleServer server = start(List.of());
+    try (Api api = new Api(server.url)) {
       api.post("/cluster", Api.object().put("name", "c1")).expect(201);
       api.post("/topic", Api.object().put("name", "quakes")).expect(201);
-      api.post("/events?topic=quakes", "application/x-ndjson", quakes()).expect(201);
+      api.post("/events?topic=quakes", "application/x-ndjson", quakeEvents()).expect(201);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } catch (InterruptedException e) {
       throw new IllegalStateException("interrupted", e);
     }
-    return served;
+    return server;
   }
 
-  /** Returns the earthquakes as events that have the times of the earthquakes, the oldest first. */
-  private static byte[] quakes() throws IOException {
+  /**
+   * Returns the sample earthquakes as NDJSON events, each timestamped with the time of the
+   * earthquake, oldest first.
+   */
+  private static byte[] quakeEvents() throws IOException {
     record Quake(JsonNode value, long timeMs) {}
     StringBuilder lines = new StringBuilder();
     Files.readAllLines(Path.of("../../examples/earthquakes.ndjson")).stream()
@@ -100,6 +108,6 @@ record Served(URI url, Path directory, Runnable end) implements AutoCloseable {
 
   @Override
   public void close() {
-    end.run();
+    stopAction.run();
   }
 }

@@ -28,16 +28,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Every view: for everybody, on every screen, and light. Its pictures are in {@code target/looks}.
+ * Tests the accessibility, responsive layout and page weight of the console. Saves screenshots of
+ * every view to {@code target/looks}.
  */
-class LooksIT {
-  private static final Path PICTURES = Path.of("target", "looks");
-  private static final long MOST_PAINT_MS = 1_000;
+class AppearanceIT {
+  private static final Path SCREENSHOT_DIR = Path.of("target", "looks");
+  private static final long MAX_PAINT_MS = 1_000;
 
-  /** So many first visits show how quick the page is, as the machine may be busy with others. */
-  private static final int VISITS = 5;
+  /** The fastest page load counts, because the machine may be under unrelated load. */
+  private static final int MAX_ATTEMPTS = 5;
 
-  /** The views, and a text that is there once they are drawn. */
+  /** Maps the route of each view to a text that appears once it has rendered. */
   private static final Map<String, String> VIEWS =
       new TreeMap<>(
           Map.ofEntries(
@@ -62,21 +63,22 @@ class LooksIT {
               Map.entry("access/audit", "POST /cluster"),
               Map.entry("nowhere", "This page does not exist.")));
 
-  /** Hides the page, or shows it again, as far as its scripts can tell. */
-  private static final String HIDDEN =
+  /** A script that simulates a change of page visibility. */
+  private static final String SET_HIDDEN_SCRIPT =
       "window.isAway = %b; document.dispatchEvent(new Event('visibilitychange'))";
 
-  @RegisterExtension static final Console console = Console.of(Served::withQuakes);
+  @RegisterExtension
+  static final ConsoleExtension console = ConsoleExtension.of(ConsoleServer::startWithQuakes);
 
   @BeforeAll
-  static void readAndRegister() throws IOException, InterruptedException {
+  static void createTestData() throws IOException, InterruptedException {
     console.api().post("/topic", Api.object().put("name", "orders")).expect(201);
     console.api().get("/events?topic=quakes&group=readers&max_events=900").expect(200);
     console.api().post("/producer", Api.object().put("name", "web-1")).expect(201);
     QueuePageIT.createWithDeadLetters(console.api(), "mappers", "no such place");
   }
 
-  private static void show(String view) {
+  private static void openView(String view) {
     console.open(view);
     assertThat(console.text(VIEWS.get(view)).first()).isVisible();
     Locator charts = console.page().locator("figure");
@@ -84,22 +86,25 @@ class LooksIT {
   }
 
   @Test
-  void everyViewIsAccessibleInLightAndDark() {
+  void everyViewIsAccessibleInLightAndDarkMode() {
     for (String view : VIEWS.keySet()) {
       for (ColorScheme scheme : List.of(ColorScheme.LIGHT, ColorScheme.DARK)) {
         console.page().emulateMedia(new Page.EmulateMediaOptions().setColorScheme(scheme));
-        show(view);
-        String form = scheme.name().toLowerCase(Locale.ROOT);
-        picture(nameOf(view) + "-" + form);
-        assertIsAccessible(view + ", " + form, scheme);
+        openView(view);
+        String schemeName = scheme.name().toLowerCase(Locale.ROOT);
+        saveScreenshot(screenshotName(view) + "-" + schemeName);
+        assertAccessible(view + ", " + schemeName, scheme);
       }
     }
     console.page().emulateMedia(new Page.EmulateMediaOptions().setColorScheme(ColorScheme.LIGHT));
   }
 
-  /** Checks everything in the light, and in the dark only what is different there: the colours. */
-  private static void assertIsAccessible(String what, ColorScheme scheme) {
-    // Its other way would open a page for each check, which only pages with frames need.
+  /**
+   * Runs all axe rules in light mode. Dark mode differs only in colors, so only contrast is checked
+   * there.
+   */
+  private static void assertAccessible(String description, ColorScheme scheme) {
+    // The default mode opens an extra page per check, which only pages with frames need.
     AxeBuilder axe = new AxeBuilder(console.page()).setLegacyMode(true);
     if (scheme == ColorScheme.DARK) {
       axe.withRules(List.of("color-contrast"));
@@ -107,43 +112,45 @@ class LooksIT {
 
     List<Rule> violations = axe.analyze().getViolations();
 
-    assertThat(violations).as(what).isEmpty();
+    assertThat(violations).as(description).isEmpty();
   }
 
-  private static String nameOf(String view) {
+  private static String screenshotName(String view) {
     return view.isEmpty() ? "overview" : view.replaceAll("[/?=]", "-");
   }
 
-  private static void picture(String name) {
+  private static void saveScreenshot(String name) {
     console
         .page()
-        .screenshot(new Page.ScreenshotOptions().setPath(PICTURES.resolve(name + ".png")));
+        .screenshot(new Page.ScreenshotOptions().setPath(SCREENSHOT_DIR.resolve(name + ".png")));
   }
 
   @Test
-  void everyViewFitsANarrowAndAWideScreen() {
+  void everyViewFitsNarrowAndWideScreens() {
     for (int width : List.of(400, 1600)) {
       console.page().setViewportSize(width, 900);
       for (String view : VIEWS.keySet()) {
-        show(view);
-        picture(nameOf(view) + "-" + width);
+        openView(view);
+        saveScreenshot(screenshotName(view) + "-" + width);
 
-        Object beyond =
+        Object overflowPixels =
             console.page().evaluate("document.documentElement.scrollWidth - innerWidth");
 
-        assertThat((Integer) beyond).as("%s at %s pixels", view, width).isLessThanOrEqualTo(0);
+        assertThat((Integer) overflowPixels)
+            .as("%s at %s pixels", view, width)
+            .isLessThanOrEqualTo(0);
       }
     }
     console.page().setViewportSize(1400, 900);
   }
 
   @Test
-  void aPhoneShowsTheLagWithoutScrollingSideways() {
+  void lagIsVisibleOnPhoneWithoutHorizontalScrolling() {
     console.page().setViewportSize(360, 2000);
     for (String view :
         List.of("", "topics", "groups", "group/c1/readers", "topic/c1/quakes/groups")) {
-      show("nowhere");
-      show(view);
+      openView("nowhere");
+      openView(view);
 
       assertThat(console.page().locator("th:has-text('lag')").last())
           .isInViewport(new IsInViewportOptions().setRatio(0.99));
@@ -153,64 +160,73 @@ class LooksIT {
 
   @Test
   void everyDialogIsAccessible() throws IOException, InterruptedException {
-    long consumer =
+    long consumerId =
         console
             .api()
             .get("/events?topic=quakes&group=idle")
             .expect(200)
             .required("consumer_id")
             .asLong();
-    console.api().delete("/consumer/" + consumer).expect(204);
+    console.api().delete("/consumer/" + consumerId).expect(204);
 
-    dialog("", "Create a cluster");
-    dialog("topics", "Create a topic");
-    dialog("cluster/c1", "Stop broker 1");
-    dialog("topic/c1/quakes/settings", "Delete this topic");
-    dialog("group/c1/idle", "Reset offsets", "Preview");
+    openAndCheckDialog("", "Create a cluster");
+    openAndCheckDialog("topics", "Create a topic");
+    openAndCheckDialog("cluster/c1", "Stop broker 1");
+    openAndCheckDialog("topic/c1/quakes/settings", "Delete this topic");
+    openAndCheckDialog("group/c1/idle", "Reset offsets", "Preview");
     console.open("topic/c1/quakes");
     console.rows("Events, newest first").first().click();
     assertThat(console.button("Copy link")).isVisible();
-    inspect("event");
-    dialog("topic/c1/quakes?event=0-0&group=idle", "Skip for a group…");
+    checkAndCloseDialog("event");
+    openAndCheckDialog("topic/c1/quakes?event=0-0&group=idle", "Skip for a group…");
   }
 
-  /** Opens a dialog by buttons. */
-  private static void dialog(String view, String... buttons) {
+  /** Opens a dialog by clicking the given buttons in order, and checks its accessibility. */
+  private static void openAndCheckDialog(String view, String... buttons) {
     console.open(view);
     for (String button : buttons) {
       console.click(button);
     }
-    inspect(buttons[0].toLowerCase(Locale.ROOT).replace(' ', '-').replace("…", ""));
+    checkAndCloseDialog(buttons[0].toLowerCase(Locale.ROOT).replace(' ', '-').replace("…", ""));
   }
 
-  private static void inspect(String dialog) {
+  private static void checkAndCloseDialog(String dialog) {
     assertThat(console.dialog()).isVisible();
     assertThat(console.button("Working…")).hasCount(0);
-    picture("dialog-" + dialog);
-    assertIsAccessible(dialog, ColorScheme.LIGHT);
+    saveScreenshot("dialog-" + dialog);
+    assertAccessible(dialog, ColorScheme.LIGHT);
     console.click("Close");
     assertThat(console.dialog()).hasCount(0);
   }
 
   @Test
-  void thereIsSomethingToSeeWhileThereIsNothing() {
-    console.expectRefusals();
+  void rendersLoadingEmptyAndErrorStates() {
+    console.allowFailedRequests();
     Page page = console.page();
-    answer("**/topic?*", route -> {}, "loading", "topics", "Loading…");
-    answer("**/topic?*", json(200, "{\"topics\":[]}"), "no-topics", "topics", "No topics");
-    answer("**/group?*", json(200, "{\"groups\":[]}"), "no-groups", "groups", "No consumer groups");
-    answer("**/cluster", json(200, "{\"clusters\":[]}"), "no-clusters", "", "No clusters yet");
-    answer("**/search?*", route -> {}, "searching", "topic/c1/quakes", "0 events searched");
+    checkStubbedView("**/topic?*", route -> {}, "loading", "topics", "Loading…");
+    checkStubbedView(
+        "**/topic?*", jsonResponse(200, "{\"topics\":[]}"), "no-topics", "topics", "No topics");
+    checkStubbedView(
+        "**/group?*",
+        jsonResponse(200, "{\"groups\":[]}"),
+        "no-groups",
+        "groups",
+        "No consumer groups");
+    checkStubbedView(
+        "**/cluster", jsonResponse(200, "{\"clusters\":[]}"), "no-clusters", "", "No clusters yet");
+    checkStubbedView(
+        "**/search?*", route -> {}, "searching", "topic/c1/quakes", "0 events searched");
     String problem = "{\"code\":\"no_leader\",\"detail\":\"partition 0 of quakes has no leader\"}";
-    answer("**/search?*", json(503, problem), "no-leader", "topic/c1/quakes", "has no leader");
-    answer("**/*", Route::abort, "no-answer", "groups", "The server is not responding.");
+    checkStubbedView(
+        "**/search?*", jsonResponse(503, problem), "no-leader", "topic/c1/quakes", "has no leader");
+    checkStubbedView("**/*", Route::abort, "no-answer", "groups", "The server is not responding.");
     console.open("topic/c1/orders");
     assertThat(console.text("No events.")).isVisible();
-    picture("state-no-events");
+    saveScreenshot("state-no-events");
     page.navigate("about:blank");
   }
 
-  private static Consumer<Route> json(int status, String body) {
+  private static Consumer<Route> jsonResponse(int status, String body) {
     return route ->
         route.fulfill(
             new Route.FulfillOptions()
@@ -219,45 +235,46 @@ class LooksIT {
                 .setBody(body));
   }
 
-  /** Shows a view while some requests are answered differently. */
-  private static void answer(
-      String requests, Consumer<Route> answer, String state, String view, String text) {
+  /** Opens a view with matching requests stubbed, and checks its text and accessibility. */
+  private static void checkStubbedView(
+      String urlPattern, Consumer<Route> handler, String state, String view, String expectedText) {
     console.open("nowhere");
-    console.page().route(requests, answer);
+    console.page().route(urlPattern, handler);
     console.open(view);
-    assertThat(console.text(text).first()).isVisible();
-    picture("state-" + state);
-    assertIsAccessible(state, ColorScheme.LIGHT);
-    console.page().unroute(requests);
+    assertThat(console.text(expectedText).first()).isVisible();
+    saveScreenshot("state-" + state);
+    assertAccessible(state, ColorScheme.LIGHT);
+    console.page().unroute(urlPattern);
   }
 
   @Test
-  void thePageIsLight() {
-    double leastMs = Double.MAX_VALUE;
-    for (int i = 0; i < VISITS && leastMs > MOST_PAINT_MS; i++) {
-      leastMs = Math.min(leastMs, visit());
+  void pageMeetsSizeAndFirstPaintBudgets() {
+    double minMs = Double.MAX_VALUE;
+    for (int i = 0; i < MAX_ATTEMPTS && minMs > MAX_PAINT_MS; i++) {
+      minMs = Math.min(minMs, measureFirstPaintMs());
     }
 
-    System.out.println("first paint after " + leastMs + " ms");
-    assertThat(leastMs).isLessThanOrEqualTo(MOST_PAINT_MS);
+    System.out.println("first paint after " + minMs + " ms");
+    assertThat(minMs).isLessThanOrEqualTo(MAX_PAINT_MS);
   }
 
   /**
-   * Opens the page with an empty cache, and returns the time of its first paint in milliseconds.
+   * Loads the page with an empty cache, checks the total script size, and returns the time to first
+   * contentful paint in milliseconds.
    */
-  private static double visit() {
+  private static double measureFirstPaintMs() {
     Browser browser = console.page().context().browser();
-    try (BrowserContext another = browser.newContext()) {
-      Page page = another.newPage();
-      page.navigate(console.served().url().toString());
+    try (BrowserContext freshContext = browser.newContext()) {
+      Page page = freshContext.newPage();
+      page.navigate(console.server().url().toString());
       assertThat(page.getByText("All topics are available.")).isVisible();
 
-      Object bytes =
+      Object scriptBytes =
           page.evaluate(
               "performance.getEntriesByType('resource').filter(each => each.name.endsWith('.js'))"
                   + ".reduce((sum, each) => sum + each.encodedBodySize, 0)");
 
-      assertThat((Integer) bytes).isPositive().isLessThan(150_000);
+      assertThat((Integer) scriptBytes).isPositive().isLessThan(150_000);
       return ((Number)
               page.evaluate("performance.getEntriesByName('first-contentful-paint')[0].startTime"))
           .doubleValue();
@@ -265,22 +282,23 @@ class LooksIT {
   }
 
   @Test
-  void aHiddenPageAsksNothing() {
+  void hiddenPageSendsNoRequests() {
     AtomicInteger requests = new AtomicInteger();
     try (Page page = console.page().context().newPage()) {
       page.clock().install();
-      page.navigate(console.served().url().resolve("/#/cluster/c1").toString());
+      page.navigate(console.server().url().resolve("/#/cluster/c1").toString());
       assertThat(page.getByText(VIEWS.get("cluster/c1"))).isVisible();
       page.evaluate(
           "Object.defineProperty(document, 'hidden', {get: () => window.isAway}); "
-              + HIDDEN.formatted(true));
+              + SET_HIDDEN_SCRIPT.formatted(true));
       page.waitForLoadState(LoadState.NETWORKIDLE);
       page.onRequest(_ -> requests.incrementAndGet());
 
       page.clock().runFor(Duration.ofMinutes(5).toMillis());
 
       assertThat(requests).hasValue(0);
-      page.waitForRequest("**/cluster/c1*", () -> page.evaluate(HIDDEN.formatted(false)));
+      page.waitForRequest(
+          "**/cluster/c1*", () -> page.evaluate(SET_HIDDEN_SCRIPT.formatted(false)));
     }
   }
 }

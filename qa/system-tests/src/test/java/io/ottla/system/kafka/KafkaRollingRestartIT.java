@@ -12,11 +12,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Brokers that are stopped and started one after the other, while Kafka's producer sends. */
+/** Performs a rolling restart of the brokers while a Kafka producer is sending. */
 @Tag("slow")
-class KafkaRollingStopsIT {
+class KafkaRollingRestartIT {
   private static final String TOPIC = "numbers";
-  private static final Duration LIMIT = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   private final long seed = Long.getLong("ottla.seed", System.nanoTime());
 
@@ -24,31 +24,31 @@ class KafkaRollingStopsIT {
 
   @Test
   void noRecordFailsOrIsLost() throws IOException, InterruptedException {
-    try (KafkaCluster server = KafkaCluster.start(directory)) {
-      server.createTopic(TOPIC, 1);
+    try (KafkaCluster cluster = KafkaCluster.start(directory)) {
+      cluster.createTopic(TOPIC, 1);
       try (NumberedWriter writer =
-          NumberedWriter.start(server, TOPIC, new SplittableRandom(seed), true)) {
+          NumberedWriter.start(cluster, TOPIC, new SplittableRandom(seed), true)) {
         writer.awaitAcks(5_000);
         for (int broker = 1; broker <= KafkaCluster.BROKERS; broker++) {
-          server.stop(broker);
+          cluster.stop(broker);
           writer.awaitAcks(5_000);
-          server.restart(broker);
-          awaitWhole(server);
+          cluster.restart(broker);
+          awaitInSync(cluster);
         }
         writer.awaitAcks(5_000);
         long sent = writer.finish();
 
-        assertThat(Clients.readAll(server, TOPIC, 1, (int) sent)).hasSize((int) sent);
+        assertThat(Clients.readAll(cluster, TOPIC, 1, (int) sent)).hasSize((int) sent);
         System.out.printf(
-            "seed %d: %d records, longest wait %s%n", seed, sent, writer.longestWait());
+            "seed %d: %d records, max time between acks %s%n", seed, sent, writer.maxAckGap());
       }
     }
   }
 
-  /** Waits until all brokers run and have everything. */
-  private static void awaitWhole(KafkaCluster server) {
+  /** Waits until all brokers are running and in sync. */
+  private static void awaitInSync(KafkaCluster cluster) {
     Awaitility.await()
-        .atMost(LIMIT)
-        .until(() -> server.api().get("/health/ready?scope=node").status() == 200);
+        .atMost(TIMEOUT)
+        .until(() -> cluster.api().get("/health/ready?scope=node").status() == 200);
   }
 }

@@ -36,72 +36,74 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
-/** Deployments of more than three processes. */
+/**
+ * Tests adding and removing nodes and splitting cells, in deployments of up to six local processes.
+ */
 @Timeout(900)
-@Isolated("it measures how long something takes")
+@Isolated("timing-sensitive")
 @Tag("slow")
-class MoreNodesIT {
+class ScaleOutIT {
 
   private static final String FILLER = "x".repeat(500_000);
 
-  private static final Duration LONG = Duration.ofMinutes(3);
-  private static final Duration LOST_AFTER = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofMinutes(3);
+  private static final Duration NODE_LOST_AFTER = Duration.ofSeconds(30);
 
   @AutoClose private LocalNodes nodes;
   @TempDir private Path directory;
 
-  /** The node of each broker at the last balance. */
-  private final Map<Integer, Integer> homes = new HashMap<>();
+  /** The node assigned to each broker when the deployment was last balanced. */
+  private final Map<Integer, Integer> nodeByBroker = new HashMap<>();
 
   private ServerProcess.Command command(int id) throws IOException {
-    Path home = Files.createDirectories(directory.resolve("node-" + id));
-    return new TestServer(home)
+    Path nodeDirectory = Files.createDirectories(directory.resolve("node-" + id));
+    return new TestServer(nodeDirectory)
         .command(
             "--port",
             "0",
             "--data-dir",
-            home.resolve("data").toString(),
+            nodeDirectory.resolve("data").toString(),
             "--node-lost-after",
-            LOST_AFTER.toSeconds() + "s");
+            NODE_LOST_AFTER.toSeconds() + "s");
   }
 
   @Test
-  void fromThreeNodesToSixAndBackNothingIsLostDoubledOrOutOfOrder() throws Exception {
-    nodes = LocalNodes.start(List.of(command(1), command(2), command(3)), LONG);
+  void scalesToSixNodesAndBackWithoutLossDuplicatesOrReordering() throws Exception {
+    nodes = LocalNodes.start(List.of(command(1), command(2), command(3)), TIMEOUT);
     try (NumberedLoad load = new NumberedLoad(nodes, 9)) {
       fill(load, 9);
       awaitBalance(load, 3);
       nodes.add(command(4));
       awaitBalance(load, 4);
       nodes.add(command(5));
-      long begunNanos = System.nanoTime();
+      long startNanos = System.nanoTime();
       nodes.add(command(6));
       nodes.node(4).kill();
       nodes.restart(4);
-      awaitBalance(load, 6, begunNanos);
-      nodes.node(2).kill(); // for good, with its disk
-      begunNanos = System.nanoTime() + LOST_AFTER.toNanos();
-      awaitBalance(load, 5, begunNanos);
-      begunNanos = System.nanoTime();
+      awaitBalance(load, 6, startNanos);
+      nodes.node(2).kill(); // permanent loss of the node and its disk
+      startNanos = System.nanoTime() + NODE_LOST_AFTER.toNanos();
+      awaitBalance(load, 5, startNanos);
+      startNanos = System.nanoTime();
       for (int id : List.of(2, 1, 3)) {
-        load.ask(api -> api.post("/node/" + id + "/drain", Api.object())).expect(200);
+        load.sendWithRetries(api -> api.post("/node/" + id + "/drain", Api.object())).expect(200);
       }
       for (int id : List.of(2, 1, 3)) {
         Awaitility.await()
-            .atMost(LONG)
-            .until(() -> load.ask(api -> api.delete("/node/" + id)).status() != 409);
+            .atMost(TIMEOUT)
+            .until(() -> load.sendWithRetries(api -> api.delete("/node/" + id)).status() != 409);
         nodes.node(id).kill();
       }
-      awaitBalance(load, 3, begunNanos);
-      finish(load);
+      awaitBalance(load, 3, startNanos);
+      finishAndVerify(load);
     }
   }
 
   @Test
-  void oneCellBecomesFourOnSixNodes() throws Exception {
-    nodes = LocalNodes.start(List.of(command(1), command(2), command(3)), LONG);
+  void splitsOneCellIntoFourOnSixNodes() throws Exception {
+    nodes = LocalNodes.start(List.of(command(1), command(2), command(3)), TIMEOUT);
     try (NumberedLoad load = new NumberedLoad(nodes, 3)) {
-      long eventsEach = fill(load, 12);
+      long eventsPerPartition = fill(load, 12);
       split(load, 6);
       awaitBalance(load, 3);
       for (int id = 4; id <= 6; id++) {
@@ -110,67 +112,68 @@ class MoreNodesIT {
       awaitBalance(load, 6);
       split(load, 12);
       awaitBalance(load, 6);
-      finish(load);
-      try (Api api = new Api(nodes.node(6).url(), LONG)) {
+      finishAndVerify(load);
+      try (Api api = new Api(nodes.node(6).url(), TIMEOUT)) {
         for (int partition = 0; partition < 12; partition++) {
-          assertThat(read(api, partition)).isEqualTo(eventsEach);
+          assertThat(verifyAndCount(api, partition)).isEqualTo(eventsPerPartition);
         }
       }
     }
   }
 
-  /** Kills one node or all, at a random moment of the split. */
+  /** Kills one node or all nodes at a random point during the split. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aSplitThatIsKilledIsFinished(boolean killsAll) throws Exception {
+  void splitCompletesAfterNodesAreKilled(boolean killAll) throws Exception {
     long seed = Long.getLong("ottla.seed", System.nanoTime());
     System.out.println("seed " + seed);
     Random random = new Random(seed);
-    nodes = LocalNodes.start(List.of(command(1), command(2), command(3)), LONG);
+    nodes = LocalNodes.start(List.of(command(1), command(2), command(3)), TIMEOUT);
     try (NumberedLoad load = new NumberedLoad(nodes, 3);
-        var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+        var executor = Executors.newVirtualThreadPerTaskExecutor()) {
       awaitBalance(load, 3);
-      Future<?> splitting = threads.submit(() -> split(load, 9));
+      Future<?> splitTask = executor.submit(() -> split(load, 9));
       LoadPause.pause(Duration.ofMillis(300 + random.nextInt(1200)));
-      List<Integer> victims = killsAll ? List.of(1, 2, 3) : List.of(1 + random.nextInt(3));
+      List<Integer> victims = killAll ? List.of(1, 2, 3) : List.of(1 + random.nextInt(3));
       for (int id : victims) {
         nodes.node(id).kill();
       }
-      if (!killsAll) { // It misses the end, and its new brokers may have to be rebuilt.
+      // The node stays down past the end of the split, so its new brokers may have to be rebuilt.
+      if (!killAll) {
         LoadPause.pause(Duration.ofSeconds(70));
       }
-      for (Future<?> start :
+      for (Future<?> restart :
           victims.stream()
               .map(
                   id ->
-                      threads.submit(
+                      executor.submit(
                           () -> {
                             nodes.restart(id);
                             return id;
                           }))
               .toList()) {
-        start.get();
+        restart.get();
       }
-      splitting.get();
+      splitTask.get();
       awaitBalance(load, 3);
-      finish(load);
+      finishAndVerify(load);
     }
   }
 
-  /** The first cell is left on node 1 only, and the second one on node 2 only. */
+  /** The first cell survives only on node 1, and the second cell only on node 2. */
   @Test
-  void theLastBrokersOfAllCellsGoOnInOneServer() throws Exception {
-    nodes = LocalNodes.start(List.of(command(1), command(2), command(3)), LONG);
-    long eventsEach;
-    try (Api api = new Api(nodes.node(1).url(), LONG)) {
+  void recoversStandaloneServerFromOneSurvivingBrokerPerCell() throws Exception {
+    nodes = LocalNodes.start(List.of(command(1), command(2), command(3)), TIMEOUT);
+    long eventsPerPartition;
+    try (Api api = new Api(nodes.node(1).url(), TIMEOUT)) {
       api.post("/cluster", Api.object().put("name", "c1")).expect(201);
-      eventsEach = fill(api, 6, 6_000_000);
+      eventsPerPartition = fill(api, 6, 6_000_000);
       Awaitility.await()
-          .atMost(LONG)
+          .atMost(TIMEOUT)
           .until(
               () -> api.patch("/cluster/c1", Api.object().put("num_brokers", 6)).status() == 200);
       Awaitility.await()
-          .atMost(LONG)
+          .atMost(TIMEOUT)
           .untilAsserted(
               () ->
                   assertThat(api.get("/node").body().findValuesAsString("in_sync"))
@@ -178,8 +181,8 @@ class MoreNodesIT {
                       .containsOnly("true"));
     }
     nodes.close();
-    TestServer left = new TestServer(directory.resolve("node-1"));
-    Files.move(left.dataDirectory().resolve("c1/broker-4"), directory.resolve("lost"));
+    TestServer survivor = new TestServer(directory.resolve("node-1"));
+    Files.move(survivor.dataDirectory().resolve("c1/broker-4"), directory.resolve("lost"));
 
     for (String step :
         List.of(
@@ -187,24 +190,26 @@ class MoreNodesIT {
             "--log-directory=c1 --broker=5 --adopt=../node-2/data/c1/broker-5",
             "--cluster=c1 --all-groups --from-broker=1",
             "--cluster=c1 --all-groups --from-broker=5")) {
-      TestServer.Ended ended = left.recover(("--data-dir=data --execute " + step).split(" ", -1));
-      assertThat(ended.exitCode()).as(ended.printed()).isZero();
+      TestServer.ProcessResult result =
+          survivor.recover(("--data-dir=data --execute " + step).split(" ", -1));
+      assertThat(result.exitCode()).as(result.output()).isZero();
     }
 
-    try (ServerProcess alone = left.start();
-        Api api = new Api(alone.url(), LONG)) {
-      TestServer.awaitReady(alone, api);
+    try (ServerProcess standalone = survivor.start();
+        Api api = new Api(standalone.url(), TIMEOUT)) {
+      TestServer.awaitReady(standalone, api);
       for (int partition = 0; partition < 6; partition++) {
         api.post(
                 "/events",
                 Api.object()
                     .put("topic", "large")
                     .put("partition", partition)
-                    .put("value", eventsEach + FILLER))
+                    .put("value", eventsPerPartition + FILLER))
             .expect(201);
-        assertThat(read(api, partition)).isEqualTo(eventsEach + 1);
+        assertThat(verifyAndCount(api, partition)).isEqualTo(eventsPerPartition + 1);
       }
-      try (InputStream backup = alone.url().resolve("/cluster/c1/backup").toURL().openStream()) {
+      try (InputStream backup =
+          standalone.url().resolve("/cluster/c1/backup").toURL().openStream()) {
         api.post("/restore?topics=large&as=again", "application/x-tar", backup.readAllBytes())
             .expect(201);
       }
@@ -213,17 +218,17 @@ class MoreNodesIT {
 
   private static void split(NumberedLoad load, int brokers) {
     Awaitility.await()
-        .atMost(LONG)
+        .atMost(TIMEOUT)
         .untilAsserted(
             () ->
                 assertThat(
-                        load.ask(
+                        load.sendWithRetries(
                             api ->
                                 api.patch("/cluster/c1", Api.object().put("num_brokers", brokers))))
                     .matches(reply -> reply.status() == 200));
   }
 
-  private void finish(NumberedLoad load) throws Exception {
+  private void finishAndVerify(NumberedLoad load) throws Exception {
     for (int id = 1; id <= nodes.all().size(); id++) {
       Files.readAllLines(nodes.command(id).log()).stream()
           .filter(line -> line.contains("broker copied"))
@@ -231,7 +236,7 @@ class MoreNodesIT {
     }
     System.out.println("events: " + load.finish());
     assertThat(
-            load.ask(api -> api.get("/cluster/c1/check?topic=t"))
+            load.sendWithRetries(api -> api.get("/cluster/c1/check?topic=t"))
                 .expect(200)
                 .required("equal")
                 .asBoolean())
@@ -239,20 +244,21 @@ class MoreNodesIT {
   }
 
   /**
-   * Gives the brokers something to carry: {@code -Dottla.megabytes} in all. Returns the number of
-   * events in each partition.
+   * Writes a total of {@code -Dottla.megabytes} so that reassignments have data to copy. Returns
+   * the number of events per partition.
    */
   private long fill(NumberedLoad load, int partitions) throws Exception {
-    try (Api api = new Api(nodes.node(1).url(), LONG)) {
-      long eventsEach =
+    try (Api api = new Api(nodes.node(1).url(), TIMEOUT)) {
+      long eventsPerPartition =
           fill(api, partitions, Integer.getInteger("ottla.megabytes", 300) * 1_000_000L);
-      System.out.printf("filled, longest ack %d ms%n", load.longestAck().toMillis());
-      return eventsEach;
+      System.out.printf(
+          "topic filled, max ack latency %d ms%n", load.takeMaxAckLatency().toMillis());
+      return eventsPerPartition;
     }
   }
 
   private static long fill(Api api, int partitions, long bytes) throws Exception {
-    long eventsEach = Math.ceilDiv(bytes, partitions * FILLER.length());
+    long eventsPerPartition = Math.ceilDiv(bytes, partitions * FILLER.length());
     api.post(
             "/topic",
             Api.object()
@@ -260,16 +266,17 @@ class MoreNodesIT {
                 .put("partitions", partitions)
                 .put("compression", "none"))
         .expect(201);
-    try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      for (Future<?> one :
+    try (var executor = Executors.newVirtualThreadPerTaskExecutor()) {
+      for (Future<?> task :
           IntStream.range(0, partitions)
               .mapToObj(
-                  partition -> threads.submit(() -> fillPartition(api, partition, eventsEach)))
+                  partition ->
+                      executor.submit(() -> fillPartition(api, partition, eventsPerPartition)))
               .toList()) {
-        one.get();
+        task.get();
       }
     }
-    return eventsEach;
+    return eventsPerPartition;
   }
 
   private static Void fillPartition(Api api, int partition, long events) throws Exception {
@@ -286,69 +293,74 @@ class MoreNodesIT {
   }
 
   /**
-   * Waits until so many nodes have about as many whole brokers. Times are only printed, as this
-   * machine may be busy.
+   * Waits until all brokers are in sync and evenly distributed over the given number of nodes. The
+   * duration is printed but not asserted, because the machine may be busy.
    */
-  private void awaitBalance(NumberedLoad load, int count) throws Exception {
-    awaitBalance(load, count, System.nanoTime());
+  private void awaitBalance(NumberedLoad load, int nodeCount) throws Exception {
+    awaitBalance(load, nodeCount, System.nanoTime());
   }
 
-  private void awaitBalance(NumberedLoad load, int count, long begunNanos) throws Exception {
-    // A second request could reach a node that has not heard the size of a moved broker yet.
-    AtomicReference<JsonNode> balanced = new AtomicReference<>();
+  private void awaitBalance(NumberedLoad load, int nodeCount, long startNanos) throws Exception {
+    // Keep the response that passed the check. A second request could reach a node that has not yet
+    // received the size of a reassigned broker.
+    AtomicReference<JsonNode> balancedStatus = new AtomicReference<>();
     Awaitility.await()
-        .atMost(LONG)
+        .atMost(TIMEOUT)
         .pollInterval(Duration.ofMillis(300))
         .untilAsserted(
             () -> {
-              JsonNode all = load.ask(api -> api.get("/node")).expect(200);
-              int brokers = all.findValues("in_sync").size();
-              assertThat(all.required("moves")).isEmpty();
-              assertThat(all.findValuesAsString("in_sync")).as("%s", all).containsOnly("true");
+              JsonNode status = load.sendWithRetries(api -> api.get("/node")).expect(200);
+              int brokers = status.findValues("in_sync").size();
+              assertThat(status.required("moves")).isEmpty();
+              assertThat(status.findValuesAsString("in_sync"))
+                  .as("%s", status)
+                  .containsOnly("true");
               assertThat(
-                      all.findValues("brokers").stream()
+                      status.findValues("brokers").stream()
                           .map(JsonNode::size)
                           .filter(size -> size > 0))
-                  .as("%s", all)
-                  .hasSize(count)
+                  .as("%s", status)
+                  .hasSize(nodeCount)
                   .allMatch(
-                      size -> size <= Math.ceilDiv(brokers, count) && size >= brokers / count);
-              balanced.set(all);
+                      size ->
+                          size <= Math.ceilDiv(brokers, nodeCount) && size >= brokers / nodeCount);
+              balancedStatus.set(status);
             });
-    double seconds = (System.nanoTime() - begunNanos) / 1e9;
+    double seconds = (System.nanoTime() - startNanos) / 1e9;
     long movedBytes = 0;
-    for (JsonNode node : Objects.requireNonNull(balanced.get()).required("nodes")) {
+    for (JsonNode node : Objects.requireNonNull(balancedStatus.get()).required("nodes")) {
       int id = node.required("id").asInt();
       for (JsonNode broker : node.required("brokers")) {
-        Integer before = homes.put(broker.required("id").asInt(), id);
-        movedBytes += before == null || before == id ? 0 : broker.required("size_bytes").asLong();
+        Integer previousNode = nodeByBroker.put(broker.required("id").asInt(), id);
+        movedBytes +=
+            previousNode == null || previousNode == id ? 0 : broker.required("size_bytes").asLong();
       }
     }
     System.out.printf(
-        "%d nodes: %d MiB balanced in %.1f s, %.0f MiB/s, longest ack %d ms%n",
-        count,
+        "%d nodes: %d MiB rebalanced in %.1f s, %.0f MiB/s, max ack latency %d ms%n",
+        nodeCount,
         movedBytes >> 20,
         seconds,
         (movedBytes >> 20) / seconds,
-        load.longestAck().toMillis());
+        load.takeMaxAckLatency().toMillis());
   }
 
   @Test
-  void aTopicThatIsLargerThanAnyDiskIsWholeOnSixNodes() throws Exception {
-    // Events take three quarters of each disk. The journals and the usual reserve would need more
-    // than the rest.
+  void sixNodesStoreTopicLargerThanAnySingleDisk() throws Exception {
+    // Events fill three quarters of each disk. The rest is too small for the journals plus the
+    // default disk reserve, so the reserve is lowered.
     long diskBytes = 2L << 30;
     List<ServerProcess.Command> commands = new ArrayList<>();
     Assumptions.assumeTrue(
         new ProcessBuilder("sh", "-c", "unshare -m true").start().waitFor() == 0,
-        "small disks need root");
+        "mounting small disks requires root");
     Assumptions.assumeTrue(
         ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize()
             > 10 * diskBytes,
-        "the disks are in memory");
+        "not enough memory for the tmpfs disks");
     for (int id = 1; id <= 6; id++) {
-      ServerProcess.Command plain = command(id);
-      var mount =
+      ServerProcess.Command base = command(id);
+      var launcher =
           List.of(
               "unshare",
               "-m",
@@ -358,21 +370,21 @@ class MoreNodesIT {
               "-");
       commands.add(
           new ServerProcess.Command(
-              mount,
-              plain.classPath(),
-              plain.jvmOptions(),
-              Stream.concat(plain.arguments().stream(), Stream.of("--disk-reserve-mib", "32"))
+              launcher,
+              base.classPath(),
+              base.jvmOptions(),
+              Stream.concat(base.arguments().stream(), Stream.of("--disk-reserve-mib", "32"))
                   .toList(),
-              plain.workingDirectory(),
-              plain.log()));
+              base.workingDirectory(),
+              base.log()));
     }
-    nodes = LocalNodes.start(commands, LONG);
+    nodes = LocalNodes.start(commands, TIMEOUT);
 
-    try (Api api = new Api(nodes.node(5).url(), LONG)) {
+    try (Api api = new Api(nodes.node(5).url(), TIMEOUT)) {
       api.post("/cluster", Api.object().put("name", "c1").put("num_brokers", 6)).expect(201);
-      long eventsEach = fill(api, 6, diskBytes * 3 / 2);
+      long eventsPerPartition = fill(api, 6, diskBytes * 3 / 2);
       for (int partition = 0; partition < 6; partition++) {
-        assertThat(read(api, partition)).isEqualTo(eventsEach);
+        assertThat(verifyAndCount(api, partition)).isEqualTo(eventsPerPartition);
       }
       assertThat(api.get("/node").expect(200).findValuesAsString("in_sync"))
           .hasSize(6)
@@ -380,8 +392,12 @@ class MoreNodesIT {
     }
   }
 
-  /** Returns how many of the large events are there in their order. */
-  private static long read(Api api, int partition) throws IOException, InterruptedException {
+  /**
+   * Reads a partition of topic {@code large}, asserts that its events are in order, and returns
+   * their count.
+   */
+  private static long verifyAndCount(Api api, int partition)
+      throws IOException, InterruptedException {
     long offset = 0;
     JsonNode page;
     do {
@@ -389,8 +405,8 @@ class MoreNodesIT {
           api.get("/events?topic=large&partition=%d&offset=%d".formatted(partition, offset))
               .expect(200)
               .required("events");
-      for (JsonNode one : page) {
-        assertThat(one.required("value").asString().equals(offset + FILLER))
+      for (JsonNode event : page) {
+        assertThat(event.required("value").asString().equals(offset + FILLER))
             .as("offset %d", offset)
             .isTrue();
         offset++;

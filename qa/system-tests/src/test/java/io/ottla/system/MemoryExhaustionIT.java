@@ -23,32 +23,35 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Clients that want more of a server's heap than there is, beside a neighbour. */
+/** Tests that the server stays available when clients demand more memory than its heap holds. */
 @Tag("slow")
-class FullSharesIT {
+class MemoryExhaustionIT {
   private static final int MEBIBYTE = 1 << 20;
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @TempDir private Path directory;
 
-  private final List<Socket> hostile = new ArrayList<>();
+  private final List<Socket> floodSockets = new ArrayList<>();
   @AutoClose private ServerProcess server;
 
   @AfterEach
-  void letGo() throws IOException {
-    for (Socket socket : hostile) {
+  void closeFloodSockets() throws IOException {
+    for (Socket socket : floodSockets) {
       socket.setSoLinger(true, 0);
       socket.close();
     }
-    hostile.clear();
+    floodSockets.clear();
   }
 
-  /** Sends as much as the server takes at once, on so many connections, and reads nothing. */
-  private void send(int connections, String head, String body) throws IOException {
-    byte[] request = (head + "\r\nHost: localhost\r\n" + body).getBytes(US_ASCII);
+  /**
+   * Sends the same request concurrently on each of the given number of new connections, and never
+   * reads the responses.
+   */
+  private void flood(int connections, String requestLine, String remainder) throws IOException {
+    byte[] request = (requestLine + "\r\nHost: localhost\r\n" + remainder).getBytes(US_ASCII);
     for (int i = 0; i < connections; i++) {
       Socket socket = new Socket();
-      hostile.add(socket);
+      floodSockets.add(socket);
       socket.setReceiveBufferSize(4_096);
       socket.connect(new InetSocketAddress(server.url().getHost(), server.url().getPort()));
       Thread.startVirtualThread(
@@ -56,14 +59,14 @@ class FullSharesIT {
             try {
               socket.getOutputStream().write(request);
             } catch (IOException e) {
-              // It has been refused, or is let go.
+              // The server rejected the request, or the test closed the socket.
             }
           });
     }
   }
 
   @Test
-  void requestsAndAnswersBeyondAllMemoryLeaveANeighbourServed()
+  void servesOtherClientWhileRequestsAndResponsesExceedHeap()
       throws IOException, InterruptedException {
     server = new TestServer(directory).start();
     try (Api api = new Api(server.url())) {
@@ -71,35 +74,40 @@ class FullSharesIT {
       api.post("/topic", Api.object().put("name", "theirs").put("partitions", 1)).expect(201);
       api.post("/topic", Api.object().put("name", "ours").put("partitions", 1)).expect(201);
       publishWithLargeHeaders(api, 120);
-      long beforeBytes = ServerMemory.measure(server.pid()).heapBytes();
+      long baselineBytes = ServerMemory.measure(server.pid()).heapBytes();
 
       String events = String.join(",", Collections.nCopies(100_000, "{}"));
       String batch = "{\"topic\":\"theirs\",\"events\":[" + events + "]}";
-      send(200, "POST /events HTTP/1.1", "Content-Length: " + batch.length() + "\r\n\r\n" + batch);
+      flood(200, "POST /events HTTP/1.1", "Content-Length: " + batch.length() + "\r\n\r\n" + batch);
       String headers =
           IntStream.range(0, 4_000)
               .mapToObj(i -> Integer.toHexString(i) + ":\r\n")
               .collect(Collectors.joining());
-      send(400, "GET /health/live HTTP/1.1", headers);
-      String all = "/events?topic=theirs&partition=0&offset=0&max_events=100000&max_bytes=16777216";
-      send(60, "GET " + all + " HTTP/1.1", "\r\n");
+      flood(400, "GET /health/live HTTP/1.1", headers);
+      String readAllPath =
+          "/events?topic=theirs&partition=0&offset=0&max_events=100000&max_bytes=16777216";
+      flood(60, "GET " + readAllPath + " HTTP/1.1", "\r\n");
 
       for (int i = 0; i < 100; i++) {
         api.post("/events", Api.object().put("topic", "ours").put("value", i)).expect(201);
       }
       assertThat(api.get("/events?topic=ours&partition=0&offset=0").expect(200).path("events"))
           .hasSize(100);
-      assertThat(api.get(all).expect(200).path("events").size()).isPositive();
+      assertThat(api.get(readAllPath).expect(200).path("events").size()).isPositive();
 
-      letGo();
+      closeFloodSockets();
       Awaitility.await()
-          .atMost(PATIENCE)
+          .atMost(TIMEOUT)
           .until(
-              () -> ServerMemory.measure(server.pid()).heapBytes() < beforeBytes + 48L * MEBIBYTE);
+              () ->
+                  ServerMemory.measure(server.pid()).heapBytes() < baselineBytes + 48L * MEBIBYTE);
     }
   }
 
-  /** Each takes a thousand times more as text than in the file. */
+  /**
+   * Publishes highly compressible events, each about a thousand times larger in a response than on
+   * disk.
+   */
   private static void publishWithLargeHeaders(Api api, int events)
       throws IOException, InterruptedException {
     var event = Api.object().put("topic", "theirs").put("value", 1);
@@ -110,34 +118,35 @@ class FullSharesIT {
   }
 
   @Test
-  void asManyPartitionsAsThereMayBeOutliveARestart() throws IOException, InterruptedException {
+  void restartsWithMaximumPartitionCount() throws IOException, InterruptedException {
     List<String> smallHeap = List.of("-Xmx192m");
     server = new TestServer(directory).start(List.of(), smallHeap);
-    int topics = 0;
+    int topicCount = 0;
     try (Api api = new Api(server.url())) {
       api.post("/cluster", Api.object().put("name", "c1")).expect(201);
-      Api.Reply reply = create(api, topics);
-      while (reply.status() == 201 && topics < 50) {
-        topics++;
-        reply = create(api, topics);
+      Api.Reply reply = createTopic(api, topicCount);
+      while (reply.status() == 201 && topicCount < 50) {
+        topicCount++;
+        reply = createTopic(api, topicCount);
       }
       assertThat(reply.status()).isEqualTo(429);
       assertThat(reply.body().path("code").stringValue()).isEqualTo("too_many_partitions");
     }
-    assertThat(topics).isBetween(3, 20);
+    assertThat(topicCount).isBetween(3, 20);
 
     server.kill();
     server = new TestServer(directory).start(List.of(), smallHeap);
     try (Api api = new Api(server.url())) {
       TestServer.awaitReady(server, api);
       assertThat(api.get("/topic").expect(200).path("topics").size())
-          .isGreaterThanOrEqualTo(topics);
+          .isGreaterThanOrEqualTo(topicCount);
       assertThat(api.get("/cluster/c1").status()).isEqualTo(200);
       api.post("/events", Api.object().put("topic", "t0").put("value", 1)).expect(201);
     }
   }
 
-  private static Api.Reply create(Api api, int number) throws IOException, InterruptedException {
+  private static Api.Reply createTopic(Api api, int number)
+      throws IOException, InterruptedException {
     return api.post("/topic", Api.object().put("name", "t" + number).put("partitions", 200));
   }
 }

@@ -35,16 +35,21 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ArrayNode;
 
 /**
- * The answers of a new server to all examples of {@code /openapi.yaml}, with their headers. A value
- * that differs between two runs stands in angle brackets, such as {@code <uuid>}.
+ * Sends every example request in {@code /openapi.yaml} to a fresh server and compares the
+ * responses, including headers, with a golden file. Values that vary between runs are replaced by
+ * placeholders such as {@code <uuid>}.
  *
- * <p>Most examples meet a cluster of one broker, where no replica lags and no leader moves.
+ * <p>Most examples run against a single-broker cluster, which rules out replica lag and leader
+ * changes.
  */
-class ExampleAnswersIT {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+class ExampleResponsesIT {
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-  /** These come last and in this order, as each takes something away from the others. */
-  private static final List<String> LAST =
+  /**
+   * Operations that run last and in this order, because each deletes something that earlier ones
+   * need.
+   */
+  private static final List<String> DESTRUCTIVE_OPERATIONS =
       List.of(
           "revokeToken",
           "deleteQueue",
@@ -55,12 +60,15 @@ class ExampleAnswersIT {
           "deleteTopic",
           "deleteCluster");
 
-  /** These need three brokers. */
-  private static final List<String> OF_THREE =
+  /** Operations that need a cluster with three brokers. */
+  private static final List<String> THREE_BROKER_OPERATIONS =
       List.of("createCluster", "stopBroker", "startBroker");
 
-  /** Of these only the head counts. Their bodies are files, or have golden files of their own. */
-  private static final Set<String> HEAD_ONLY =
+  /**
+   * Operations whose response bodies are not compared, because they are files or have their own
+   * golden files.
+   */
+  private static final Set<String> HEADERS_ONLY_OPERATIONS =
       Set.of(
           "backUpCluster",
           "getMetrics",
@@ -71,10 +79,11 @@ class ExampleAnswersIT {
           "getConsoleFile",
           "getIcon");
 
-  /** These headers frame or date an answer. */
-  private static final Set<String> FRAMING = Set.of("content-length", "transfer-encoding", "date");
+  /** The framing and date headers, which are left out of the golden file. */
+  private static final Set<String> IGNORED_HEADERS =
+      Set.of("content-length", "transfer-encoding", "date");
 
-  /** The values that differ between two runs. */
+  /** Replacements for values that vary between runs. */
   private static final List<Mask> MASKS =
       List.of(
           new Mask("[0-9]+(?=,\"in_sync\")", "<bytes>"),
@@ -90,7 +99,7 @@ class ExampleAnswersIT {
           new Mask("(?<=\"lease\":)\".*]", "<a lease, and events of any partition>"),
           new Mask("(?<=W/\")[\\w-]+", "<checksum>"));
 
-  private record Mask(String pattern, String name) {}
+  private record Mask(String pattern, String placeholder) {}
 
   private final Golden golden = Golden.named("responses");
 
@@ -104,57 +113,62 @@ class ExampleAnswersIT {
   private String token;
 
   @Test
-  void everyExampleIsAnsweredAsBefore() throws Exception {
-    start();
+  void exampleResponsesMatchGoldenFile() throws Exception {
+    startServer();
     ApiDescription api = ApiDescription.parse(send(request("/openapi.yaml")).body());
-    RequestGenerator maker = new RequestGenerator(api, Set.of());
+    RequestGenerator generator = new RequestGenerator(api, Set.of());
 
-    ApiRequest cluster = maker.examples(api.operation("createCluster")).getFirst();
-    ask(List.of(cluster.with(Location.BODY, "num_brokers", "1")));
+    ApiRequest cluster = generator.examples(api.operation("createCluster")).getFirst();
+    recordResponses(List.of(cluster.with(Location.BODY, "num_brokers", "1")));
     for (Operation operation :
-        api.operations().stream().sorted(comparingInt(each -> LAST.indexOf(each.id()))).toList()) {
-      if (!OF_THREE.contains(operation.id())) {
-        ask(maker.examples(operation));
+        api.operations().stream()
+            .sorted(comparingInt(op -> DESTRUCTIVE_OPERATIONS.indexOf(op.id())))
+            .toList()) {
+      if (!THREE_BROKER_OPERATIONS.contains(operation.id())) {
+        recordResponses(generator.examples(operation));
       }
     }
-    for (String id : OF_THREE) {
-      ask(maker.examples(api.operation(id)));
+    for (String id : THREE_BROKER_OPERATIONS) {
+      recordResponses(generator.examples(api.operation(id)));
     }
 
     golden.verify();
   }
 
-  private void ask(List<ApiRequest> examples) throws IOException, InterruptedException {
-    for (ApiRequest given : examples) {
-      ApiRequest example = withoutPort(given);
-      String answer = shown(example.operation(), wholeAnswerTo(example));
+  private void recordResponses(List<ApiRequest> examples) throws IOException, InterruptedException {
+    for (ApiRequest original : examples) {
+      ApiRequest example = withoutKafkaPort(original);
+      String response = format(example.operation(), sendUntilComplete(example));
       for (Mask mask : MASKS) {
-        answer = answer.replaceAll(mask.pattern(), mask.name());
+        response = response.replaceAll(mask.pattern(), mask.placeholder());
       }
-      golden.add(example.toString().strip(), answer);
+      golden.add(example.toString().strip(), response);
     }
   }
 
-  /** The port of an example may be taken on this machine. */
-  private static ApiRequest withoutPort(ApiRequest example) {
+  /** Clears the example's Kafka port, which may already be in use on this machine. */
+  private static ApiRequest withoutKafkaPort(ApiRequest example) {
     return example.operation().id().equals("updateCluster")
         ? example.with(Location.BODY, "kafka_port", "null")
         : example;
   }
 
-  /** A search answers after a second with what it has found so far. Only a whole answer counts. */
-  private HttpResponse<String> wholeAnswerTo(ApiRequest example)
+  /**
+   * Sends the request. A search returns partial results after one second, so it is retried until
+   * the result is complete.
+   */
+  private HttpResponse<String> sendUntilComplete(ApiRequest example)
       throws IOException, InterruptedException {
     return isSearch(example.operation())
         ? await()
-            .atMost(PATIENCE)
-            .until(() -> send(example), answer -> !answer.body().contains("\"cursor\""))
+            .atMost(TIMEOUT)
+            .until(() -> send(example), response -> !response.body().contains("\"cursor\""))
         : send(example);
   }
 
-  private void start() throws Exception {
-    Path file = directory.resolve("tokens.json");
-    Tokens tokens = new Tokens(new TokenFile(new SystemDisk(), file), InstantSource.system());
+  private void startServer() throws Exception {
+    Path tokenFile = directory.resolve("tokens.json");
+    Tokens tokens = new Tokens(new TokenFile(new SystemDisk(), tokenFile), InstantSource.system());
     token = tokens.create("admin", Permissions.ALL, Optional.empty()).secret().reveal();
     TestServer fixture = new TestServer(directory);
     String data = fixture.dataDirectory().toString();
@@ -166,10 +180,10 @@ class ExampleAnswersIT {
                 "--data-dir",
                 data,
                 "--tokens",
-                file.toString(),
+                tokenFile.toString(),
                 "--kafka-port",
                 "off"),
-            PATIENCE);
+            TIMEOUT);
   }
 
   private HttpResponse<String> send(ApiRequest example) throws IOException, InterruptedException {
@@ -189,23 +203,24 @@ class ExampleAnswersIT {
 
   private HttpRequest.Builder request(String target) {
     return HttpRequest.newBuilder(server.url().resolve(target))
-        .timeout(PATIENCE)
+        .timeout(TIMEOUT)
         .header("Authorization", "Bearer " + token);
   }
 
-  private static String shown(Operation operation, HttpResponse<String> answer) {
-    StringBuilder text = new StringBuilder().append(answer.statusCode()).append('\n');
-    answer
+  private static String format(Operation operation, HttpResponse<String> response) {
+    StringBuilder text = new StringBuilder().append(response.statusCode()).append('\n');
+    response
         .headers()
         .map()
         .forEach(
             (name, values) -> {
-              if (!FRAMING.contains(name)) {
+              if (!IGNORED_HEADERS.contains(name)) {
                 values.forEach(value -> text.append(name).append(": ").append(value).append('\n'));
               }
             });
-    if (!HEAD_ONLY.contains(operation.id())) {
-      text.append('\n').append(isSearch(operation) ? byPartition(answer.body()) : answer.body());
+    if (!HEADERS_ONLY_OPERATIONS.contains(operation.id())) {
+      text.append('\n')
+          .append(isSearch(operation) ? sortByPartition(response.body()) : response.body());
     }
     return text.toString();
   }
@@ -215,14 +230,15 @@ class ExampleAnswersIT {
   }
 
   /**
-   * Found events come by their times, and the events of one publish may differ by a millisecond.
+   * Sorts search results by partition. The server orders them by timestamp, which is not
+   * deterministic: the events of one publish request may differ by a millisecond.
    */
-  private static String byPartition(String found) {
-    JsonNode answer = Api.parse(found);
-    ArrayNode events = answer.withArrayProperty("events");
+  private static String sortByPartition(String body) {
+    JsonNode response = Api.parse(body);
+    ArrayNode events = response.withArrayProperty("events");
     var sorted =
         events.valueStream().sorted(comparingInt(event -> event.get("partition").asInt())).toList();
     events.removeAll().addAll(sorted);
-    return answer.toString();
+    return response.toString();
   }
 }

@@ -7,19 +7,21 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 
-/** A client that goes away in the middle of an answer. */
-final class CutConnection {
+/** An HTTP client that disconnects in the middle of a response. */
+final class DisconnectingClient {
   private static final int TIMEOUT_MILLIS = 20_000;
 
-  private CutConnection() {}
+  private DisconnectingClient() {}
 
   /**
-   * Sends a GET, reads up to so many bytes of the answer, head included, and closes; what was read.
+   * Sends a GET request, reads the start of the response and closes the connection.
    *
-   * @param abruptly whether to reset the connection, so that the server cannot write on
+   * @param limitBytes the maximum number of bytes to read, including the status line and headers
+   * @param reset whether to close with a TCP reset, so that further writes by the server fail
+   * @return the bytes read
    */
   static byte[] get(
-      URI server, String path, Map<String, String> headers, int limitBytes, boolean abruptly)
+      URI server, String path, Map<String, String> headers, int limitBytes, boolean reset)
       throws IOException {
     StringBuilder request =
         new StringBuilder("GET " + path + " HTTP/1.1\r\nHost: " + server.getAuthority() + "\r\n");
@@ -27,7 +29,7 @@ final class CutConnection {
     request.append("Connection: close\r\n\r\n");
     try (Socket socket = new Socket()) {
       socket.setSoTimeout(TIMEOUT_MILLIS);
-      if (abruptly) {
+      if (reset) {
         socket.setSoLinger(true, 0);
       }
       socket.connect(new InetSocketAddress(server.getHost(), server.getPort()), TIMEOUT_MILLIS);

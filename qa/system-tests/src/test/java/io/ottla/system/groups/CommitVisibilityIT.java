@@ -22,12 +22,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
 
-/** Commits show in the SQL view of every broker, and as plain JSON in the offsets' topic. */
-class CatalogFollowsIT {
+/**
+ * Tests that committed offsets appear in the SQLite catalog of every broker, and as plain JSON in
+ * {@code __consumer_offsets}.
+ */
+class CommitVisibilityIT {
   private static final String TOPIC = "catalogued";
   private static final String GROUP = "cataloguers";
-  private static final Duration PATIENCE = Duration.ofSeconds(10);
-  private static final String COMMITS =
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
+  private static final String COMMITS_QUERY =
       "SELECT c.partition_number, c.\"offset\" FROM offset_commitments c"
           + " JOIN consumer_groups g ON g.id = c.consumer_group_id"
           + " JOIN topics t ON t.id = c.topic_id"
@@ -45,7 +48,7 @@ class CatalogFollowsIT {
   }
 
   @Test
-  void theCatalogsOfAllBrokersShowTheCommits() throws IOException, InterruptedException {
+  void catalogOfEveryBrokerContainsCommittedOffsets() throws IOException, InterruptedException {
     assumeThat(hasSqlite()).as("sqlite3 is not on the PATH").isTrue();
 
     for (int round = 0; round < 3; round++) {
@@ -53,34 +56,35 @@ class CatalogFollowsIT {
 
       for (int broker = 1; broker <= 3; broker++) {
         Path catalog = SERVER.dataDirectory().resolve("c1/broker-" + broker + "/catalog.db");
-        await().untilAsserted(() -> assertThat(commitsIn(catalog)).isEqualTo(committed));
+        await().untilAsserted(() -> assertThat(queryCommits(catalog)).isEqualTo(committed));
       }
     }
   }
 
   @Test
-  void theOffsetsTopicHoldsTheCommitsAsPlainJson() throws IOException, InterruptedException {
+  void offsetsTopicStoresCommitsAsPlainJson() throws IOException, InterruptedException {
     for (int round = 0; round < 3; round++) {
       Map<Integer, Long> committed = pollAndCommit();
 
-      assertThat(lastCommits(offsetsPartition())).isEqualTo(committed);
+      assertThat(replayCommits(offsetsPartition())).isEqualTo(committed);
     }
   }
 
   private static ConditionFactory await() {
-    return Awaitility.await().atMost(PATIENCE).pollInterval(Duration.ofMillis(50));
+    return Awaitility.await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(50));
   }
 
-  /** As {@code GET /offset} says afterwards. */
+  /** Polls and commits, then returns the committed offsets reported by {@code GET /offset}. */
   private static Map<Integer, Long> pollAndCommit() throws IOException, InterruptedException {
     JsonNode poll =
         api.get("/events?topic=" + TOPIC + "&group=" + GROUP + "&max_events=70&auto_commit=false")
             .expect(200);
-    long consumer = poll.required("consumer_id").asLong();
-    api.post("/offset", Api.object().put("consumer_id", consumer)).expect(200);
+    long consumerId = poll.required("consumer_id").asLong();
+    api.post("/offset", Api.object().put("consumer_id", consumerId)).expect(200);
     JsonNode offsets = api.get("/offset?group=" + GROUP + "&topic=" + TOPIC).expect(200);
-    api.delete("/consumer/" + consumer).expect(204);
-    Map<Integer, Long> committed = GroupMember.offsets(offsets.required("partitions"), "committed");
+    api.delete("/consumer/" + consumerId).expect(204);
+    Map<Integer, Long> committed =
+        GroupMember.parseOffsets(offsets.required("partitions"), "committed");
     assertThat(committed).isNotEmpty();
     return committed;
   }
@@ -89,34 +93,37 @@ class CatalogFollowsIT {
     return api.get("/group/" + GROUP).expect(200).required("offsets_partition").asInt();
   }
 
-  /** The newest record of each key, by the partition that the key names. */
-  private static Map<Integer, Long> lastCommits(int partition)
+  /**
+   * Replays a partition of {@code __consumer_offsets} and returns the latest committed offset for
+   * each partition of the test topic.
+   */
+  private static Map<Integer, Long> replayCommits(int partition)
       throws IOException, InterruptedException {
     Map<Integer, Long> commits = new TreeMap<>();
     String path =
         "/events?topic=__consumer_offsets&partition=" + partition + "&max_events=100000&offset=";
     long offset = 0;
     while (true) {
-      JsonNode answer = api.get(path + offset).expect(200);
-      for (JsonNode event : answer.required("events")) {
-        takeCommit(event, commits);
+      JsonNode response = api.get(path + offset).expect(200);
+      for (JsonNode event : response.required("events")) {
+        applyCommitRecord(event, commits);
       }
-      if (answer.required("next_offset").asLong() == offset) {
+      if (response.required("next_offset").asLong() == offset) {
         return commits;
       }
-      offset = answer.required("next_offset").asLong();
+      offset = response.required("next_offset").asLong();
     }
   }
 
-  private static void takeCommit(JsonNode event, Map<Integer, Long> commits) {
+  private static void applyCommitRecord(JsonNode event, Map<Integer, Long> commits) {
     JsonNode key = Api.parse(event.required("key").asString());
-    boolean ours =
+    boolean matches =
         key.required("type").asString().equals("offset")
             && key.required("group").asString().equals(GROUP)
             && key.required("topic").asString().equals(TOPIC);
-    if (ours && event.required("value").isNull()) {
+    if (matches && event.required("value").isNull()) {
       commits.remove(key.required("partition").asInt());
-    } else if (ours) {
+    } else if (matches) {
       commits.put(
           key.required("partition").asInt(), event.required("value").required("offset").asLong());
     }
@@ -130,11 +137,11 @@ class CatalogFollowsIT {
     }
   }
 
-  private static Map<Integer, Long> commitsIn(Path catalog)
+  private static Map<Integer, Long> queryCommits(Path catalog)
       throws IOException, InterruptedException {
     Process sqlite =
         new ProcessBuilder(
-                "sqlite3", "-readonly", "-cmd", ".timeout 5000", catalog.toString(), COMMITS)
+                "sqlite3", "-readonly", "-cmd", ".timeout 5000", catalog.toString(), COMMITS_QUERY)
             .redirectError(ProcessBuilder.Redirect.INHERIT)
             .start();
     String rows = new String(sqlite.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
@@ -143,9 +150,10 @@ class CatalogFollowsIT {
     rows.lines()
         .forEach(
             row -> {
-              int bar = row.indexOf('|');
+              int separator = row.indexOf('|');
               commits.put(
-                  Integer.valueOf(row.substring(0, bar)), Long.valueOf(row.substring(bar + 1)));
+                  Integer.valueOf(row.substring(0, separator)),
+                  Long.valueOf(row.substring(separator + 1)));
             });
     return commits;
   }

@@ -8,10 +8,10 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 
-/** The browser of all tests, with the driver that steers it. One owner at a time. */
-record Browsers(Playwright playwright, Browser browser) implements AutoCloseable {
-  /** Starts the browser that is on the machine; none is downloaded. */
-  static Browsers start() {
+/** The browser shared by all tests, and its Playwright driver. Not thread-safe. */
+record SharedBrowser(Playwright playwright, Browser browser) implements AutoCloseable {
+  /** Starts the locally installed Chromium or Chrome. Never downloads a browser. */
+  static SharedBrowser start() {
     Playwright playwright =
         Playwright.create(
             new Playwright.CreateOptions().setEnv(Map.of("PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1")));
@@ -25,7 +25,7 @@ record Browsers(Playwright playwright, Browser browser) implements AutoCloseable
                 new LaunchOptions()
                     .setExecutablePath(chromium)
                     .setArgs(List.of("--no-sandbox", "--disable-gpu")));
-    return new Browsers(playwright, browser);
+    return new SharedBrowser(playwright, browser);
   }
 
   @Override

@@ -1,0 +1,203 @@
+package io.ottla.browser;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.microsoft.playwright.Browser;
+import com.microsoft.playwright.BrowserContext;
+import com.microsoft.playwright.Locator;
+import com.microsoft.playwright.Page;
+import com.microsoft.playwright.assertions.PlaywrightAssertions;
+import com.microsoft.playwright.options.AriaRole;
+import io.ottla.testkit.Api;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.extension.AfterAllCallback;
+import org.junit.jupiter.api.extension.AfterEachCallback;
+import org.junit.jupiter.api.extension.BeforeAllCallback;
+import org.junit.jupiter.api.extension.BeforeEachCallback;
+import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
+import org.junit.jupiter.api.extension.ExtensionContext.Store;
+
+/**
+ * A JUnit extension that opens the web console in a browser. Register it as a static field with
+ * {@code @RegisterExtension}; all tests of the class use the same page. Not thread-safe.
+ *
+ * <p>A test fails on any browser error or warning, including script errors, Content Security Policy
+ * violations and requests to other servers. Failed requests count as errors unless the test calls
+ * {@link #allowFailedRequests}.
+ */
+final class ConsoleExtension
+    implements BeforeAllCallback, BeforeEachCallback, AfterEachCallback, AfterAllCallback {
+  /** The maximum wait for a view to show the expected content, allowing for a loaded machine. */
+  private static final double ASSERTION_TIMEOUT_MS = 20_000;
+
+  /**
+   * The browser's time zone, chosen to differ from UTC and from that of a typical build machine.
+   */
+  private static final String TIME_ZONE = "Asia/Kolkata";
+
+  private static final Namespace NAMESPACE = Namespace.create(ConsoleExtension.class);
+
+  private final Supplier<ConsoleServer> serverFactory;
+  private final boolean isServerShared;
+  private final List<String> browserErrors = new ArrayList<>();
+  private boolean failedRequestsAllowed;
+  private ConsoleServer server;
+  private Api api;
+  private BrowserContext browserContext;
+  private Page page;
+
+  private ConsoleExtension(Supplier<ConsoleServer> serverFactory, boolean isServerShared) {
+    this.serverFactory = serverFactory;
+    this.isServerShared = isServerShared;
+  }
+
+  /**
+   * Returns a console for the server that is shared between test classes, with cluster {@code c1}
+   * and topic {@code quakes}. Each test must use its own topics and groups, and leave all brokers
+   * running.
+   */
+  static ConsoleExtension ofSharedServer() {
+    return new ConsoleExtension(ConsoleServer::startWithQuakes, true);
+  }
+
+  /**
+   * Returns a console for a dedicated server, which is stopped after the last test of the class.
+   */
+  static ConsoleExtension of(Supplier<ConsoleServer> serverFactory) {
+    return new ConsoleExtension(serverFactory, false);
+  }
+
+  @Override
+  public void beforeAll(ExtensionContext testContext) {
+    PlaywrightAssertions.setDefaultAssertionTimeout(ASSERTION_TIMEOUT_MS);
+    Store store = testContext.getRoot().getStore(NAMESPACE);
+    Browser browser =
+        store
+            .computeIfAbsent(SharedBrowser.class, _ -> SharedBrowser.start(), SharedBrowser.class)
+            .browser();
+    server =
+        isServerShared
+            ? store.computeIfAbsent(
+                ConsoleServer.class, _ -> serverFactory.get(), ConsoleServer.class)
+            : serverFactory.get();
+    api = new Api(server.url());
+    browserContext =
+        browser.newContext(
+            new Browser.NewContextOptions()
+                .setPermissions(List.of("clipboard-read", "clipboard-write"))
+                .setTimezoneId(TIME_ZONE)
+                .setViewportSize(1400, 900));
+    browserContext.onConsoleMessage(message -> onConsoleMessage(message.type(), message.text()));
+    browserContext.onWebError(error -> browserErrors.add(error.error()));
+    browserContext.onRequest(
+        request -> {
+          if (request.url().startsWith("http") && !request.url().startsWith(server.url() + "")) {
+            browserErrors.add("request to another server: " + request.url());
+          }
+        });
+    page = browserContext.newPage();
+    page.navigate(server.url().toString());
+  }
+
+  private void onConsoleMessage(String type, String text) {
+    boolean isFailedRequest = text.startsWith("Failed to load resource:");
+    if ((type.equals("error") || type.equals("warning"))
+        && !(isFailedRequest && failedRequestsAllowed)) {
+      browserErrors.add(text);
+    }
+  }
+
+  @Override
+  public void beforeEach(ExtensionContext testContext) {
+    browserErrors.clear();
+    failedRequestsAllowed = false;
+  }
+
+  /**
+   * Saves a screenshot if the test failed, and otherwise asserts that the browser reported no
+   * errors.
+   */
+  @Override
+  public void afterEach(ExtensionContext testContext) {
+    if (testContext.getExecutionException().isPresent()) {
+      String name =
+          testContext.getRequiredTestClass().getSimpleName() + "." + testContext.getDisplayName();
+      page.screenshot(
+          new Page.ScreenshotOptions().setPath(Path.of("target", "failed", name + ".png")));
+    } else {
+      assertThat(browserErrors).isEmpty();
+    }
+  }
+
+  @Override
+  public void afterAll(ExtensionContext testContext) {
+    browserContext.close();
+    api.close();
+    if (!isServerShared) {
+      server.close();
+    }
+  }
+
+  /** Ignores failed HTTP requests, which the browser logs as errors, for the current test. */
+  void allowFailedRequests() {
+    failedRequestsAllowed = true;
+  }
+
+  /** Returns an HTTP client that calls the server directly, bypassing the browser. */
+  Api api() {
+    return api;
+  }
+
+  ConsoleServer server() {
+    return server;
+  }
+
+  Page page() {
+    return page;
+  }
+
+  /** Navigates to a view by its route, such as {@code topic/c1/orders}. */
+  void open(String view) {
+    page.navigate(server.url().resolve("/#/" + view).toString());
+  }
+
+  void click(String button) {
+    button(button).click();
+  }
+
+  Locator button(String name) {
+    return page.getByRole(
+        AriaRole.BUTTON, new Page.GetByRoleOptions().setName(name).setExact(true));
+  }
+
+  Locator link(String name) {
+    return page.getByRole(AriaRole.LINK, new Page.GetByRoleOptions().setName(name).setExact(true));
+  }
+
+  Locator field(String label) {
+    return page.getByLabel(label, new Page.GetByLabelOptions().setExact(true));
+  }
+
+  Locator text(String text) {
+    return page.getByText(text);
+  }
+
+  /** Locates the value of a summary statistic at the top of a view. */
+  Locator stat(String name) {
+    return page.locator(".stats dt:text-is('" + name + "') + dd");
+  }
+
+  Locator dialog() {
+    return page.getByRole(AriaRole.DIALOG);
+  }
+
+  /** Locates the body rows of a table. */
+  Locator rows(String table) {
+    return page.getByRole(AriaRole.TABLE, new Page.GetByRoleOptions().setName(table))
+        .locator("tbody tr:not(.space)");
+  }
+}
