@@ -25,7 +25,7 @@ class ManualCoverageTest {
           entry("docs/clients.md", "clients/test/pages.test.mjs"),
           entry(
               "docs/configuration.md",
-              "server/src/test/java/io/ottla/server/config/ConfigurationPageTest.java"),
+              "server/src/test/java/io/ottla/server/config/ConfigurationDocsTest.java"),
           entry(
               "docs/from-kafka.md",
               "qa/system-tests/src/test/java/io/ottla/compatibility/FromKafkaPageIT.java"),

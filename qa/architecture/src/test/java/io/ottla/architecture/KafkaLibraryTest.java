@@ -24,7 +24,7 @@ class KafkaLibraryTest {
    * run and a benchmark.
    */
   private static final List<String> EXEMPT_FILES =
-      List.of("Records.java", "KafkaLoad.java", "SpreadLoad.java");
+      List.of("Records.java", "KafkaLoad.java", "MultiNodeLoad.java");
 
   private final SourceTree tree = SourceTree.read();
 

@@ -126,7 +126,7 @@ final class PlacementController {
     for (BrokerName name : view.brokers()) {
       BrokerAssignment assignment = topology.assignment(name);
       Optional<NodeStatus> status = Optional.ofNullable(statuses.get(assignment.node()));
-      Optional<ObservedBroker> reported =
+      Optional<ObservedBroker> replica =
           name.cluster().equals(BrokerName.VOTERS)
               ? status.map(
                   reported ->
@@ -139,7 +139,7 @@ final class PlacementController {
               : status
                   .flatMap(reported -> reported.brokers().broker(name, assignment))
                   .map(reported -> new ObservedBroker(reported.isInSync(), reported.sizeBytes()));
-      brokers.put(name, reported.orElse(new ObservedBroker(false, 0)));
+      brokers.put(name, replica.orElse(new ObservedBroker(false, 0)));
     }
     return new Placement(topology, observedNodes, brokers);
   }

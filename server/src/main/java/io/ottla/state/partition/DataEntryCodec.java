@@ -56,7 +56,7 @@ import java.util.UUID;
  *  4 drop             none
  *  5 trim             long newStartOffset
  *  6 compact          long firstBaseOffset | long nextOffset | byte Kafka compression id
- *                     | KeptOffsets
+ *                     | RetainedOffsets
  *  9 restore          long firstOffset | config | topic name (UTF-8)
  * 10 append at        long baseOffset | batch
  * 12 restore ids      int maxIds | IdWindow.Snapshot

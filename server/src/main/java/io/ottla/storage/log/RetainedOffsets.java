@@ -84,7 +84,7 @@ public final class RetainedOffsets {
 
   @Override
   public String toString() {
-    return "KeptOffsets[bytes=" + runs.remaining() + "]";
+    return "RetainedOffsets[bytes=" + runs.remaining() + "]";
   }
 
   /** Looks up ascending offsets in a single pass over the runs. Not thread-safe. */
