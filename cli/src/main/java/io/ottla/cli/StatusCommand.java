@@ -72,7 +72,7 @@ public final class StatusCommand extends AdminCommand {
     readiness.warnings().forEach(console()::printLine);
     if (!clusters.isEmpty()) {
       console().printLine("");
-      Table table = new Table("CLUSTER", "BROKER", "STATE", "LEADS", "TOPICS", "WITHOUT LEADER");
+      Table table = new Table("CLUSTER", "BROKER", "STATE", "LEADERS", "TOPICS", "WITHOUT LEADER");
       clusters.forEach(cluster -> addBrokerRows(table, cluster));
       table.print(console());
     }

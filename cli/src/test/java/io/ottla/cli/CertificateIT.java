@@ -55,7 +55,7 @@ class CertificateIT {
           CliProcess.withoutServer(directory)
               .run("certs", "--dir", certDirectory, "--client", name);
       assertThat(result.exitCode()).isEqualTo(2);
-      assertThat(result.err()).contains("not a name for a certificate: " + name);
+      assertThat(result.err()).contains("invalid certificate name: " + name);
     }
     assertThat(certFile("ca-key.pem")).hasContent(caKey);
   }

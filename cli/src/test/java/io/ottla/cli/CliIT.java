@@ -92,10 +92,11 @@ class CliIT {
     try (var backupFiles = Files.list(backups)) {
       assertThat(backupFiles).containsExactly(Path.of(file));
     }
-    assertThat(verifyIntact.lines().getFirst()).startsWith("whole: cluster c1 at ");
+    assertThat(verifyIntact.lines().getFirst()).startsWith("intact: cluster c1 at ");
     assertThat(verifyCorrupt.exitCode()).isEqualTo(1);
     assertThat(verifyCorrupt.err()).contains("the backup is damaged in topics/1-saved/");
-    assertThat(cli.run("restore", file).err()).contains("cluster c1 has a topic saved already");
+    assertThat(cli.run("restore", file).err())
+        .contains("cluster c1 already has a topic named saved");
     Path emptyInput = Files.writeString(directory.resolve("no-input"), "");
     long count = Files.readAllLines(earthquakes).size();
     Result consumed =

@@ -14,7 +14,7 @@ class ClusterCommandsTest {
   private static final String CLUSTER =
       """
       {"cluster_id":"id1","name":"c1","num_brokers":2,"replication_factor":2,\
-      "durability":"survives a crash of the process, not the loss of the disk",\
+      "durability":"survives a process crash, but not the loss of the disk",\
       "log_directory":"logs/c1","partitions":3,"retention_policies":0.5,\
       "brokers":[{"id":1,"host":"h","port":1,"state":"running","directory":"c1/broker-1"},\
       {"id":2,"host":"h","port":1,"state":"stopped","directory":"c1/broker-2"}],\
@@ -60,7 +60,7 @@ class ClusterCommandsTest {
             """
             CLUSTER  BROKERS  REPLICAS  RETENTION  DIRECTORY  KAFKA
             c1             2         2  30 min     logs/c1    127.0.0.1:9092
-            c1 survives a crash of the process, not the loss of the disk
+            c1 survives a process crash, but not the loss of the disk
             """);
   }
 
@@ -95,9 +95,9 @@ class ClusterCommandsTest {
     assertThat(result.out())
         .contains(
             """
-            BROKER  STATE    LEADS  DIRECTORY
-                 1  running      1  c1/broker-1
-                 2  stopped      0  c1/broker-2
+            BROKER  STATE    LEADERS  DIRECTORY
+                 1  running        1  c1/broker-1
+                 2  stopped        0  c1/broker-2
 
             TOPIC  PARTITIONS  EVENTS  WITHOUT LEADER
             liked           2      15               1
@@ -112,7 +112,7 @@ class ClusterCommandsTest {
 
     Result result = shell.run("cluster", "delete", "c1");
 
-    assertThat(result).isEqualTo(new Result(0, "", "deleted the cluster c1\n"));
+    assertThat(result).isEqualTo(new Result(0, "", "deleted cluster c1\n"));
   }
 
   @Test
@@ -151,9 +151,9 @@ class ClusterCommandsTest {
             """
             not ready: c1: no "leader"
 
-            CLUSTER  BROKER  STATE    LEADS  TOPICS  WITHOUT LEADER
-            c1            1  running      1       1               1
-            c1            2  stopped      0
+            CLUSTER  BROKER  STATE    LEADERS  TOPICS  WITHOUT LEADER
+            c1            1  running        1       1               1
+            c1            2  stopped        0
             """);
     assertThat(json.exitCode()).isEqualTo(1);
     assertThat(json.out())

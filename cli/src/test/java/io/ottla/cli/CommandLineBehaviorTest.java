@@ -29,12 +29,12 @@ class CommandLineBehaviorTest {
     shell.server.stub(
         "GET /topic/nope",
         404,
-        "{\"code\":\"topic_not_found\",\"detail\":\"there is no topic nope\"}");
+        "{\"code\":\"topic_not_found\",\"detail\":\"topic nope does not exist\"}");
 
     for (String[] command :
         new String[][] {{"topic", "describe", "nope"}, {"produce", "nope"}, {"consume", "nope"}}) {
       assertThat(shell.run(command))
-          .isEqualTo(new Result(3, "", "ottla: there is no topic nope (topic_not_found)\n"));
+          .isEqualTo(new Result(3, "", "ottla: topic nope does not exist (topic_not_found)\n"));
     }
   }
 
@@ -63,7 +63,7 @@ class CommandLineBehaviorTest {
       assertThat(result.err().lines())
           .singleElement()
           .asString()
-          .startsWith("ottla: No answer from " + url)
+          .startsWith("ottla: No response from " + url)
           .endsWith("(connection_failed)");
     }
   }
@@ -94,7 +94,8 @@ class CommandLineBehaviorTest {
     assertThat(result.exitCode()).isZero();
     assertThat(result.out())
         .startsWith("Usage: ./ottla topic list")
-        .contains("--url=URL", "--json", "--cluster=CLUSTER", "Exit codes:", "4   the server gave");
+        .contains(
+            "--url=URL", "--json", "--cluster=CLUSTER", "Exit codes:", "4   no response from");
     assertThat(result.err()).isEmpty();
   }
 
@@ -149,26 +150,26 @@ class CommandLineBehaviorTest {
 
     for (String[] command : new String[][] {{"topic", "list"}, {"--help"}, {"completion"}}) {
       assertThat(runWithFailingStdout(diskFull, command))
-          .isEqualTo(new Result(1, "", "ottla: the output cannot be written: " + diskFull + "\n"));
+          .isEqualTo(new Result(1, "", "ottla: cannot write output: " + diskFull + "\n"));
     }
   }
 
   @Test
   void suggestsCorrectionForMistypedCommandOrOption() {
     assertThat(shell.run("topic", "creat", "x").err())
-        .startsWith("ottla: there is no command \"creat\"; did you mean create?");
+        .startsWith("ottla: unknown command \"creat\"; did you mean create?");
     assertThat(shell.run("produce", "t", "--partitoin", "3").err())
-        .startsWith("ottla: there is no option --partitoin; did you mean --partition?");
+        .startsWith("ottla: unknown option --partitoin; did you mean --partition?");
     assertThat(shell.run("topc", "list").err())
-        .startsWith("ottla: there is no command \"topc\"; did you mean topic?");
+        .startsWith("ottla: unknown command \"topc\"; did you mean topic?");
     assertThat(shell.run("topic", "describe", "a", "b").err())
-        .startsWith("ottla: \"b\" is one too many");
+        .startsWith("ottla: unexpected argument \"b\"");
   }
 
   @Test
   void acceptsUnderscoreInHostName() {
     assertThat(shell.run("topic", "list", "--url", "http://no_such_host.invalid:8080").err())
-        .contains("no host of that name is known");
+        .contains("unknown host");
   }
 
   @Test
@@ -190,7 +191,7 @@ class CommandLineBehaviorTest {
     Result status = shell.run("--url", "nowhere", "status");
 
     assertThat(list).isEqualTo(new Result(0, "{\"topics\":[]}\n", ""));
-    assertThat(status.err()).startsWith("ottla: not the URL of a server");
+    assertThat(status.err()).startsWith("ottla: invalid server URL");
     assertThat(shell.run("-V").out()).startsWith("ottla ");
   }
 

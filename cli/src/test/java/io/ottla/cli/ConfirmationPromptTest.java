@@ -78,7 +78,7 @@ class ConfirmationPromptTest {
     assertThat(keepsQuorum.exitCode()).isZero();
     assertThat(keepsQuorum.err()).isEmpty();
     assertThat(losesQuorum.exitCode()).isEqualTo(1);
-    assertThat(losesQuorum.err()).contains("1 partitions of c have no majority");
+    assertThat(losesQuorum.err()).contains("1 partitions of cluster c lose their majority");
     assertThat(nonInteractive.exitCode()).isZero();
   }
 }

@@ -174,7 +174,9 @@ class ConsumeCommandTest {
     assertThat(shell.run("consume", "liked", "-o", "1"))
         .isEqualTo(
             new Result(
-                2, "", "ottla: every partition counts its own offsets: say --partition too\n"));
+                2,
+                "",
+                "ottla: a numeric offset requires --partition, because offsets are per partition\n"));
   }
 
   @Test
@@ -417,7 +419,8 @@ class ConsumeCommandTest {
     Result result = shell.run("consume", "liked", "-g", "g");
 
     assertThat(result)
-        .isEqualTo(new Result(5, "1\n2\n", "ottla: not committed: not yours (not_assigned)\n"));
+        .isEqualTo(
+            new Result(5, "1\n2\n", "ottla: offset commit failed: not yours (not_assigned)\n"));
   }
 
   @Test

@@ -64,7 +64,7 @@ class GroupCommandsTest {
     assertThat(described.out())
         .isEqualTo(
             """
-            GROUP  CLUSTER  STATE   GENERATION  LAG  COMMITS IN
+            GROUP  CLUSTER  STATE   GENERATION  LAG  OFFSETS PARTITION
             g1     c1       stable           4    9  __consumer_offsets-2
 
             CONSUMER  ACTIVE  PARTITIONS
@@ -130,7 +130,7 @@ class GroupCommandsTest {
             liked          0     1   2
             liked          1     -   7
             """);
-    assertThat(latest.err()).contains("nothing was changed");
+    assertThat(latest.err()).contains("dry run: add --execute");
     assertThat(json.out())
         .isEqualTo(
             """

@@ -169,9 +169,10 @@ class ProduceCommandTest {
             "", "{\"id\":1}\n{\"no\":1}\n", "produce", "liked", "--key-pointer", "/id");
 
     assertThat(delimiterResult.exitCode()).isEqualTo(1);
-    assertThat(delimiterResult.err()).contains("1 events committed", "ottla: line 2 has no \":\"");
+    assertThat(delimiterResult.err())
+        .contains("1 events committed", "ottla: line 2 does not contain the key delimiter \":\"");
     assertThat(pointerResult.err())
-        .contains("1 events committed", "ottla: line 2 has nothing at /id");
+        .contains("1 events committed", "ottla: line 2 has no key at /id");
     assertThat(sentJson()).doesNotContain("\"value\":3");
   }
 
@@ -223,7 +224,7 @@ class ProduceCommandTest {
   void missingFileExitsWith1() {
     Result result = shell.run("produce", "liked", "no-such-file");
 
-    assertThat(result).isEqualTo(new Result(1, "", "ottla: there is no file no-such-file\n"));
+    assertThat(result).isEqualTo(new Result(1, "", "ottla: file not found: no-such-file\n"));
   }
 
   @Test

@@ -118,7 +118,7 @@ class TopicCommandsTest {
 
     Result result = shell.run("topic", "delete", "liked", "--json");
 
-    assertThat(result).isEqualTo(new Result(0, "{}\n", "deleted the topic liked\n"));
+    assertThat(result).isEqualTo(new Result(0, "{}\n", "deleted topic liked\n"));
   }
 
   @Test

@@ -57,7 +57,7 @@ record FollowerProgress(ReplicaStatus local, boolean hasLeader, Map<Integer, Rep
 
   private String describeLag(Map.Entry<Integer, ReplicaStatus> leader) {
     String cause =
-        !local.stalled().isEmpty() && !local.stalled().equals(StallMonitor.FOLLOWING)
+        !local.stalled().isEmpty() && !local.stalled().equals(StallMonitor.CATCH_UP)
             ? "stalled: " + local.stalled()
             : hasLeader
                 ? "if this persists, the leader's entries are not arriving or conflict with"

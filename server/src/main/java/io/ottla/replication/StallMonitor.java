@@ -46,7 +46,7 @@ public final class StallMonitor implements AutoCloseable {
    * The operation reported as stalled when a replica applies no entries although its leader is
    * ahead.
    */
-  static final String FOLLOWING = "following";
+  static final String CATCH_UP = "catch-up";
 
   /** Number of stall timeouts between repeated warnings that a replica is not catching up. */
   private static final int TIMEOUTS_PER_WARNING = 6;
@@ -176,15 +176,15 @@ public final class StallMonitor implements AutoCloseable {
     int group = replica.spec().number();
     FollowerProgress progress = FollowerProgress.of(replica, network);
     return new MonitoredTask(
-        new TaskKey(replica, FOLLOWING),
-        FOLLOWING + " of group " + group,
+        new TaskKey(replica, CATCH_UP),
+        CATCH_UP + " of group " + group,
         () ->
             progress.isInSync() || rebuilds.isInProgress(group)
                 ? OptionalLong.empty()
                 : OptionalLong.of(progress.local().appliedIndex()),
         Watchdog.CHECKS_PER_TIMEOUT,
         timeoutCount -> {
-          replica.progress().setStalled(FOLLOWING, timeoutCount > 0 && progress.lagsBehindLeader());
+          replica.progress().setStalled(CATCH_UP, timeoutCount > 0 && progress.lagsBehindLeader());
           boolean countChanged =
               !Objects.equals(lagTimeoutCounts.put(group, timeoutCount), timeoutCount);
           if (countChanged && timeoutCount % TIMEOUTS_PER_WARNING == 1) {

@@ -40,7 +40,7 @@ final class TokenSynchronizer implements TokenReplicator, AutoCloseable {
   private final Path baseFile;
   private final ScheduledExecutorService executor =
       Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().daemon().name("shared-tokens").factory());
+          Thread.ofPlatform().daemon().name("token-synchronizer").factory());
 
   /**
    * The maximum length of a replicated token file, about 3,000 tokens. It must fit in one Raft

@@ -92,7 +92,7 @@ class ApplyErrorTest {
     assertThat(checkpoint)
         .failsWithin(Duration.ofSeconds(20))
         .withThrowableThat()
-        .withStackTraceContaining("state is broken");
+        .withStackTraceContaining("state machine has failed");
     broker.close();
     assertThat(original.capturedCounts).doesNotContain(11);
     assertThat(original.count).isEqualTo(11);
@@ -118,7 +118,7 @@ class ApplyErrorTest {
    */
   private static boolean isCheckpointBlocked() {
     return Thread.getAllStackTraces().entrySet().stream()
-        .filter(entry -> entry.getKey().getName().equals("ottla-chores-1"))
+        .filter(entry -> entry.getKey().getName().equals("ottla-maintenance-1"))
         .anyMatch(
             entry ->
                 entry.getKey().getState() == Thread.State.WAITING

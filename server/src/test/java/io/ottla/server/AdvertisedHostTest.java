@@ -53,6 +53,7 @@ class AdvertisedHostTest {
     AdvertisedHost host = advertisedHost(bindHost, peerHost, certificateName);
 
     assertThat(host.certificateWarning(host.choose()).orElseThrow())
-        .contains("sent to " + host.choose(), "[" + certificateName + "]", "kafka_advertised");
+        .contains(
+            "advertised host is " + host.choose(), "[" + certificateName + "]", "kafka_advertised");
   }
 }

@@ -239,7 +239,7 @@ class TokenSynchronizerTest {
                 receivingNode.sharedTokens.replace(
                     originalContent, originalContent + " ".repeat(TokenSynchronizer.MAX_CHARS)))
         .isInstanceOf(TokenChangeRejectedException.class)
-        .hasMessageContaining("revoke some first");
+        .hasMessageContaining("revoke some tokens first");
     assertThat(receivingNode.tokens.file().readText())
         .isEqualTo(originalContent)
         .isEqualTo(committed);

@@ -29,7 +29,7 @@ final class ClusterTables {
 
   /** Prints a cluster's brokers, each with its number of leader partitions, and then its topics. */
   static void printDetails(Console console, ClusterDescription cluster) {
-    Table brokers = new Table("BROKER", "STATE", "LEADS", "DIRECTORY");
+    Table brokers = new Table("BROKER", "STATE", "LEADERS", "DIRECTORY");
     for (ClusterDescription.Broker broker : cluster.brokers()) {
       brokers.addRow(
           broker.id(), broker.state(), leaderCount(cluster, broker.id()), broker.directory());

@@ -65,7 +65,7 @@ public final class NodeCommands {
         console.printLine(jsonList("nodes", nodes, NodeDescription::json));
         return ExitCode.OK;
       }
-      Table table = new Table("NODE", "STATE", "LEADS", "BROKERS", "URL");
+      Table table = new Table("NODE", "STATE", "CONTROLLER", "BROKERS", "URL");
       for (NodeDescription node : nodes) {
         table.addRow(
             node.id(),

@@ -28,7 +28,7 @@ final class StallReporter implements AutoCloseable {
     this.admin = admin;
     this.tracker = tracker;
     this.stallTimeout = stallTimeout;
-    this.thread = Thread.ofVirtual().name("wait-notice").start(this::run);
+    this.thread = Thread.ofVirtual().name("stall-reporter").start(this::run);
   }
 
   private void run() {
@@ -60,7 +60,7 @@ final class StallReporter implements AutoCloseable {
       }
       List<String> publishWarnings =
           readiness.warnings().stream()
-              .filter(warning -> warning.startsWith("publishing is refused"))
+              .filter(warning -> warning.startsWith("publishing is rejected"))
               .toList();
       return publishWarnings.isEmpty() ? "the server is slow" : String.join("; ", publishWarnings);
     } catch (OttlaException e) {

@@ -35,7 +35,7 @@ final class BrokenPipeMonitor {
   static void start() {
     Thread.ofPlatform()
         .daemon()
-        .name("reader-watch")
+        .name("broken-pipe-monitor")
         .start(
             () -> {
               if (awaitBrokenPipe()) {

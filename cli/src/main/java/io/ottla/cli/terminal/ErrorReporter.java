@@ -90,12 +90,11 @@ public final class ErrorReporter
 
     static {
       REPLACEMENTS.put(
-          "send it as \"Authorization: Bearer TOKEN\"", "set OTTLA_TOKEN, or pass --token");
+          "Send a token as \"Authorization: Bearer TOKEN\"", "Set OTTLA_TOKEN, or pass --token");
       REPLACEMENTS.put("ServerAddress.withCertificates", "OTTLA_CACERT or --cacert");
+      REPLACEMENTS.put("create it with POST /topic", "create it with `./ottla topic create`");
       REPLACEMENTS.put(
-          "topics are created with POST /topic", "create one with `./ottla topic create`");
-      REPLACEMENTS.put(
-          "POST /topic or POST /cluster creates one", "create one with `./ottla topic create`");
+          "create one with POST /topic or POST /cluster", "create one with `./ottla topic create`");
       REPLACEMENTS.put("\"num_brokers\"", "--brokers");
       REPLACEMENTS.put("\"partitions\"", "--partitions");
       REPLACEMENTS.put("\"retention_policies\"", "--retention-hours");

@@ -48,9 +48,9 @@ class RetrierTest {
           .satisfiesExactly(
               first ->
                   assertThat(first)
-                      .startsWith("ottla: No answer from " + url)
-                      .endsWith("(connection_failed); trying again"),
-              second -> assertThat(second).isEqualTo("ottla: the server answers again"));
+                      .startsWith("ottla: No response from " + url)
+                      .endsWith("(connection_failed); retrying"),
+              second -> assertThat(second).isEqualTo("ottla: the server is available again"));
     }
   }
 
@@ -60,7 +60,7 @@ class RetrierTest {
     assertThat(err.size()).isZero();
 
     callDuringElection(Duration.ZERO);
-    assertThat(err.toString(StandardCharsets.UTF_8)).contains("(no_leader); trying again");
+    assertThat(err.toString(StandardCharsets.UTF_8)).contains("(no_leader); retrying");
   }
 
   private void callDuringElection(Duration quietPeriod) throws InterruptedException {

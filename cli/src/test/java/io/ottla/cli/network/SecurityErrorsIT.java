@@ -70,11 +70,11 @@ class SecurityErrorsIT {
     assertOutputContains(
         curlWithCa + urlNotInCertificate(), "no alternative certificate subject name matches");
     assertOutputContains(
-        curlWithCa + topicsUrl.replace("https:", "http:"), "tls_required", "write https://");
+        curlWithCa + topicsUrl.replace("https:", "http:"), "tls_required", "Use https://");
     assertOutputContains(
         curlWithCa + topicsUrl,
         "unauthenticated",
-        "send it as \\\"Authorization: Bearer TOKEN\\\"");
+        "Send a token as \\\"Authorization: Bearer TOKEN\\\"");
     assertOutputContains(
         curlWithCa + "-u me:" + INVALID_TOKEN + " " + topicsUrl, "unknown, revoked or expired");
     assertOutputContains(
@@ -85,7 +85,7 @@ class SecurityErrorsIT {
             + server.url()
             + "/events",
         "forbidden",
-        "do not include: produce");
+        "does not have the required permission: produce");
   }
 
   @Test
@@ -109,14 +109,15 @@ class SecurityErrorsIT {
     assertOutputContains("OTTLA_CACERT= " + listCommand, "OTTLA_CACERT or --cacert");
     assertOutputContains(
         listCommand + " --url " + urlNotInCertificate(),
-        "does not fit",
+        "failed validation",
         server.machine().secondAddress());
     assertOutputContains(
-        listCommand + " --url " + server.url().replace("https:", "http:"), "write https://");
-    assertOutputContains("OTTLA_TOKEN= " + listCommand, "set OTTLA_TOKEN, or pass --token");
+        listCommand + " --url " + server.url().replace("https:", "http:"), "Use https://");
+    assertOutputContains("OTTLA_TOKEN= " + listCommand, "Set OTTLA_TOKEN, or pass --token");
     assertOutputContains(listCommand + " --token " + INVALID_TOKEN, "unknown, revoked or expired");
     assertOutputContains(
-        "OTTLA_TOKEN=" + readerToken + " ./ottla topic create t", "do not include");
+        "OTTLA_TOKEN=" + readerToken + " ./ottla topic create t",
+        "does not have the required permission");
   }
 
   @Test
@@ -128,7 +129,7 @@ class SecurityErrorsIT {
     assertThatThrownBy(() -> send(server.address(INVALID_TOKEN)))
         .hasMessageContaining("unknown, revoked");
     assertThatThrownBy(() -> send(server.address(readerToken)))
-        .hasMessageContaining("do not include: produce");
+        .hasMessageContaining("does not have the required permission: produce");
   }
 
   private static void send(ServerAddress address) throws Exception {
@@ -164,6 +165,6 @@ class SecurityErrorsIT {
     assertOutputContains(
         statusCommand + "http://" + address + ":8081", "\nINSECURE: without authentication");
     assertOutputContains(
-        statusCommand + "https://" + address + ":8081", "it speaks no TLS; write http://");
+        statusCommand + "https://" + address + ":8081", "does not use TLS; use http://");
   }
 }

@@ -46,7 +46,7 @@ class StallReporterTest {
       }
 
       assertThat(stderr())
-          .isEqualTo("ottla: 1 events wait to be committed: group 1 has no leader\n");
+          .isEqualTo("ottla: 1 events are waiting to be committed: group 1 has no leader\n");
     }
   }
 
@@ -57,12 +57,15 @@ class StallReporterTest {
       server.stub(
           "GET /health/ready",
           200,
-          "{\"status\":\"ready\",\"warnings\":[\"INSECURE: x\",\"publishing is refused: full\"]}");
+          "{\"status\":\"ready\",\"warnings\":[\"INSECURE: x\",\"publishing is rejected: full\"]}");
       deliveries.onSend();
 
       try (StallReporter _ = new StallReporter(console(), admin, deliveries, CHECK_INTERVAL)) {
         await()
-            .until(() -> stderr().endsWith(" wait to be committed: publishing is refused: full\n"));
+            .until(
+                () ->
+                    stderr()
+                        .endsWith(" are waiting to be committed: publishing is rejected: full\n"));
       }
     }
   }
@@ -80,7 +83,9 @@ class StallReporterTest {
       try (StallReporter _ = new StallReporter(console(), admin, deliveries, CHECK_INTERVAL)) {
         assertThat(stderr()).isEmpty();
         deliveries.onSend();
-        await().until(() -> stderr().contains("1 events wait to be committed: No answer from"));
+        await()
+            .until(
+                () -> stderr().contains("1 events are waiting to be committed: No response from"));
       }
     }
   }

@@ -32,7 +32,7 @@ class TimestampConverterTest {
   void rejectsInvalidTimestamp(String text) {
     assertThatThrownBy(() -> TimestampConverter.parseMillis(text))
         .isInstanceOf(TypeConversionException.class)
-        .hasMessageContaining("is no time, such as 2026-01-31");
+        .hasMessageContaining("is not a valid time; use a format such as 2026-01-31");
   }
 
   @Test

@@ -72,7 +72,7 @@ class AddressTest {
 
     try (OttlaAdmin admin = new OttlaAdmin("http://ada:secret@" + authority)) {
       assertThatThrownBy(admin::listClusters)
-          .hasMessageStartingWith("No answer from http://" + authority + " (")
+          .hasMessageStartingWith("No response from http://" + authority + " (")
           .hasMessageMatching(".*[^.?!]\\.");
     }
     assertThatThrownBy(() -> new OttlaAdmin("ftp://ada:secret@host").close())
@@ -107,7 +107,7 @@ class AddressTest {
   @Test
   void distinguishesUnknownHostFromClosedPort() {
     try (OttlaAdmin admin = new OttlaAdmin("http://no-such-host.invalid")) {
-      assertThatThrownBy(admin::listClusters).hasMessageContaining("no host of that name is known");
+      assertThatThrownBy(admin::listClusters).hasMessageContaining("unknown host");
     }
   }
 }

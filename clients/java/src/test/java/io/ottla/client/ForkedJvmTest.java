@@ -102,7 +102,7 @@ class ForkedJvmTest {
 
     assertThat(output).hasSize(2);
     assertThat(output.get(0)).contains("events.invalid:8080 through the proxy 127.0.0.1:1");
-    assertThat(output.get(1)).contains("nothing accepts connections").doesNotContain("proxy");
+    assertThat(output.get(1)).contains("could not connect").doesNotContain("proxy");
   }
 
   @Test
@@ -119,6 +119,6 @@ class ForkedJvmTest {
             "https://my_ottla_1:" + port);
 
     assertThat(output).hasSize(3).startsWith("clusters: []", "clusters: []");
-    assertThat(output.get(2)).contains("certificate", "another name");
+    assertThat(output.get(2)).contains("certificate", "Use a host name");
   }
 }

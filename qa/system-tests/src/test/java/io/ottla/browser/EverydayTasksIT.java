@@ -59,7 +59,7 @@ class EverydayTasksIT {
   void overviewShowsClusterDurability() {
     console.open("");
 
-    assertThat(console.text("survives a crash of the process, not the loss of the disk"))
+    assertThat(console.text("survives a process crash, but not the loss of the disk"))
         .isInViewport();
     assertThat(console.rows("Busiest topics")).containsText("orders");
   }

@@ -83,7 +83,7 @@ class ConfigurationIT {
 
       JsonNode error =
           api.post("/topic", Api.object().put("name", "u").put("partitions", 3)).expect(400);
-      assertThat(error.path("detail").asString()).isEqualTo("partitions must be 1 to 2");
+      assertThat(error.path("detail").asString()).isEqualTo("partitions must be between 1 and 2");
       api.post("/events?topic=t", "application/octet-stream", new byte[(1 << 20) + 1]).expect(413);
       assertSlowClientsTimeOut(server);
       assertStalledReaderTimesOut(server, api);
@@ -214,9 +214,9 @@ class ConfigurationIT {
       assertThat(result.exitCode()).isEqualTo(2);
       assertThat(result.output())
           .contains(
-              "o.yaml:1: there is no setting prot; did you mean port?",
+              "o.yaml:1: unknown setting prot; did you mean port?",
               "o.yaml:2: memory must be a size",
-              "o.yaml:3: host must be a text")
+              "o.yaml:3: host must be a non-empty string")
           .doesNotContain("\tat ");
     }
   }

@@ -137,7 +137,7 @@ class NodesIT {
     Files.delete(nodes.node(2).log());
     nodes.restart(2);
 
-    StartupLogIT.awaitLogLine(nodes.node(1), "leader back");
+    StartupLogIT.awaitLogLine(nodes.node(1), "leader restored");
     StartupLogIT.assertLogStaysShort(nodes.node(2));
   }
 

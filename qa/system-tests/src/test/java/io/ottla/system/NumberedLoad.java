@@ -43,7 +43,7 @@ final class NumberedLoad implements AutoCloseable {
    * The number of events per publish request. There are about ten requests per second. On two CPUs,
    * the default load keeps reassignments from copying at full speed.
    */
-  private static final int EVENTS_PER_REQUEST = Integer.getInteger("ottla.run", 10);
+  private static final int EVENTS_PER_REQUEST = Integer.getInteger("ottla.eventsPerRequest", 10);
 
   private final LocalNodes nodes;
   private final Map<URI, Api> apis = new ConcurrentHashMap<>();

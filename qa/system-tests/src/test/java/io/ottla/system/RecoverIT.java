@@ -49,7 +49,7 @@ class RecoverIT {
     assertThat(recover(server, "--cluster", "c1", "--group", "1").exitCode()).isEqualTo(2);
     TestServer.ProcessResult healthyGroup = dryRunRecovery(server, 1);
     assertThat(healthyGroup.exitCode()).isEqualTo(1);
-    assertThat(healthyGroup.output()).contains("nothing has to be given up");
+    assertThat(healthyGroup.output()).contains("rebuild the others without data loss");
 
     deleteTree(server.dataDirectory().resolve("c1/broker-2/raft"));
     deleteTree(server.dataDirectory().resolve("c1/broker-3/raft"));

@@ -42,12 +42,12 @@ class StartupLogIT {
       assertLogStaysShort(server);
 
       api.post("/cluster/c1/brokers/1/stop", Api.object().put("mode", "crash")).expect(200);
-      awaitLogLine(server, "leader (changed|back): cluster=c1 .*1=[23]");
+      awaitLogLine(server, "leader (changed|restored): cluster=c1 .*1=[23]");
       api.post("/cluster/c1/brokers/2/stop", Api.object().put("mode", "crash")).expect(200);
       awaitLogLine(server, "WARN .* leader lost.* cluster=c1");
       api.post("/cluster/c1/brokers/1/start", Api.object()).expect(200);
       awaitLogLine(server, "broker started: broker=1");
-      awaitLogLine(server, "leader back: cluster=c1");
+      awaitLogLine(server, "leader restored: cluster=c1");
     }
   }
 

@@ -13,14 +13,14 @@ class GoldenTest {
   @TempDir private Path directory;
 
   private Golden goldenWith(byte[] bytes) {
-    Golden golden = new Golden(directory.resolve("known"), directory.resolve("made"));
+    Golden golden = new Golden(directory.resolve("expected"), directory.resolve("actual"));
     golden.add("sample", bytes);
     return golden;
   }
 
   private void createGoldenFile(byte[] bytes) throws IOException {
     assertThatThrownBy(goldenWith(bytes)::verify).hasMessageContaining("missing");
-    Files.move(directory.resolve("made"), directory.resolve("known"));
+    Files.move(directory.resolve("actual"), directory.resolve("expected"));
     goldenWith(bytes).verify();
   }
 
@@ -44,7 +44,7 @@ class GoldenTest {
 
     assertThatThrownBy(goldenWith(new byte[] {'a', '\n', 'c'})::verify)
         .hasMessageContaining("line 3 of a golden file has changed\nwas: b\nnow: c");
-    assertThat(directory.resolve("known")).hasContent("== sample, 3 bytes\na\nb\n\n");
+    assertThat(directory.resolve("expected")).hasContent("== sample, 3 bytes\na\nb\n\n");
   }
 
   @Test

@@ -33,7 +33,7 @@ import tools.jackson.databind.node.ObjectNode;
  */
 public final class HostileClientsScenario {
   private static final String HOSTILE_TOPIC = "hostile";
-  private static final String CANARY_TOPIC = "neighbour";
+  private static final String CANARY_TOPIC = "canary";
   private static final int HOSTILE_PARTITIONS = 3;
   private static final int LARGE_EVENTS = 200;
   private static final int LARGE_EVENT_CHARS = 100_000;

@@ -30,7 +30,7 @@ import tools.jackson.databind.node.ObjectNode;
  * afterwards. Not thread-safe.
  */
 public final class IdleConnectionsScenario {
-  private static final String TOPIC = "neighbour";
+  private static final String TOPIC = "canary";
 
   /** Enough heap for the buffers of all connections. */
   private static final List<String> JVM_OPTIONS = List.of("-Xmx3g");

@@ -28,7 +28,7 @@ import tools.jackson.databind.JsonNode;
  * canary client must not be affected. Not thread-safe.
  */
 public final class MalformedRequestsScenario {
-  private static final String CANARY_TOPIC = "neighbour";
+  private static final String CANARY_TOPIC = "canary";
 
   /** Operations whose examples need a backup, multiple nodes or a token file. */
   private static final Set<String> SKIPPED_EXAMPLES =

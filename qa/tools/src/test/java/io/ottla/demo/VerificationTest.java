@@ -64,7 +64,7 @@ class VerificationTest {
   void detectsMissingEvent() throws IOException, InterruptedException {
     stored.removeLast();
 
-    assertThat(verify().lost()).containsExactly("partition 0 offset 2 is not there");
+    assertThat(verify().lost()).containsExactly("partition 0 offset 2 is missing");
   }
 
   @Test

@@ -76,7 +76,7 @@ public final class MaintenanceTasks implements AutoCloseable {
         new RecurringTask("producer-expiry-" + name, EXPIRY_INTERVAL, producerExpiry::sweep);
     this.evictionTask =
         new RecurringTask(
-            "producer-shortening-" + name,
+            "producer-trim-" + name,
             EVICTION_INTERVAL,
             idleTracker,
             new ProducerStateEviction(cluster, producerLimits.memory(), clock)::sweep);

@@ -84,7 +84,7 @@ public final class ControllerQuorum {
     maybeStartVoter();
     rpc.register(SubmitRequest.class, this::handleForwardedCommand);
     stopped = new CountDownLatch(1);
-    Loop.create(Thread.ofPlatform().daemon(), "agreed-view", this::runOnce).start();
+    Loop.create(Thread.ofPlatform().daemon(), "controller-quorum-view", this::runOnce).start();
   }
 
   /**

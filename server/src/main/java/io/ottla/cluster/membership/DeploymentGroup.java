@@ -144,7 +144,10 @@ final class DeploymentGroup implements AutoCloseable {
   private void onFailure(NodeConfig config, String reason, @Nullable Throwable cause) {
     LOG.error("controller quorum replica failed, restarting: reason={}", reason, cause);
     if (restarting.compareAndSet(false, true)) {
-      Thread.ofPlatform().daemon().name("deployment-group").start(() -> restartWithRetry(config));
+      Thread.ofPlatform()
+          .daemon()
+          .name("controller-quorum-restart")
+          .start(() -> restartWithRetry(config));
     }
   }
 

@@ -36,7 +36,7 @@ record NodeStatus(
     long nowMs,
     BrokersStatus brokers) {
   NodeStatus {
-    Objects.requireNonNull(incarnations, "starts");
+    Objects.requireNonNull(incarnations, "incarnations");
     nodes = List.copyOf(nodes);
     replaced = List.copyOf(replaced);
     joinAddresses = List.copyOf(joinAddresses);

@@ -165,7 +165,7 @@ final class NodeStatusPoller implements AutoCloseable {
     if (!wakeupSignals.containsKey(address)
         && wakeupSignals.putIfAbsent(address, new WakeupSignal(IdleTracker.ALWAYS_ACTIVE))
             == null) {
-      Thread.ofVirtual().name("node-watch-" + address).start(() -> pollLoop(address));
+      Thread.ofVirtual().name("node-status-poller-" + address).start(() -> pollLoop(address));
     }
   }
 

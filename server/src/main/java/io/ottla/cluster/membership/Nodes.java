@@ -80,7 +80,7 @@ public final class Nodes implements AutoCloseable {
     this.placementController =
         new PlacementController(config.policy().lostAfter(), System.nanoTime());
     this.placementTask =
-        new RecurringTask("planner", Duration.ofMillis(500), this::runPlacementStep);
+        new RecurringTask("placement-planner", Duration.ofMillis(500), this::runPlacementStep);
   }
 
   /**

@@ -65,7 +65,7 @@ public final class ReassignmentRunner implements AutoCloseable {
     loops.getFirst().runStep();
     loops.forEach(
         loop ->
-            Loop.create(Thread.ofPlatform().daemon(), "moves-" + clusterName, loop::runOnce)
+            Loop.create(Thread.ofPlatform().daemon(), "reassignment-" + clusterName, loop::runOnce)
                 .start());
   }
 

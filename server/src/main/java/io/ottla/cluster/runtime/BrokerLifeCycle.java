@@ -42,7 +42,7 @@ final class BrokerLifeCycle implements Executor {
     this.onChange = onChange;
     this.executor =
         Executors.newSingleThreadExecutor(
-            Thread.ofPlatform().name("life-cycle-" + clusterName).daemon().factory());
+            Thread.ofPlatform().name("broker-lifecycle-" + clusterName).daemon().factory());
   }
 
   /** Queues a task on the lifecycle thread. Does not block. */

@@ -62,7 +62,8 @@ final class BrokerMonitor implements AutoCloseable {
     this.lifeCycle = lifeCycle;
     this.onChange = onChange;
     this.task =
-        new RecurringTask("broker-watch-" + clusterName, CHECK_INTERVAL, idleTracker, this::check);
+        new RecurringTask(
+            "broker-monitor-" + clusterName, CHECK_INTERVAL, idleTracker, this::check);
   }
 
   void start() {

@@ -19,7 +19,7 @@ import java.util.concurrent.ExecutorService;
  * certificates, as if the client had connected directly. Not thread-safe.
  */
 public final class ForwardedConnection implements ConnectionContext {
-  private static final String SOCKET_ID = "passed";
+  private static final String SOCKET_ID = "forwarded";
 
   private final HelidonSocket socket;
   private final DataReader reader;

@@ -61,7 +61,7 @@ public final class RequestForwarder implements AutoCloseable {
   private final Map<ConnectionContext, Map<Integer, Upstream>> upstreams =
       new ConcurrentHashMap<>();
   private final RecurringTask monitor =
-      new RecurringTask("relay-watch", CHECK_INTERVAL, this::closeStaleUpstreams);
+      new RecurringTask("forwarder-monitor", CHECK_INTERVAL, this::closeStaleUpstreams);
 
   private RequestForwarder(
       Nodes nodes, SlowClientMonitor slowClients, ForwardedRequestCounter counts) {
@@ -217,7 +217,7 @@ public final class RequestForwarder implements AutoCloseable {
       throws IOException {
     upstream.sendHeaders(head);
     if (bufferedBody == null) {
-      Thread.ofVirtual().name("body-pump").start(() -> streamBody(body, upstream));
+      Thread.ofVirtual().name("body-forwarder").start(() -> streamBody(body, upstream));
     } else {
       upstream.send(bufferedBody, bufferedBody.length);
       upstream.flush();

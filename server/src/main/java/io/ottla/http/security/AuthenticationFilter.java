@@ -46,7 +46,7 @@ public final class AuthenticationFilter implements AutoCloseable {
   private final PerOwnerLimiter<String> inFlight = new PerOwnerLimiter<>();
 
   private final RecurringTask revalidationTask =
-      new RecurringTask("admission", REVALIDATION_INTERVAL, this::revalidateSessions);
+      new RecurringTask("credential-revalidation", REVALIDATION_INTERVAL, this::revalidateSessions);
 
   /**
    * The authentication state of an in-flight request.

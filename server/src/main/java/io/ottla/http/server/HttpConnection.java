@@ -174,7 +174,7 @@ final class HttpConnection implements ServerConnection {
     AtomicLong drainedBytes = new AtomicLong();
     Thread drainer =
         Thread.ofVirtual()
-            .name("input-dropping")
+            .name("input-drain")
             .start(() -> drain(context.dataReader(), drainedBytes));
     long startNanos = System.nanoTime();
     long previousBytes;

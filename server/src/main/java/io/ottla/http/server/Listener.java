@@ -35,7 +35,7 @@ final class Listener implements AutoCloseable {
   private final IntFunction<WebServer> serverFactory;
   private final Duration rebindTimeout;
   private final Runnable onFailure;
-  private final IoScheduler monitor = new IoScheduler("listener-watch");
+  private final IoScheduler monitor = new IoScheduler("listener-monitor");
   private final IdleTracker idleTracker = new IdleTracker();
 
   /** The current web server. Replaced only by the monitor thread. */

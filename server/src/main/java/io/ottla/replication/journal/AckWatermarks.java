@@ -76,7 +76,10 @@ public final class AckWatermarks implements AutoCloseable {
       throws IOException {
     AckWatermarkFile.OpenResult opened = AckWatermarkFile.open(disk, brokerDirectory);
     return new AckWatermarks(
-        brokerId, opened.file(), opened.watermarks(), new IoScheduler("ottla-acked-" + brokerId));
+        brokerId,
+        opened.file(),
+        opened.watermarks(),
+        new IoScheduler("ottla-ack-watermarks-" + brokerId));
   }
 
   /**

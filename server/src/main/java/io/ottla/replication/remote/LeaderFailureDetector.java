@@ -44,7 +44,7 @@ final class LeaderFailureDetector {
       for (GroupSpec spec : network.groupsOf(remoteBrokerId)) {
         OptionalInt leader = network.knownLeader(spec.number());
         if (leader.isPresent() && leader.getAsInt() == remoteBrokerId) {
-          Thread.ofVirtual().name("succession-" + spec.number()).start(() -> failOver(spec));
+          Thread.ofVirtual().name("failover-" + spec.number()).start(() -> failOver(spec));
         }
       }
     }

@@ -46,7 +46,7 @@ final class RemoteReplica implements ReplicaLink {
     this.appendTimeout = appendTimeout;
     this.onFailure = onFailure;
     this.entrySender = newSender(client, "raft-entries", true);
-    this.heartbeatSender = newSender(client, "raft-notices", false);
+    this.heartbeatSender = newSender(client, "raft-heartbeats", false);
   }
 
   private static SerialRpcSender newSender(

@@ -45,7 +45,7 @@ public final class TlsIdentity implements AutoCloseable {
   private final SSLContext context;
   private final List<WatchedFiles> watchedFiles = new ArrayList<>();
   private final RecurringTask reloadTask =
-      new RecurringTask("tls-watch", POLL_INTERVAL, this::poll);
+      new RecurringTask("tls-reloader", POLL_INTERVAL, this::poll);
 
   /** The time of the last expiry warning. Accessed only by the reload thread. */
   private Instant lastWarnedAt = Instant.EPOCH;

@@ -44,7 +44,7 @@ public final class TokenRegistry implements Authenticator, AutoCloseable {
   private final InstantSource clock;
   private final ScheduledExecutorService reloadExecutor =
       Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().daemon().name("token-watch").factory());
+          Thread.ofPlatform().daemon().name("token-reloader").factory());
 
   private volatile Map<String, Token> tokensById = Map.of();
 

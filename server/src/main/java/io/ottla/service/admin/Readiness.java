@@ -71,7 +71,7 @@ public final class Readiness {
   public List<String> warnings() {
     return deployment.onlineClusters().stream()
         .flatMap(cluster -> cluster.shortage().stream())
-        .map(shortage -> "publishing is refused: " + shortage)
+        .map(shortage -> "publishing is rejected: " + shortage)
         .toList();
   }
 

@@ -45,7 +45,8 @@ public final class GroupCoordinators implements AutoCloseable {
   private final Function<ServingCluster, GuardedClock> clocks;
   private final Map<RuntimeKey, CoordinatorRuntime> runtimes = new ConcurrentHashMap<>();
   private final RecurringTask orphanCleanup =
-      new RecurringTask("stray-consumers", ORPHAN_CLEANUP_INTERVAL, this::deleteOrphanConsumers);
+      new RecurringTask(
+          "orphan-consumer-cleanup", ORPHAN_CLEANUP_INTERVAL, this::deleteOrphanConsumers);
   private volatile boolean closed;
 
   private record RuntimeKey(UUID clusterId, int dataGroup) {}
@@ -233,7 +234,7 @@ public final class GroupCoordinators implements AutoCloseable {
                     OptionalLong.of(newConsumer.consumer().id()))));
       }
       Thread.ofVirtual()
-          .name("forget-consumer")
+          .name("delete-consumer")
           .start(
               () ->
                   deleteConsumer(

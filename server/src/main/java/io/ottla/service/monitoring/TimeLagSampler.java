@@ -50,7 +50,7 @@ public final class TimeLagSampler implements AutoCloseable {
   /** Starts a sampler, which runs until it is closed. */
   public static TimeLagSampler start(TopicDirectory directory) {
     TimeLagSampler sampler = new TimeLagSampler(directory);
-    Loop.create(Thread.ofPlatform().daemon(), "lag-times", sampler::runOnce).start();
+    Loop.create(Thread.ofPlatform().daemon(), "time-lag-sampler", sampler::runOnce).start();
     return sampler;
   }
 

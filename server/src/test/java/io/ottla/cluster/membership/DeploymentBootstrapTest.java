@@ -172,7 +172,7 @@ class DeploymentBootstrapTest {
 
     assertThatThrownBy(() -> nodes.getFirst().step(statuses(nodes.get(0), nodes.get(1), other)))
         .isInstanceOf(IOException.class)
-        .hasMessageContaining("10.0.0.3:9 was started with another list of nodes");
+        .hasMessageContaining("10.0.0.3:9 was started with a different join list");
   }
 
   @Test

@@ -65,7 +65,7 @@ class DeploymentStateTest {
     apply(DeploymentCommand.create(cluster("a"), 0, List.of(1)));
 
     assertThat(apply(DeploymentCommand.create(cluster("a"), 0, List.of(1))).error())
-        .contains("exists already");
+        .contains("already exists");
     assertThat(view().clusters()).hasSize(1);
   }
 

@@ -78,7 +78,8 @@ class NodeLinksTest {
           .isInstanceOf(IOException.class);
       assertThat(connection.isOpen()).isFalse();
     }
-    assertThatThrownBy(() -> connectAs(lostNode)).hasMessageContaining("there is no");
+    assertThatThrownBy(() -> connectAs(lostNode))
+        .hasMessageContaining("is not available on this node");
     assertThatCode(() -> connectAs(replacement).close()).doesNotThrowAnyException();
   }
 
@@ -86,6 +87,7 @@ class NodeLinksTest {
   void rejectsConnectionFromPreviousBrokerAssignment() throws Exception {
     connectAs(lostNode).close();
     links.update(List.of(new BrokerAssignment(1, 0), new BrokerAssignment(2, 17)));
-    assertThatThrownBy(() -> connectAs(lostNode)).hasMessageContaining("there is no");
+    assertThatThrownBy(() -> connectAs(lostNode))
+        .hasMessageContaining("is not available on this node");
   }
 }

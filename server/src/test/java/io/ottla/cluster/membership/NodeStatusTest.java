@@ -96,7 +96,7 @@ class NodeStatusTest {
     NodeStatus older = decode(own);
     NodeStatus newer = decode(own.replace("level\":0", "level\":99"));
     assertThatThrownBy(() -> QuorumStatus.requireSupportedFeatureLevel(List.of(older, newer)))
-        .hasMessageContaining("format level 99")
+        .hasMessageContaining("feature level 99")
         .hasMessageContaining("upgrade this node");
   }
 

@@ -274,7 +274,7 @@ class NodesTest {
   void featureLevelRequiresAllNodesAndThenRejectsOlderVersion() throws Exception {
     int unsupportedLevel = FeatureLevel.LATEST + 1;
     assertThatThrownBy(() -> nodes.getFirst().controller().ensureFeatureLevel(unsupportedLevel))
-        .hasMessageContaining("upgrade the nodes [1, 2, 3]");
+        .hasMessageContaining("upgrade nodes [1, 2, 3]");
     assertThat(nodes.getFirst().quorum().view().changedTopology())
         .as("nothing was written")
         .isEmpty();
@@ -284,7 +284,7 @@ class NodesTest {
         .changeTopology(new TopologyCommand.RaiseFeatureLevel(unsupportedLevel));
     nodes.removeFirst().close();
     assertThatThrownBy(() -> reopen(0))
-        .hasMessageContaining("format level " + unsupportedLevel)
-        .hasMessageContaining("start the newer build");
+        .hasMessageContaining("feature level " + unsupportedLevel)
+        .hasMessageContaining("run the newer build");
   }
 }

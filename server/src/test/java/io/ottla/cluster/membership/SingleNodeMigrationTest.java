@@ -154,7 +154,7 @@ class SingleNodeMigrationTest {
 
     assertThatThrownBy(() -> node(2).step(statuses()))
         .isInstanceOf(IOException.class)
-        .hasMessageContaining("10.0.0.1:9 and 10.0.0.3:9 have clusters, and only one node may");
+        .hasMessageContaining("10.0.0.1:9 and 10.0.0.3:9 have clusters, but only one node may");
   }
 
   @Test
@@ -165,7 +165,8 @@ class SingleNodeMigrationTest {
 
     assertThatThrownBy(() -> node(2).start())
         .isInstanceOf(IOException.class)
-        .hasMessageContaining("cluster small has 1 brokers, and each of 3 nodes must get one");
+        .hasMessageContaining(
+            "cluster small has 1 brokers, but each of the 3 nodes needs exactly one");
 
     assertThat(node(2).brokerContents()).isEqualTo(before);
   }
@@ -177,7 +178,7 @@ class SingleNodeMigrationTest {
 
     assertThatThrownBy(() -> node(1).start())
         .isInstanceOf(IOException.class)
-        .hasMessageContaining("broker 3 of cluster c1 is not whole");
+        .hasMessageContaining("broker 3 of cluster c1 is not intact");
   }
 
   @Test

@@ -133,7 +133,7 @@ class SlowNodesTest {
           return "a late response";
         };
 
-    assertThat(callPeer(unresponsive)).contains("does not answer", "no answer of");
+    assertThat(callPeer(unresponsive)).contains("did not respond", "no response from");
   }
 
   @Test

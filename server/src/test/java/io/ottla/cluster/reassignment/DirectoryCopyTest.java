@@ -29,7 +29,7 @@ class DirectoryCopyTest {
     DirectoryCopy copy = new DirectoryCopy(new SystemDisk(), to);
     assertThat(copy.runPass(source, 1, false, (_, _, _) -> {})).isEqualTo(4L * bytes.length);
     assertThatThrownBy(() -> source.files(ReassignmentSource.FINAL_MANIFEST_ID))
-        .hasMessage("the broker still runs");
+        .hasMessage("the broker is still running");
 
     Files.write(from.resolve("active"), new byte[10], StandardOpenOption.APPEND);
     Files.write(from.resolve("overwritten"), new byte[10], StandardOpenOption.WRITE);

@@ -103,7 +103,7 @@ class FullDiskTest {
       assertThat(readiness.warnings())
           .singleElement()
           .asString()
-          .startsWith("publishing is refused: the disk of broker");
+          .startsWith("publishing is rejected: the disk of broker");
 
       disk.setSpace(_ -> AMPLE_SPACE);
       await().atMost(RECOVERY_TIMEOUT).until(() -> cluster(deployment).shortage().isEmpty());
@@ -203,7 +203,8 @@ class FullDiskTest {
           .hasValueSatisfying(
               reason ->
                   assertThat(reason)
-                      .containsAnyOf("apply failed", "checkpoint failed", "noting what was acked"));
+                      .containsAnyOf(
+                          "apply failed", "checkpoint failed", "failed to persist ack watermarks"));
       publish(deployment, 5);
       assertThat(states(deployment))
           .containsExactly(BrokerState.FAILED, BrokerState.RUNNING, BrokerState.RUNNING);

@@ -249,8 +249,8 @@ class GroupRecoveryTest {
   }
 
   private static int parseMaxLost(List<String> lines) {
-    String line = lines.stream().filter(l -> l.startsWith("GIVEN UP")).findFirst().orElseThrow();
-    return Integer.parseInt(line.replaceFirst(".*, (\\d+) of them.*", "$1"));
+    String line = lines.stream().filter(l -> l.startsWith("DATA LOSS")).findFirst().orElseThrow();
+    return Integer.parseInt(line.replaceFirst(".* \\((\\d+) total\\).*", "$1"));
   }
 
   @Test
@@ -266,10 +266,10 @@ class GroupRecoveryTest {
     assertThat(maxLost).isPositive();
     assertThat(plan)
         .anyMatch(
-            line -> line.contains("At most these partitions lose events") && line.contains("t-"))
+            line -> line.contains("Only these partitions may lose events") && line.contains("t-"))
         .anyMatch(line -> line.contains("broker 2: ") && line.contains("its journal is missing"));
     assertThat(error(recover(disk, data, GROUP, 2, false)).detail())
-        .contains("broker 2 holds nothing");
+        .contains("broker 2 has no data");
 
     value(recover(disk, data, GROUP, 1, true));
 
@@ -304,7 +304,7 @@ class GroupRecoveryTest {
 
     for (int group = 0; group <= 3; group++) {
       assertThat(value(recover(disk, data, group, 1, true)))
-          .contains("Nothing beyond it is known to be acked.");
+          .contains("No later entry is known to have been acked.");
     }
 
     assertRecovered(data, 3, 0);
@@ -327,7 +327,7 @@ class GroupRecoveryTest {
     value(recoverAll(disk, data, 1, true));
 
     assertThat(value(recoverAll(disk, data, 1, false)))
-        .filteredOn(line -> line.endsWith("the next start finds a leader by itself"))
+        .filteredOn(line -> line.endsWith("no recovery needed"))
         .hasSize(4);
     assertRecovered(data, 3, 0);
   }
@@ -346,9 +346,9 @@ class GroupRecoveryTest {
 
     assertThat(error.detail())
         .startsWith("not all groups")
-        .contains("group 2 of cluster c1: the next start finds a leader by itself");
+        .contains("group 2 of cluster c1: no recovery needed");
     assertThat(error.detail().substring(error.detail().indexOf("group 3 of cluster c1")))
-        .contains("It is left as it is");
+        .contains("This group is left unchanged");
     assertThat(fingerprints(raftDirectory(data, 1, 2))).isEqualTo(untouched);
     assertThat(list(data.resolve("c1"), "-group-"))
         .isNotEmpty()
@@ -376,7 +376,7 @@ class GroupRecoveryTest {
           .hasMessageContaining("power failure");
       if (Files.exists(interrupted.resolve("c1/recovery.json"))) {
         assertThat(error(recoverAll(disk, interrupted, 2, true)).detail())
-            .contains("was begun and is not finished");
+            .contains("was started but not finished");
       }
 
       value(recoverAll(disk, interrupted, 1, true));
@@ -397,8 +397,7 @@ class GroupRecoveryTest {
     Path data = createCrashedCluster(3);
     disk.deleteTree(raftDirectory(data, 2));
 
-    assertThat(error(recover(disk, data, GROUP, 1, true)).detail())
-        .contains("nothing has to be given up");
+    assertThat(error(recover(disk, data, GROUP, 1, true)).detail()).contains("without data loss");
 
     assertRecovered(data, 3, 0);
   }
@@ -425,9 +424,9 @@ class GroupRecoveryTest {
         unfinishedRecoveries++;
         corruptOneRecoveryFile(interrupted.resolve("c1"), unfinishedRecoveries);
         assertThat(error(recover(disk, interrupted, GROUP, 2, true)).detail())
-            .contains("was begun and is not finished");
+            .contains("was started but not finished");
         if (unfinishedRecoveries == 12) {
-          assertNotReady(interrupted, "the recovery of group 1 from broker 1 was begun");
+          assertNotReady(interrupted, "the recovery of group 1 from broker 1 was started");
         }
       }
       if (!normalizedState(interrupted).equals(expected)) {
@@ -457,11 +456,11 @@ class GroupRecoveryTest {
     Map<String, String> before = fingerprints(data);
 
     assertThatThrownBy(() -> recover(disk, data, GROUP, 1, true))
-        .hasMessageContaining("recovery.json: it is damaged")
-        .hasMessageContaining("recovery.copy: it is damaged");
+        .hasMessageContaining("recovery.json: file is corrupt")
+        .hasMessageContaining("recovery.copy: file is corrupt");
 
     assertThat(fingerprints(data)).isEqualTo(before);
-    assertNotReady(data, "recovery.json: it is damaged");
+    assertNotReady(data, "recovery.json: file is corrupt");
   }
 
   /** Corrupts one copy of the recovery file if both exist, alternating between them. */

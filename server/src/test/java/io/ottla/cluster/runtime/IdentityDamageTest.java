@@ -354,7 +354,7 @@ class IdentityDamageTest {
     long waiting =
         brokers.stream()
             .flatMap(broker -> broker.raft().flatMap(raft -> raft.outOfSyncReason(0)).stream())
-            .filter(reason -> reason.contains("is rebuilt"))
+            .filter(reason -> reason.contains("is being rebuilt"))
             .count();
     return waiting * 2 > brokers.size();
   }
@@ -377,7 +377,7 @@ class IdentityDamageTest {
     List<String> reasons = new Readiness(deployment.deployment()).reasonsNotReady();
     assertThat(reasons)
         .as(description)
-        .anyMatch(reason -> reason.contains("is not started, and nothing was touched"));
+        .anyMatch(reason -> reason.matches("(?s).*cannot start broker .*no files were modified.*"));
     return Optional.of(reasons);
   }
 }

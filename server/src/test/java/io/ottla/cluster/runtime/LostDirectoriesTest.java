@@ -123,7 +123,8 @@ class LostDirectoriesTest {
 
     try (var deployment = TestDeployment.open(data)) {
       assertThat(new Readiness(deployment.deployment()).reasonsNotReady())
-          .anyMatch(reason -> reason.contains("broker 2") && reason.contains("nothing was touched"))
+          .anyMatch(
+              reason -> reason.contains("broker 2") && reason.contains("no files were modified"))
           .anyMatch(reason -> reason.contains("broker 3") && reason.contains("missing"));
       assertThat(data.resolve("c1/broker-2/topics")).exists();
       assertThat(data.resolve("c1/broker-3")).doesNotExist();

@@ -157,8 +157,8 @@ class UnreadableFilesTest {
     }
 
     assertThat(report)
-        .anyMatch(line -> line.contains("broker 2: its directory cannot be looked at"))
-        .anyMatch(line -> line.contains("broker 3: has its directory"))
+        .anyMatch(line -> line.contains("broker 2: its directory cannot be read"))
+        .anyMatch(line -> line.matches(".*broker 3: its directory .* is valid.*"))
         .anyMatch(line -> line.contains("cluster c2"));
   }
 }

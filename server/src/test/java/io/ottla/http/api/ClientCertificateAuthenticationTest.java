@@ -134,7 +134,7 @@ class ClientCertificateAuthenticationTest {
     assertThat(requestAs(WRITER, "/events", "-d", "{\"topic\":\"o\",\"value\":1}"))
         .endsWith(" 201");
     assertThat(requestAs(WRITER, "/events?topic=o"))
-        .contains("The rights of CN=shop do not include")
+        .contains("CN=shop does not have the required permission")
         .endsWith(" 403");
   }
 
@@ -167,7 +167,7 @@ class ClientCertificateAuthenticationTest {
         .endsWith(" 200");
     assertThat(
             requestAs(OPERATOR, "/topic/o", "-X", "DELETE", "-H", "Authorization: Bearer " + token))
-        .contains("The rights of reader do not include")
+        .contains("reader does not have the required permission")
         .endsWith(" 403");
     assertThat(requestAs(OPERATOR, "/topic/o", "-H", "Authorization: Bearer wrong"))
         .endsWith(" 401");

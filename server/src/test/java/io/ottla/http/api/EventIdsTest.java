@@ -234,7 +234,7 @@ class EventIdsTest {
       int controller = nodes.controllerId();
       api = nodes.api(controller % 3 + 1);
       assertThat(api.get("/cluster/c1").ok(200).get("durability").asString())
-          .isEqualTo("survives the loss of one node with its disk");
+          .isEqualTo("survives the loss of one node and its disk");
       createTopic("'partitions':1");
       publishUpTo(20, 5, offsets);
 

@@ -69,7 +69,7 @@ class FailureReportingTest {
       JsonNode brokers = deployment.api().get("/cluster/c1").ok(200).get("brokers");
 
       assertThat(brokers.get(1).get("state").asString()).isEqualTo("failed");
-      assertThat(brokers.get(1).get("reason").asString()).contains("cannot be looked at");
+      assertThat(brokers.get(1).get("reason").asString()).contains("cannot be read");
       for (int index : new int[] {0, 2}) {
         assertThat(brokers.get(index).get("state").asString()).isEqualTo("running");
         assertThat(brokers.get(index).has("reason")).isFalse();

@@ -51,7 +51,7 @@ class FirstRequestsTest {
         .extracting(cluster -> cluster.get("name").asString())
         .containsExactly("main");
     assertThat(clusters.at("/0/durability").asString())
-        .isEqualTo("survives a crash of the process, not the loss of the disk");
+        .isEqualTo("survives a process crash, but not the loss of the disk");
   }
 
   @Test
@@ -76,11 +76,11 @@ class FirstRequestsTest {
                 .map(
                     path -> api.get(path).problem(404, "route_not_found").get("detail").asString()))
         .containsExactly(
-            "There is nothing at /topics. Did you mean /topic?",
-            "There is nothing at /groups/g. Did you mean /group/{name}?",
-            "There is nothing at /event. Did you mean /events?",
-            "There is nothing at /cluster/c/broker/1/stop/. Did you mean"
+            "No route matches /topics. Did you mean /topic?",
+            "No route matches /groups/g. Did you mean /group/{name}?",
+            "No route matches /event. Did you mean /events?",
+            "No route matches /cluster/c/broker/1/stop/. Did you mean"
                 + " /cluster/{name}/brokers/{id}/stop?",
-            "There is nothing at /x. /docs lists all routes.");
+            "No route matches /x. See /docs for all routes.");
   }
 }

@@ -98,7 +98,7 @@ class FormatsTest {
         "application/octet-stream | lines=value      | lines       | application/x-ndjson",
         "application/octet-stream | items=value      | items       | application/json",
         "application/octet-stream | headers=a        | headers     | Ottla-Header-",
-        "application/octet-stream | partiton=1       | partiton    | Known here: cluster, delay_ms"
+        "application/octet-stream | partiton=1 | partiton | Allowed fields: cluster, delay_ms"
       })
   void errorForInapplicableParameterExplainsWhereItApplies(
       String contentType, String parameter, String field, String expectedHint) {
@@ -174,7 +174,7 @@ class FormatsTest {
     Response icon = api.get("/favicon.ico");
 
     assertThat(text.contentType()).startsWith("text/plain");
-    assertThat(text.text()).contains("Ottla", "It serves c1.", "/health/ready").endsWith("\n");
+    assertThat(text.text()).contains("Ottla", "Clusters: c1.", "/health/ready").endsWith("\n");
     assertThat(icon.status()).isEqualTo(200);
     assertThat(icon.contentType()).isEqualTo("image/png");
   }

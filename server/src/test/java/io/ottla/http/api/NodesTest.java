@@ -63,7 +63,7 @@ class NodesTest {
 
     String reasons =
         nodes.api(stopped).get("/health/ready?scope=node").problem(503, "not_ready").toString();
-    assertThat(reasons).contains("broker " + stopped + " of cluster c1 does not run");
+    assertThat(reasons).contains("broker " + stopped + " of cluster c1 is not running");
     nodes.api(stopped % 3 + 1).get("/health/ready?scope=node").ok(200);
 
     eventually(
@@ -168,7 +168,7 @@ class NodesTest {
         () ->
             assertThat(
                     nodes.api(survivor).get("/health/ready").problem(503, "not_ready").toString())
-                .contains("no node leads"));
+                .contains("no controller is known"));
 
     nodes.api(survivor).get("/health/ready?scope=node").ok(200);
     double before = metrics(survivor).value("ottla_forwarded_request_failures_total");

@@ -48,9 +48,15 @@ class OpenApiTest {
   private static final Set<String> FIXED_FIELDS =
       Set.of("partitions", "num_brokers", "follow", "id", "mode", "wait_ms");
 
-  /** Matches the error messages for a field that is invalid regardless of the other fields. */
+  /**
+   * Matches the error messages for a field that is invalid regardless of the other fields, except
+   * for string formats that the schema does not describe.
+   */
   private static final Pattern VALUE_ERROR =
-      Pattern.compile("must be (from|a|at least|true|one of) |Unknown field|is out of range");
+      Pattern.compile(
+          "must be (from|between|at least|true|one of|epoch) "
+              + "|must be an integer|must be a (?!cursor|topic id|name,|comma-separated)"
+              + "|Unknown field|is out of range");
 
   private static ApiDescription api;
   private static RequestGenerator generator;

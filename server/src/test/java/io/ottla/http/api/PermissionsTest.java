@@ -434,7 +434,7 @@ class PermissionsTest {
     HttpResponse<String> rejected = send("single", "GET /topic");
 
     assertThat(rejected.statusCode()).isEqualTo(429);
-    assertThat(rejected.body()).contains("rate_limited", "at most 1 requests at once");
+    assertThat(rejected.body()).contains("rate_limited", "limit of 1 concurrent requests");
     assertThat(status("o", "GET /topic")).isEqualTo(200);
     stream.body().close();
     Awaitility.await().until(() -> status("single", "GET /topic") == 200);

@@ -348,7 +348,7 @@ class ProducingTest {
     assertThat(events.get("detail").asString())
         .contains("application/json or application/x-ndjson or application/octet-stream");
     assertThat(events.get("appended").asBoolean(true)).isFalse();
-    assertThat(topic.get("detail").asString()).contains("must be application/json here");
+    assertThat(topic.get("detail").asString()).contains("must be application/json, but");
     assertThat(topic.has("appended")).isFalse();
   }
 }

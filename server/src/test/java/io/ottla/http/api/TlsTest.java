@@ -183,7 +183,7 @@ class TlsTest {
 
     assertThatThrownBy(
             () -> TlsIdentity.start(new TlsFiles(certificate, otherKey, Optional.empty())))
-        .hasMessageContaining("does not belong to the certificate of CN=server");
+        .hasMessageContaining("does not match the certificate of CN=server");
     Path missing = directory.resolve("missing.pem");
     assertThatThrownBy(() -> TlsIdentity.start(new TlsFiles(missing, otherKey, Optional.empty())))
         .isInstanceOf(IOException.class)

@@ -144,7 +144,7 @@ class FieldsTest {
             () -> Fields.read(Map.of(), bytes, bytes.length, KnownFields.of(FIELD_NAMES)));
 
     assertThat(e.error().detail())
-        .containsAnyOf("The body", "Nothing may follow")
+        .containsAnyOf("The body", "Unexpected content after")
         .doesNotContain("Exception");
   }
 

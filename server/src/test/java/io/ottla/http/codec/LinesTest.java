@@ -203,12 +203,12 @@ class LinesTest {
       value = {
         "{\"key\":1}                     | \"key\" must be a string",
         "{\"value\":1,\"value\":2}       | \"value\" is given twice",
-        "{\"topic\":\"t\"}               | \"topic\" belongs beside the events",
+        "{\"topic\":\"t\"}               | \"topic\" must be set on the request",
         "{\"sequence\":1}                | one sequence per request",
         "[]                              | Every event must be a JSON object",
         "{\"value\":1                    | The line is not valid JSON",
         "{\"value\":}                    | The line is not valid JSON at byte",
-        "{} {}                           | Nothing may follow"
+        "{} {}                           | Unexpected content after"
       })
   void describesErrorInInvalidLine(String line, String detail) {
     byte[] bytes = line.getBytes(UTF_8);

@@ -161,12 +161,12 @@ class AddressLimitsTest {
       Response rejected = get(server, GREEDY_CLIENT, "/stream");
 
       assertThat(rejected.status()).isEqualTo(429);
-      assertThat(rejected.body()).contains("too_many_streams", "An address");
+      assertThat(rejected.body()).contains("too_many_streams", "per client address");
       assertThat(get(server, GREEDY_CLIENT, "/one").status()).isEqualTo(200);
       try (RawHttp otherClient = sendGet(server, OTHER_CLIENT, "/stream")) {
         assertThat(otherClient.readUntilIdle().only().status()).isEqualTo(200);
         assertThat(get(server, "127.0.0.4", "/stream").body())
-            .contains("too_many_streams", "This server");
+            .contains("too_many_streams", "The server has reached its limit");
       }
     } finally {
       server.stop();

@@ -368,7 +368,7 @@ class HttpEdgeCasesTest {
       assertThat(response.body())
           .contains(
               "\"appended\":false",
-              "Bodies must be",
+              type.contains("latin1") ? "Unsupported charset" : "Content-Type must be",
               type.contains("latin1") ? "latin1" : type.replaceAll(";.*", ""));
     }
   }

@@ -88,7 +88,7 @@ class JsonArrayPublishTest {
         "[1,,2]     | The body is not valid JSON",
         "[1 2]      | The body is not valid JSON",
         "[1]]       | The body is not valid JSON",
-        "[1] [2]    | Nothing may follow",
+        "[1] [2]    | The body has unexpected content after",
         "[1,]       | The body is not valid JSON",
         "[          | The body is not valid JSON"
       })

@@ -51,7 +51,7 @@ class OpenApiReferenceTest {
 
   private static final Pattern CODE_IN_DOCS = Pattern.compile("`[45]\\d\\d ([a-z_]+)`");
   private static final Pattern ROUTE_IN_DOCS = Pattern.compile("`([A-Z]+ /[^`? ]*)");
-  private static final String ALLOWED_FIELDS_PREFIX = "Known here: ";
+  private static final String ALLOWED_FIELDS_PREFIX = "Allowed fields: ";
 
   @TempDir static Path directory;
 
@@ -76,11 +76,13 @@ class OpenApiReferenceTest {
   @Test
   void documentsEveryFieldOfEveryRoute() throws IOException {
     List<String> missing = new ArrayList<>();
+    Set<String> checked = new TreeSet<>();
     try (EmptyDeployment deployment = new EmptyDeployment(directory.resolve("fields"))) {
       for (Route route : deployment.routes()) {
         Set<String> documented = fieldsOf(nameOf(route));
         for (BodyHandler handling : route.handlers().values()) {
           for (String field : allowedFields(handling)) {
+            checked.add(field);
             if (!documented.contains(field)) {
               missing.add(nameOf(route) + ": " + field);
             }
@@ -89,6 +91,7 @@ class OpenApiReferenceTest {
       }
     }
 
+    assertThat(checked).contains("cluster", "topic");
     assertThat(missing).isEmpty();
   }
 

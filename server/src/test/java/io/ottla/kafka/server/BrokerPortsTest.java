@@ -207,7 +207,7 @@ class BrokerPortsTest {
         .atMost(Duration.ofMinutes(1))
         .until(() -> deployment.onlineClusters().getFirst().reasonsNotReady().isEmpty());
 
-    String reason = "cluster c1: the ports for Kafka's clients are not open yet";
+    String reason = "cluster c1: the Kafka ports are not open yet";
     assertThat(services.readiness().reasonsNotReady()).contains(reason);
     assertThat(services.readiness().reasonsNodeNotReady()).contains(reason);
 

@@ -72,7 +72,8 @@ class PinnedSourcesTest {
         .startsWith(new FakeSource().checkpoint().toBytes());
     assertThatThrownBy(() -> sources.read(lease.id(), 1, 0, 1))
         .isInstanceOf(NoSuchFileException.class);
-    assertThatThrownBy(() -> sources.read(lease.id(), 2, 0, 1)).hasMessageContaining("no file 2");
+    assertThatThrownBy(() -> sources.read(lease.id(), 2, 0, 1))
+        .hasMessageContaining("no file number 2");
     assertThatThrownBy(() -> sources.read(lease.id(), -2, 0, 1)).hasMessageContaining("no file");
     assertThatThrownBy(() -> sources.read(99, 0, 0, 1)).hasMessageContaining("released");
 

@@ -199,11 +199,11 @@ class RemoteLinkTest {
       submitUntilApplied(cluster, RemoteTestCluster.NODE_IDS, "not at the third");
 
       Awaitility.await()
-          .until(() -> follower.status(RemoteTestCluster.GROUP).stalled().contains("following"));
+          .until(() -> follower.status(RemoteTestCluster.GROUP).stalled().contains("catch-up"));
       Awaitility.await()
           .until(
               () -> follower.outOfSyncReason(RemoteTestCluster.GROUP).orElse(""),
-              reason -> reason.contains("the leader, broker 1, has applied"));
+              reason -> reason.contains("the leader, broker 1, is at"));
       cluster.proxy(1, 3).setBlocked(false);
       Awaitility.await().until(() -> follower.status(RemoteTestCluster.GROUP).stalled().isEmpty());
       assertThat(follower.outOfSyncReason(RemoteTestCluster.GROUP)).isEmpty();
@@ -223,7 +223,7 @@ class RemoteLinkTest {
       cluster.start(3, true);
 
       assertThat(cluster.node(3).broker.outOfSyncReason(RemoteTestCluster.GROUP))
-          .contains("it knows no leader; brokers [1, 2] do not answer or take no part");
+          .contains("it has no known leader; brokers [1, 2] are unreachable or not participating");
     }
   }
 

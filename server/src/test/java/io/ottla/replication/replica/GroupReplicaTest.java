@@ -93,7 +93,7 @@ class GroupReplicaTest {
     assertThat(ratis.apply(3)).isCompletedExceptionally();
     assertThat(appliedIndexes).containsExactly(1L, 2L);
     assertThat(replica.getLastAppliedTermIndex().getIndex()).isEqualTo(1);
-    assertThatThrownBy(replica::capture).hasMessage("state is broken");
+    assertThatThrownBy(replica::capture).hasMessage("state machine has failed");
     assertThat(failures).containsExactly("apply failed at index 2");
   }
 
@@ -241,7 +241,7 @@ class GroupReplicaTest {
   @Test
   void unexpectedCloseFailsBroker() throws Exception {
     replica.close();
-    assertThat(failures).containsExactly("replica of group 1 closed itself");
+    assertThat(failures).containsExactly("replica of group 1 was closed unexpectedly");
 
     replica.expectClose();
     replica.close();

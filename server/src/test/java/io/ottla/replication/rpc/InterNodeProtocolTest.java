@@ -148,11 +148,8 @@ class InterNodeProtocolTest {
   private static String textFrame(ByteBuffer value) {
     StringBuilder text = new StringBuilder();
     for (int i = value.position() + Integer.BYTES; i < value.limit(); i++) {
-      byte restartedService = value.get(i);
-      text.append(
-          restartedService >= ' '
-              ? Character.toString(restartedService)
-              : "\\x%02x".formatted(restartedService));
+      byte octet = value.get(i);
+      text.append(octet >= ' ' ? Character.toString(octet) : "\\x%02x".formatted(octet));
     }
     return text.toString();
   }

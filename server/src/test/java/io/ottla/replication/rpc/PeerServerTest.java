@@ -164,7 +164,8 @@ class PeerServerTest {
 
       assertThatThrownBy(() -> connection.call(textFrame("after"), LONG_TIMEOUT))
           .isInstanceOf(IOException.class);
-      assertThatThrownBy(() -> connect("echo")).hasMessage("there is no echo here");
+      assertThatThrownBy(() -> connect("echo"))
+          .hasMessage("service echo is not available on this node");
     }
   }
 
@@ -183,7 +184,8 @@ class PeerServerTest {
 
   @Test
   void errorNamesUnknownService() {
-    assertThatThrownBy(() -> connect("other")).hasMessage("there is no other here");
+    assertThatThrownBy(() -> connect("other"))
+        .hasMessage("service other is not available on this node");
   }
 
   @Test
@@ -259,7 +261,7 @@ class PeerServerTest {
       Frame response = Frame.read(new DataInputStream(socket.getInputStream()), 1_000);
 
       assertThat(response.kind()).isEqualTo(Frame.ERROR_KIND);
-      assertThat(response.text()).contains("upgrade the older one");
+      assertThat(response.text()).contains("upgrade the older node");
     }
     assertThat(new Hello(1, 9, "").negotiateVersion()).isEqualTo(Hello.MAX_VERSION);
   }

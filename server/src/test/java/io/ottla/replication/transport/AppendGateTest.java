@@ -53,7 +53,7 @@ class AppendGateTest {
     var second = startRequest("second", completedFsync);
     var third = startRequest("third", completedFsync);
 
-    assertThat(awaitOutcome(second)).contains("a later request took its place");
+    assertThat(awaitOutcome(second)).contains("superseded by a later request");
     assertThat(first).isNotDone();
     assertThat(third).isNotDone();
     assertThat(startedRequests).containsExactly("first");
@@ -81,9 +81,9 @@ class AppendGateTest {
     gate.close();
 
     assertThat(awaitOutcome(first)).contains("closed");
-    assertThat(awaitOutcome(second)).contains("takes part no more");
+    assertThat(awaitOutcome(second)).contains("is no longer running");
     assertThat(awaitOutcome(startRequest("third", new CompletableFuture<>())))
-        .contains("takes part no more");
+        .contains("is no longer running");
     assertThat(startedRequests).containsExactly("first");
   }
 }

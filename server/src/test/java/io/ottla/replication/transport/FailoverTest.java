@@ -119,7 +119,7 @@ class FailoverTest {
 
       assertThatThrownBy(() -> cluster.network.requireNoLeader(group, followerId, leader.term()))
           .isInstanceOf(IOException.class)
-          .hasMessageContaining("broker " + leader.brokerId() + " leads");
+          .hasMessageContaining("broker " + leader.brokerId() + " is the leader");
 
       cluster.crash(leader.brokerId());
       cluster.submitUntilApplied(1, "after");
@@ -148,7 +148,7 @@ class FailoverTest {
                   cluster.network.checkVoteAllowed(
                       group, cluster.network.peerId(nextLeader), voter, lastEntry))
           .isInstanceOf(IOException.class)
-          .hasMessageContaining("the cluster ends");
+          .hasMessageContaining("the cluster is shutting down");
     }
   }
 

@@ -108,7 +108,7 @@ class LinkRpcTest {
     voter.term = 4;
     voter.append(12);
 
-    assertThatThrownBy(() -> requestVote(false)).hasMessageStartingWith("no vote");
+    assertThatThrownBy(() -> requestVote(false)).hasMessageStartingWith("vote rejected");
     assertThat(steps).isEmpty();
   }
 
@@ -126,7 +126,7 @@ class LinkRpcTest {
     voter.append(12);
 
     assertThatThrownBy(() -> voterRpc.handleRemoteVoteRequest(voteRequest(false)))
-        .hasMessageStartingWith("no vote");
+        .hasMessageStartingWith("vote rejected");
     assertThat(steps).hasSize(2);
   }
 
@@ -134,7 +134,7 @@ class LinkRpcTest {
   void preVoteIsRejectedUnlessExistingLeaderHasOlderTerm() throws Exception {
     voter.isLeader = true;
     voter.term = 5;
-    assertThatThrownBy(() -> requestVote(true)).hasMessage("no vote: broker 2 leads");
+    assertThatThrownBy(() -> requestVote(true)).hasMessage("vote rejected: broker 2 is the leader");
 
     voter.term = 4;
     assertThat(requestVote(true)).isTrue();

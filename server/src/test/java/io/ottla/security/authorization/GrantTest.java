@@ -33,13 +33,13 @@ class GrantTest {
 
   @ParameterizedTest
   @CsvSource({
-    "produce, has the form",
-    "drink:tea, begins with describe",
-    "operate:*, begins with describe",
-    "produce:, a pattern is a name",
-    "produce:a*b, a pattern is a name",
-    "produce:/orders, a pattern is a name",
-    "consume:orders@, a pattern is a name"
+    "produce, must have the format",
+    "drink:tea, must start with describe",
+    "operate:*, must start with describe",
+    "produce:, a pattern must be a name",
+    "produce:a*b, a pattern must be a name",
+    "produce:/orders, a pattern must be a name",
+    "consume:orders@, a pattern must be a name"
   })
   void rejectsMalformedGrantWithReason(String text, String reason) {
     assertThatThrownBy(() -> Grant.parse(text))

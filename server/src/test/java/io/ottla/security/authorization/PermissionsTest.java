@@ -18,7 +18,7 @@ class PermissionsTest {
     assertThat(permissions.grants()).hasSize(2);
     assertThat(Permissions.parse(permissions.toString())).isEqualTo(permissions);
     assertThatThrownBy(() -> Permissions.parse("boss"))
-        .hasMessageContaining("a role is admin or operator");
+        .hasMessageContaining("a role must be admin or operator");
     assertThatThrownBy(() -> Permissions.parse("")).isInstanceOf(IllegalArgumentException.class);
   }
 

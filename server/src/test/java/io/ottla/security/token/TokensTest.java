@@ -138,7 +138,7 @@ class TokensTest {
           .until(() -> registry.authenticate(created.secret().reveal()).isPresent());
       assertThatThrownBy(() -> create("another"))
           .isInstanceOf(IOException.class)
-          .hasMessageContaining("is not a file of tokens: line 1");
+          .hasMessageContaining("is not a valid token file: line 1");
       assertThat(file.path()).hasContent("{\"version\":1,");
     }
   }
@@ -151,7 +151,7 @@ class TokensTest {
     assertThatThrownBy(file::read).hasMessageContaining("version 9");
 
     Files.writeString(file.path(), "{\"version\":1,\"tokens\":[{\"name\":\"a\"}]}");
-    assertThatThrownBy(file::read).hasMessageContaining("is not a file of tokens");
+    assertThatThrownBy(file::read).hasMessageContaining("is not a valid token file");
 
     Files.writeString(file.path(), "{\"version\":1,\"tokens\":[],\"more\":1}");
     assertThatThrownBy(file::read).hasMessageContaining("more");

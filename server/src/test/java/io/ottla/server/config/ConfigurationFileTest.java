@@ -45,19 +45,19 @@ class ConfigurationFileTest {
       delimiter = '|',
       textBlock =
           """
-          port: 1\\nhost: ::1\\nport: 2       | 3: port stands here a second time; the first is in line 1
-          log: {level: info}\\nlog.level: off | 2: log.level stands here a second time; the first is in line 1
-          log.levels: {a: info, a: off}       | 1: log.levels.a stands here a second time; the first is in line 1
-          log: debug                          | 1: log is a section, with settings such as log.access below it
-          level: debug                        | 1: there is no setting level; did you mean log.level?
-          log:\\n  fromat: json               | 2: there is no setting log.fromat; did you mean log.format?
-          nonsense: 1                         | 1: there is no setting nonsense
-          host:                               | 1: host must be a text
-          port: [1, 2]                        | 1: port must be a whole number from 0 to 65535
-          data_dir: {a: b}                    | 1: data_dir must be a path, or a list of such
-          port = 8080                         | 1: lines must be such as "port: 8080"
-          port: 1\\n---\\nport: 2             | 3: this is not valid YAML: a second document begins here
-          a: &x 1\\nport: *x                  | 2: this is not valid YAML: aliases are not supported
+          port: 1\\nhost: ::1\\nport: 2       | 3: duplicate key port; first defined on line 1
+          log: {level: info}\\nlog.level: off | 2: duplicate key log.level; first defined on line 1
+          log.levels: {a: info, a: off}       | 1: duplicate key log.levels.a; first defined on line 1
+          log: debug                          | 1: log is a section and must contain settings such as log.access
+          level: debug                        | 1: unknown setting level; did you mean log.level?
+          log:\\n  fromat: json               | 2: unknown setting log.fromat; did you mean log.format?
+          nonsense: 1                         | 1: unknown setting nonsense
+          host:                               | 1: host must be a non-empty string
+          port: [1, 2]                        | 1: port must be an integer from 0 to 65535
+          data_dir: {a: b}                    | 1: data_dir must be a path, or a list of them
+          port = 8080                         | 1: expected key-value pairs such as "port: 8080"
+          port: 1\\n---\\nport: 2             | 3: invalid YAML: multiple documents are not supported
+          a: &x 1\\nport: *x                  | 2: invalid YAML: aliases are not supported
           """)
   void errorIncludesLineNumberAndExplanation(String yaml, String error) throws IOException {
     assertThat(errorsIn(yaml.replace("\\n", "\n"))).containsExactly(error);
@@ -68,12 +68,12 @@ class ConfigurationFileTest {
     assertThat(errorsIn("port: 1\nlog:\n\tlevel: debug\n"))
         .singleElement()
         .asString()
-        .startsWith("3: this is not valid YAML: ")
+        .startsWith("3: invalid YAML: ")
         .doesNotContain("\n");
     assertThat(errorsIn("port: 1\nhost: \"a\n"))
         .singleElement()
         .asString()
-        .contains("this is not valid YAML: ");
+        .contains("invalid YAML: ");
   }
 
   @Test
@@ -87,7 +87,6 @@ class ConfigurationFileTest {
 
     assertThat(errors)
         .containsExactly(
-            missing + " cannot be read: there is no such file",
-            binary + " cannot be read: it is not text in UTF-8");
+            missing + " cannot be read: no such file", binary + " cannot be read: not valid UTF-8");
   }
 }

@@ -88,15 +88,15 @@ class ConfigurationTest {
         .hasMessage(
             String.join(
                 "\n",
-                file + ":1: there is no setting prot; did you mean port?",
+                file + ":1: unknown setting prot; did you mean port?",
                 file
                     + ":3: log.level must be one of off, error, warn, info, debug, trace,"
                     + " not \"verbose\"",
                 file
                     + ":5: disk_reserve must be a size from 0B to 1024TiB"
                     + " (units: B, KiB, MiB, GiB, TiB), not \"5GB\"",
-                "OTTLA_HSOT is not a variable of Ottla; did you mean OTTLA_HOST?",
-                "OTTLA_PORT must be a whole number from 0 to 65535, not \"80x\"",
+                "unknown environment variable OTTLA_HSOT; did you mean OTTLA_HOST?",
+                "OTTLA_PORT must be an integer from 0 to 65535, not \"80x\"",
                 "--limits-idle-timeout must be a duration from 1s to 1d"
                     + " (units: ms, s, m, h, d), not \"5\""));
   }
@@ -148,14 +148,14 @@ class ConfigurationTest {
             Configuration.of("--oidc-rights", "CN=a,O=b=produce:orders").get(Settings.OIDC_RIGHTS))
         .isEqualTo(Map.of("CN=a,O=b", Permissions.parse("produce:orders")));
     assertRejected("--oidc-rights", "web=boss")
-        .hasMessageContaining("a role, or grants such as produce:orders");
+        .hasMessageContaining("a role or space-separated grants such as produce:orders");
   }
 
   @Test
   void clientCertificatesRequireTls() {
-    assertRejected("--tls-client-ca", "ca.pem").hasMessageContaining("needs tls.cert beside it");
+    assertRejected("--tls-client-ca", "ca.pem").hasMessageContaining("requires tls.cert to be set");
     assertRejected("--tls-client-rights", "shop=operator")
-        .hasMessageContaining("needs tls.client_ca beside it");
+        .hasMessageContaining("requires tls.client_ca to be set");
   }
 
   @Test
@@ -192,7 +192,7 @@ class ConfigurationTest {
   @Test
   void rejectsNonLoopbackAddressByDefault() {
     for (String host : List.of("0.0.0.0", "::", "192.0.2.1")) {
-      assertRejected("--host", host).hasMessageContaining("--host " + host + " can be reached");
+      assertRejected("--host", host).hasMessageContaining("--host " + host + " is reachable");
     }
   }
 
@@ -200,17 +200,18 @@ class ConfigurationTest {
   void validatesPeerJoinAndPeerTlsSettings() throws Exception {
     String threePeers = "10.0.0.1:9091,10.0.0.2:9091,10.0.0.3:9091";
 
-    assertRejected("--peer", "127.0.0.1:9091").hasMessageContaining("--peer needs join");
-    assertRejected("--join", threePeers).hasMessageContaining("--join needs peer");
+    assertRejected("--peer", "127.0.0.1:9091").hasMessageContaining("--peer requires join");
+    assertRejected("--join", threePeers).hasMessageContaining("--join requires peer");
     assertThat(
             Configuration.of("--peer", "10.0.0.4:9091", "--join", threePeers, "--peer-tls", "d")
                 .find(Settings.PEER))
         .as("a node that joins later need not be in the join list")
         .isPresent();
     assertRejected("--peer", "10.0.0.1:9091", "--join", threePeers)
-        .hasMessageContaining("can be reached from other machines, so --peer-tls must be set");
+        .hasMessageContaining("is reachable from other machines, so --peer-tls must be set");
     assertRejected("--peer", "10.0.0.1", "--join", "10.0.0.1", "--peer-tls", "d")
-        .hasMessageContaining("10.0.0.1 is no address like 10.0.0.1:9091");
+        .hasMessageContaining(
+            "10.0.0.1 is not a valid address: use host:port, such as 10.0.0.1:9091");
     assertRejected(
             "--peer",
             "10.0.0.1:9091",
@@ -218,7 +219,7 @@ class ConfigurationTest {
             threePeers + ",10.0.0.4:9091".repeat(30),
             "--peer-tls",
             "d")
-        .hasMessageContaining("has 33 nodes, and at most 32 work together");
+        .hasMessageContaining("lists 33 nodes, but at most 32 are supported");
 
     assertThat(
             Configuration.of("--peer", "10.0.0.1:9091", "--join", threePeers, "--peer-tls", "d")
@@ -232,9 +233,9 @@ class ConfigurationTest {
 
     assertRejected("--kafka-advertised", "a:1", "--kafka-port", "off")
         .hasMessageContaining("kafka_port is off");
-    assertRejected("--kafka-advertised", "a:1,a:1,a:1").hasMessageContaining("an address twice");
+    assertRejected("--kafka-advertised", "a:1,a:1,a:1").hasMessageContaining("a duplicate address");
     assertRejected("--kafka-advertised", "a:1,b:1", "--peer", localAddress, "--join", localAddress)
-        .hasMessageContaining("must name this node only");
+        .hasMessageContaining("must list only this node's address");
   }
 
   @Test
@@ -247,7 +248,8 @@ class ConfigurationTest {
   void rejectsDataDirectoriesThatOverlapOrAreFiles() throws Exception {
     Path file = writeFile("data_dir: ottla.yaml");
 
-    assertRejected("--data-dir", "a", "--data-dir", "a/b").hasMessageContaining("lies in it");
+    assertRejected("--data-dir", "a", "--data-dir", "a/b")
+        .hasMessageContaining("is the same as or inside");
     assertRejected("--data-dir", "a", "--data-dir", "./a").hasMessageContaining("--data-dir");
     assertRejected("--config", file.toString())
         .hasMessage(file + ":1: data_dir " + file + " is a file, not a directory");

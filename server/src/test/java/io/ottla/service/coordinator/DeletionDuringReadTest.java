@@ -207,7 +207,7 @@ class DeletionDuringReadTest {
       for (EventStream openStream : new EventStream[] {stream, partitionStream}) {
         ServiceError error = error(next(openStream));
         assertThat(error.code()).isEqualTo(ErrorCode.TOPIC_NOT_FOUND);
-        assertThat(error.detail()).contains("made again");
+        assertThat(error.detail()).contains("recreated");
       }
       Poll nextPoll = Poll.forConsumer(stream.consumerId().orElseThrow());
       assertThat(ConsumerFixture.texts(fixture.poll(nextPoll))).containsExactly("x");

@@ -175,7 +175,7 @@ class DisconnectedConsumersTest {
                     onDisconnect::complete));
     onDisconnect.join().run();
 
-    assertThat(error(pendingPoll.join()).detail()).contains("nobody waits");
+    assertThat(error(pendingPoll.join()).detail()).contains("the client has disconnected");
     fixture.publish(topic, 0, "a");
     fixture.nowMs.addAndGet(46_000);
     assertThat(awaitFirstEvents(fixture.poll(groupPoll))).containsExactly("a");

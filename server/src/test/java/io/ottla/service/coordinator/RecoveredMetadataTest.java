@@ -247,7 +247,7 @@ class RecoveredMetadataTest {
 
       // The second recovery may be rejected only if there is nothing left to recover.
       if (recover(disk, dataDir) instanceof ServiceResult.Rejected<List<String>>(var error)) {
-        assertThat(error.detail()).as("step %d", step).contains("nothing has to be given up");
+        assertThat(error.detail()).as("step %d", step).contains("without data loss");
       }
       try (ConsumerFixture fixture = open()) {
         assertThat(allocateProducerId(fixture)).as("step %d", step).isGreaterThan(allocatedId);
@@ -278,7 +278,7 @@ class RecoveredMetadataTest {
         ConsumerFixture.wrap(TestDeployment.open(TestDeployment.config(failingDisk, dataDir)))) {
       await().atMost(TIMEOUT).until(() -> attempts.get() > 0);
       assertThat(new Readiness(fixture.deployment.deployment()).reasonsNotReady())
-          .anyMatch(reason -> reason.contains("recovered by hand"));
+          .anyMatch(reason -> reason.contains("recovered manually"));
       assertThat(error(registerHttpProducer(fixture)).code().retriable()).isTrue();
       assertThat(error(fixture.tryPoll(Poll.subscribe("t"))).code().retriable()).isTrue();
     }
@@ -297,7 +297,7 @@ class RecoveredMetadataTest {
     value(recover(disk, dataDir));
 
     assertThatThrownBy(() -> MigrationSource.open(disk, List.of(dataDir), 1, tempDir))
-        .hasMessageContaining("start this server alone");
+        .hasMessageContaining("run this server standalone");
 
     open().close();
     assertThat(MigrationSource.open(disk, List.of(dataDir), 1, tempDir).hasClusters()).isTrue();

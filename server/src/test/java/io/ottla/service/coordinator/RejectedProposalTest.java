@@ -90,7 +90,7 @@ class RejectedProposalTest {
   @ParameterizedTest
   @EnumSource(
       value = Fault.class,
-      names = {"THROWN", "ERROR"})
+      names = {"THROW_EXCEPTION", "COORDINATOR_ERROR"})
   void coordinatorFailsRequestAndRecoversWhenProposingThrows(Fault fault) throws IOException {
     try (FaultyDirectory directory = open();
         ConsumerFixture fixture = ConsumerFixture.wrap(directory.deployment(), directory)) {

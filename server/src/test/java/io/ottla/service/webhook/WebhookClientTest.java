@@ -75,7 +75,7 @@ class WebhookClientTest {
       assertThat(PUBLIC_POLICY.resolveAndValidate(url)).hasSize(1);
     }
     assertThatThrownBy(() -> PUBLIC_POLICY.resolveAndValidate("http://8.8.8.8"))
-        .hasMessageContaining("needs https");
+        .hasMessageContaining("must use https");
   }
 
   @Test
@@ -104,7 +104,7 @@ class WebhookClientTest {
       assertThat(
               post(client, "http://shop.example:" + unresponsiveServer.getLocalPort(), bodyBytes)
                   .detail())
-          .startsWith("no answer in");
+          .startsWith("no response within");
     }
   }
 
@@ -132,7 +132,8 @@ class WebhookClientTest {
               1);
 
       assertThat(attempt.detail())
-          .isEqualTo(status == 0 ? "the target has sent no HTTP answer" : "status " + status);
+          .isEqualTo(
+              status == 0 ? "the endpoint did not send a valid HTTP response" : "status " + status);
       assertThat(attempt.retryAfterMs()).isEqualTo(retryAfterMs);
     }
   }

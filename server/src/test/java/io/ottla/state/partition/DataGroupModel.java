@@ -121,7 +121,7 @@ final class DataGroupModel {
   }
 
   private CommandResult evictSequences(DataCommand.EvictSequences eviction) {
-    assertThat(eviction.idleBeforeMs()).as("everybody's").isEqualTo(Long.MAX_VALUE);
+    assertThat(eviction.idleBeforeMs()).as("evicts from all producers").isEqualTo(Long.MAX_VALUE);
     partitions.values().forEach(state -> state.evictSequences(eviction.keepCount()));
     return CommandResult.DONE;
   }

@@ -112,7 +112,7 @@ class PartitionMetadataTest {
     writeMetadata(PLAIN_DIR, truncated);
 
     assertThat(PartitionMetadata.read(disk, PLAIN_DIR)).isEmpty();
-    assertRestoredAndRepaired(PLAIN_DIR, "cut");
+    assertRestoredAndRepaired(PLAIN_DIR, "no checksum");
   }
 
   @Test

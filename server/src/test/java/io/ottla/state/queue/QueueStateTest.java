@@ -77,16 +77,16 @@ class QueueStateTest {
       delimiter = '~',
       textBlock =
           """
-          completeness ~ case UNDO -> rest(run, run.deliveries() - 1, 0); ~ case UNDO -> {}
+          completeness ~ case UNDO -> requeue(range, range.deliveries() - 1, 0); ~ case UNDO -> {}
           exclusion    ~ nowMs + rules.leaseMs() ~ nowMs + rules.leaseMs() / 2
-          finality     ~ accepted += run.count(); ~ rest(run, run.deliveries(), 0);
-          ownership    ~ if (run.lease() == ack.lease()) ~ if (true)
-          deliveries   ~ case REDRIVE -> rest(run, 0, ~ case REDRIVE -> rest(run, 1,
-          repetition   ~ if (work.again() && ~ if (false &&
-          progress     ~ next < endOffset && ~ next + 1 < endOffset &&
-          bounds       ~ leased.events() + waiting.events()) ~ leased.events())
-          replicas     ~ state.failuresInARow = in.readLong(); ~ in.readLong();
-          order        ~ waiting.from(0), ~ leased.from(0),
+          finality     ~ accepted += range.count(); ~ requeue(range, range.deliveries(), 0);
+          ownership    ~ if (range.lease() == ack.lease()) ~ if (true)
+          deliveries   ~ case REDRIVE -> requeue(range, 0, ~ case REDRIVE -> requeue(range, 1,
+          repetition   ~ if (command.isRetry() && ~ if (false &&
+          progress     ~ nextOffset < endOffset && ~ nextOffset + 1 < endOffset &&
+          bounds       ~ leased.eventCount() + waiting.eventCount()) ~ leased.eventCount())
+          replicas     ~ state.consecutiveFailures = in.readLong(); ~ in.readLong();
+          order        ~ waiting.ceiling(0), ~ leased.ceiling(0),
           """)
   void modelDetectsSeededBug(
       String invariant, String original, String mutation, @TempDir Path directory)

@@ -109,7 +109,7 @@ class TransactionModelTest {
         int acked = Math.max(state.acked, parts.getLast());
         steps.add(
             new NamedStep<>(
-                "keep", new OutboxState(state.committed, state.acked, state.sent, applied)));
+                "apply", new OutboxState(state.committed, state.acked, state.sent, applied)));
         steps.add(
             new NamedStep<>(
                 "apply and acknowledge",

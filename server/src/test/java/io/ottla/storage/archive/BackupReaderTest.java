@@ -66,7 +66,7 @@ class BackupReaderTest {
       assertThatThrownBy(() -> verify(truncated))
           .as("length=%d seed=%d", length, seed)
           .isInstanceOf(DamagedBackupException.class)
-          .hasMessageContaining("cut short")
+          .hasMessageContaining("truncated")
           .hasMessageContaining("byte " + length);
     }
   }
@@ -90,7 +90,7 @@ class BackupReaderTest {
 
     assertThatThrownBy(() -> verify(Arrays.copyOf(intact, intact.length + 1)))
         .isInstanceOf(DamagedBackupException.class)
-        .hasMessageContaining("something follows the end")
+        .hasMessageContaining("unexpected data after the end")
         .hasMessageContaining("byte " + intact.length);
   }
 
@@ -124,13 +124,13 @@ class BackupReaderTest {
             () ->
                 verify(archiveWithHeader("{\"format\":\"ottla-backup\",\"version\":2,\"new\":1}")))
         .hasMessageContaining("version 2")
-        .hasMessageContaining("a newer Ottla");
+        .hasMessageContaining("a newer version of Ottla");
     assertThatThrownBy(
             () -> verify(archiveWithHeader("{\"format\":\"ottla-backup\",\"version\":0}")))
-        .hasMessageContaining("the Ottla that wrote it");
-    assertThatThrownBy(() -> verify(new byte[5000])).hasMessageContaining("not a backup of Ottla");
+        .hasMessageContaining("the version of Ottla that created it");
+    assertThatThrownBy(() -> verify(new byte[5000])).hasMessageContaining("not an Ottla backup");
     assertThatThrownBy(() -> verify("PK".repeat(3000).getBytes(UTF_8)))
-        .hasMessageContaining("not a backup of Ottla");
+        .hasMessageContaining("not an Ottla backup");
   }
 
   @Test
@@ -140,7 +140,7 @@ class BackupReaderTest {
     BackupWriter.begin(out, backup.header).abort("the disk is full");
 
     assertThatThrownBy(() -> verify(out.toByteArray()))
-        .hasMessageContaining("the server gave it up: the disk is full");
+        .hasMessageContaining("the server aborted it: the disk is full");
   }
 
   @Test

@@ -44,7 +44,7 @@ final class LogRestoreBenchmark {
           }
         }
       }
-      measure("without", disk, directory, checkpoints);
+      measure("without indexes", disk, directory, checkpoints);
     } finally {
       disk.deleteTree(directory);
     }

@@ -77,7 +77,9 @@ class RetainedOffsetsTest {
         .as("empty retained run")
         .isEmpty();
     assertThat(RetainedOffsets.decode(ByteBuffer.wrap(new byte[] {1, 2}))).as("negative").isEmpty();
-    assertThat(RetainedOffsets.decode(ByteBuffer.wrap(new byte[] {2, -1}))).as("cut").isEmpty();
+    assertThat(RetainedOffsets.decode(ByteBuffer.wrap(new byte[] {2, -1})))
+        .as("truncated varint")
+        .isEmpty();
     assertThat(RetainedOffsets.decode(ByteBuffer.allocate(RetainedOffsets.MAX_BYTES + 1)))
         .isEmpty();
     for (int i = 0; i < 10_000; i++) {

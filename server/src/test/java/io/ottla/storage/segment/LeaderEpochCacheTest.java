@@ -33,7 +33,9 @@ class LeaderEpochCacheTest {
     assertThat(CACHE.endOffsetFor(9, 44))
         .as("newer epoch without records")
         .isEqualTo(new EpochEndOffset(6, 44));
-    assertThat(CACHE.endOffsetFor(1, 44)).as("forgotten").isEqualTo(new EpochEndOffset(1, 10));
+    assertThat(CACHE.endOffsetFor(1, 44))
+        .as("older than the cache")
+        .isEqualTo(new EpochEndOffset(1, 10));
     assertThat(new LeaderEpochCache(List.of()).endOffsetFor(3, 0))
         .isEqualTo(new EpochEndOffset(3, 0));
   }

@@ -326,11 +326,11 @@ class OttlaAdminTest {
     server.stub(
         "GET /topic/nope",
         404,
-        "{\"status\":404,\"code\":\"topic_not_found\",\"detail\":\"there is no topic nope\"}");
+        "{\"status\":404,\"code\":\"topic_not_found\",\"detail\":\"topic nope does not exist\"}");
 
     assertThatThrownBy(() -> admin.describeTopic(null, "nope"))
         .isInstanceOf(OttlaException.class)
-        .hasMessage("there is no topic nope")
+        .hasMessage("topic nope does not exist")
         .hasFieldOrPropertyWithValue("code", "topic_not_found")
         .hasFieldOrPropertyWithValue("status", 404);
   }

@@ -17,7 +17,7 @@ class RecordsTest {
   void ofJsonRejectsInvalidJson(String text) {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> ProducerRecord.ofJson("t", "k", text))
-        .withMessageStartingWith("The value is not JSON: ");
+        .withMessageStartingWith("Invalid JSON value: ");
   }
 
   @Test

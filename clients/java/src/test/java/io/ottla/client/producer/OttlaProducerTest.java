@@ -466,7 +466,7 @@ class OttlaProducerTest {
 
     OttlaException failure = awaitFailure(future);
     assertThat(failure.code()).isEqualTo("delivery_timeout");
-    assertThat(failure.getMessage()).contains("No answer from");
+    assertThat(failure.getMessage()).contains("No response from");
   }
 
   @Test

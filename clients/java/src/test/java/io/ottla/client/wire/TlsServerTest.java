@@ -151,7 +151,7 @@ class TlsServerTest {
     try (Transport transport = new Transport(address)) {
       assertThatThrownBy(() -> transport.send(Request.get("cluster")))
           .hasFieldOrPropertyWithValue("code", "untrusted_server")
-          .hasMessageContaining("does not fit")
+          .hasMessageContaining("failed validation")
           .hasMessageContaining("127.0.0.1");
     }
   }

@@ -20,9 +20,9 @@ class TrustedCertificatesTest {
 
     assertThatThrownBy(() -> Tls.trustManagers(empty))
         .isInstanceOf(OttlaException.class)
-        .hasMessageContaining("no certificate in " + empty);
+        .hasMessageContaining("No certificate found in " + empty);
     assertThatThrownBy(() -> Tls.trustManagers(missing))
         .isInstanceOf(OttlaException.class)
-        .hasMessageContaining("cannot be read from " + missing);
+        .hasMessageContaining("Cannot read certificates from " + missing);
   }
 }

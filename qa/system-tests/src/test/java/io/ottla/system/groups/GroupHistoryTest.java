@@ -192,7 +192,7 @@ class GroupHistoryTest {
     observeCommittedOffsets(Map.of(0, 4L));
 
     assertThat(singleViolation())
-        .isEqualTo("commit back: partition 0 shows 4 after 5 was committed");
+        .isEqualTo("commit regression: partition 0 shows 4 after 5 was committed");
   }
 
   @Test
@@ -202,7 +202,7 @@ class GroupHistoryTest {
     commit(CONSUMER_1, CommitType.CURSOR, firstPoll, Map.of(), Map.of(0, 5L));
     observeCommittedOffsets(Map.of(0, 1L));
 
-    assertThat(singleViolation()).startsWith("commit back: partition 0 shows 1 after 5");
+    assertThat(singleViolation()).startsWith("commit regression: partition 0 shows 1 after 5");
   }
 
   @Test
@@ -213,7 +213,7 @@ class GroupHistoryTest {
     commit(CONSUMER_1, CommitType.CURSOR, firstPoll, Map.of(), Map.of(0, 5L));
     observeCommittedOffsets(Map.of(0, 2L));
 
-    assertThat(singleViolation()).startsWith("commit back: partition 0 shows 2 after 5");
+    assertThat(singleViolation()).startsWith("commit regression: partition 0 shows 2 after 5");
   }
 
   @Test
@@ -221,7 +221,7 @@ class GroupHistoryTest {
     poll(CONSUMER_1, NO_CURSOR, owned(1, 0), events(0, 0, 2), events(0, 3, 5));
 
     assertThat(singleViolation())
-        .startsWith("poll skip: 1 was given Delivered[partition=0, offset=3");
+        .startsWith("poll skip: 1 received DeliveredEvent[partition=0, offset=3");
   }
 
   @Test
@@ -230,7 +230,7 @@ class GroupHistoryTest {
     poll(CONSUMER_1, NO_CURSOR, owned(2, 0, 1), events(0, 3, 5));
 
     assertThat(singleViolation())
-        .startsWith("poll skip: 1 was given Delivered[partition=0, offset=3");
+        .startsWith("poll skip: 1 received DeliveredEvent[partition=0, offset=3");
   }
 
   @Test
@@ -240,7 +240,7 @@ class GroupHistoryTest {
     poll(CONSUMER_1, NO_CURSOR, owned(1, 0), events(0, 2, 4));
 
     assertThat(singleViolation())
-        .startsWith("step back: 1 was given Delivered[partition=0, offset=2");
+        .startsWith("poll rewind: 1 received DeliveredEvent[partition=0, offset=2");
   }
 
   @Test
@@ -251,7 +251,7 @@ class GroupHistoryTest {
     poll(CONSUMER_1, firstPoll, owned(1, 0), events(0, 4, 5));
 
     assertThat(singleViolation())
-        .startsWith("poll skip: 1 was given Delivered[partition=0, offset=4");
+        .startsWith("poll skip: 1 received DeliveredEvent[partition=0, offset=4");
   }
 
   @Test
@@ -261,7 +261,7 @@ class GroupHistoryTest {
     poll(CONSUMER_2, NO_CURSOR, owned(2, 0), events(0, 4, 6));
 
     assertThat(singleViolation())
-        .startsWith("delivered twice: 2 was given Delivered[partition=0, offset=4");
+        .startsWith("delivered twice: 2 received DeliveredEvent[partition=0, offset=4");
   }
 
   @Test
@@ -270,7 +270,7 @@ class GroupHistoryTest {
     poll(CONSUMER_2, NO_CURSOR, owned(2, 0), events(0, 4, 10));
     observeCommittedOffsets(Map.of(0, 10L));
 
-    assertThat(singleViolation()).startsWith("missed: 0-3 at Place[partition=0, offset=3]");
+    assertThat(singleViolation()).startsWith("missed: 0-3 at Position[partition=0, offset=3]");
   }
 
   @Test
@@ -287,7 +287,7 @@ class GroupHistoryTest {
             violation -> assertThat(violation).startsWith("inconsistent offset: 1-2 acked at"),
             violation ->
                 assertThat(violation)
-                    .startsWith("inconsistent offset: Place[partition=0, offset=0]"));
+                    .startsWith("inconsistent offset: Position[partition=0, offset=0]"));
   }
 
   private Span nextSpan() {

@@ -43,7 +43,7 @@ record ObservedDelivery(
     for (int event = 0; event < eventCount; event++) {
       List<ObservedDelivery> deliveries = byEvent.getOrDefault(event, List.of());
       if (deliveries.stream().allMatch(observed -> observed.acceptedMs == NEVER)) {
-        violations.add("forgotten: " + event + " " + deliveries);
+        violations.add("never accepted: " + event + " " + deliveries);
       }
       for (int i = 0; i < deliveries.size(); i++) {
         for (ObservedDelivery later : deliveries.subList(i + 1, deliveries.size())) {

@@ -18,7 +18,8 @@ class ObservedDeliveryTest {
         .startsWith("delivered after accept");
     assertThat(violations(redelivery, new ObservedDelivery(0, 2, 10, 20, 20, NEVER)))
         .startsWith("duplicate delivery count");
-    assertThat(violations(new ObservedDelivery(0, 1, 10, 20, 20, NEVER))).startsWith("forgotten");
+    assertThat(violations(new ObservedDelivery(0, 1, 10, 20, 20, NEVER)))
+        .startsWith("never accepted");
   }
 
   private static String violations(ObservedDelivery... history) {

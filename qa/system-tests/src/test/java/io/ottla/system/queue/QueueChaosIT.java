@@ -257,8 +257,8 @@ class QueueChaosIT {
       }
       String action =
           response.get("lease").isNull() || shouldInject(15)
-              ? "die"
-              : shouldInject(15) ? "lie" : shouldInject(8) ? "release" : "accept";
+              ? "crash"
+              : shouldInject(15) ? "forge" : shouldInject(8) ? "release" : "accept";
       long heldUntilMs =
           Math.min(
               requestedMs + LEASE_MS - CLOCK_SLACK_MS,
@@ -282,8 +282,8 @@ class QueueChaosIT {
       history.addAll(action.equals("accept") ? List.of() : deliveries);
       ackField =
           switch (action) {
-            case "die" -> "";
-            case "lie" -> ",'accept':'" + forgeLease(response.get("lease").asString()) + "'";
+            case "crash" -> "";
+            case "forge" -> ",'accept':'" + forgeLease(response.get("lease").asString()) + "'";
             default -> ",'" + action + "':" + response.get("lease");
           };
     }

@@ -64,7 +64,7 @@ class WorkerIT {
       admin.deleteQueue(null, "workers");
       assertThatThrownBy(() -> OttlaWorker.of(url, "workers").run(_ -> {}))
           .isInstanceOf(OttlaException.class)
-          .hasMessageContaining("no queue");
+          .hasMessageContaining("queue workers does not exist");
     }
   }
 }

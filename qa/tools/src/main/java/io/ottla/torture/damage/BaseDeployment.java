@@ -59,7 +59,7 @@ record BaseDeployment(Variant inSync, Variant lagging, Path staleCopy) {
       server.start();
       builder.write(4);
       ExpectedState inSync = builder.snapshotAndKill();
-      Path inSyncData = workspace.resolve("whole");
+      Path inSyncData = workspace.resolve("in-sync");
       DirectoryTrees.copy(server.dataDirectory(), inSyncData);
       int laggingBroker = 1 + random.nextInt(3);
       server.start();

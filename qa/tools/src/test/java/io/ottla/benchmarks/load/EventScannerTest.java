@@ -47,9 +47,9 @@ class EventScannerTest {
     byte[] repeated = (event(1, 0, "1-x") + event(1, 0, "1-x")).getBytes(StandardCharsets.US_ASCII);
 
     assertThatThrownBy(() -> scan(EventScanner.of("t", 3), skipped, 100))
-        .hasMessage("partition 1: offset 2 where 1 was due");
+        .hasMessage("partition 1: got offset 2, expected 1");
     assertThatThrownBy(() -> scan(EventScanner.of("t", 3), repeated, 100))
-        .hasMessage("partition 1: offset 0 where 1 was due");
+        .hasMessage("partition 1: got offset 0, expected 1");
   }
 
   private static void scan(EventScanner scanner, byte[] bytes, int fragmentBytes)

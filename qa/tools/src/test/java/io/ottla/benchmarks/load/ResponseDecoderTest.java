@@ -36,7 +36,7 @@ class ResponseDecoderTest {
   void rejectsResponseWithoutContentLengthOrChunkedEncoding() {
     assertThatThrownBy(() -> decode(new ResponseDecoder(), "HTTP/1.1 200 OK\r\n\r\n", 7))
         .isInstanceOf(IOException.class)
-        .hasMessageContaining("neither chunked");
+        .hasMessageContaining("not chunked and has no Content-Length");
   }
 
   private static String decode(ResponseDecoder decoder, String response, int fragmentBytes)

@@ -14,7 +14,8 @@ class ScenarioTest {
 
   @Test
   void rejectsUnknownNameAndZeroConnections() {
-    assertThatThrownBy(() -> Scenario.parse("fast")).hasMessageContaining("no scenario \"fast\"");
+    assertThatThrownBy(() -> Scenario.parse("fast"))
+        .hasMessageContaining("unknown scenario \"fast\"");
     assertThatThrownBy(() -> Scenario.parse("0x1")).hasMessageContaining("at least one");
   }
 }

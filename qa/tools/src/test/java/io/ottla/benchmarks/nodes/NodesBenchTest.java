@@ -49,7 +49,6 @@ class NodesBenchTest {
   @ValueSource(strings = {"--rounds=0", "--seconds=-1", "--nodes=3,0", "--rate=9999999999"})
   void rejectsOutOfRangeCount(String option) {
     assertThatThrownBy(() -> new CommandLine(new NodesBench()).parseArgs(option))
-        .hasMessageContainingAll(
-            option.substring(0, option.indexOf('=')), "no whole number from 1");
+        .hasMessageContainingAll(option.substring(0, option.indexOf('=')), "not an integer from 1");
   }
 }

@@ -48,7 +48,7 @@ class ProbesTest {
     runProbes();
 
     assertThat(findings.counts()).containsOnlyKeys(Anomaly.STALE_READ);
-    assertThat(findings.lines()).allMatch(line -> line.contains("node 2 answered"));
+    assertThat(findings.lines()).allMatch(line -> line.contains("node 2 later returned"));
   }
 
   @Test

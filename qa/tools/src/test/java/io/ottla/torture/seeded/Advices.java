@@ -180,7 +180,7 @@ final class Advices {
   static final class DropResponse {
     @Advice.OnMethodExit
     static void exit(@Advice.Argument(1) Enum<?> rpc) throws IOException {
-      if (rpc.name().equals("ROUND") && Mutations.shouldDropResponse()) {
+      if (rpc.name().equals("PROPOSE") && Mutations.shouldDropResponse()) {
         throw new SocketException("injected response loss");
       }
     }

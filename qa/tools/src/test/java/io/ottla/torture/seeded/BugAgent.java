@@ -16,8 +16,10 @@ import java.util.function.LongUnaryOperator;
 import net.bytebuddy.agent.builder.AgentBuilder;
 import net.bytebuddy.asm.Advice;
 import net.bytebuddy.description.method.MethodDescription;
+import net.bytebuddy.description.type.TypeDescription;
 import net.bytebuddy.dynamic.ClassFileLocator;
 import net.bytebuddy.matcher.ElementMatcher;
+import net.bytebuddy.pool.TypePool;
 
 /**
  * A Java agent that seeds one bug into the server. Usage: {@code -javaagent:agent.jar=BUG,DATA},
@@ -73,10 +75,14 @@ public final class BugAgent {
           advise(
               inst,
               "io.ottla.state.partition.PartitionProducers",
-              named("refusal"),
+              named("checkAppend"),
               Advices.NeverReject.class);
       case BYTE_FLIPPED_AND_CHECKSUM_SKIPPED -> {
-        advise(inst, "io.ottla.storage.record.BatchPatch", named("patched"), Advices.FlipBit.class);
+        advise(
+            inst,
+            "io.ottla.storage.record.BatchPatch",
+            named("withOffsetAndEpoch"),
+            Advices.FlipBit.class);
         advise(
             inst,
             "io.ottla.storage.record.RecordBatch",
@@ -93,14 +99,13 @@ public final class BugAgent {
           advise(
               inst,
               "io.ottla.cluster.append.PendingAppend",
-              named("applied"),
+              named("completeApplied"),
               Advices.ReportNotAppended.class);
-      case FAILURE_REPORTED_AS_APPENDED ->
-          advise(
-              inst,
-              "io.ottla.cluster.append.PendingAppend",
-              named("unknown").or(named("notAppended")),
-              Advices.ReportAppended.class);
+      case FAILURE_REPORTED_AS_APPENDED -> {
+        String pendingAppend = "io.ottla.cluster.append.PendingAppend";
+        advise(inst, pendingAppend, named("completeUnknown"), Advices.ReportAppended.class);
+        advise(inst, pendingAppend, named("completeNotAppended"), Advices.ReportAppended.class);
+      }
       case COMMIT_NOT_APPLIED ->
           advise(
               inst,
@@ -117,7 +122,7 @@ public final class BugAgent {
           advise(
               inst,
               "io.ottla.state.group.OffsetCommits",
-              named("cursor"),
+              named("commitCursor"),
               Advices.CommitWithoutOwnership.class);
       default -> installReadPathBug(bug, inst);
     }
@@ -131,7 +136,7 @@ public final class BugAgent {
           advise(
               inst,
               "io.ottla.service.consumer.poll.PollResponses",
-              named("names"),
+              named("toNamedPartitions"),
               Advices.AssignPartitionZero.class);
       case EVENT_SKIPPED -> advise(inst, decodedBatch, isConstructor(), Advices.DropRecord.class);
       case EVENT_DELIVERED_TWICE ->
@@ -157,16 +162,15 @@ public final class BugAgent {
   private static void installMultiNodeBug(SeededBug bug, Instrumentation inst) {
     String forwarder = "io.ottla.http.proxy.RequestForwarder";
     switch (bug) {
-      case LEADERSHIP_CONFIRMATION_SKIPPED ->
-          advise(
-              inst,
-              "io.ottla.replication.replica.LocalReplicationGroup",
-              named("stillLeads").or(named("proveLeaders")),
-              Advices.ReturnTrue.class);
+      case LEADERSHIP_CONFIRMATION_SKIPPED -> {
+        String group = "io.ottla.replication.replica.LocalReplicationGroup";
+        advise(inst, group, named("confirmLeadership"), Advices.ReturnTrue.class);
+        advise(inst, group, named("confirmLeaders"), Advices.ReturnTrue.class);
+      }
       case LOST_RESPONSE_REPORTED_AS_FAILED ->
           advise(inst, LEADER_CLIENT, named("submit"), Advices.ReportUnknownAsNotAppended.class);
       case PUBLISH_FORWARDED_TWICE ->
-          advise(inst, forwarder, named("isRead"), Advices.ReturnTrue.class);
+          advise(inst, forwarder, named("isReadOnly"), Advices.ReturnTrue.class);
       default -> disableSafeguard(bug, inst);
     }
   }
@@ -178,7 +182,7 @@ public final class BugAgent {
           advise(
               inst,
               "io.ottla.http.wire.body.MeteredConnection",
-              named("isPassed"),
+              named("isForwarded"),
               Advices.ReturnFalse.class);
       case RPC_RETRIED ->
           advise(
@@ -187,13 +191,13 @@ public final class BugAgent {
           advise(
               inst,
               "io.ottla.state.transaction.TransactionOutbox",
-              named("keeps"),
+              named("markApplied"),
               Advices.ReturnTrue.class);
       case FENCE_IGNORED ->
           advise(
               inst,
               "io.ottla.state.transaction.OpenTransactions",
-              named("judge"),
+              named("checkWrite"),
               Advices.ClearFences.class);
       case APPEND_GATE_REMOVED ->
           advise(
@@ -217,7 +221,7 @@ public final class BugAgent {
           advise(
               inst,
               "io.ottla.replication.rpc.PeerServer",
-              named("end"),
+              named("unregisterAndDisconnect"),
               Advices.SkipAndMarkFired.class);
       case NODE_REPLACEMENT_NOT_FSYNCED ->
           advise(
@@ -237,12 +241,12 @@ public final class BugAgent {
     advise(
         inst,
         "io.ottla.replication.ReplicaValidator",
-        named("lossByNotes"),
+        named("checkAgainstWatermarks"),
         Advices.IgnoreDataLoss.class);
     advise(
         inst,
         "io.ottla.replication.transport.VoteGuard",
-        named("refusal"),
+        named("rejectionReason"),
         Advices.IgnoreDataLoss.class);
     advise(inst, "io.ottla.replication.ReplicaCheckpoints", named("takeIfDue"), Advices.Skip.class);
   }
@@ -252,6 +256,12 @@ public final class BugAgent {
       String className,
       ElementMatcher<? super MethodDescription> method,
       Class<?> advice) {
+    // Byte Buddy ignores a matcher that matches nothing, so check for renamed targets up front.
+    // The type pool does not load the class, and throws if it does not exist.
+    TypeDescription target = TypePool.Default.ofSystemLoader().describe(className).resolve();
+    if (target.getDeclaredMethods().filter(method).isEmpty()) {
+      throw new IllegalStateException("no method of " + className + " matches " + method);
+    }
     ClassFileLocator locator = ClassFileLocator.ForClassLoader.of(advice.getClassLoader());
     new AgentBuilder.Default()
         .disableClassFormatChanges()

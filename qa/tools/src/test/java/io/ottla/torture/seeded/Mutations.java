@@ -16,6 +16,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -166,9 +167,9 @@ public final class Mutations {
   /** Completes a failed append as if it had succeeded, with an arbitrary offset. */
   public static boolean completeAsAppended(Object pending) {
     try {
-      Method settle = pending.getClass().getDeclaredMethod("settle", CommandResult.class);
-      settle.setAccessible(true);
-      settle.invoke(pending, new CommandResult.Appended(3));
+      Method complete = pending.getClass().getDeclaredMethod("complete", CommandResult.class);
+      complete.setAccessible(true);
+      complete.invoke(pending, new CommandResult.Appended(3));
       markFired();
       return true;
     } catch (ReflectiveOperationException e) {
@@ -211,23 +212,23 @@ public final class Mutations {
     }
     TreeMap<TopicPartition, GroupRequest.OffsetToCommit> targets = new TreeMap<>();
     try {
-      Method withId = topics.getClass().getMethod("withId", UUID.class);
-      withId.setAccessible(true);
+      Method findById = topics.getClass().getMethod("findById", UUID.class);
+      findById.setAccessible(true);
       for (var entry : cursor.positions().entrySet()) {
-        Optional<?> topic = (Optional<?>) withId.invoke(topics, entry.getKey().topicId());
+        Optional<?> topic = (Optional<?>) findById.invoke(topics, entry.getKey().topicId());
         Method name = topic.orElseThrow().getClass().getMethod("name");
         name.setAccessible(true);
         String topicName = name.invoke(topic.get()).toString();
         long nextOffset = entry.getValue().nextOffset();
         targets.put(entry.getKey(), new GroupRequest.OffsetToCommit(topicName, nextOffset, ""));
       }
-      for (Method method :
-          Class.forName("io.ottla.state.group.OffsetCommits").getDeclaredMethods()) {
-        if (method.getName().equals("raise")) {
-          method.setAccessible(true);
-          method.invoke(null, draft, targets, bounds, nowMs);
-        }
-      }
+      Method commit =
+          Arrays.stream(Class.forName("io.ottla.state.group.OffsetCommits").getDeclaredMethods())
+              .filter(method -> method.getName().equals("commitIfHigher"))
+              .findFirst()
+              .orElseThrow(() -> new NoSuchMethodException("OffsetCommits.commitIfHigher"));
+      commit.setAccessible(true);
+      commit.invoke(null, draft, targets, bounds, nowMs);
     } catch (ReflectiveOperationException e) {
       throw new IllegalStateException(e);
     }

@@ -38,7 +38,7 @@ public record NodeFile(
     Objects.requireNonNull(deploymentId, "deploymentId");
     nodes = List.copyOf(nodes);
     replaced = List.copyOf(replaced);
-    Objects.requireNonNull(incarnations, "starts");
+    Objects.requireNonNull(incarnations, "incarnations");
   }
 
   /** Returns the file of a node that belongs to no deployment yet. */

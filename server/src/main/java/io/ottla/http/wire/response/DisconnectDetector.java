@@ -32,7 +32,7 @@ public final class DisconnectDetector {
     }
     started = true;
     Thread.ofVirtual()
-        .name("client-watch")
+        .name("disconnect-detector")
         .start(
             () -> {
               try {

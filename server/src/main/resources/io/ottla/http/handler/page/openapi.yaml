@@ -940,7 +940,7 @@ paths:
                 type: urn:ottla:problem:invalid_request
                 title: Invalid request
                 status: 400
-                detail: There is nothing at /u in this line.
+                detail: No key found at /u in this value. Use key_missing=null to publish it without a key.
                 code: invalid_request
                 retriable: false
                 field: key
@@ -987,7 +987,7 @@ paths:
                 type: urn:ottla:problem:partition_out_of_range
                 title: Partition out of range
                 status: 422
-                detail: topic liked has the partitions 0 to 2, not 9
+                detail: topic liked has partitions 0 to 2; partition 9 does not exist
                 code: partition_out_of_range
                 retriable: false
                 field: partition
@@ -2612,7 +2612,7 @@ paths:
                 type: urn:ottla:problem:not_ready
                 title: Not ready
                 status: 503
-                detail: 'Not everything is served: see reasons.'
+                detail: 'The deployment is not ready: see reasons.'
                 code: not_ready
                 retriable: true
                 reasons: ['cluster c1: data group 3 has no leader']
@@ -3302,7 +3302,7 @@ components:
         durability:
           description: A human-readable description of the failures that the cluster survives. Brokers that share a disk fail together.
           type: string
-          examples: ['survives a crash of the process, not the loss of the disk']
+          examples: ['survives a process crash, but not the loss of the disk']
         log_directory: {type: string}
         partitions: {description: The default partition count for new topics, type: integer}
         retention_policies: {description: Alias of `retention_hours`, type: number}

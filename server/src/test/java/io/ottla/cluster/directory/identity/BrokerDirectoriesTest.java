@@ -307,8 +307,10 @@ class BrokerDirectoriesTest {
     createCluster(3);
     makeStale(2);
 
-    assertThat(adoption().validate(2, brokerPath(2)).orElseThrow()).contains("from the others");
-    assertThat(adoption().validate(1, brokerPath(1)).orElseThrow()).contains("current directory");
+    assertThat(adoption().validate(2, brokerPath(2)).orElseThrow())
+        .contains("from the other brokers");
+    assertThat(adoption().validate(1, brokerPath(1)).orElseThrow())
+        .contains("already has a valid directory");
     assertThat(adoption().report()).anyMatch(line -> line.contains("older-copy"));
   }
 

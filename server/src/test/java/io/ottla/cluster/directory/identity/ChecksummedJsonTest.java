@@ -60,7 +60,7 @@ class ChecksummedJsonTest {
 
     assertThatThrownBy(() -> readCopies(path))
         .isInstanceOf(NewerFormatException.class)
-        .hasMessageContaining("nothing was touched");
+        .hasMessageContaining("no files were modified");
   }
 
   @Test

@@ -14,10 +14,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 class BundleTest {
   @ParameterizedTest
   @CsvSource({
-    "import { a } from './app.js';, a cycle at app.js",
-    "import { a } from './none.js';, lacks its file none.js",
-    "import { a as b } from './app.js';, cannot bundle",
-    "export let changing = 1;, cannot bundle"
+    "import { a } from './app.js';, import cycle in console module app.js",
+    "import { a } from './none.js';, console file not found: none.js",
+    "import { a as b } from './app.js';, unsupported import or export",
+    "export let changing = 1;, unsupported import or export"
   })
   void rejectsModuleThatCannotBeBundledCorrectly(String line, String reason) {
     byte[] empty = {};

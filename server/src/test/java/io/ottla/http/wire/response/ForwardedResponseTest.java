@@ -31,6 +31,6 @@ class ForwardedResponseTest {
   void rejectsOversizedHeaders() {
     String unterminated = "HTTP/1.1 200 OK\r\n" + "a".repeat(100_000);
 
-    assertThatThrownBy(() -> parse(unterminated)).hasMessageContaining("does not end");
+    assertThatThrownBy(() -> parse(unterminated)).hasMessageContaining("headers are too large");
   }
 }

@@ -115,9 +115,9 @@ class ShareConsumersTest {
                 .value())
         .isEqualTo("earliest");
     assertThatThrownBy(() -> setGroupConfig("share.delivery.count.limit", "0"))
-        .hasMessageContaining("from 1 to 1000");
+        .hasMessageContaining("between 1 and 1000");
     assertThatThrownBy(() -> setGroupConfig("errors.deadletterqueue.topic.name", "x"))
-        .hasMessageContaining("no setting");
+        .hasMessageContaining("unknown group config");
 
     admin.alterShareGroupOffsets(name, Map.of(partition, 3L)).all().get();
 

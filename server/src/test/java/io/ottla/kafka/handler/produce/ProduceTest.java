@@ -482,7 +482,7 @@ class ProduceTest {
 
   @Test
   void produceRequiresLeaderAndPermission() throws Exception {
-    Topic topic = createTopic("led");
+    Topic topic = createTopic("leader-only");
     broker.awaitLeader(topic, 0);
     ProduceRequestData request = request(9, ACKS_ALL, topic, plainBatch("a"));
 

@@ -107,10 +107,10 @@ class DeleteRecordsAndLogDirsTest {
 
   @Test
   void onlyTheLeaderDeletesRecords() {
-    createTopic("led", "delete");
-    int follower = cluster.leaderOf("led", 0) % 3 + 1;
+    createTopic("leader-only", "delete");
+    int follower = cluster.leaderOf("leader-only", 0) % 3 + 1;
 
-    assertThat(deleteRecords(2, follower, "led", -1))
+    assertThat(deleteRecords(2, follower, "leader-only", -1))
         .containsExactly(Errors.NOT_LEADER_OR_FOLLOWER);
     assertThat(deleteRecords(2, follower, "never-there", -1))
         .containsExactly(Errors.UNKNOWN_TOPIC_OR_PARTITION);

@@ -207,13 +207,13 @@ class TopicsTest {
     CreateTopicsResponseData response =
         cluster.send(
             7,
-            request(topic("trial", 5, 1), topic("there", 1, 1)).setValidateOnly(true),
+            request(topic("dry-run", 5, 1), topic("there", 1, 1)).setValidateOnly(true),
             CreateTopicsResponseData.class);
 
     assertThat(errors(response))
-        .isEqualTo(Map.of("trial", Errors.NONE, "there", Errors.TOPIC_ALREADY_EXISTS));
-    assertThat(response.topics().find("trial").numPartitions()).isEqualTo(5);
-    assertThat(cluster.topic("trial")).isEmpty();
+        .isEqualTo(Map.of("dry-run", Errors.NONE, "there", Errors.TOPIC_ALREADY_EXISTS));
+    assertThat(response.topics().find("dry-run").numPartitions()).isEqualTo(5);
+    assertThat(cluster.topic("dry-run")).isEmpty();
   }
 
   @Test

@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-class TestsTest {
+class TestConventionsTest {
   private static final Pattern SLEEP =
       Pattern.compile("((Thread|TimeUnit\\.[A-Z]+)\\.sleep|parkNanos)\\(");
 
@@ -22,7 +22,7 @@ class TestsTest {
 
     var violations =
         tree.testSources().stream()
-            .filter(file -> !file.endsWith("TestsTest.java"))
+            .filter(file -> !file.endsWith("TestConventionsTest.java"))
             .filter(file -> UNSEEDED_RANDOM.matcher(tree.text(file).orElseThrow()).find());
 
     assertThat(violations)

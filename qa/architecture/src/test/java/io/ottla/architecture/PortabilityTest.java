@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Checks that the repository contains no machine-specific paths or settings. */
-class MachineNamesTest {
+class PortabilityTest {
   /** Matches machine-specific absolute paths, such as a home directory or a checkout. */
   private static final Pattern MACHINE_PATH =
       Pattern.compile("(?<![A-Za-z0-9._$~}/-])/(work|root|home/[a-z]+|Users/[a-z]+|farm)/");
@@ -41,7 +41,7 @@ class MachineNamesTest {
 
   private static List<String> matchingLines(SourceTree tree, Pattern pattern) {
     return tree.files().stream()
-        .filter(file -> !file.endsWith("MachineNamesTest.java"))
+        .filter(file -> !file.endsWith("PortabilityTest.java"))
         .flatMap(file -> matchingLines(tree, file, pattern))
         .toList();
   }
