@@ -96,6 +96,9 @@ final class GroupSettings {
       String defaultValue = toConfigs(DEFAULTS).get(name);
       require(defaultValue != null, "unknown group config " + name);
       boolean isDeleted = setting.configOperation() == IncrementalAlterConfigs.DELETE;
+      require(
+          isDeleted || setting.configOperation() == IncrementalAlterConfigs.SET,
+          name + " supports only SET and DELETE");
       String value = String.valueOf(isDeleted ? defaultValue : setting.value());
       switch (name) {
         case AUTO_OFFSET_RESET -> fromMs = parseOffsetReset(value);

@@ -25,7 +25,7 @@ import org.apache.kafka.common.requests.IncrementalAlterConfigsResponse;
  * values. Stateless.
  */
 final class IncrementalAlterConfigs implements Handler<IncrementalAlterConfigsRequestData> {
-  private static final byte SET = 0;
+  static final byte SET = 0;
   static final byte DELETE = 1;
   private static final byte APPEND = 2;
   private static final byte SUBTRACT = 3;

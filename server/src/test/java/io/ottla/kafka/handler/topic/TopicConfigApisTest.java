@@ -122,6 +122,29 @@ class TopicConfigApisTest {
   }
 
   @Test
+  void groupConfigsSupportOnlySetAndDelete() {
+    for (byte operation = SET; operation <= SUBTRACT + 1; operation++) {
+      var resource =
+          new AlterConfigsResource().setResourceType(GroupSettings.GROUP).setResourceName("jobs");
+      resource
+          .configs()
+          .add(
+              new AlterableConfig()
+                  .setConfigOperation(operation)
+                  .setName("share.delivery.count.limit")
+                  .setValue("3"));
+      var request = new IncrementalAlterConfigsRequestData().setValidateOnly(true);
+      request.resources().add(resource);
+
+      var response = cluster.send(0, request, IncrementalAlterConfigsResponseData.class);
+
+      assertThat(Errors.forCode(response.responses().getFirst().errorCode()))
+          .as("operation %d", operation)
+          .isEqualTo(operation <= DELETE ? Errors.NONE : Errors.INVALID_CONFIG);
+    }
+  }
+
+  @Test
   void everyVersionDescribesOverridesAndDefaults() {
     createTopic("shown", "compression.type=lz4", "retention.ms=9223372036854775807");
     for (int version = 1; version <= 4; version++) {
