@@ -86,7 +86,7 @@ public final class KafkaListener implements AutoCloseable {
       } catch (ClosedChannelException e) {
         return;
       } catch (IOException e) {
-        LOG.warn("failed to accept connection, retrying: port={} reason={}", port, e);
+        LOG.warn("failed to accept connection, retrying: port={} reason={}", port, e.toString());
         LockSupport.parkNanos(ACCEPT_BACKOFF_NANOS);
       }
     }
