@@ -152,7 +152,7 @@ public final class BrokerPorts implements AutoCloseable {
       } catch (IOException e) {
         opened.forEach(this::close);
         nextRetryNanos.put(cluster.id(), System.nanoTime() + RETRY_BACKOFF_NANOS);
-        if (ports.onBindFailed(broker, "port " + port + " is in use")) {
+        if (ports.onBindFailed(broker, describeBindFailure(port, e))) {
           LOG.warn(
               "cannot open Kafka listener, retrying: cluster={} port={} reason={}",
               cluster.name(),
@@ -169,6 +169,14 @@ public final class BrokerPorts implements AutoCloseable {
         "listening for Kafka clients: cluster={} ports={}",
         cluster.name(),
         opened.stream().map(key -> openPorts.get(key).listener().port()).toList());
+  }
+
+  /** Only the message distinguishes a port conflict from other failures to bind. */
+  private static String describeBindFailure(int port, IOException failure) {
+    String reason = String.valueOf(failure.getMessage());
+    return "port "
+        + port
+        + (reason.contains("in use") ? " is in use" : " cannot be opened: " + reason);
   }
 
   private void close(BrokerKey key) {

@@ -23,6 +23,7 @@ import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Clusters.StopMode;
 import io.ottla.testkit.FreePorts;
 import java.io.IOException;
+import java.net.BindException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -151,6 +152,22 @@ class BrokerPortsTest {
     } catch (IOException e) {
       return false;
     }
+  }
+
+  @Test
+  void reportsReasonForBindFailure() throws IOException {
+    stopServer();
+    startWithoutPorts();
+    ports =
+        BrokerPorts.start(
+            deployment,
+            (_, _) -> {
+              throw new BindException("Permission denied");
+            });
+
+    assertThat(unwrap(create("c1", 1, OptionalInt.empty())).kafkaBootstrap())
+        .contains(
+            "port " + defaultPortSocket.getLocalPort() + " cannot be opened: Permission denied");
   }
 
   @Test
