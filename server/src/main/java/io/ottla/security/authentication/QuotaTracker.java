@@ -19,6 +19,9 @@ public final class QuotaTracker {
   public static final QuotaTracker UNLIMITED =
       new QuotaTracker(RateLimits.NONE, TimeMeter.SYSTEM_NANOTIME);
 
+  /** Bucket4j refills at most one token per nanosecond, so higher rates are capped. */
+  private static final long MAX_REFILL_PER_SECOND = 1_000_000_000;
+
   private final Optional<Bucket> requests;
   private final Optional<Bucket> receivedBytes;
   private final Optional<Bucket> sentBytes;
@@ -42,7 +45,9 @@ public final class QuotaTracker {
                     limit ->
                         limit
                             .capacity(perSecond.getAsLong())
-                            .refillGreedy(perSecond.getAsLong(), Duration.ofSeconds(1)))
+                            .refillGreedy(
+                                Math.min(perSecond.getAsLong(), MAX_REFILL_PER_SECOND),
+                                Duration.ofSeconds(1)))
                 .withCustomTimePrecision(timeMeter)
                 .build());
   }

@@ -29,6 +29,16 @@ class QuotaTrackerTest {
   }
 
   @Test
+  void supportsRatesAboveOneTokenPerNanosecond() {
+    OptionalLong limit = limitOf(1_000_000_000_000L);
+    QuotaTracker tracker = new QuotaTracker(new RateLimits(limit, limit, limit), timeMeter);
+
+    assertThat(tracker.recordReceived(1L << 32)).isZero();
+    nowNanos += Duration.ofDays(1).toNanos();
+    assertThat(tracker.tryAcquireRequest()).isZero();
+  }
+
+  @Test
   void throttlesRequestsAboveRateLimit() {
     QuotaTracker tracker =
         new QuotaTracker(
