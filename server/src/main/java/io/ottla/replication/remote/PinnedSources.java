@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -42,7 +43,11 @@ final class PinnedSources {
   private final LongSupplier nanoClock;
   private final Executor expiryExecutor;
   private final Throttler throttler = new Throttler(MAX_BYTES_PER_SECOND);
-  private final AtomicLong lastId = new AtomicLong();
+
+  /** Starts at a random value, because peers may still use ids from before a restart. */
+  private final AtomicLong lastId =
+      new AtomicLong(ThreadLocalRandom.current().nextLong(Long.MAX_VALUE / 2));
+
   private final Map<Long, PinnedSource> sources = new ConcurrentHashMap<>();
 
   /** A pinned checkpoint and the files that it references. */

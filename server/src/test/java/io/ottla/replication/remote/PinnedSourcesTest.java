@@ -58,6 +58,17 @@ class PinnedSourcesTest {
   }
 
   @Test
+  void leaseFromBeforeRestartDoesNotMatchNewSource() throws Exception {
+    SourceLease stale = new PinnedSources().add(new FakeSource());
+    PinnedSources restarted = new PinnedSources();
+    SourceLease current = restarted.add(new FakeSource());
+
+    restarted.release(stale.id());
+
+    assertThat(restarted.read(current.id(), 0, 0, 5)).isPresent();
+  }
+
+  @Test
   void readsChunksOfFilesAndCheckpoint() throws Exception {
     PinnedSources sources = new PinnedSources();
     SourceLease lease = sources.add(new FakeSource());
