@@ -457,7 +457,7 @@ final class ClusterProvisioner {
     Reconciler reconciler = cluster.maintenance().reconciler();
     long deadlineNanos = System.nanoTime() + READY_TIMEOUT.toNanos();
     try {
-      while (System.nanoTime() < deadlineNanos && keepWaiting.getAsBoolean()) {
+      while (System.nanoTime() - deadlineNanos < 0 && keepWaiting.getAsBoolean()) {
         long passCount = reconciler.completedPasses();
         cluster.initializeIfNew();
         if (cluster.reasonsNotReady().isEmpty()

@@ -98,7 +98,7 @@ final class MetadataGroup {
     boolean isInDoubt = false;
     String reason = "the metadata group has no leader";
     try {
-      while (System.nanoTime() < deadlineNanos) {
+      while (System.nanoTime() - deadlineNanos < 0) {
         Optional<ReplicationGroup.Leadership> leadership = group.leadership();
         if (leadership.isPresent()) {
           switch (attempt(leadership.get().term(), command, deadlineNanos)) {

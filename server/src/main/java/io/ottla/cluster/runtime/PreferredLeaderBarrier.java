@@ -19,7 +19,7 @@ record PreferredLeaderBarrier(ClusterNetwork network, ClusterMembers members, Cl
   /** Blocks until the condition holds or {@code timeout} expires. */
   void await(Duration timeout) throws InterruptedException {
     long deadlineNanos = System.nanoTime() + timeout.toNanos();
-    while (!isReached() && System.nanoTime() < deadlineNanos) {
+    while (!isReached() && System.nanoTime() - deadlineNanos < 0) {
       TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MILLIS);
     }
   }

@@ -428,7 +428,7 @@ public final class Topics {
       Cluster cluster, BooleanSupplier condition, long deadlineNanos) {
     try {
       cluster.maintenance().reconciler().wakeUp();
-      while (System.nanoTime() < deadlineNanos) {
+      while (System.nanoTime() - deadlineNanos < 0) {
         long passCount = cluster.maintenance().reconciler().completedPasses();
         if (condition.getAsBoolean()) {
           return true;

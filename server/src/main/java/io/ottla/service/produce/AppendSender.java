@@ -193,7 +193,7 @@ final class AppendSender {
       }
     }
     return needsRetry
-        && System.nanoTime() < deadlineNanos
+        && System.nanoTime() - deadlineNanos < 0
         && !Thread.currentThread().isInterrupted();
   }
 

@@ -53,7 +53,7 @@ final class CreatePartitions implements Handler<CreatePartitionsRequestData> {
           .setErrorMessage("the number of assignments must match the number of new partitions");
     }
     ServiceResult<Done> outcome =
-        System.nanoTime() > deadlineNanos
+        System.nanoTime() - deadlineNanos > 0
             ? Administration.timedOut()
             : Administration.authorizeOnController(call, topic.name())
                 .then(name -> alter(call, topic));

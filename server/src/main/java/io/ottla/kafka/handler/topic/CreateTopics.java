@@ -53,7 +53,7 @@ final class CreateTopics implements Handler<CreateTopicsRequestData> {
                 resultOf(
                     entries.size() > 1
                         ? Administration.duplicateEntry()
-                        : System.nanoTime() > deadlineNanos
+                        : System.nanoTime() - deadlineNanos > 0
                             ? Administration.timedOut()
                             : create(call, cluster, entries.getFirst()),
                     entries.getFirst()));

@@ -58,7 +58,7 @@ final class DeleteRecords implements Handler<DeleteRecordsRequestData> {
       return result.setLowWatermark(INVALID_LOW_WATERMARK).setErrorCode(error.code());
     }
     ServiceResult<List<TrimmedPartition>> trimResult =
-        System.nanoTime() > deadlineNanos
+        System.nanoTime() - deadlineNanos > 0
             ? Administration.timedOut()
             : Administration.authorize(call, topicName).then(_ -> trim(call, topicName, partition));
     return switch (trimResult) {

@@ -51,7 +51,7 @@ final class DeleteTopics implements Handler<DeleteTopicsRequestData> {
           .setErrorCode(Errors.INVALID_REQUEST.code())
           .setErrorMessage("specify exactly one of topic name and topic id");
     }
-    if (System.nanoTime() > deadlineNanos) {
+    if (System.nanoTime() - deadlineNanos > 0) {
       return withOutcome(result, Administration.<Done>timedOut());
     }
     if (isById) {
