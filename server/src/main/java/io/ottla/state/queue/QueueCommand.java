@@ -146,7 +146,11 @@ public sealed interface QueueCommand {
   private static List<Ack> readAcks(DataInput in) throws IOException {
     List<Ack> acks = new ArrayList<>();
     for (int remaining = in.readInt(); remaining > 0; remaining--) {
-      AckType type = AckType.BY_CODE.get(in.readByte());
+      int code = in.readUnsignedByte();
+      if (code >= AckType.BY_CODE.size()) {
+        throw new IOException("unknown ack type: type=" + code);
+      }
+      AckType type = AckType.BY_CODE.get(code);
       acks.add(
           new Ack(type, in.readLong(), in.readLong(), in.readLong(), in.readLong(), in.readUTF()));
     }
