@@ -36,6 +36,28 @@ class ClassicGroupsTest {
   private final KafkaGroupTestContext context = new KafkaGroupTestContext();
 
   @Test
+  void pendingMemberCanTakeLastSlot() {
+    for (int i = 0; i < 999; i++) {
+      assertWaiting(join("", Optional.of("a" + i)));
+    }
+    Join request = context.joinRequest("", NO_INSTANCE_ID, "range");
+    assertThat(assertError(context.applyNow(classic().join(request, context, context.nowMs))))
+        .isEqualTo(KafkaGroupError.MEMBER_ID_REQUIRED);
+
+    assertWaiting(join(request.newMemberId(), NO_INSTANCE_ID));
+    assertThat(assertError(join("", NO_INSTANCE_ID))).isEqualTo(KafkaGroupError.GROUP_FULL);
+  }
+
+  @Test
+  void staticMemberCanRestartInFullGroup() {
+    for (int i = 0; i < 1_000; i++) {
+      assertWaiting(join("", Optional.of("a" + i)));
+    }
+
+    assertWaiting(join("", Optional.of("a7")));
+  }
+
+  @Test
   void initialRebalanceDelayLetsMembersJoinSameGeneration() {
     Ticket first = assertWaiting(join("", Optional.of("a")));
     context.nowMs += 400;

@@ -141,6 +141,14 @@ final class ClassicGroup {
     return members.isEmpty() && pendingIds.isEmpty();
   }
 
+  boolean isPendingMember(String id) {
+    return pendingIds.contains(id);
+  }
+
+  Optional<ClassicMember> staticMember(String instanceId) {
+    return members.findByInstanceId(instanceId);
+  }
+
   int size() {
     return members.size() + pendingIds.size();
   }

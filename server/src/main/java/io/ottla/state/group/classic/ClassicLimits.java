@@ -41,7 +41,14 @@ final class ClassicLimits {
     if (sessionTimeoutMs < MIN_SESSION_TIMEOUT_MS || sessionTimeoutMs > MAX_SESSION_TIMEOUT_MS) {
       return Optional.of(KafkaGroupError.INVALID_SESSION_TIMEOUT);
     }
-    String id = request.member().memberId();
+    // A restarted static member replaces its previous instance.
+    String id =
+        request
+            .member()
+            .instanceId()
+            .flatMap(group::staticMember)
+            .map(ClassicMember::id)
+            .orElse(request.member().memberId());
     boolean isNew = group.member(id).isEmpty();
     long bytes = request.protocols().stream().mapToLong(ClassicLimits::metadataBytes).sum();
     for (ClassicMember member : group.members()) {
@@ -49,7 +56,7 @@ final class ClassicLimits {
         bytes += member.protocols().stream().mapToLong(ClassicLimits::metadataBytes).sum();
       }
     }
-    return (isNew && group.size() >= MAX_MEMBERS)
+    return (isNew && !group.isPendingMember(id) && group.size() >= MAX_MEMBERS)
             || bytes > MAX_METADATA_BYTES
             || (isNew && !memoryLimit.hasCapacityFor(MEMBER_BYTES + 3 * bytes))
         ? Optional.of(KafkaGroupError.GROUP_FULL)
