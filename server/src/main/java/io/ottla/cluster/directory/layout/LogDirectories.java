@@ -20,7 +20,8 @@ public final class LogDirectories {
   /** Matches the names of the server's identity and lock files, including their temporary files. */
   private static final Pattern RESERVED_NAME =
       Pattern.compile(
-          "(deployment|cluster|broker)\\.(json|copy|lock)(\\.tmp)?", Pattern.CASE_INSENSITIVE);
+          "(deployment|node|cluster|recovery|broker)\\.(json|copy|lock)(\\.tmp)?",
+          Pattern.CASE_INSENSITIVE);
 
   private static final int MAX_SEGMENTS = 4;
 

@@ -17,6 +17,12 @@ class LogDirectoriesTest {
   @TempDir Path dataDirectory;
 
   @ParameterizedTest
+  @ValueSource(strings = {"node.json", "node.copy", "node.json.tmp", "a/recovery.json"})
+  void rejectsReservedName(String path) {
+    assertThat(new LogDirectories(List.of(dataDirectory)).validate(path)).isPresent();
+  }
+
+  @ParameterizedTest
   @ValueSource(
       strings = {
         "../x",
