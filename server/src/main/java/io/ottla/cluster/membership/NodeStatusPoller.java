@@ -213,8 +213,8 @@ final class NodeStatusPoller implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    wakeupSignals.remove(address);
     statusByAddress.remove(address);
+    wakeupSignals.remove(address); // last, because it allows a new poll loop to start
   }
 
   private void recordStatus(ReceivedStatus received) {
