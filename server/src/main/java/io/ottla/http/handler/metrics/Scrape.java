@@ -52,7 +52,8 @@ final class Scrape {
       key = Collections.nCopies(labels.length, OTHER);
     }
     // A sum of ages is meaningless, so use the maximum.
-    series.merge(key, value, metric == Metric.LAG_TIME ? Double::max : Double::sum);
+    boolean isAge = metric == Metric.LAG_TIME || metric == Metric.IDLE_TIME;
+    series.merge(key, value, isAge ? Double::max : Double::sum);
   }
 
   /** Adds an integer value to a series. */
