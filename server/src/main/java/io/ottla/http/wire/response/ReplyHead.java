@@ -107,6 +107,7 @@ public final class ReplyHead {
       return switch (status) {
         case 200 -> "OK";
         case 201 -> "Created";
+        case 202 -> "Accepted";
         case 204 -> "No Content";
         case 207 -> "Multi-Status";
         case 304 -> "Not Modified";
