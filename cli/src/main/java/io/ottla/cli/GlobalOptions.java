@@ -17,7 +17,7 @@ final class GlobalOptions {
    * list}.
    */
   private static final List<String> LEAF_COMMANDS =
-      List.of("produce", "consume", "certs", "backup", "restore", "status", "completion");
+      List.of("produce", "consume", "work", "certs", "backup", "restore", "status", "completion");
 
   private GlobalOptions() {}
 
@@ -35,6 +35,14 @@ final class GlobalOptions {
     List<String> reordered = new ArrayList<>(arguments.subList(commandStart, commandEnd));
     reordered.addAll(arguments.subList(0, commandStart));
     reordered.addAll(arguments.subList(commandEnd, arguments.size()));
+    boolean isBackupVerify =
+        arguments.get(commandStart).equals("backup")
+            && commandEnd < arguments.size()
+            && arguments.get(commandEnd).equals("verify");
+    // "verify" accepts only --json, so the other options stay with "backup".
+    if (isBackupVerify && reordered.subList(0, commandEnd).remove(JSON_FLAG)) {
+      reordered.add(commandEnd, JSON_FLAG);
+    }
     return reordered;
   }
 

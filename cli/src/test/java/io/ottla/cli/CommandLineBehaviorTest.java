@@ -11,6 +11,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
@@ -193,6 +194,17 @@ class CommandLineBehaviorTest {
     assertThat(list).isEqualTo(new Result(0, "{\"topics\":[]}\n", ""));
     assertThat(status.err()).startsWith("ottla: invalid server URL");
     assertThat(shell.run("-V").out()).startsWith("ottla ");
+  }
+
+  @Test
+  void globalOptionsAreMovedAfterFullCommandName() {
+    assertThat(GlobalOptions.moveAfterCommand(List.of("--url", "U", "work", "--cluster", "c1")))
+        .containsExactly("work", "--url", "U", "--cluster", "c1");
+    assertThat(
+            GlobalOptions.moveAfterCommand(List.of("--json", "--url=U", "backup", "verify", "F")))
+        .containsExactly("backup", "--url=U", "verify", "--json", "F");
+    assertThat(GlobalOptions.moveAfterCommand(List.of("--json", "backup", "F")))
+        .containsExactly("backup", "--json", "F");
   }
 
   @Test
