@@ -18,6 +18,7 @@ final class BackupSummary implements BackupVisitor {
   private @Nullable BackupHeader header;
   private long batchBytes;
   private long groupCount;
+  private @Nullable String lastGroup;
   private int deletedTopicCount;
 
   private BackupSummary() {}
@@ -50,7 +51,11 @@ final class BackupSummary implements BackupVisitor {
 
   @Override
   public void onGroup(GroupCommits commits) {
-    groupCount++;
+    // A large group spans several consecutive records.
+    if (!commits.group().equals(lastGroup)) {
+      lastGroup = commits.group();
+      groupCount++;
+    }
   }
 
   private BackupHeader header() {
