@@ -1,6 +1,5 @@
 package io.ottla.cli.consume;
 
-import io.ottla.client.OttlaException;
 import io.ottla.client.consumer.JsonEvent;
 import io.ottla.client.consumer.ReadRequest;
 import java.time.Duration;
@@ -111,7 +110,7 @@ final class TopicConsumeLoop {
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-    } catch (OttlaException e) {
+    } catch (RuntimeException e) {
       enqueueFailure(results, e);
     }
   }
