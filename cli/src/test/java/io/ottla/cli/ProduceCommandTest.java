@@ -85,6 +85,16 @@ class ProduceCommandTest {
   }
 
   @Test
+  void rejectsNullOptionWithJsonInput() {
+    Result result =
+        shell.runWithInput("", "{\"value\":1}\n", "produce", "liked", "--from-json", "--null", "1");
+
+    assertThat(result.exitCode()).isEqualTo(2);
+    assertThat(result.err()).contains("--null cannot be used with --from-json");
+    assertThat(sentJson()).isEmpty();
+  }
+
+  @Test
   void recordsLineEndingInHeaderUnlessItIsLf() {
     shell.runWithInput("", "1\n2\r\n3", "produce", "liked", "-H", "a=b");
 

@@ -303,6 +303,9 @@ public final class ProduceCommand extends ServerCommand {
     if (singleValue && (delimiter != null || fromJson)) {
       throw CommandFailure.usage("--whole cannot be used with --delimiter or --from-json");
     }
+    if (fromJson && nullText != null) {
+      throw CommandFailure.usage("--null cannot be used with --from-json");
+    }
     if (delimiter != null && delimiter.isEmpty()) {
       throw CommandFailure.usage(
           "--delimiter must not be empty; use --whole to send the input as one value");
