@@ -108,7 +108,7 @@ public final class Transport implements AutoCloseable {
     this.executor = Executors.newCachedThreadPool(daemonThreadFactory("ottla-http"));
     HttpClient.Builder builder =
         HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).executor(executor);
-    if (!"https".equalsIgnoreCase(url.getScheme())) {
+    if (urls.stream().noneMatch(text -> text.startsWith("https:"))) {
       builder.sslContext(Tls.emptyContext()).sslParameters(new SSLParameters());
     } else if (server.certificates() != null || server.clientCertificate() != null) {
       builder.sslContext(Tls.context(server));

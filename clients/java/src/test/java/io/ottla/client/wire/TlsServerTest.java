@@ -146,6 +146,16 @@ class TlsServerTest {
   }
 
   @Test
+  void trustsHttpsNodeListedAfterHttpNode() {
+    ServerAddress address =
+        ServerAddress.of("http://127.0.0.1:1," + serverAddress("localhost"))
+            .withCertificates(certificate);
+    try (Transport transport = new Transport(address)) {
+      assertThat(transport.send(Request.get("cluster")).status()).isEqualTo(204);
+    }
+  }
+
+  @Test
   void hostNameMismatchErrorIncludesHost() {
     ServerAddress address = serverAddress("127.0.0.1").withCertificates(certificate);
     try (Transport transport = new Transport(address)) {
