@@ -18,6 +18,9 @@ import org.jspecify.annotations.Nullable;
 public final class OttlaReader implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
+  /** Longer cursors are sent in the body, because they may exceed the URL length limit. */
+  private static final int MAX_QUERY_CURSOR_LENGTH = 2_000;
+
   private final Transport transport;
 
   /**
@@ -81,12 +84,11 @@ public final class OttlaReader implements AutoCloseable {
    * @return the events and the cursor for the next poll
    */
   public Page poll(ReadRequest request, Page lastPage) {
-    return fetch(
-        request,
-        eventsRequest(request)
-            .query("consumer_id", lastPage.consumerId())
-            .query("cursor", lastPage.cursor())
-            .query("auto_commit", false));
+    Request poll = eventsRequest(request).query("consumer_id", lastPage.consumerId());
+    String cursor = lastPage.cursor();
+    boolean fitsInUrl = cursor == null || cursor.length() <= MAX_QUERY_CURSOR_LENGTH;
+    poll = fitsInUrl ? poll.query("cursor", cursor) : poll.field("cursor", cursor);
+    return fetch(request, poll.query("auto_commit", false));
   }
 
   /**

@@ -78,6 +78,26 @@ class OttlaReaderTest {
   }
 
   @Test
+  void sendsLongCursorInBody() {
+    String cursor = "c".repeat(20_000);
+    String response = "{\"consumer_id\":4,\"events\":[],\"cursor\":\"" + cursor + "\"}";
+    server.stub(QUERY + "&group=g1&from=earliest&auto_commit=false", 200, response);
+    server.stub(QUERY + "&consumer_id=4&auto_commit=false", 200, response);
+
+    reader.poll(REQUEST, reader.join(REQUEST, "g1", "earliest"));
+
+    assertThat(server.received().get(1).body()).isEqualTo("{\"cursor\":\"" + cursor + "\"}");
+  }
+
+  @Test
+  void readsPartitionFromTimestamp() {
+    server.stub(
+        QUERY + "&partition=2&from=1700000000000", 200, "{\"next_offset\":5,\"events\":[]}");
+
+    assertThat(reader.read(REQUEST, 2, "1700000000000").nextOffset()).isEqualTo(5);
+  }
+
+  @Test
   void rejectsMalformedResponse() {
     server.stub(QUERY + "&partition=2&offset=7", 200, "{\"events\":[");
 
