@@ -98,7 +98,10 @@ record JavaProgram(String classPath, String mainClass, List<String> jvmOptions) 
                   }
                 });
     boolean exited = process.waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS);
-    process.destroyForcibly().waitFor();
+    if (!exited) {
+      // This also closes stdout, which discards any unread output.
+      process.destroyForcibly().waitFor();
+    }
     reader.join();
     if (!exited || process.exitValue() != 0) {
       String reason =
