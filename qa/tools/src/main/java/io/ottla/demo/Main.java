@@ -49,6 +49,10 @@ public final class Main implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
+    if (keep && nodes > 1) {
+      System.err.println("--keep cannot be used with --nodes");
+      return CommandLine.ExitCode.USAGE;
+    }
     Path ottlaHome = Path.of(System.getProperty("ottla.home", "."));
     List<Earthquake> earthquakes =
         Earthquake.read(ottlaHome.resolve("examples/earthquakes.ndjson"));
@@ -103,6 +107,7 @@ public final class Main implements Callable<Integer> {
       }
     } finally {
       demoNodes.stop();
+      report.line("The nodes' data and logs were kept in the directories listed above.");
     }
   }
 
