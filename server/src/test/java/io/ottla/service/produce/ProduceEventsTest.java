@@ -34,7 +34,6 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -292,27 +291,6 @@ class ProduceEventsTest {
     assertThat(error.appended()).contains(Appended.NO);
     assertThat(error.attributes()).contains(new ErrorDetail.RetryAfter(1));
     assertThat(cluster.first.isIdle()).isTrue();
-  }
-
-  /** Another attempt would hit a closed accumulator and so produce a different error. */
-  @Test
-  void doesNotRetryAfterDeadline() {
-    cluster.first.setLeadership(null);
-    cluster.betweenAttempts =
-        () -> {
-          Awaitility.await().pollDelay(SHORT_TIMEOUT).until(() -> true);
-          cluster.close();
-        };
-    var events = List.of(new Event(0, null, buffer("a"), List.of(), 1));
-
-    ServiceError error =
-        error(
-            produceAsync(
-                new ProduceRequest(
-                    Optional.empty(), "liked", events, SHORT_TIMEOUT, Optional.empty())));
-
-    assertThat(error.code()).isEqualTo(ErrorCode.NO_LEADER);
-    assertThat(error.appended()).contains(Appended.NO);
   }
 
   @Test

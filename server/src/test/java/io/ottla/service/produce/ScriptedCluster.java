@@ -48,11 +48,6 @@ final class ScriptedCluster implements FakeServingCluster, TopicDirectory, AutoC
       GuardedClock.start(TimeSource.of(InstantSource.system()), Optional.empty());
   private long lastIndex;
 
-  /**
-   * Hook intended to run between the attempts of a produce request. Nothing currently invokes it.
-   */
-  volatile Runnable betweenAttempts = () -> {};
-
   private record ScriptedDataGroup(
       int number, ReplicationGroup replication, Accumulator accumulator) implements FakeDataGroup {
     ScriptedDataGroup(int number, ReplicationGroup replication) {
