@@ -136,6 +136,9 @@ class ConfigurationIT {
               () ->
                   assertThat(accessLog())
                       .anyMatch(line -> line.path("request_id").asString().equals("stalled")));
+      assertThat(stalled.getInputStream().readAllBytes().length)
+          .as("bytes received before the server closed the connection")
+          .isLessThan(12_000_000);
     }
   }
 

@@ -4,6 +4,7 @@ import io.ottla.testkit.Api;
 import io.ottla.testkit.LoadPause;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.SplittableRandom;
@@ -216,7 +217,9 @@ final class ChaosMember implements Runnable {
     boolean expected =
         reply.status() / 100 == 2
             || (reply.status() == 503 && reply.body().path("retriable").asBoolean(false))
-            || (reply.status() == 409 && allowedConflicts.contains(code));
+            || (reply.status() == 409
+                && !code.isEmpty()
+                && List.of(allowedConflicts.split(" ", -1)).contains(code));
     if (!expected) {
       context.unexpectedResponses().add(request + " by consumer " + sender.id() + ": " + reply);
     }

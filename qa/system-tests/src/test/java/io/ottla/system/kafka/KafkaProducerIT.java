@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
+import java.util.stream.IntStream;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -61,8 +62,10 @@ class KafkaProducerIT {
       }
     }
 
-    assertThat(Clients.readAll(cluster, topic, 1, recordCount)).hasSize(recordCount);
+    var records = Clients.readAll(cluster, topic, 1, recordCount);
+    assertThat(records).hasSize(recordCount);
     for (int i = 0; i < recordCount; i++) {
+      assertThat(records.get(i).value()).isEqualTo(bytes("v" + i));
       assertThat(futures.get(i).get().offset()).isEqualTo(acks.equals("0") ? -1 : i);
     }
   }
@@ -77,13 +80,17 @@ class KafkaProducerIT {
     try (KafkaProducer<byte[], byte[]> producer = Clients.producer(cluster, batchingConfig)) {
       for (int i = 0; i < 101; i++) {
         byte[] value = new byte[i == 50 ? 10_001 : 10];
+        value[0] = (byte) i;
         futures.add(producer.send(new ProducerRecord<>("limited", value)));
       }
     }
 
     assertThatThrownBy(() -> futures.get(50).get())
         .hasCauseInstanceOf(RecordTooLargeException.class);
-    assertThat(Clients.readAll(cluster, "limited", 1, 100)).hasSize(100);
+    assertThat(Clients.readAll(cluster, "limited", 1, 100))
+        .extracting(record -> (int) record.value()[0])
+        .containsExactlyInAnyOrderElementsOf(
+            IntStream.range(0, 101).filter(i -> i != 50).boxed().toList());
   }
 
   @Test

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.testkit.KafkaCluster;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.SplittableRandom;
@@ -38,7 +39,13 @@ class KafkaRollingRestartIT {
         writer.awaitAcks(5_000);
         long sent = writer.finish();
 
-        assertThat(Clients.readAll(cluster, TOPIC, 1, (int) sent)).hasSize((int) sent);
+        var records = Clients.readAll(cluster, TOPIC, 1, (int) sent);
+        assertThat(records).hasSize((int) sent);
+        for (int i = 0; i < records.size(); i++) {
+          assertThat(records.get(i).value())
+              .asString(StandardCharsets.US_ASCII)
+              .isEqualTo(Integer.toString(i));
+        }
         System.out.printf(
             "seed %d: %d records, max time between acks %s%n", seed, sent, writer.maxAckGap());
       }
