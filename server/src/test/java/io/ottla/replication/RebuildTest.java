@@ -68,14 +68,13 @@ class RebuildTest {
       Awaitility.await()
           .atMost(Duration.ofSeconds(5))
           .until(() -> Math.min(journalStartIndex(cluster, 1), journalStartIndex(cluster, 2)) > 30);
-      RegisterState oldState = cluster.state(3, 1);
 
       cluster.start(3, true);
 
       write(cluster, "back", 20);
       cluster.awaitConvergence(1);
       assertThat(cluster.state(3, 1).payloads()).hasSize(340);
-      Awaitility.await().until(() -> cluster.state(3, 1) != oldState);
+      assertThat(cluster.brokers.get(3).rebuildsStarted()).isPositive();
       assertThat(cluster.failures).isEmpty();
     }
   }

@@ -13,6 +13,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -227,7 +228,6 @@ class EventsTest {
     api.get("/events?topic=nope&partition=0&offset=0").problem(404, "topic_not_found");
     api.get("/events?topic=read&partition=3&offset=0").problem(422, "partition_out_of_range");
     api.get("/events?consumer_id=4711").problem(404, "consumer_not_found");
-    api.get("/events?topic=read&consumer_id=1&cursor=garbage");
   }
 
   @Test
@@ -240,6 +240,11 @@ class EventsTest {
 
     assertThat(poll.get("group").asString()).isEqualTo("by-body");
     assertThat(poll.get("events")).isNotEmpty();
+    api.send(
+            "GET",
+            "/events?consumer_id=" + poll.get("consumer_id").asLong(),
+            "{\"cursor\":" + poll.get("cursor") + "}")
+        .ok(200);
     api.send("GET", "/events?topic=group", "{\"topic\":\"group\"}").invalid("topic");
     api.send("GET", "/events", "{\"topic\":7}").invalid("topic");
     api.send("GET", "/events", "{\"topic\":\"group\",\"max_events\":\"10\"}").invalid("max_events");
@@ -351,6 +356,7 @@ class EventsTest {
       client.post("/cluster", "{\"name\":\"c\",\"num_brokers\":1}").ok(201);
       client.post("/topic", "{\"name\":\"t\"}").ok(201);
       long consumer = client.get("/events?topic=t").ok(200).get("consumer_id").asLong();
+      Awaitility.await().until(() -> deployment.inFlightRequests() == 0);
       List<Thread> readers =
           Stream.of("topic=t&partition=0&offset=0", "consumer_id=" + consumer)
               .map(
@@ -358,9 +364,7 @@ class EventsTest {
                       Thread.ofVirtual()
                           .start(() -> responses.add(client.get("/events?wait_ms=60000&" + query))))
               .toList();
-      for (int i = 0; i < 50; i++) {
-        client.get("/health/live").ok(200);
-      }
+      Awaitility.await().until(() -> deployment.inFlightRequests() == 2);
       long startNanos = System.nanoTime();
 
       deployment.stopListening();
@@ -370,6 +374,7 @@ class EventsTest {
 
       assertThat(Duration.ofNanos(System.nanoTime() - startNanos))
           .isLessThan(Duration.ofSeconds(9));
+      assertThat(responses).hasSize(2);
       responses.forEach(response -> response.problem(503, "not_ready"));
     }
   }

@@ -293,8 +293,9 @@ class ProducingTest {
     assertThat(complete.get("count").asInt()).isEqualTo(5_000);
     assertThat(retry).isEqualTo(complete);
     assertThat(eventCount("lines")).isEqualTo(5_000);
+    byte[] changed = body.toString().replace("\"n\"", "\"m\"").getBytes(UTF_8);
     JsonNode problem =
-        api.post(path, body.reverse().toString().getBytes(UTF_8), CONTENT_TYPE, NDJSON).json();
+        api.post(path, changed, CONTENT_TYPE, NDJSON).problem(409, "sequence_reused");
     assertThat(problem.get("appended").asBoolean(true)).isFalse();
     assertThat(eventCount("lines")).isEqualTo(5_000);
   }

@@ -180,7 +180,7 @@ class GuardedClockTest {
   @Test
   void everythingExpiresOnTimeUnderAccurateWallClock() {
     for (int run = 0; run < 200; run++) {
-      new Simulation(System.nanoTime() + run, true).run(1);
+      new Simulation(Long.getLong("ottla.seed", System.nanoTime()) + run, true).run(1);
     }
   }
 

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -56,7 +57,7 @@ class SerialRpcSenderTest {
 
   @Test
   void callsCompleteInOrder() throws Exception {
-    List<Integer> responseOrder = new ArrayList<>();
+    List<Integer> responseOrder = new CopyOnWriteArrayList<>();
     try (SerialRpcSender sender = new SerialRpcSender(client, Thread::new, true)) {
       List<CompletableFuture<?>> calls = new ArrayList<>();
       for (int i = 0; i < 100; i++) {

@@ -85,6 +85,11 @@ class RandomConsumerGroupsTest {
         assertThat(client.owned.size())
             .as("partitions owned by %s", client.name)
             .isLessThanOrEqualTo(1);
+        if (!client.owned.isEmpty()) {
+          assertThat(client.commit())
+              .as("commit by %s", client.name)
+              .isInstanceOf(KafkaGroupReply.Ready.class);
+        }
       }
       assertThat(assigned).containsExactlyInAnyOrder(0, 1, 2, 3);
     }
@@ -301,18 +306,15 @@ class RandomConsumerGroupsTest {
       }
     }
 
-    /**
-     * Commits an offset for an owned partition. The coordinator accepts it unless the session has
-     * expired.
-     */
-    private void commit() {
+    /** Commits an offset for an owned partition. During faults, the coordinator may reject it. */
+    private KafkaGroupReply<?> commit() {
       var commit =
           KafkaGroupTestContext.commitRequest(
               new RequestingMember(memberId, instanceId),
               epoch,
               owned.iterator().next().partition(),
               7);
-      simulation.context.applyNow(
+      return simulation.context.applyNow(
           simulation.context.coordinators.commit(
               commit, simulation.context, simulation.context.nowMs));
     }

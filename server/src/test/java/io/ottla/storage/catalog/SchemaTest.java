@@ -108,6 +108,7 @@ class SchemaTest {
     try (Catalog catalog = Catalog.open(file)) {
       catalog.update(rows.snapshot());
     }
+    SqliteClient.run(file, "DROP INDEX brokers_of_cluster");
     SqliteClient.run(file, "PRAGMA user_version = 1");
 
     try (Catalog catalog = Catalog.open(file)) {
@@ -118,5 +119,11 @@ class SchemaTest {
     assertThat(SqliteClient.run(directory.resolve("catalog.db.damaged-1"), "PRAGMA user_version"))
         .as("schema version after migration 2 failed on existing indexes")
         .containsExactly("1");
+    assertThat(
+            SqliteClient.run(
+                directory.resolve("catalog.db.damaged-1"), "SELECT name FROM sqlite_master"))
+        .as("the first statement of migration 2 is undone")
+        .contains("partitions_of_leader")
+        .doesNotContain("brokers_of_cluster");
   }
 }

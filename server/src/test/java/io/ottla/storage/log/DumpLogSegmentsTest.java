@@ -66,7 +66,6 @@ class DumpLogSegmentsTest {
         .doesNotContain("Mismatch")
         .doesNotContain("Found")
         .doesNotContain("Index timestamp mismatch");
-    System.err.println(output.substring(0, Math.min(3000, output.length())));
   }
 
   @Test

@@ -470,6 +470,14 @@ class OttlaProducerTest {
   }
 
   @Test
+  void recordIsNotAppendedIfServerWasNeverReachable() throws Exception {
+    openProducer(config().deliveryTimeout(SHORT_TIMEOUT));
+    server.close();
+
+    assertFailed(send(0, "1"), "delivery_timeout", Appended.NO);
+  }
+
+  @Test
   void expiredProducerRegistersAgainAndResendsRecords() throws Exception {
     server.stub(
         POST_EVENTS,
