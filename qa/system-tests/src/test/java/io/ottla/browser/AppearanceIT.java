@@ -29,10 +29,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Tests the accessibility, responsive layout and page weight of the console. Saves screenshots of
- * every view to {@code target/looks}.
+ * every view to {@code target/screenshots}.
  */
 class AppearanceIT {
-  private static final Path SCREENSHOT_DIR = Path.of("target", "looks");
+  private static final Path SCREENSHOT_DIR = Path.of("target", "screenshots");
   private static final long MAX_PAINT_MS = 1_000;
 
   /** The fastest page load counts, because the machine may be under unrelated load. */

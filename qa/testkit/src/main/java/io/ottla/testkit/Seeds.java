@@ -7,12 +7,12 @@ import java.util.Random;
  * Repeats a randomized test with fresh seeds for a fixed time, so that a regular build covers a few
  * seeds and a nightly run covers many.
  *
- * <p>{@code -Dottla.trial.seconds=600} gives each test ten minutes instead of two seconds. A
+ * <p>{@code -Dottla.seeds.seconds=600} gives each test ten minutes instead of two seconds. A
  * failure reports its seed, and {@code -Dottla.seed=…} reruns only that seed.
  */
 public final class Seeds {
   private static final Duration TIME_BUDGET =
-      Duration.ofSeconds(Integer.getInteger("ottla.trial.seconds", 2));
+      Duration.ofSeconds(Integer.getInteger("ottla.seeds.seconds", 2));
 
   private Seeds() {}
 

@@ -30,7 +30,7 @@ public record FileTransferService(TransferSource source) implements PeerService 
    * restart of the source, so a transfer cannot continue on files that may have changed.
    */
   public static String migrationServiceName(UUID deploymentId) {
-    return "growth/" + deploymentId;
+    return "migration/" + deploymentId;
   }
 
   @Override

@@ -184,13 +184,13 @@ final class MultiNodeBrokers implements ReassignmentContext {
 
   @Override
   public Runnable serveFiles(Reassignment reassignment, TransferSource source) {
-    return nodes.transport().offer("move/" + reassignment.id(), new FileTransferService(source));
+    return nodes.transport().offer("reassignment/" + reassignment.id(), new FileTransferService(source));
   }
 
   @Override
   public TransferSource connect(Reassignment reassignment) throws IOException {
     return new RemoteTransferSource(
-        nodes.transport().open(reassignment.from(), "move/" + reassignment.id()));
+        nodes.transport().open(reassignment.from(), "reassignment/" + reassignment.id()));
   }
 
   @Override

@@ -225,7 +225,7 @@ public final class PeerServer implements AutoCloseable {
               serveRequests(service, in, out);
               return null;
             });
-    Thread.ofPlatform().daemon().name("busy-peer").start(task);
+    Thread.ofPlatform().daemon().name("peer-handler").start(task);
     try {
       task.get();
     } catch (ExecutionException e) {

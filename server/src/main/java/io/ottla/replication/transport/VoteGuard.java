@@ -274,7 +274,7 @@ public final class VoteGuard {
       throws IOException {
     int groupNumber = spec.number();
     awaitStartup(
-        "judgement",
+        "replica validation",
         () -> groupState(groupNumber).presentMembers.containsAll(startingMembers(spec)));
     // Read the validated entries first. A member is removed from them only once it can be queried,
     // so this order cannot miss a member.

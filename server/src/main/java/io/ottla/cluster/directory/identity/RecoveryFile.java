@@ -26,7 +26,7 @@ record RecoveryFile(
     @JsonProperty("version") int version,
     @JsonProperty("group") int group,
     @JsonProperty("from") int sourceBroker,
-    @JsonProperty("quarantineSuffix") String quarantineSuffix,
+    @JsonProperty("aside") String quarantineSuffix,
     @JsonProperty("swap") RecoverySwap swap) {
   private static final List<String> NAMES = List.of("recovery.json", "recovery.copy");
 

@@ -75,7 +75,7 @@ public final class ForwardedResponse {
    * The response header by which a node reports that it is not the leader and did not process the
    * request.
    */
-  public static final String NOT_LEADER_HEADER = "Ottla-Not-Leading";
+  public static final String NOT_LEADER_HEADER = "Ottla-Not-Leader";
 
   private static final String NOT_LEADER_LOWER_CASE = NOT_LEADER_HEADER.toLowerCase(Locale.ROOT);
 
