@@ -68,9 +68,9 @@ final class CommandTree {
     if (firstArgument.equals("work")) {
       root.setExpandAtFiles(false); // the worker command may be "curl -d @file"
     }
-    ErrorReporter errorHandler = new ErrorReporter(console);
-    root.setExecutionExceptionHandler(errorHandler);
-    root.setParameterExceptionHandler(errorHandler);
+    ErrorReporter errorReporter = new ErrorReporter(console);
+    root.setExecutionExceptionHandler(errorReporter);
+    root.setParameterExceptionHandler(errorReporter);
     describeExitCodes(root);
     return root;
   }
@@ -102,7 +102,8 @@ final class CommandTree {
       case "webhook" ->
           commandGroup(
               "Receives webhooks locally, for testing.", List.of(new WebhookListen(console)));
-      case "broker" -> commandGroup("Stops and starts brokers.", BrokerCommands.on(console));
+      case "broker" ->
+          commandGroup("Stops and starts brokers.", BrokerCommands.subcommands(console));
       case "node" ->
           commandGroup("Lists nodes and replaces lost ones.", NodeCommands.subcommands(console));
       case "token" ->

@@ -10,7 +10,10 @@ import picocli.CommandLine;
  * runs them; it reads their picocli models for help and shell completion.
  */
 final class ExternalCommands {
-  /** Main classes by command. They are loaded by name because packages omit {@code torture}. */
+  /**
+   * The main class of each command. Classes are loaded by name, because release packages do not
+   * include {@code torture}.
+   */
   static final List<Map.Entry<String, String>> MAIN_CLASSES =
       List.of(
           Map.entry("serve", "io.ottla.server.Main"),
@@ -22,23 +25,23 @@ final class ExternalCommands {
 
   private ExternalCommands() {}
 
-  /** Returns the programs that are on the class path, by command name. */
+  /** Returns the external commands that are on the class path, by name. */
   static Map<String, CommandLine> load() {
-    Map<String, CommandLine> programs = new LinkedHashMap<>();
-    for (Map.Entry<String, String> program : MAIN_CLASSES) {
+    Map<String, CommandLine> commands = new LinkedHashMap<>();
+    for (Map.Entry<String, String> entry : MAIN_CLASSES) {
       try {
-        programs.put(program.getKey(), new CommandLine(Class.forName(program.getValue())));
+        commands.put(entry.getKey(), new CommandLine(Class.forName(entry.getValue())));
       } catch (ClassNotFoundException ignored) {
-        // A program that is not installed is not listed.
+        // A command that is not installed is not listed.
       }
     }
-    return programs;
+    return commands;
   }
 
-  /** Adds the installed programs as subcommands of {@code root}. */
+  /** Adds the installed external commands as subcommands of {@code root}. */
   static void addTo(CommandLine root) {
-    for (Map.Entry<String, CommandLine> program : load().entrySet()) {
-      root.addSubcommand(program.getValue().setCommandName(program.getKey()));
+    for (Map.Entry<String, CommandLine> entry : load().entrySet()) {
+      root.addSubcommand(entry.getValue().setCommandName(entry.getKey()));
     }
   }
 }

@@ -16,20 +16,21 @@ import picocli.CommandLine;
 
 /** Checks that the launcher and the man page agree with the picocli command tree. */
 class ExternalCommandsTest {
-  private static final Pattern LAUNCHED = Pattern.compile("(?m)^  (\\w+)\\)[^;]*? run (\\S+Main) ");
+  private static final Pattern LAUNCHER_ENTRY =
+      Pattern.compile("(?m)^  (\\w+)\\)[^;]*? run (\\S+Main) ");
   private static final Pattern MAN_ENTRY = Pattern.compile("(?m)^\\.TP\\n\\.B ([a-z][a-z |-]*)$");
 
   @Test
-  void launcherStartsTheProgramsThatHelpLists() throws IOException {
-    var launched =
-        LAUNCHED
+  void launcherRunsExternalCommandsListedInHelp() throws IOException {
+    var launcherEntries =
+        LAUNCHER_ENTRY
             .matcher(Files.readString(Path.of("../ottla")))
             .results()
             .map(match -> Map.entry(match.group(1), match.group(2)))
             .toList();
 
-    assertThat(launched).isEqualTo(ExternalCommands.MAIN_CLASSES);
-    assertThat(ExternalCommands.load()).hasSameSizeAs(launched);
+    assertThat(launcherEntries).isEqualTo(ExternalCommands.MAIN_CLASSES);
+    assertThat(ExternalCommands.load()).hasSameSizeAs(launcherEntries);
   }
 
   @Test

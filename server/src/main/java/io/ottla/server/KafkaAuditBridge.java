@@ -28,7 +28,7 @@ final class KafkaAuditBridge {
     boolean isDenied = event.outcome() == Audit.Outcome.DENIED;
     return new AuditEntry(
         Instant.now().truncatedTo(ChronoUnit.MILLIS),
-        isDenied ? AuditEntry.AuditKind.DENIED : AuditEntry.AuditKind.CHANGED,
+        isDenied ? AuditEntry.AuditOutcome.DENIED : AuditEntry.AuditOutcome.CHANGED,
         event.principal().map(Principal::name).orElse(UNKNOWN),
         event.principal().map(Principal::credentialId).orElse(UNKNOWN),
         event.clientAddress().getHostAddress(),

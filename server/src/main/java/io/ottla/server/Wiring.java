@@ -252,11 +252,11 @@ final class Wiring {
             () ->
                 NodeJoin.join(configuration, http, securitySetup.security().tokens(), isStopping));
     tempDirectory.deleteStaleDirectories(); // safe now that the data directories are locked
-    var webhookRules =
+    var endpointPolicy =
         new EndpointPolicy(
             HostNames.isLoopback(configuration.get(Settings.HOST)),
             configuration.find(Settings.WEBHOOK_HOSTS).orElse(List.of()));
-    Services services = Services.of(deployment, clock, new WebhookClient(webhookRules));
+    Services services = Services.of(deployment, clock, new WebhookClient(endpointPolicy));
     http.serve(services);
     // Load the native codecs in the background. Only requests that need a codec wait for it.
     Thread.ofPlatform()
@@ -295,7 +295,7 @@ final class Wiring {
                 @Override
                 public void commit(String expected, String updated)
                     throws IOException, InterruptedException {
-                  nodes.controller().replicateTokens(expected, updated);
+                  nodes.controllerClient().replicateTokens(expected, updated);
                   nodes.peers().queryAll(new TokenSynchronizer.SyncTokens());
                 }
               });
@@ -338,7 +338,7 @@ final class Wiring {
    * data.
    */
   void close() throws IOException {
-    services.nodes().ifPresent(local -> local.quorum().stepDown());
+    services.nodes().ifPresent(nodes -> nodes.quorum().stepDown());
     deployment.endLongPolls();
     http.stop();
     kafka.close();

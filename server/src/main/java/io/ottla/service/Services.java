@@ -84,7 +84,7 @@ public final class Services implements AutoCloseable {
   private final Deployment deployment;
   private final InstantSource clock;
   private final GroupCoordinators coordinators;
-  private final TimeLagSampler lagTimes;
+  private final TimeLagSampler timeLagSampler;
   private final ActivityRecorder activityRecorder;
   private final BatchReader batchReader = new BatchReader();
   private final QueueReader queueReader = new QueueReader(batchReader.traffic());
@@ -106,18 +106,18 @@ public final class Services implements AutoCloseable {
   private final RestoreBackup restoreBackup;
   private final AdministerNodes administerNodes;
   private final Readiness readiness;
-  private final DeploymentStatsCollector observeDeployment;
+  private final DeploymentStatsCollector statsCollector;
 
   private Services(
       Deployment deployment,
       InstantSource clock,
       GroupCoordinators coordinators,
-      TimeLagSampler lagTimes,
+      TimeLagSampler timeLagSampler,
       WebhookClient webhookClient) {
     this.deployment = deployment;
     this.clock = clock;
     this.coordinators = coordinators;
-    this.lagTimes = lagTimes;
+    this.timeLagSampler = timeLagSampler;
     produce = new ProduceEvents(deployment, clock);
     producerIds = new AllocateProducerId(deployment);
     poll = new PollEvents(deployment, coordinators, batchReader);
@@ -133,11 +133,11 @@ public final class Services implements AutoCloseable {
     restoreBackup = new RestoreBackup(deployment, coordinators);
     administerNodes = new AdministerNodes(deployment);
     readiness = new Readiness(deployment);
-    observeDeployment = new DeploymentStatsCollector(deployment, lagTimes);
+    statsCollector = new DeploymentStatsCollector(deployment, timeLagSampler);
     activityRecorder =
         new ActivityRecorder(
             deployment,
-            () -> deployment.nodes().map(local -> local.quorum().isLeading()).orElse(true),
+            () -> deployment.nodes().map(local -> local.quorum().isController()).orElse(true),
             produce.metrics().traffic(),
             batchReader.traffic(),
             new ActivityRecorder.Clocks(System::nanoTime, clock));
@@ -216,8 +216,8 @@ public final class Services implements AutoCloseable {
     return readiness;
   }
 
-  public DeploymentStatsCollector observeDeployment() {
-    return observeDeployment;
+  public DeploymentStatsCollector statsCollector() {
+    return statsCollector;
   }
 
   public DescribeClusters describeClusters(Permissions permissions) {
@@ -252,7 +252,7 @@ public final class Services implements AutoCloseable {
     return new SummarizeGroups(
         directoryFor(permissions, DESCRIBE),
         describeGroups(permissions),
-        lagTimes,
+        timeLagSampler,
         activityRecorder.history());
   }
 
@@ -388,7 +388,7 @@ public final class Services implements AutoCloseable {
     webhooks.close();
     transactions.close();
     activityRecorder.close();
-    lagTimes.close();
+    timeLagSampler.close();
     coordinators.close();
   }
 }

@@ -25,8 +25,8 @@ import picocli.CommandLine.Parameters;
 public final class BrokerCommands {
   private BrokerCommands() {}
 
-  /** Creates the subcommands, using the given console for input and output. */
-  public static List<Object> on(Console console) {
+  /** Creates the subcommands, bound to the given console. */
+  public static List<Object> subcommands(Console console) {
     return List.of(new BrokerStop(console), new BrokerStart(console));
   }
 

@@ -9,15 +9,15 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * A command that a document shows, and what it prints as far as that is shown. Immutable.
+ * A shell command in a Markdown document, with its expected output. Immutable.
  *
- * <p>In a fenced block without a language every line is a command, except for comments ({@code #})
- * and lines that continue a command after a backslash. If some begin with {@code $}, those are the
- * commands, and what follows each is its output. A block of {@code json} or {@code text} right
- * behind shows the output of the last one. Blocks of {@code sh} are not to be run.
+ * <p>In a fenced block without a language, every line is a command, except for comments ({@code #})
+ * and continuation lines after a backslash. If any line starts with {@code $}, only those lines are
+ * commands, and the lines after each are its output. A {@code json} or {@code text} block that
+ * directly follows holds the output of the last command. Blocks marked {@code sh} are not run.
  *
- * @param location file and line, for messages
- * @param expectedOutput empty if nothing is shown
+ * @param location file and line, for failure messages
+ * @param expectedOutput the output lines; empty if the document shows none
  */
 public record DocumentedCommand(String location, String command, List<String> expectedOutput) {
   /**

@@ -34,7 +34,7 @@ class DocumentsIT {
   @TempDir private Path directory;
 
   @Test
-  void theReadmeAndTheGuidesWorkInReadingOrder() throws IOException, InterruptedException {
+  void readmeAndGuidesWorkInReadingOrder() throws IOException, InterruptedException {
     List<String> documents = new ArrayList<>(Manual.readingOrder());
     documents.add("cli/src/test/resources/requests.md");
     documents.add("cli/src/test/resources/session.md");

@@ -16,7 +16,8 @@ import org.junit.jupiter.api.Test;
 /** Checks that every guide with commands or code is covered by a test. Coverage is per page. */
 class ManualCoverageTest {
   /** Starts a block that {@link DocumentsIT} neither runs nor compares with a command's output. */
-  private static final Pattern OTHER_CODE = Pattern.compile("(?m)^ *```(?!json$|text$)\\w+");
+  private static final Pattern SKIPPED_CODE_BLOCK =
+      Pattern.compile("(?m)^ *```(?!json$|text$)\\w+");
 
   /** The tests of pages whose examples need other software or a differently configured server. */
   private static final Map<String, String> DEDICATED_TESTS =
@@ -45,7 +46,7 @@ class ManualCoverageTest {
               "qa/system-tests/src/test/java/io/ottla/compatibility/DefaultTopicsIT.java"));
 
   @Test
-  void theReadingOrderIncludesEveryGuide() throws IOException {
+  void readingOrderIncludesEveryGuide() throws IOException {
     try (Stream<Path> files = Files.list(Manual.ROOT.resolve("docs"))) {
       assertThat(
               files.map(file -> "docs/" + file.getFileName()).filter(name -> name.endsWith(".md")))
@@ -55,10 +56,10 @@ class ManualCoverageTest {
   }
 
   @Test
-  void everyPageWithCodeThatDocumentsItSkipsHasADedicatedTest() throws IOException {
+  void everyPageWithSkippedCodeBlockHasDedicatedTest() throws IOException {
     List<String> pages = new ArrayList<>();
     for (String page : Manual.readingOrder()) {
-      if (OTHER_CODE.matcher(Manual.read(page)).find()) {
+      if (SKIPPED_CODE_BLOCK.matcher(Manual.read(page)).find()) {
         pages.add(page);
       }
     }

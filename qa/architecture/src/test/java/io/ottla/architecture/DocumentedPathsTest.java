@@ -76,7 +76,7 @@ class DocumentedPathsTest {
   }
 
   @Test
-  void theIndexLinksToEveryUserPage() throws IOException {
+  void indexLinksToEveryUserPage() throws IOException {
     SourceTree tree = SourceTree.read();
     Path index = Path.of("docs/README.md");
 

@@ -125,30 +125,35 @@ class PackageDependenciesTest {
                   "security",
                   "server"));
 
-  /** A type with its package: in an import, or wherever the code spells it out. */
-  private static final Pattern QUALIFIED = Pattern.compile("(?<![\\w.])((?:[a-z]\\w*+\\.)++)[A-Z]");
+  /**
+   * Matches a fully qualified type name, in an import or in code. Group 1 is its package, with a
+   * trailing dot.
+   */
+  private static final Pattern QUALIFIED_TYPE =
+      Pattern.compile("(?<![\\w.])((?:[a-z]\\w*+\\.)++)[A-Z]");
 
   /** Text blocks, strings, characters and comments, in which a name is not a dependency. */
-  private static final Pattern NOT_CODE =
+  private static final Pattern LITERAL_OR_COMMENT =
       Pattern.compile(
           "(?s)\"{3}.*?\"{3}|\"(?:[^\"\\\\]++|\\\\.)*+\"|'\\\\?.'|/\\*.*?\\*/|//[^\\n]*+");
 
-  private static final String OURS = "io.ottla.";
-  private static final Path INFO = Path.of("package-info.java");
+  private static final String OTTLA_PREFIX = "io.ottla.";
+  private static final Path PACKAGE_INFO = Path.of("package-info.java");
 
   private final SourceTree tree = SourceTree.read();
-  private final Map<Path, List<Path>> packages =
+  private final Map<Path, List<Path>> sourcesByDirectory =
       tree.mainSources().stream().collect(groupingBy(Path::getParent, TreeMap::new, toList()));
 
-  /** The other packages that each package of ours names. */
+  /** Maps each Ottla package to the other packages that it references. */
   private final Map<String, Set<String>> imports = new TreeMap<>();
 
   PackageDependenciesTest() throws IOException {
-    packages.forEach((directory, files) -> imports.put(name(directory), importsOf(files)));
+    sourcesByDirectory.forEach(
+        (directory, files) -> imports.put(packageName(directory), importsOf(files)));
   }
 
   @Test
-  void aQualifiedNameCountsAsAnImport() {
+  void qualifiedNameCountsAsImport() {
     String source =
         """
         import static imported.pkg.Type.member;
@@ -162,26 +167,26 @@ class PackageDependenciesTest {
   @Test
   void thereAreNoPackageCycles() {
     List<String> inCycles =
-        imports.keySet().stream().filter(name -> reachable(name).contains(name)).toList();
+        imports.keySet().stream().filter(name -> transitiveImports(name).contains(name)).toList();
 
     assertThat(inCycles)
-        .as("packages that import each other, perhaps through others: move what both need below")
+        .as("packages in an import cycle: move the shared code to a lower package")
         .isEmpty();
   }
 
   @Test
-  void theServerConsistsOfItsLayers() {
+  void topLevelServerPackagesMatchLayers() {
     var topLevel =
-        packages.keySet().stream()
+        sourcesByDirectory.keySet().stream()
             .filter(directory -> directory.startsWith("server"))
-            .map(directory -> layer(name(directory).replace(OURS, "")));
+            .map(directory -> layer(packageName(directory).replace(OTTLA_PREFIX, "")));
 
     assertThat(topLevel).hasSameElementsAs(LAYERS);
   }
 
   @Test
   void everyPackageHasARuleAndEveryRuleNamesExistingPackages() {
-    List<String> existing = ownPackages().toList();
+    List<String> existing = ottlaPackages().toList();
 
     assertThat(existing)
         .allMatch(name -> isInAny(name, LAYERS) || isInAny(name, ALLOWED_IMPORTS.keySet()))
@@ -190,7 +195,7 @@ class PackageDependenciesTest {
   }
 
   @Test
-  void aLayerImportsOnlyLowerLayers() {
+  void layerImportsOnlyLowerLayers() {
     assertThat(dependencies().filter(edge -> isInAny(edge.from(), LAYERS)))
         .isNotEmpty()
         .allMatch(
@@ -198,7 +203,7 @@ class PackageDependenciesTest {
   }
 
   @Test
-  void aRestrictedPackageImportsOnlyWhatIsListed() {
+  void restrictedPackageImportsOnlyAllowedPackages() {
     assertThat(dependencies().filter(edge -> !isAllowed(edge)))
         .as("imports that ALLOWED_IMPORTS does not list")
         .isEmpty();
@@ -238,7 +243,7 @@ class PackageDependenciesTest {
         ranks.put(layer + "." + name, rank);
       }
     }
-    assertThat(ownPackages().filter(name -> name.startsWith(layer + ".")))
+    assertThat(ottlaPackages().filter(name -> name.startsWith(layer + ".")))
         .as("the subpackages of %s, compared with SUBPACKAGE_ORDER", layer)
         .containsAll(ranks.keySet())
         .allMatch(name -> isInAny(name, ranks.keySet()));
@@ -247,7 +252,7 @@ class PackageDependenciesTest {
         dependencies()
             .filter(edge -> isIn(edge.from(), layer) && isIn(edge.to(), layer))
             .filter(edge -> rank(edge.to(), ranks) > rank(edge.from(), ranks));
-    assertThat(violations).as("imports against SUBPACKAGE_ORDER").isEmpty();
+    assertThat(violations).as("imports that violate SUBPACKAGE_ORDER").isEmpty();
   }
 
   /** A layer's root package ranks last, because it wires the subpackages. */
@@ -282,7 +287,7 @@ class PackageDependenciesTest {
         + " http testkit demo benchmarks torture",
     "tools.jackson.dataformat, http server testkit"
   })
-  void exactlyThesePackagesUseALibrary(String library, String users) {
+  void libraryIsUsedByExactlyTheListedPackages(String library, String users) {
     List<String> expected = names(users);
 
     assertThat(usersOf(library).map(name -> mostSpecific(name, expected).orElse(name)))
@@ -290,7 +295,7 @@ class PackageDependenciesTest {
   }
 
   @Test
-  void theRpcTransportIsIndependentOfRatis() {
+  void rpcTransportIsIndependentOfRatis() {
     assertThat(usersOf("org.apache.ratis")).noneMatch(name -> isIn(name, "replication.rpc"));
   }
 
@@ -299,12 +304,12 @@ class PackageDependenciesTest {
     List<String> documented =
         tree.mainSources().stream()
             .filter(file -> !isType(file))
-            .map(file -> name(file.getParent()))
+            .map(file -> packageName(file.getParent()))
             .toList();
     List<String> parents =
-        ownPackages()
+        ottlaPackages()
             .filter(name -> name.contains("."))
-            .map(name -> OURS + name.substring(0, name.lastIndexOf('.')))
+            .map(name -> OTTLA_PREFIX + name.substring(0, name.lastIndexOf('.')))
             .toList();
 
     assertThat(documented)
@@ -315,38 +320,43 @@ class PackageDependenciesTest {
 
   @Test
   void everyPackageIsNullMarked() {
-    List<String> silent =
-        packages.values().stream()
+    List<String> unmarked =
+        sourcesByDirectory.values().stream()
             .flatMap(List::stream)
             .filter(file -> !isType(file))
             .filter(file -> !tree.text(file).orElseThrow().contains("\n@NullMarked\n"))
             .map(Path::toString)
             .toList();
 
-    assertThat(silent).as("packages without @NullMarked").isEmpty();
+    assertThat(unmarked).as("packages without @NullMarked").isEmpty();
   }
 
   /** An import between two of Ottla's packages. */
   private record Dependency(String from, String to) {}
 
   private Stream<Dependency> dependencies() {
-    return ownPackages()
-        .flatMap(from -> relative(imports.get(OURS + from)).map(to -> new Dependency(from, to)));
+    return ottlaPackages()
+        .flatMap(
+            from ->
+                relativeNames(imports.get(OTTLA_PREFIX + from))
+                    .map(to -> new Dependency(from, to)));
   }
 
-  private Stream<String> ownPackages() {
-    return relative(imports.keySet());
+  private Stream<String> ottlaPackages() {
+    return relativeNames(imports.keySet());
   }
 
   private Stream<String> usersOf(String library) {
-    return ownPackages()
-        .filter(name -> imports.get(OURS + name).stream().anyMatch(used -> isIn(used, library)));
+    return ottlaPackages()
+        .filter(
+            name ->
+                imports.get(OTTLA_PREFIX + name).stream().anyMatch(used -> isIn(used, library)));
   }
 
-  private static Stream<String> relative(Set<String> names) {
+  private static Stream<String> relativeNames(Set<String> names) {
     return names.stream()
-        .filter(name -> name.startsWith(OURS))
-        .map(name -> name.substring(OURS.length()));
+        .filter(name -> name.startsWith(OTTLA_PREFIX))
+        .map(name -> name.substring(OTTLA_PREFIX.length()));
   }
 
   private static String layer(String name) {
@@ -376,10 +386,10 @@ class PackageDependenciesTest {
   }
 
   private static boolean isType(Path file) {
-    return !file.endsWith(INFO);
+    return !file.endsWith(PACKAGE_INFO);
   }
 
-  private static String name(Path directory) {
+  private static String packageName(Path directory) {
     Path java = directory;
     while (!java.endsWith("java")) {
       java = java.getParent();
@@ -390,30 +400,30 @@ class PackageDependenciesTest {
   }
 
   private Set<String> importsOf(List<Path> files) {
-    Set<String> all = new TreeSet<>();
+    Set<String> importedPackages = new TreeSet<>();
     for (Path file : files) {
-      packagesIn(tree.text(file).orElseThrow()).forEach(all::add);
+      packagesIn(tree.text(file).orElseThrow()).forEach(importedPackages::add);
     }
-    all.remove(name(files.getFirst().getParent()));
-    return all;
+    importedPackages.remove(packageName(files.getFirst().getParent()));
+    return importedPackages;
   }
 
   private static Stream<String> packagesIn(String source) {
-    return QUALIFIED
-        .matcher(NOT_CODE.matcher(source).replaceAll(" "))
+    return QUALIFIED_TYPE
+        .matcher(LITERAL_OR_COMMENT.matcher(source).replaceAll(" "))
         .results()
-        .map(found -> found.group(1).substring(0, found.group(1).length() - 1));
+        .map(match -> match.group(1).substring(0, match.group(1).length() - 1));
   }
 
-  private Set<String> reachable(String start) {
-    Set<String> found = new TreeSet<>();
-    Deque<String> next = new ArrayDeque<>(imports.get(start));
-    while (!next.isEmpty()) {
-      String name = next.pop();
-      if (found.add(name)) {
-        next.addAll(imports.getOrDefault(name, Set.of()));
+  private Set<String> transitiveImports(String start) {
+    Set<String> visited = new TreeSet<>();
+    Deque<String> pending = new ArrayDeque<>(imports.get(start));
+    while (!pending.isEmpty()) {
+      String name = pending.pop();
+      if (visited.add(name)) {
+        pending.addAll(imports.getOrDefault(name, Set.of()));
       }
     }
-    return found;
+    return visited;
   }
 }

@@ -8,12 +8,15 @@ import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** The other rules would pass trivially for a module whose sources are not found. */
+/**
+ * Checks that {@link SourceTree} finds the sources of every module. Otherwise the other
+ * architecture tests would pass trivially.
+ */
 class SourceTreeTest {
   private static final Pattern MODULE = Pattern.compile("<module>(.+?)</module>");
 
   @Test
-  void theSourcesOfEveryModuleAreFound() throws IOException {
+  void findsSourcesOfEveryModule() throws IOException {
     SourceTree tree = SourceTree.read();
     String pom = tree.text(Path.of("pom.xml")).orElseThrow();
     List<String> modules = MODULE.matcher(pom).results().map(match -> match.group(1)).toList();

@@ -208,7 +208,7 @@ public sealed interface LeaderQuery<T> extends RpcRequest<T> {
   }
 
   @JsonTypeName("approximate_offset")
-  record OffsetNear(PartitionId id, long timestampMs) implements ReaderQuery<OptionalLong> {
+  record ApproximateOffset(PartitionId id, long timestampMs) implements ReaderQuery<OptionalLong> {
     @Override
     public OptionalLong execute(LeaderReplica leader) throws IOException {
       return leader.reader().approximateOffset(id.topicId(), id.partition(), timestampMs);

@@ -1,7 +1,6 @@
 /**
- * The view of a cluster that use cases have: its metadata, its data groups, and the readers that
- * wait for a partition to grow. The package {@code cluster.runtime} implements these interfaces;
- * tests implement them, too.
+ * The interfaces through which services access a cluster: its metadata, its data groups, and the
+ * registry of readers waiting for new records. Implemented by {@code cluster.runtime} and by tests.
  */
 @NullMarked
 package io.ottla.cluster.api;

@@ -48,7 +48,7 @@ public final class ClusterLeaders implements AutoCloseable {
   /**
    * Creates an instance. It does not call {@code cluster} before {@link #start}.
    *
-   * @param publish receives views fetched from another node
+   * @param viewPublisher receives views fetched from another node
    * @param localReplicas returns a reader of a data group's local replica, if there is one
    * @param onViewCurrent called when the view becomes current
    */
@@ -56,7 +56,7 @@ public final class ClusterLeaders implements AutoCloseable {
       ServingCluster cluster,
       ClusterNetwork network,
       PeerTransport transport,
-      Consumer<ClusterView> publish,
+      Consumer<ClusterView> viewPublisher,
       IntFunction<Optional<PartitionReader>> localReplicas,
       Runnable onViewCurrent) {
     this.cluster = cluster;
@@ -65,7 +65,7 @@ public final class ClusterLeaders implements AutoCloseable {
     this.network = network;
     this.localReplicas = localReplicas;
     network.groups().forEach(this::add);
-    this.metadataFeed = new MetadataFeed(groups.getFirst(), cluster::view, publish);
+    this.metadataFeed = new MetadataFeed(groups.getFirst(), cluster::view, viewPublisher);
   }
 
   /** Adds a group. Groups must be added in order of their numbers, by one thread at a time. */

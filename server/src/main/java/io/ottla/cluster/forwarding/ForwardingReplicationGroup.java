@@ -188,7 +188,7 @@ public final class ForwardingReplicationGroup implements ReplicationGroup {
    * @return an action that unregisters it and closes the leader client
    */
   Runnable serve(LeaderService handler) {
-    Runnable unregister = transport.offer(serviceName, handler);
+    Runnable unregister = transport.register(serviceName, handler);
     return () -> {
       unregister.run();
       remoteStatus = Optional.empty();

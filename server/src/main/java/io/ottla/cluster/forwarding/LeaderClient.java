@@ -93,8 +93,8 @@ final class LeaderClient {
   }
 
   /**
-   * Sends a read-only request and blocks for the response. Except for {@code CHANGES}, concurrency
-   * is limited so that many readers do not open one connection each.
+   * Sends a read-only request and blocks for the response. Concurrency is limited, so that many
+   * readers do not open one connection each.
    */
   <R> R read(RpcRequest<R> request) throws IOException {
     try {

@@ -44,7 +44,7 @@ abstract class LeaderService implements PeerService {
   public final ConnectionHandler newHandler() {
     return request -> {
       try {
-        return Frame.of(request.kind(), handleRead(request));
+        return Frame.of(request.kind(), handleRequest(request));
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         throw new IOException("this node is stopping", e);
@@ -52,7 +52,7 @@ abstract class LeaderService implements PeerService {
     };
   }
 
-  private byte[] handleRead(Frame request) throws IOException, InterruptedException {
+  private byte[] handleRequest(Frame request) throws IOException, InterruptedException {
     LeaderRpc rpc = LeaderRpc.of(request);
     ByteBuffer body = request.body();
     long term = body.getLong();

@@ -34,7 +34,7 @@ final class MetadataFeed extends LeaderService {
   private static final int MAX_CACHED_ENTRY_BYTES = 4096;
 
   private final Supplier<ClusterView> view;
-  private final Consumer<ClusterView> publish;
+  private final Consumer<ClusterView> viewPublisher;
 
   /** Recent entries, keyed by the applied index of the view that precedes each. */
   private final ConcurrentSkipListMap<Long, Entry> entries = new ConcurrentSkipListMap<>();
@@ -52,11 +52,13 @@ final class MetadataFeed extends LeaderService {
   private record MetadataChanges(Optional<ByteBuffer> snapshot, List<Entry> entries) {}
 
   MetadataFeed(
-      ForwardingReplicationGroup group, Supplier<ClusterView> view, Consumer<ClusterView> publish) {
+      ForwardingReplicationGroup group,
+      Supplier<ClusterView> view,
+      Consumer<ClusterView> viewPublisher) {
     super(group);
     this.view = view;
-    this.publish = publish;
-    dispatcher.register(MetadataChangesRequest.class, this::changes);
+    this.viewPublisher = viewPublisher;
+    dispatcher.register(MetadataChangesRequest.class, this::handleChangesRequest);
   }
 
   /** Caches an entry. Called by the apply thread before it publishes the resulting view. */
@@ -86,24 +88,24 @@ final class MetadataFeed extends LeaderService {
         .join();
   }
 
-  private MetadataChanges changes(MetadataChangesRequest request)
+  private MetadataChanges handleChangesRequest(MetadataChangesRequest request)
       throws IOException, InterruptedException {
     if (request.longPoll()) {
       awaitChangeAfter(request.knownVersion());
     } else {
       requireConfirmedLeadership();
     }
-    ClusterView changes = view.get();
+    ClusterView currentView = view.get();
     List<Entry> missing = new ArrayList<>();
     for (long index = request.knownVersion();
-        index < changes.appliedIndex();
+        index < currentView.appliedIndex();
         index = missing.getLast().index()) {
-      Entry changeSignal = entries.get(index);
-      if (changeSignal == null) {
+      Entry entry = entries.get(index);
+      if (entry == null) {
         return new MetadataChanges(
-            Optional.of(ByteBuffer.wrap(MetadataCodec.encodeView(changes))), List.of());
+            Optional.of(ByteBuffer.wrap(MetadataCodec.encodeView(currentView))), List.of());
       }
-      missing.add(changeSignal);
+      missing.add(entry);
     }
     return new MetadataChanges(Optional.empty(), missing);
   }
@@ -150,7 +152,7 @@ final class MetadataFeed extends LeaderService {
       for (Entry entry : changes.entries()) {
         next = MetadataStateMachine.applyToView(next, entry);
       }
-      publish.accept(next);
+      viewPublisher.accept(next);
       return true;
     } catch (IOException e) {
       LOG.debug("failed to fetch metadata from the leader", e);

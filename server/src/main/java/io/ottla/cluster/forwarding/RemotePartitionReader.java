@@ -1,12 +1,12 @@
 package io.ottla.cluster.forwarding;
 
 import io.ottla.cluster.api.LeaderQuery;
+import io.ottla.cluster.api.LeaderQuery.ApproximateOffset;
 import io.ottla.cluster.api.LeaderQuery.CorruptRangeAt;
 import io.ottla.cluster.api.LeaderQuery.FirstTimestamp;
 import io.ottla.cluster.api.LeaderQuery.LatestTimestamp;
 import io.ottla.cluster.api.LeaderQuery.ListSegments;
 import io.ottla.cluster.api.LeaderQuery.OffsetForTimestamp;
-import io.ottla.cluster.api.LeaderQuery.OffsetNear;
 import io.ottla.cluster.api.LeaderQuery.SizeFrom;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.forwarding.PartitionChangeTracker.PartitionChanges;
@@ -333,7 +333,7 @@ final class RemotePartitionReader implements PartitionReader {
   @Override
   public OptionalLong approximateOffset(UUID topicId, int partition, long timestampMs)
       throws IOException {
-    return query(new OffsetNear(new PartitionId(topicId, partition), timestampMs));
+    return query(new ApproximateOffset(new PartitionId(topicId, partition), timestampMs));
   }
 
   @Override

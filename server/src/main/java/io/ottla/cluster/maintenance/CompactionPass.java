@@ -41,7 +41,7 @@ final class CompactionPass {
   private final PartitionReader reader;
   private final Compression compression;
   private final PassLimits limits;
-  private final Predicate<DataCommand.Compact> submit;
+  private final Predicate<DataCommand.Compact> submitter;
   private final LatestOffsets offsetMap;
 
   /** The exclusive end of the range covered by the offset map. */
@@ -61,7 +61,7 @@ final class CompactionPass {
    *
    * @param segmentBytes the maximum total size of segments that are merged
    * @param reader reads the leader replica
-   * @param submit replicates a command, waits for it, and returns whether it succeeded
+   * @param submitter replicates a command, waits for it, and returns whether it succeeded
    */
   CompactionPass(
       PartitionId id,
@@ -69,13 +69,13 @@ final class CompactionPass {
       PartitionReader reader,
       Compression compression,
       PassLimits limits,
-      Predicate<DataCommand.Compact> submit) {
+      Predicate<DataCommand.Compact> submitter) {
     this.id = id;
     this.segmentBytes = segmentBytes;
     this.reader = reader;
     this.compression = compression;
     this.limits = limits;
-    this.submit = submit;
+    this.submitter = submitter;
     this.offsetMap = new LatestOffsets(limits.memoryBytes());
   }
 
@@ -187,7 +187,7 @@ final class CompactionPass {
    */
   private boolean rewrite(CompactionRun run) {
     return !run.needsRewrite()
-        || submit.test(
+        || submitter.test(
             new DataCommand.Compact(id.topicId(), id.partition(), run.build(compression)));
   }
 

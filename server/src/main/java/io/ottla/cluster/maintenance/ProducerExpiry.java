@@ -75,18 +75,22 @@ public final class ProducerExpiry {
   /** Checks all producers and expires the idle ones. Blocks while the commands are replicated. */
   public void sweep() {
     Map<Long, Long> lastUsedMs = new HashMap<>();
-    boolean complete =
+    boolean hasAllResponses =
         cluster.isViewCurrent() && cluster.isController() && !cluster.view().producers().isEmpty();
     List<? extends DataGroup> groups = cluster.dataGroups();
     for (DataGroup group : groups) {
       Optional<Map<Long, Long>> response =
-          complete ? group.queryLeader(new LeaderQuery.ProducersLastUsed()) : Optional.empty();
-      complete = response.isPresent();
+          hasAllResponses
+              ? group.queryLeader(new LeaderQuery.ProducersLastUsed())
+              : Optional.empty();
+      hasAllResponses = response.isPresent();
       response.ifPresent(
           times -> times.forEach((id, usedMs) -> lastUsedMs.merge(id, usedMs, Math::max)));
     }
     // If a group was split in the meantime, its response may cover only some of its partitions.
-    if (complete && cluster.awaitCurrentView() && cluster.dataGroups().size() == groups.size()) {
+    if (hasAllResponses
+        && cluster.awaitCurrentView()
+        && cluster.dataGroups().size() == groups.size()) {
       List<Long> idleIds = findIdleProducers(lastUsedMs);
       for (int from = 0; from < idleIds.size(); from += MAX_IDS_PER_COMMAND) {
         expire(idleIds.subList(from, Math.min(idleIds.size(), from + MAX_IDS_PER_COMMAND)));

@@ -33,25 +33,26 @@ public final class ControllerClient {
   /**
    * Chooses a node for each broker of a new cluster. Returns empty if the nodes lack the capacity.
    */
-  public Optional<List<Integer>> place(int brokerCount) {
+  public Optional<List<Integer>> placeNewCluster(int brokerCount) {
     return members.count() < ClusterLayout.CELL_BROKERS
         ? Optional.of(members.ids())
         : placement.get().placeNewCluster(brokerCount / ClusterLayout.CELL_BROKERS);
   }
 
   /**
-   * Adds a cluster to the deployment. Waits until the view here shows it, which may be a moment
-   * later if another node leads by now.
+   * Adds a cluster to the deployment, and blocks until the local view includes it.
    *
-   * @param kafkaPort the choice of ports for Kafka's clients
-   * @param nodes the home of each broker
-   * @return the cluster with its number
-   * @throws IOException if it was not added, as far as is known; the message says why
+   * @param kafkaPort the Kafka port setting, as defined by {@code KafkaPorts}
+   * @param nodes the assigned node of each broker, ordered by broker id
+   * @return the cluster's identity, with its assigned number
+   * @throws CommandRejectedException if the cluster was rejected, for example because its name is
+   *     in use
+   * @throws IOException if the outcome is unknown
    */
-  public ClusterIdentity create(ClusterIdentity wanted, int kafkaPort, List<Integer> nodes)
+  public ClusterIdentity create(ClusterIdentity requested, int kafkaPort, List<Integer> nodes)
       throws IOException, InterruptedException {
     return quorum
-        .submit(DeploymentCommand.create(wanted, kafkaPort, nodes))
+        .submit(DeploymentCommand.create(requested, kafkaPort, nodes))
         .identity()
         .orElseThrow();
   }
@@ -104,7 +105,7 @@ public final class ControllerClient {
    *
    * @throws IOException if not exactly one node is waiting, or if the change cannot be committed
    */
-  public void replace(int node) throws IOException, InterruptedException {
+  public void replaceNode(int node) throws IOException, InterruptedException {
     List<NodeStatus> candidates = members.waitingToJoin();
     if (candidates.size() != 1) {
       throw new CommandRejectedException(
@@ -125,7 +126,7 @@ public final class ControllerClient {
    */
   public void ensureFeatureLevel(int level) throws IOException, InterruptedException {
     if (quorum.view().topology().featureLevel() < level) {
-      Map<Integer, NodeStatus> statuses = members.words();
+      Map<Integer, NodeStatus> statuses = members.statuses();
       List<Integer> unsupportedNodes =
           members.ids().stream()
               .filter(

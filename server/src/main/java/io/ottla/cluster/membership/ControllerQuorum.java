@@ -96,7 +96,7 @@ public final class ControllerQuorum {
   }
 
   /** Returns whether this node is the controller, based on local state only. Does not block. */
-  public boolean isLeading() {
+  public boolean isController() {
     return group.isLeader();
   }
 
@@ -133,7 +133,7 @@ public final class ControllerQuorum {
       stopped.countDown();
       return false;
     }
-    boolean viewChanged = viewCache.refresh(members.words(), this::applyMembership);
+    boolean viewChanged = viewCache.refresh(members.statuses(), this::applyMembership);
     members.updateMembers(view()); // Retries in case node.json could not be written earlier.
     try {
       maybeStartVoter();
@@ -187,7 +187,7 @@ public final class ControllerQuorum {
     if (voter == null || group.voter().isPresent()) {
       return;
     }
-    Map<Integer, NodeStatus> statuses = members.words();
+    Map<Integer, NodeStatus> statuses = members.statuses();
     if (voter.sinceIndex() == 0
         || config.disk().exists(voter.directory(config))
         || voters(view).stream()
@@ -221,7 +221,7 @@ public final class ControllerQuorum {
   public boolean isInSync() {
     LongStream sourceIndexes =
         group.voter().isEmpty()
-            ? members.words().values().stream()
+            ? members.statuses().values().stream()
                 .map(NodeStatus::quorum)
                 .filter(status -> status.inSyncVoterSince().isPresent())
                 .mapToLong(QuorumStatus::appliedIndex)
@@ -241,7 +241,7 @@ public final class ControllerQuorum {
     IntStream candidates =
         group.voter().isPresent()
             ? group.leaderVoterId().stream().map(voter -> voters(view()).get(voter - 1).node())
-            : members.words().values().stream()
+            : members.statuses().values().stream()
                 .filter(status -> status.quorum().leaderTerm() > 0)
                 .max(Comparator.comparingLong(status -> status.quorum().leaderTerm()))
                 .stream()
@@ -271,10 +271,11 @@ public final class ControllerQuorum {
   }
 
   /**
-   * Submits a command here or at the leading node, and waits until the view here shows it.
+   * Submits a command to the local or remote controller, and blocks until the local view includes
+   * it.
    *
-   * @throws CommandRejectedException if the nodes have refused it
-   * @throws IOException if it was not submitted, as far as is known; the message says why
+   * @throws CommandRejectedException if the controller quorum rejected the command
+   * @throws IOException on timeout or shutdown, in which case the command may still take effect
    */
   Result submit(DeploymentCommand command) throws IOException, InterruptedException {
     long startNanos = System.nanoTime();

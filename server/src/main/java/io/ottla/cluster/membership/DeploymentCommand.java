@@ -44,19 +44,19 @@ record DeploymentCommand(
     DELETE,
     /** Records that a node has created its brokers for a cluster. */
     @JsonProperty("MADE")
-    MADE,
+    MARK_PROVISIONED,
     /** Replaces a lost node with a new one. */
     @JsonProperty("REPLACE")
-    REPLACE,
+    REPLACE_NODE,
     /** Changes a cluster's Kafka listener ports. */
     @JsonProperty("LISTEN")
-    LISTEN,
+    SET_KAFKA_PORT,
     /** Replaces the token file if it still has the expected digest (compare-and-set). */
     @JsonProperty("TOKENS")
-    TOKENS,
+    UPDATE_TOKENS,
     /** Changes the topology. */
     @JsonProperty("PLACE")
-    PLACE,
+    UPDATE_TOPOLOGY,
     /** Adds brokers to a cluster and starts splitting its cells. */
     @JsonProperty("SPLIT")
     SPLIT
@@ -84,7 +84,7 @@ record DeploymentCommand(
 
   static DeploymentCommand updateTopology(TopologyCommand topologyCommand) {
     return new DeploymentCommand(
-        CommandKind.PLACE,
+        CommandKind.UPDATE_TOPOLOGY,
         NodeFile.NONE,
         Optional.empty(),
         0,
@@ -106,7 +106,7 @@ record DeploymentCommand(
 
   static DeploymentCommand setKafkaPort(UUID id, int kafkaPort) {
     return new DeploymentCommand(
-        CommandKind.LISTEN,
+        CommandKind.SET_KAFKA_PORT,
         id,
         Optional.empty(),
         0,
@@ -120,16 +120,16 @@ record DeploymentCommand(
   }
 
   static DeploymentCommand markProvisioned(UUID id, int node) {
-    return of(CommandKind.MADE, id, node);
+    return of(CommandKind.MARK_PROVISIONED, id, node);
   }
 
   static DeploymentCommand replaceNode(int node, UUID replacement) {
-    return of(CommandKind.REPLACE, replacement, node);
+    return of(CommandKind.REPLACE_NODE, replacement, node);
   }
 
   static DeploymentCommand updateTokens(String expected, String updated) {
     return new DeploymentCommand(
-        CommandKind.TOKENS,
+        CommandKind.UPDATE_TOKENS,
         digest(expected),
         Optional.empty(),
         0,

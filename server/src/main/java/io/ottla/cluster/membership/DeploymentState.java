@@ -84,7 +84,7 @@ final class DeploymentState implements ReplicatedState {
                   .withCluster(result.identity().orElseThrow(), command.kafkaPort());
         }
       }
-      case PLACE -> {
+      case UPDATE_TOPOLOGY -> {
         result = validate(command.topologyCommand().orElseThrow()).orElse(result);
         next = result.error().isEmpty() ? applyTopology(command, entry) : view;
       }
@@ -98,15 +98,15 @@ final class DeploymentState implements ReplicatedState {
         }
       }
       case DELETE -> next = clusterExists(command) ? view.withoutCluster(command.id()) : view;
-      case LISTEN -> next = view.withKafkaPort(command.id(), command.kafkaPort());
-      case MADE -> next = view.withProvisionedNode(command.id(), command.node());
-      case REPLACE ->
+      case SET_KAFKA_PORT -> next = view.withKafkaPort(command.id(), command.kafkaPort());
+      case MARK_PROVISIONED -> next = view.withProvisionedNode(command.id(), command.node());
+      case REPLACE_NODE ->
           next =
               view.replacements().stream()
                       .anyMatch(replacement -> replacement.newNodeId().equals(command.id()))
                   ? view
                   : view.withReplacement(command.node(), command.id());
-      case TOKENS -> {
+      case UPDATE_TOKENS -> {
         String requested = command.tokens().orElseThrow();
         if (command.id().equals(DeploymentCommand.digest(view.tokens()))) {
           next = view.withTokens(requested);

@@ -41,7 +41,7 @@ public final class Membership {
   private final List<NodeLinks> links = new CopyOnWriteArrayList<>();
 
   /** Guarded by the monitor, as are {@code closed} and all writes to {@code file}. */
-  private final IncarnationTracker incarnations;
+  private final IncarnationTracker incarnationTracker;
 
   private boolean closed;
   private volatile NodeFile file;
@@ -59,7 +59,7 @@ public final class Membership {
     this.server = server;
     this.tls = tls;
     this.removedNodes = removedNodes;
-    this.incarnations = new IncarnationTracker(files, System.nanoTime());
+    this.incarnationTracker = new IncarnationTracker(files, System.nanoTime());
   }
 
   /** Returns this node's number, starting at 1. */
@@ -93,6 +93,9 @@ public final class Membership {
         .anyMatch(status -> status.reportsReplaced(localFile));
   }
 
+  /**
+   * Returns whether this node has been removed from the deployment, according to the local view.
+   */
   public boolean isRemoved() {
     return removedNodes.get().contains(id());
   }
@@ -107,7 +110,7 @@ public final class Membership {
     return poller.member(node).map(NodeStatus::url);
   }
 
-  /** Returns the URL that a node advertises to clients, or empty while it is unreachable. */
+  /** Returns the host and port of a node's advertised URL, or empty while it is unreachable. */
   public Optional<NodeAddress> addressOf(int node) {
     return urlOf(node).map(NodeAddress::ofUrl);
   }
@@ -116,7 +119,7 @@ public final class Membership {
    * Returns the recent statuses of members, by node number. The result is empty if this node is
    * stale, removed or replaced, so that it serves no requests.
    */
-  SortedMap<Integer, NodeStatus> words() {
+  SortedMap<Integer, NodeStatus> statuses() {
     SortedMap<Integer, NodeStatus> statuses = poller.members();
     NodeFile localFile = file;
     Set<Integer> removed = removedNodes.get();
@@ -131,7 +134,7 @@ public final class Membership {
   /** Returns the broker status that each reachable node reports, by node number. */
   public SortedMap<Integer, BrokersStatus> brokerStatuses() {
     SortedMap<Integer, BrokersStatus> statuses = new TreeMap<>();
-    words().forEach((node, status) -> statuses.put(node, status.brokers()));
+    statuses().forEach((node, status) -> statuses.put(node, status.brokers()));
     return statuses;
   }
 
@@ -142,7 +145,7 @@ public final class Membership {
 
   /** Persists this node's new incarnation, before it is reported to any peer. */
   synchronized void beginIncarnation() {
-    setNodeFile(incarnations.update(file, List.of(), System.nanoTime()));
+    setNodeFile(incarnationTracker.update(file, List.of(), System.nanoTime()));
     if (isStale()) {
       LOG.error(STALE_NODE_MESSAGE);
     }
@@ -156,7 +159,9 @@ public final class Membership {
     poller.awaitIncarnationChange();
     synchronized (this) {
       NodeFile next =
-          closed ? file : incarnations.update(file, poller.recentStatuses(), System.nanoTime());
+          closed
+              ? file
+              : incarnationTracker.update(file, poller.recentStatuses(), System.nanoTime());
       if (!next.equals(file)) {
         boolean incarnationsChanged =
             !next.incarnations()
@@ -166,7 +171,7 @@ public final class Membership {
         if (incarnationsChanged) {
           poller.announceStatusChange();
         }
-        links.forEach(each -> each.update(next));
+        links.forEach(clusterLinks -> clusterLinks.update(next));
         if (isStale()) {
           LOG.error(STALE_NODE_MESSAGE);
         }

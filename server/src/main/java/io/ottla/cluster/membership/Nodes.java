@@ -27,12 +27,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node of a multi-node deployment. Starts and closes the components through which it works with
+ * The local node of a multi-node deployment. Starts and closes the components that communicate with
  * its peers, and publishes its status to them. Thread-safe.
  *
- * <p>Three nodes replicate the list of clusters and the homes of brokers, in a group of their own.
- * The node that leads this group leads the deployment: it decides where brokers go, and answers
- * administrators. No event waits for it.
+ * <p>Up to three nodes form the controller quorum, a Raft group that replicates the cluster list
+ * and the broker assignments. Its leader is the controller, which places brokers and handles
+ * administrative requests. The controller is not on the produce or fetch path.
  */
 public final class Nodes implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Nodes.class);
@@ -46,7 +46,7 @@ public final class Nodes implements AutoCloseable {
   private final NodeFiles files;
   private final NodeStatusPoller poller;
   private final NodeRpc rpc;
-  private final RemoteBrokers brokers;
+  private final RemoteBrokers remoteBrokers;
   private final PeerServer server;
   private final NodeQueries queries;
   private final PlacementController placementController;
@@ -73,7 +73,7 @@ public final class Nodes implements AutoCloseable {
             files, file, poller, server, config.tls(), () -> quorum().view().topology().removed());
     this.transport = new SocketTransport(members, poller, server);
     this.rpc = new NodeRpc(poller, config.tls());
-    this.brokers = new RemoteBrokers(rpc);
+    this.remoteBrokers = new RemoteBrokers(rpc);
     this.queries =
         new NodeQueries(
             rpc, () -> members.ids().stream().filter(node -> node != members.id()).toList());
@@ -123,7 +123,7 @@ public final class Nodes implements AutoCloseable {
       Loop.create(Thread.ofVirtual(), "incarnation-tracker", nodes.members::trackIncarnations)
           .start();
       nodes.awaitPeerClocks();
-      QuorumStatus.requireSupportedFeatureLevel(nodes.members.words().values());
+      QuorumStatus.requireSupportedFeatureLevel(nodes.members.statuses().values());
       return nodes;
     } catch (IOException | InterruptedException | RuntimeException e) {
       nodes.close();
@@ -162,7 +162,7 @@ public final class Nodes implements AutoCloseable {
     members.markJoined();
     poller.onStatus(
         () -> {
-          newQuorum.onStatuses(members.words());
+          newQuorum.onStatuses(members.statuses());
           statusListener.run();
         });
     poller.announceStatusChange();
@@ -187,7 +187,7 @@ public final class Nodes implements AutoCloseable {
     Optional<TopologyCommand> command = placementController.runOnce(observe(), System.nanoTime());
     try {
       if (command.isPresent()) {
-        controller().changeTopology(command.get());
+        controllerClient().changeTopology(command.get());
         LOG.info("topology changed: change={}", command.get());
       }
     } catch (IOException e) {
@@ -198,8 +198,8 @@ public final class Nodes implements AutoCloseable {
   }
 
   private PlacementController.Observation observe() {
-    boolean isController = quorum().isLeading();
-    boolean isInSync = isController && quorum().isInSync(); // before the view is read
+    boolean isController = quorum().isController();
+    boolean isInSync = isController && quorum().isInSync(); // must be read before the view
     return new PlacementController.Observation(
         isController,
         isInSync,
@@ -218,7 +218,8 @@ public final class Nodes implements AutoCloseable {
     return Objects.requireNonNull(quorum, "this node has not joined a deployment yet");
   }
 
-  public ControllerClient controller() {
+  /** Returns a client that submits commands to the controller, on whichever node it runs. */
+  public ControllerClient controllerClient() {
     return new ControllerClient(
         quorum(), members, () -> placementController.placement(observe(), System.nanoTime()));
   }
@@ -227,6 +228,7 @@ public final class Nodes implements AutoCloseable {
     return transport;
   }
 
+  /** Returns this node's failure domain, or an empty string if none is configured. */
   public String zone() {
     return config.policy().zone();
   }
@@ -275,8 +277,8 @@ public final class Nodes implements AutoCloseable {
   }
 
   /** Returns the client for brokers on other nodes. */
-  public RemoteBrokers brokers() {
-    return brokers;
+  public RemoteBrokers remoteBrokers() {
+    return remoteBrokers;
   }
 
   /**

@@ -7,7 +7,7 @@ import java.io.IOException;
 
 /** Connections to named services on the other nodes of a deployment. Thread-safe. */
 public interface PeerTransport {
-  /** Returns the id of the local node, from 1. */
+  /** Returns the number of the local node, starting at 1. */
   int id();
 
   /**
@@ -15,11 +15,11 @@ public interface PeerTransport {
    *
    * @throws IOException if the node is unreachable or does not provide the service
    */
-  PeerConnection open(int node, String name) throws IOException;
+  PeerConnection open(int node, String serviceName) throws IOException;
 
   /** Registers a request-response service, and returns the action that unregisters it. */
-  Runnable offer(String name, PeerService service);
+  Runnable register(String serviceName, PeerService service);
 
   /** Registers a service that takes over the socket of each connection. */
-  void serve(String name, SocketService service);
+  void registerSocketService(String serviceName, SocketService service);
 }

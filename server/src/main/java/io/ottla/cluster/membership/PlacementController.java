@@ -49,8 +49,8 @@ final class PlacementController {
    * @param isInSync whether {@code view} has caught up with the controller quorum
    * @param allIds every node id that was ever assigned, including those of removed nodes
    * @param statuses the status of each member that responds, by id
-   * @param waiting the nodes that wait to join a deployment
-   * @param addresses the peer addresses of this deployment's members
+   * @param waitingToJoin the nodes that wait to join a deployment
+   * @param memberAddresses the peer addresses of this deployment's members
    */
   record Observation(
       boolean isController,
@@ -58,8 +58,8 @@ final class PlacementController {
       DeploymentView view,
       List<Integer> allIds,
       Map<Integer, NodeStatus> statuses,
-      List<NodeStatus> waiting,
-      List<String> addresses) {
+      List<NodeStatus> waitingToJoin,
+      List<String> memberAddresses) {
     List<Integer> activeIds() {
       return allIds.stream().filter(node -> !view.topology().removed().contains(node)).toList();
     }
@@ -104,9 +104,9 @@ final class PlacementController {
     if (!observed.statuses().keySet().containsAll(ids) || ids.size() >= Membership.MAX_NODES) {
       return Optional.empty();
     }
-    return observed.waiting().stream()
+    return observed.waitingToJoin().stream()
         .filter(status -> status.migration().equals(MigrationStatus.NONE))
-        .filter(status -> !Collections.disjoint(status.joinAddresses(), observed.addresses()))
+        .filter(status -> !Collections.disjoint(status.joinAddresses(), observed.memberAddresses()))
         .filter(
             status ->
                 status.quorum().maxFeatureLevel() >= observed.view().topology().featureLevel())

@@ -81,28 +81,29 @@ public final class RemoteBrokers {
       BrokerControl control, PartitionExtents extents, LocalReplicas replicas) {
     rpc.register(
         ControlRequest.class,
-        body -> control.control(body.clusterId(), body.broker(), body.action()));
+        request -> control.control(request.clusterId(), request.broker(), request.action()));
     rpc.register(
-        ExtentsRequest.class, body -> extents.localExtents(body.clusterId(), body.topicId()));
+        ExtentsRequest.class,
+        request -> extents.localExtents(request.clusterId(), request.topicId()));
     rpc.register(
         BatchRequest.class,
-        body -> {
-          RemotePartition partition = body.partition();
+        request -> {
+          RemotePartition partition = request.partition();
           return localReplica(replicas, partition)
-              .batchAt(partition.topicId(), partition.number(), body.position());
+              .batchAt(partition.topicId(), partition.number(), request.position());
         });
     rpc.register(
         LayoutRequest.class,
-        body -> {
-          RemotePartition partition = body.partition();
+        request -> {
+          RemotePartition partition = request.partition();
           return localReplica(replicas, partition).layout(partition.topicId(), partition.number());
         });
     rpc.register(
         DigestRequest.class,
-        body -> {
-          RemotePartition partition = body.partition();
+        request -> {
+          RemotePartition partition = request.partition();
           return localReplica(replicas, partition)
-              .digest(partition.topicId(), partition.number(), body.upTo());
+              .digest(partition.topicId(), partition.number(), request.upTo());
         });
   }
 

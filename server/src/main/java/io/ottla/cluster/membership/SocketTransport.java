@@ -19,21 +19,21 @@ record SocketTransport(Membership members, NodeStatusPoller poller, PeerServer s
 
   @Override
   public PeerConnection open(int node, String name) throws IOException {
-    return poller.connect(node, qualified(name));
+    return poller.connect(node, qualifiedName(name));
   }
 
   @Override
-  public Runnable offer(String name, PeerService service) {
-    server.register(qualified(name), service);
-    return () -> server.unregisterAndDisconnect(qualified(name));
+  public Runnable register(String name, PeerService service) {
+    server.register(qualifiedName(name), service);
+    return () -> server.unregisterAndDisconnect(qualifiedName(name));
   }
 
   @Override
-  public void serve(String name, SocketService service) {
-    server.registerSocketService(qualified(name), service);
+  public void registerSocketService(String name, SocketService service) {
+    server.registerSocketService(qualifiedName(name), service);
   }
 
-  private String qualified(String name) {
+  private String qualifiedName(String name) {
     return name + "/" + members.deploymentId();
   }
 }

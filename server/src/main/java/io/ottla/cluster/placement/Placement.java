@@ -72,7 +72,7 @@ public final class Placement {
    *
    * @param isInSync whether the broker is running on its assigned node with all replicas in sync
    */
-  public record ObservedBroker(boolean isInSync, long bytes) {}
+  public record ObservedBroker(boolean isInSync, long sizeBytes) {}
 
   /**
    * Creates a placement for the observed state.
@@ -87,7 +87,8 @@ public final class Placement {
     this.topology = topology;
     this.nodes = new TreeMap<>(nodes);
     this.brokers = brokers;
-    this.meanBytes = brokers.values().stream().mapToLong(ObservedBroker::bytes).average().orElse(0);
+    this.meanBytes =
+        brokers.values().stream().mapToLong(ObservedBroker::sizeBytes).average().orElse(0);
     nodes.keySet().forEach(node -> brokersByNode.put(node, new ArrayList<>()));
     for (BrokerName name : brokers.keySet()) {
       if (!isVoter(name)) {
@@ -309,7 +310,7 @@ public final class Placement {
    * cannot report its own size.
    */
   private long estimateBytes(BrokerName name) {
-    return cellPeers(name).mapToLong(other -> brokers.get(other).bytes()).max().orElse(0);
+    return cellPeers(name).mapToLong(other -> brokers.get(other).sizeBytes()).max().orElse(0);
   }
 
   private boolean hasZoneOverlap(int node, List<Integer> otherNodes) {

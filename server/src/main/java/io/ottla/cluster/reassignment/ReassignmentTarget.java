@@ -41,8 +41,8 @@ final class ReassignmentTarget {
       Pattern.compile("broker-(\\d+)\\.(arriving|arrived)-(\\d{1,18})");
 
   /**
-   * Higher than the overall goal of 64 MiB/s, because handovers also take time. Leaves a quarter of
-   * a gigabit link free.
+   * The copy rate limit. It exceeds the target average of 64 MiB/s to make up for the time spent on
+   * handovers, and leaves a quarter of a gigabit link free.
    */
   private static final long THROTTLE_BYTES_PER_SECOND = 80L << 20;
 

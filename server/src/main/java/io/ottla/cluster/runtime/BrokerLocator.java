@@ -201,7 +201,7 @@ public abstract class BrokerLocator implements KafkaEndpoints {
    * repair.
    */
   List<SegmentSource> otherReplicas(int group, DataGroupStateMachine requester) {
-    return members.dataGroup(group).replicaCount().stream()
+    return members.dataGroup(group).replicas().stream()
         .flatMap(broker -> replicaOf(broker, group).stream())
         .filter(replica -> !replica.equals(requester.segmentSource()))
         .toList();

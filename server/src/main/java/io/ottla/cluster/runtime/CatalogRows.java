@@ -92,7 +92,7 @@ final class CatalogRows {
   }
 
   private static Optional<GroupView> groupsFromAnyReplica(ClusterDataGroup group) {
-    return group.replicaCount().stream()
+    return group.replicas().stream()
         .flatMap(broker -> broker.stateMachine(group.number()).stream())
         .<GroupView>map(DataGroupStateMachine::groups)
         .findFirst();
@@ -146,7 +146,7 @@ final class CatalogRows {
         topic.id(),
         partition,
         leadership.isPresent() ? OptionalInt.of(leadership.get().brokerId()) : OptionalInt.empty(),
-        group.replicaCount().stream().map(Broker::id).toList(),
+        group.replicas().stream().map(Broker::id).toList(),
         topic.createdAtMs());
   }
 

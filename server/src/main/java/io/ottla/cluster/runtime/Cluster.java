@@ -105,7 +105,7 @@ public final class Cluster implements ServingCluster {
             spaceMonitor,
             this::newBroker,
             this::notifyChange);
-    this.mode = context.newMode().apply(this, components);
+    this.mode = context.modeFactory().apply(this, components);
     this.locator = mode.locator();
     this.metadata = mode.metadata();
     this.recovery =
@@ -287,7 +287,7 @@ public final class Cluster implements ServingCluster {
   }
 
   /** Returns the monitor of the free space on the brokers' disks. */
-  public DiskSpaceMonitor space() {
+  public DiskSpaceMonitor spaceMonitor() {
     return spaceMonitor;
   }
 
@@ -349,7 +349,7 @@ public final class Cluster implements ServingCluster {
 
   @Override
   public boolean awaitCurrentView() {
-    return mode.confirmView();
+    return mode.awaitCurrentView();
   }
 
   @Override
@@ -426,7 +426,7 @@ public final class Cluster implements ServingCluster {
 
   /** Sends the local partition holds to all other nodes, as a one-minute lease. */
   public void broadcastHolds() {
-    mode.propagateHolds(holds);
+    mode.broadcastHolds(holds);
   }
 
   /** Returns an error if there is not enough memory for this many additional partitions. */
@@ -491,7 +491,7 @@ public final class Cluster implements ServingCluster {
    * Returns the reason if any group currently rejects large writes because its brokers' disks are
    * full.
    */
-  public Optional<String> shortage() {
+  public Optional<String> diskFullReason() {
     return dataGroups().stream().flatMap(group -> group.diskFullReason().stream()).findFirst();
   }
 
@@ -557,7 +557,7 @@ public final class Cluster implements ServingCluster {
 
     @Override
     public MetadataStateMachine newMetadataStateMachine() {
-      return mode.newMetadataReplica();
+      return mode.newMetadataStateMachine();
     }
 
     @Override

@@ -9,7 +9,7 @@ import java.util.function.Function;
 /**
  * The components of a cluster that its {@link ClusterMode} operates on.
  *
- * @param newBroker creates a broker without starting it
+ * @param brokerFactory creates a broker without starting it
  * @param onChange to be called after each change of the metadata or of a leader; does not block
  */
 record ClusterComponents(
@@ -18,5 +18,5 @@ record ClusterComponents(
     BrokerDirectories directories,
     BrokerLifeCycle lifeCycle,
     DiskSpaceMonitor spaceMonitor,
-    Function<BrokerIdentity, Broker> newBroker,
+    Function<BrokerIdentity, Broker> brokerFactory,
     Runnable onChange) {}

@@ -8,9 +8,10 @@ import io.ottla.platform.disk.Disk;
 import java.util.function.BiFunction;
 
 /**
- * The parts that a cluster is given: its disk, clock, settings, memory bounds and address.
+ * The dependencies and settings that a cluster receives from its deployment.
  *
- * @param newMode creates the mode of a cluster that is still under construction
+ * @param modeFactory creates the cluster's {@link ClusterMode}; called from the cluster's
+ *     constructor, before the cluster is fully initialized
  */
 record ClusterContext(
     Disk disk,
@@ -20,4 +21,4 @@ record ClusterContext(
     DiskReserve reserve,
     ServerAddress address,
     IdleTracker idleTracker,
-    BiFunction<ServingCluster, ClusterComponents, ClusterMode> newMode) {}
+    BiFunction<ServingCluster, ClusterComponents, ClusterMode> modeFactory) {}

@@ -19,8 +19,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The part of a data group that is common to both modes: its replicas, readiness and disk space.
- * Thread-safe.
+ * Base class of the single-node and multi-node data groups. Provides a group's replicas, readiness
+ * and disk space status. Thread-safe.
  */
 public abstract class ClusterDataGroup implements DataGroup {
   /**
@@ -64,7 +64,7 @@ public abstract class ClusterDataGroup implements DataGroup {
   }
 
   /** Returns the brokers that have a replica, in this process or on other nodes. */
-  public final List<Broker> replicaCount() {
+  public final List<Broker> replicas() {
     return replicas;
   }
 
@@ -72,7 +72,7 @@ public abstract class ClusterDataGroup implements DataGroup {
    * Returns whether full disks block large writes, given the numbers of local replicas with and
    * without free space.
    */
-  abstract boolean blocksWrites(int withSpace, int full);
+  abstract boolean blocksWrites(int withSpace, int lowOnSpace);
 
   /** Returns the reason why the group cannot accept appends, or empty if it can. */
   Optional<String> reasonNotReady() {
@@ -139,7 +139,7 @@ public abstract class ClusterDataGroup implements DataGroup {
   }
 
   /** Describes the fullest local disk, if full disks block large writes. */
-  final Optional<String> localShortage() {
+  final Optional<String> localDiskFullReason() {
     if (spaceMonitor.hasFreeSpace()) {
       return Optional.empty();
     }

@@ -44,7 +44,7 @@ record ClusterList(List<Cluster> clusters, List<OfflineCluster> offlineClusters)
    *
    * @param node the number of this node; empty in a single-node deployment
    */
-  PortAllocator portChoice(
+  PortAllocator portAllocator(
       String name, int brokerCount, KafkaAddress address, Optional<Integer> node) {
     return new PortAllocator(
         address,

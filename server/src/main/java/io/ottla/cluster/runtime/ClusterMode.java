@@ -14,8 +14,9 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * The behaviour in which a single-node cluster differs from a multi-node one. There are no default
- * methods, so that no mode can skip a leadership confirmation by omission. Thread-safe.
+ * The operations that differ between single-node and multi-node clusters. There are no default
+ * methods, so that an implementation cannot skip a leadership confirmation by accident.
+ * Thread-safe.
  */
 interface ClusterMode {
   boolean isMultiNode();
@@ -31,7 +32,7 @@ interface ClusterMode {
   ClusterDataGroup newDataGroup(GroupSpec spec);
 
   /** Creates the state machine of a local replica of the metadata group. */
-  MetadataStateMachine newMetadataReplica();
+  MetadataStateMachine newMetadataStateMachine();
 
   /** Returns a listener that notifies {@code local} and any readers on other nodes. */
   PartitionListener partitionListener(int group, PartitionListener local);
@@ -61,7 +62,7 @@ interface ClusterMode {
   boolean trustsCachedView();
 
   /** Implements {@link ServingCluster#awaitCurrentView}. */
-  boolean confirmView();
+  boolean awaitCurrentView();
 
   /** Implements {@link ServingCluster#confirmLeaders}. */
   boolean confirmLeaders(Duration maxAge) throws InterruptedException;
@@ -85,7 +86,7 @@ interface ClusterMode {
   boolean hasFinishedSplit(int brokerCount);
 
   /** Applies the local backup holds on all other nodes, for one minute. */
-  void propagateHolds(PartitionHolds holds);
+  void broadcastHolds(PartitionHolds holds);
 
   /** Stops splits and reassignments, so that the brokers and data groups no longer change. */
   void beginClose();

@@ -442,8 +442,8 @@ final class ClusterProvisioner {
    */
   private int chooseNumber(Deployment.ClusterSpec spec) {
     int next = deploymentFiles.nextClusterNumber();
-    int former = spec.originalNumber().orElse(next);
-    return former >= next && former - next <= MAX_SKIPPED_NUMBERS ? former : next;
+    int original = spec.originalNumber().orElse(next);
+    return original >= next && original - next <= MAX_SKIPPED_NUMBERS ? original : next;
   }
 
   /**

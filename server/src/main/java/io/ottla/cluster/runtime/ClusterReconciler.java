@@ -110,7 +110,7 @@ final class ClusterReconciler implements ClusterRegistry {
     nodes.registerBrokersStatus(this::localStatus, this::onStatusReceived);
     nodes.announceStatusChange();
     nodes
-        .brokers()
+        .remoteBrokers()
         .registerHandlers(
             this::control,
             (clusterId, topicId) ->
@@ -221,7 +221,8 @@ final class ClusterReconciler implements ClusterRegistry {
     if (error.isPresent()) {
       return ServiceResult.rejected(error.get());
     }
-    Optional<List<Integer>> assignedNodes = nodes.controller().place(spec.brokers());
+    Optional<List<Integer>> assignedNodes =
+        nodes.controllerClient().placeNewCluster(spec.brokers());
     if (assignedNodes.isEmpty()) {
       return ServiceResult.rejected(
           ErrorCode.TOO_MANY_CLUSTERS,
@@ -230,7 +231,7 @@ final class ClusterReconciler implements ClusterRegistry {
               .formatted(spec.brokers()));
     }
     ClusterIdentity identity = provisioner.newIdentity(spec, assignedNodes.get());
-    return commit(() -> nodes.controller().create(identity, kafkaPort, assignedNodes.get()))
+    return commit(() -> nodes.controllerClient().create(identity, kafkaPort, assignedNodes.get()))
         .then(_ -> awaitReady(identity));
   }
 
@@ -238,7 +239,7 @@ final class ClusterReconciler implements ClusterRegistry {
     reconcile();
     Optional<Cluster> cluster = findCluster(identity.clusterId());
     if (cluster.isPresent()
-        && ClusterProvisioner.awaitReady(cluster.get(), nodes.quorum()::isLeading)) {
+        && ClusterProvisioner.awaitReady(cluster.get(), nodes.quorum()::isController)) {
       nodes.peers().queryAll(new ReconcileClusters());
       return ServiceResult.ok(cluster.get());
     }
@@ -267,15 +268,15 @@ final class ClusterReconciler implements ClusterRegistry {
             identity ->
                 commit(
                     () -> {
-                      nodes.controller().delete(identity.clusterId());
+                      nodes.controllerClient().delete(identity.clusterId());
                       nodes.peers().queryAll(new ReconcileClusters());
                     }));
   }
 
   /** Changes a cluster's Kafka port setting on all nodes. */
   @Override
-  public ServiceResult<Done> listenOn(Cluster cluster, int kafkaPort) {
-    return commit(() -> nodes.controller().setKafkaPort(cluster.id(), kafkaPort));
+  public ServiceResult<Done> setKafkaPort(Cluster cluster, int kafkaPort) {
+    return commit(() -> nodes.controllerClient().setKafkaPort(cluster.id(), kafkaPort));
   }
 
   /** An operation that blocks on the network or the disk. */
@@ -328,7 +329,10 @@ final class ClusterReconciler implements ClusterRegistry {
     return !nodes.quorum().view().clusters().isEmpty();
   }
 
-  /** {@link MultiNodeDeployment} creates both this reconciler and the mode of every cluster. */
+  /**
+   * Returns a cluster's mode. The cast is safe because {@link MultiNodeDeployment} creates both
+   * this reconciler and the mode of every cluster.
+   */
   private static MultiNodeCluster modeOf(Cluster cluster) {
     return (MultiNodeCluster) cluster.mode();
   }
@@ -410,7 +414,7 @@ final class ClusterReconciler implements ClusterRegistry {
     }
     // Order matters: a ready directory takes part in Raft after a restart, so the quorum must
     // record it first.
-    nodes.controller().markProvisioned(identity.clusterId());
+    nodes.controllerClient().markProvisioned(identity.clusterId());
     cluster.brokerDirectories().markReady();
     cluster.start();
     provisioned.remove(identity.clusterId());

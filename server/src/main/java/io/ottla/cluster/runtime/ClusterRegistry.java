@@ -6,8 +6,9 @@ import java.io.IOException;
 import java.util.Optional;
 
 /**
- * The authority on which clusters exist: the local data directories, or the controller quorum.
- * Thread-safe. Changes require the deployment's lock for creating and deleting clusters.
+ * The source of truth for which clusters exist: the local data directories in a single-node
+ * deployment, otherwise the controller quorum. Thread-safe. Changes require the deployment's
+ * provisioning lock.
  */
 interface ClusterRegistry {
   /** Called once the existing clusters are open. */
@@ -17,7 +18,7 @@ interface ClusterRegistry {
   ServiceResult<Cluster> create(Deployment.ClusterSpec spec, int kafkaPort) throws IOException;
 
   /** Replicates a change of the Kafka ports. The caller then applies it locally. */
-  ServiceResult<Done> listenOn(Cluster cluster, int kafkaPort);
+  ServiceResult<Done> setKafkaPort(Cluster cluster, int kafkaPort);
 
   /**
    * Replicates a deletion; empty if there is nothing to replicate. The caller then removes the
@@ -29,7 +30,8 @@ interface ClusterRegistry {
   boolean hasReplicatedClusters();
 
   /**
-   * Confirms that this node has the named cluster if it exists, or else all clusters. May block.
+   * Returns whether it is confirmed that this node has opened the named cluster if it exists, or
+   * all clusters if no name is given. May block on a read barrier.
    */
   boolean confirmClusters(Optional<String> name);
 

@@ -230,7 +230,7 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
   public ServiceResult<Cluster> createCluster(ClusterSpec spec) {
     provisioningLock.lock();
     try {
-      PortAllocator ports = mode.portChoice(snapshot(), spec.name(), spec.brokers());
+      PortAllocator ports = mode.portAllocator(snapshot(), spec.name(), spec.brokers());
       Optional<ServiceError> error =
           mode.validateBrokerCount(spec.brokers())
               .or(() -> validate(spec))
@@ -354,11 +354,11 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
       if (kafkaPort.isPresent() && found instanceof ServiceResult.Ok<Cluster>(Cluster cluster)) {
         int newPort = kafkaPort.getAsInt();
         Optional<ServiceError> error =
-            mode.portChoice(snapshot(), name, cluster.brokers().size()).validate(newPort);
+            mode.portAllocator(snapshot(), name, cluster.brokers().size()).validate(newPort);
         if (error.isPresent()) {
           return ServiceResult.rejected(error.get());
         }
-        if (registry.listenOn(cluster, newPort)
+        if (registry.setKafkaPort(cluster, newPort)
             instanceof ServiceResult.Rejected<?>(ServiceError cause)) {
           return ServiceResult.rejected(cause);
         }

@@ -12,8 +12,9 @@ import java.time.InstantSource;
 import java.util.Optional;
 
 /**
- * The behaviour in which a single-node deployment differs from a multi-node one. It is chosen once,
- * in {@link Deployment#open}, and creates the matching mode of each cluster. Thread-safe.
+ * The operations that differ between single-node and multi-node deployments. The mode is chosen
+ * once, in {@link Deployment#open}, and creates the matching {@link ClusterMode} of each cluster.
+ * Thread-safe.
  */
 interface DeploymentMode {
   /** Returns the multi-node components; empty in a single-node deployment. */
@@ -24,7 +25,10 @@ interface DeploymentMode {
   /** Returns the wall clock of the clusters. */
   InstantSource clock();
 
-  /** Creates the tracker that pauses background tasks. Only a single node ever becomes idle. */
+  /**
+   * Creates the tracker that pauses background tasks while idle. A multi-node deployment is never
+   * idle.
+   */
   IdleTracker newIdleTracker();
 
   /** Returns the client address that a node has reported, if any. */
@@ -39,11 +43,14 @@ interface DeploymentMode {
   /** Returns whether the controller places brokers in cells, and checks node capacity itself. */
   boolean placesCells();
 
-  /** Returns an error if so many brokers cannot be distributed over the nodes. */
-  Optional<ServiceError> validateBrokerCount(int brokers);
+  /** Returns an error if this number of brokers cannot be distributed across the nodes. */
+  Optional<ServiceError> validateBrokerCount(int brokerCount);
 
-  /** Returns the Kafka ports that a cluster may use: one per broker, or one per node. */
-  PortAllocator portChoice(ClusterList clusters, String name, int brokers);
+  /**
+   * Returns the allocator for a cluster's Kafka ports. A cluster uses one port per broker in a
+   * single-node deployment, and otherwise one per node.
+   */
+  PortAllocator portAllocator(ClusterList clusters, String name, int brokerCount);
 
   ClusterMode newClusterMode(ServingCluster cluster, ClusterComponents components);
 

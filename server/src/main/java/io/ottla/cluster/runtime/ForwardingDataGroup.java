@@ -88,12 +88,15 @@ final class ForwardingDataGroup extends ClusterDataGroup {
 
   @Override
   public Optional<String> diskFullReason() {
-    return hasRemoteLeader() ? remote.group().remoteDiskFullReason() : localShortage();
+    return hasRemoteLeader() ? remote.group().remoteDiskFullReason() : localDiskFullReason();
   }
 
-  /** The leader must write, however much space the other nodes have. */
+  /**
+   * A full local disk always blocks writes, because the leader must store each entry regardless of
+   * the free space on other nodes.
+   */
   @Override
-  boolean blocksWrites(int withSpace, int full) {
-    return full > 0;
+  boolean blocksWrites(int withSpace, int lowOnSpace) {
+    return lowOnSpace > 0;
   }
 }

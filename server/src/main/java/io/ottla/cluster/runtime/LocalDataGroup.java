@@ -77,12 +77,12 @@ final class LocalDataGroup extends ClusterDataGroup {
 
   @Override
   public Optional<String> diskFullReason() {
-    return localShortage();
+    return localDiskFullReason();
   }
 
   @Override
-  boolean blocksWrites(int withSpace, int full) {
-    int majority = replicaCount().size() / 2 + 1;
-    return withSpace < majority && withSpace + full >= majority;
+  boolean blocksWrites(int withSpace, int lowOnSpace) {
+    int majority = replicas().size() / 2 + 1;
+    return withSpace < majority && withSpace + lowOnSpace >= majority;
   }
 }

@@ -142,7 +142,7 @@ final class MultiNodeBrokers implements ReassignmentContext {
 
   @Override
   public void submit(TopologyCommand command) throws IOException, InterruptedException {
-    nodes.controller().changeTopology(command);
+    nodes.controllerClient().changeTopology(command);
   }
 
   @Override
@@ -184,7 +184,9 @@ final class MultiNodeBrokers implements ReassignmentContext {
 
   @Override
   public Runnable serveFiles(Reassignment reassignment, TransferSource source) {
-    return nodes.transport().offer("reassignment/" + reassignment.id(), new FileTransferService(source));
+    return nodes
+        .transport()
+        .register("reassignment/" + reassignment.id(), new FileTransferService(source));
   }
 
   @Override

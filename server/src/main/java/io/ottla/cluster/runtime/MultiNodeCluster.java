@@ -46,7 +46,7 @@ final class MultiNodeCluster implements ClusterMode {
   private final MultiNodeLocator locator;
   private final MultiNodeBrokers brokers;
 
-  /** The monitor guards this and the changes of {@code members} by a split. */
+  /** Guarded by {@code this}, as are the updates of {@code members} during a split. */
   private boolean isClosing;
 
   MultiNodeCluster(
@@ -109,7 +109,7 @@ final class MultiNodeCluster implements ClusterMode {
   void applySplit(ClusterIdentity newIdentity) {
     if (newIdentity.dataGroupCount() > members.identity().dataGroupCount()) {
       components.directories().splitInto(newIdentity, ClusterLayout.groups(newIdentity));
-      extend(newIdentity, newIdentity.brokers().stream().map(components.newBroker()).toList());
+      extend(newIdentity, newIdentity.brokers().stream().map(components.brokerFactory()).toList());
       brokers.reassignmentRunner().wakeUp();
     }
   }
@@ -164,7 +164,7 @@ final class MultiNodeCluster implements ClusterMode {
   }
 
   @Override
-  public MetadataStateMachine newMetadataReplica() {
+  public MetadataStateMachine newMetadataStateMachine() {
     return new MetadataStateMachine(this::publish, leaders::onMetadataEntry);
   }
 
@@ -211,7 +211,7 @@ final class MultiNodeCluster implements ClusterMode {
   }
 
   @Override
-  public boolean confirmView() {
+  public boolean awaitCurrentView() {
     return leaders.awaitCurrentView() && hasView();
   }
 
@@ -246,7 +246,7 @@ final class MultiNodeCluster implements ClusterMode {
 
   @Override
   public boolean isController() {
-    return nodes.quorum().isLeading();
+    return nodes.quorum().isController();
   }
 
   @Override
@@ -257,7 +257,7 @@ final class MultiNodeCluster implements ClusterMode {
   @Override
   public Optional<ServiceError> enableTransactions() {
     try {
-      nodes.controller().ensureFeatureLevel(FeatureLevel.TRANSACTIONS);
+      nodes.controllerClient().ensureFeatureLevel(FeatureLevel.TRANSACTIONS);
       return Optional.empty();
     } catch (IOException e) {
       return Optional.of(
@@ -279,7 +279,7 @@ final class MultiNodeCluster implements ClusterMode {
   }
 
   @Override
-  public void propagateHolds(PartitionHolds holds) {
+  public void broadcastHolds(PartitionHolds holds) {
     nodes
         .peers()
         .queryAll(new ClusterReconciler.HoldPartitions(cluster.id(), holds.heldPartitions()));

@@ -51,10 +51,10 @@ final class MultiNodeDeployment implements DeploymentMode {
 
   @Override
   public int defaultBrokers() {
-    int count = nodes.members().count();
+    int nodeCount = nodes.members().count();
     int cellSize = ClusterLayout.CELL_BROKERS;
     // About two per node, so that the cluster can later scale to twice as many nodes.
-    return count <= cellSize ? count : 2 * count / cellSize * cellSize;
+    return nodeCount <= cellSize ? nodeCount : 2 * nodeCount / cellSize * cellSize;
   }
 
   @Override
@@ -68,8 +68,8 @@ final class MultiNodeDeployment implements DeploymentMode {
   }
 
   @Override
-  public Optional<ServiceError> validateBrokerCount(int brokers) {
-    if (placesCells() && brokers % ClusterLayout.CELL_BROKERS != 0) {
+  public Optional<ServiceError> validateBrokerCount(int brokerCount) {
+    if (placesCells() && brokerCount % ClusterLayout.CELL_BROKERS != 0) {
       return Optional.of(
           ServiceError.of(
                   ErrorCode.NOT_ENOUGH_NODES,
@@ -77,7 +77,7 @@ final class MultiNodeDeployment implements DeploymentMode {
                       + " a multiple of 3")
               .inField("num_brokers"));
     }
-    if (!placesCells() && brokers != nodes.members().count()) {
+    if (!placesCells() && brokerCount != nodes.members().count()) {
       return Optional.of(
           ServiceError.of(
                   ErrorCode.NOT_ENOUGH_NODES,
@@ -89,8 +89,8 @@ final class MultiNodeDeployment implements DeploymentMode {
   }
 
   @Override
-  public PortAllocator portChoice(ClusterList clusters, String name, int brokers) {
-    return clusters.portChoice(
+  public PortAllocator portAllocator(ClusterList clusters, String name, int brokerCount) {
+    return clusters.portAllocator(
         name,
         nodes.members().ids().getLast(),
         config.address().kafka(),

@@ -91,7 +91,7 @@ final class MultiNodeLocator extends BrokerLocator {
   public String control(Broker broker, BrokerAction action) {
     return isLocal(broker)
         ? lifeCycle.control(broker, action)
-        : nodes.brokers().control(nodeOf(broker.id()), clusterId, broker.id(), action);
+        : nodes.remoteBrokers().control(nodeOf(broker.id()), clusterId, broker.id(), action);
   }
 
   @Override
@@ -134,7 +134,7 @@ final class MultiNodeLocator extends BrokerLocator {
   public Optional<SegmentSource> replicaOf(Broker broker, int group) {
     return isLocal(broker)
         ? broker.stateMachine(group).map(DataGroupStateMachine::segmentSource)
-        : Optional.of(nodes.brokers().replica(nodeOf(broker.id()), clusterId, group));
+        : Optional.of(nodes.remoteBrokers().replica(nodeOf(broker.id()), clusterId, group));
   }
 
   @Override
@@ -148,7 +148,9 @@ final class MultiNodeLocator extends BrokerLocator {
           .forEach(
               node ->
                   executor.execute(
-                      () -> extents.put(node, nodes.brokers().extents(node, clusterId, topicId))));
+                      () ->
+                          extents.put(
+                              node, nodes.remoteBrokers().extents(node, clusterId, topicId))));
     }
     return extents;
   }

@@ -323,8 +323,8 @@ public final class OfflineRecovery implements AutoCloseable {
   private static ServiceResult<List<String>> multiNodeError() {
     return ServiceResult.rejected(
         ErrorCode.BROKER_FAILED,
-        "these directories belong to one of several nodes, and a recovery cannot reach the others:"
-            + " if they are lost for good, --standalone has to come first");
+        "these directories belong to a multi-node deployment, and recovery cannot modify the"
+            + " other nodes: if they are permanently lost, run with --standalone first");
   }
 
   private static ServiceResult<List<String>> clusterNotFound(String cluster) {

@@ -80,7 +80,7 @@ final class SingleNodeCluster implements ClusterMode {
   }
 
   @Override
-  public MetadataStateMachine newMetadataReplica() {
+  public MetadataStateMachine newMetadataStateMachine() {
     return new MetadataStateMachine(this::publish, (_, _) -> {});
   }
 
@@ -124,7 +124,7 @@ final class SingleNodeCluster implements ClusterMode {
   }
 
   @Override
-  public boolean confirmView() {
+  public boolean awaitCurrentView() {
     return cluster.isViewCurrent();
   }
 
@@ -160,7 +160,7 @@ final class SingleNodeCluster implements ClusterMode {
   }
 
   @Override
-  public void propagateHolds(PartitionHolds holds) {}
+  public void broadcastHolds(PartitionHolds holds) {}
 
   @Override
   public void beginClose() {}

@@ -66,13 +66,13 @@ final class SingleNodeDeployment implements DeploymentMode {
   }
 
   @Override
-  public Optional<ServiceError> validateBrokerCount(int brokers) {
+  public Optional<ServiceError> validateBrokerCount(int brokerCount) {
     return Optional.empty();
   }
 
   @Override
-  public PortAllocator portChoice(ClusterList clusters, String name, int brokers) {
-    return clusters.portChoice(name, brokers, config.address().kafka(), Optional.empty());
+  public PortAllocator portAllocator(ClusterList clusters, String name, int brokerCount) {
+    return clusters.portAllocator(name, brokerCount, config.address().kafka(), Optional.empty());
   }
 
   @Override
@@ -106,7 +106,7 @@ final class SingleNodeDeployment implements DeploymentMode {
     }
 
     @Override
-    public ServiceResult<Done> listenOn(Cluster cluster, int kafkaPort) {
+    public ServiceResult<Done> setKafkaPort(Cluster cluster, int kafkaPort) {
       return ServiceResult.ok(Done.DONE);
     }
 

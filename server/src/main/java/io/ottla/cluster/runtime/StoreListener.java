@@ -4,11 +4,7 @@ import io.ottla.cluster.api.PartitionWaiters;
 import io.ottla.state.partition.PartitionListener;
 import java.util.UUID;
 
-/**
- * Wakes waiting readers and the catalog writer after a replica has applied an entry.
- *
- * @param distant tracks changes for readers on other nodes; null in a single-node deployment
- */
+/** Wakes waiting readers and the catalog writer after a replica has applied an entry. */
 record StoreListener(PartitionWaiters waiters, UUID offsetsTopicId, CatalogWriter catalogWriter)
     implements PartitionListener {
 

@@ -52,7 +52,7 @@ public final class HistoryRoutes {
 
     private static List<Optional<Long>> series(
         History<TrafficSample> history, Function<TrafficSample, Long> metric) {
-      return history.intervals().stream().map(flow -> flow.map(metric)).toList();
+      return history.intervals().stream().map(sample -> sample.map(metric)).toList();
     }
   }
 

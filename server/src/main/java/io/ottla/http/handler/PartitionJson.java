@@ -39,9 +39,11 @@ record PartitionJson(
         .flatMap(
             transaction ->
                 transaction.partitions().stream()
-                    .filter(part -> part.partition() == partition && part.topic().equals(topic))
+                    .filter(
+                        blocked ->
+                            blocked.partition() == partition && blocked.topic().equals(topic))
                     .map(
-                        part ->
+                        blocked ->
                             new PartitionJson(
                                 partition,
                                 leader,
@@ -49,7 +51,7 @@ record PartitionJson(
                                 startOffset,
                                 endOffset,
                                 replicaDetails,
-                                Optional.of(Math.max(startOffset, part.firstOffset())),
+                                Optional.of(Math.max(startOffset, blocked.firstOffset())),
                                 Optional.of(
                                     new BlockingTransactionJson(
                                         transaction.id().name(),

@@ -64,15 +64,15 @@ public final class SearchRoutes {
       out.raw(",\"cursor\":").string(result.cursor().get());
     }
     if (!result.corruptRanges().isEmpty()) {
-      writeDamaged(out, result.corruptRanges());
+      writeCorruptRanges(out, result.corruptRanges());
     }
     return out.raw(result.fromLeaders() ? "}" : ",\"leader\":false}");
   }
 
-  private static void writeDamaged(JsonBuffer out, List<CorruptOffsetRange> damaged) {
+  private static void writeCorruptRanges(JsonBuffer out, List<CorruptOffsetRange> ranges) {
     out.raw(",\"damaged\":[");
     boolean needsComma = false;
-    for (CorruptOffsetRange range : damaged) {
+    for (CorruptOffsetRange range : ranges) {
       out.raw(needsComma ? ",{" : "{").raw("\"partition\":").number(range.partition());
       out.raw(",\"from\":").number(range.fromOffset());
       out.raw(",\"to\":").number(range.nextOffset()).raw('}');

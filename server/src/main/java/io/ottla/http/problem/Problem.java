@@ -76,7 +76,7 @@ public record Problem(
    */
   private static void addDetail(Map<String, Object> members, ErrorDetail errorDetail) {
     switch (errorDetail) {
-      case ErrorDetail.ForwardToNode other -> members.put(FORWARD_TO, other);
+      case ErrorDetail.ForwardToNode target -> members.put(FORWARD_TO, target);
       case ErrorDetail.Field(String name) -> members.put("field", name);
       case ErrorDetail.Index(int index) -> members.put("index", index);
       case ErrorDetail.Id(String id) -> members.put("id", id);

@@ -99,7 +99,7 @@ public final class RequestForwarder implements AutoCloseable {
    * Returns whether this node is the controller according to its local state, which may be stale.
    */
   public boolean isController() {
-    return nodes.quorum().isLeading();
+    return nodes.quorum().isController();
   }
 
   /**

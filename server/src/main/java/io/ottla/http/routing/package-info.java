@@ -1,6 +1,6 @@
 /**
- * The request as a handler receives it, and the interfaces for buffered and streaming handlers.
- * Used by {@code http.handler} and {@code http.server}.
+ * Route definitions, the request passed to handlers, and the interfaces for buffered and streaming
+ * handlers. Used by {@code http.handler} and {@code http.server}.
  */
 @NullMarked
 package io.ottla.http.routing;

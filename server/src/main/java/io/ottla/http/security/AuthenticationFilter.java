@@ -53,7 +53,7 @@ public final class AuthenticationFilter implements AutoCloseable {
    *
    * @param isValid checks whether the credentials are still valid
    */
-  private record Session(Principal caller, BooleanSupplier isValid) {}
+  private record Session(Principal principal, BooleanSupplier isValid) {}
 
   private AuthenticationFilter(AuthenticatorChain authenticators) {
     this.authenticators = authenticators;
@@ -90,7 +90,7 @@ public final class AuthenticationFilter implements AutoCloseable {
         credentials.isPresent()
             ? authenticateToken(credentials.get(), client)
             : authenticateCertificate(client);
-    Principal principal = session.caller();
+    Principal principal = session.principal();
     OptionalLong maxConcurrent = principal.limits().concurrentRequests();
     if (maxConcurrent.isPresent()
         && !inFlight.tryAcquire(principal.credentialId(), maxConcurrent.getAsLong())) {
@@ -194,8 +194,8 @@ public final class AuthenticationFilter implements AutoCloseable {
    */
   public void onRequestComplete(MonitoredClient client) {
     Session session = sessions.remove(client);
-    if (session != null && session.caller().limits().concurrentRequests().isPresent()) {
-      inFlight.release(session.caller().credentialId());
+    if (session != null && session.principal().limits().concurrentRequests().isPresent()) {
+      inFlight.release(session.principal().credentialId());
     }
   }
 
@@ -205,7 +205,7 @@ public final class AuthenticationFilter implements AutoCloseable {
           if (!session.isValid().getAsBoolean()) {
             LOG.info(
                 "closing connection because its credentials are no longer valid: caller={}",
-                session.caller().name());
+                session.principal().name());
             client.disconnect();
           }
         });

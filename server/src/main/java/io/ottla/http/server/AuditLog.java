@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.ottla.http.handler.audit.AuditEntries;
 import io.ottla.http.handler.audit.AuditEntry;
-import io.ottla.http.handler.audit.AuditEntry.AuditKind;
+import io.ottla.http.handler.audit.AuditEntry.AuditOutcome;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.routing.Route.Permission;
@@ -65,7 +65,7 @@ public final class AuditLog {
       AuditEntry entry =
           new AuditEntry(
               Instant.now().truncatedTo(ChronoUnit.MILLIS),
-              isDenied ? AuditKind.DENIED : AuditKind.CHANGED,
+              isDenied ? AuditOutcome.DENIED : AuditOutcome.CHANGED,
               principal == null ? AccessLog.UNKNOWN : AccessLog.sanitize(principal.name()),
               principal == null ? AccessLog.UNKNOWN : principal.credentialId(),
               AccessLog.remoteAddress(client),

@@ -377,11 +377,11 @@ final class Dispatcher {
     }
 
     /** Returns the forwarding target for a request whose body has already been read. */
-    private ForwardingTarget forwardingTarget(ErrorDetail.ForwardToNode other) {
+    private ForwardingTarget forwardingTarget(ErrorDetail.ForwardToNode forwardTo) {
       return new ForwardingTarget(
-          other.node(),
+          forwardTo.node(),
           Optional.of(ByteBuffer.wrap(reader.bytes(), 0, reader.lengthBytes())),
-          other.consumer());
+          forwardTo.consumer());
     }
   }
 
@@ -413,7 +413,7 @@ final class Dispatcher {
     StreamingRequestBody body = exchange.body;
     BodyReader reader = exchange.reader;
     boolean isProduce = client.isProduce();
-    boolean started = false;
+    boolean handlerStarted = false;
     try {
       RouteTable table = routes;
       Match match = (table == null ? startupRoutes : table).find(request);
@@ -450,19 +450,19 @@ final class Dispatcher {
               () -> streams.acquire(client),
               () -> Optional.of(AccessLog.remoteAddress(client)));
       exchange.request = parsed;
-      started = true;
+      handlerStarted = true;
       return invoke(bodyHandler, parsed, body);
     } catch (ProblemException e) {
-      return RequestErrors.toReply(e.problem(), isProduce, started);
+      return RequestErrors.toReply(e.problem(), isProduce, handlerStarted);
     } catch (InvalidJsonException e) {
-      return RequestErrors.toReply(Problem.of(e.error()), isProduce, started);
+      return RequestErrors.toReply(Problem.of(e.error()), isProduce, handlerStarted);
     } catch (InterruptedException e) {
-      return RequestErrors.toReply(Problem.STOPPING, isProduce, started);
+      return RequestErrors.toReply(Problem.STOPPING, isProduce, handlerStarted);
     } catch (CloseConnectionException | DataReader.InsufficientDataAvailableException e) {
       throw e;
     } catch (RuntimeException | Error e) {
       LOG.error("request failed: path={}", RequestErrors.sanitize(request.target().path()), e);
-      return RequestErrors.toReply(INTERNAL_ERROR, isProduce, started);
+      return RequestErrors.toReply(INTERNAL_ERROR, isProduce, handlerStarted);
     }
   }
 

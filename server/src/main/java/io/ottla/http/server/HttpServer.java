@@ -272,7 +272,7 @@ public final class HttpServer {
     forwarder = newForwarder;
     dispatcher.router().setForwarder(newForwarder);
 
-    nodes.transport().serve(RequestForwarder.SERVICE, this::serveForwarded);
+    nodes.transport().registerSocketService(RequestForwarder.SERVICE, this::serveForwarded);
   }
 
   /**
@@ -280,10 +280,10 @@ public final class HttpServer {
    * quota.
    */
   private void serveForwarded(Socket socket) throws IOException {
-    MeteredConnection input =
+    MeteredConnection connection =
         new MeteredConnection(ForwardedConnection.accept(socket), dispatcher.requestPool(), true);
     try {
-      new HttpConnection(input, dispatcher, slowClients, unlimitedQuotas).run();
+      new HttpConnection(connection, dispatcher, slowClients, unlimitedQuotas).run();
     } catch (CloseConnectionException e) {
       // The client or the forwarding node disconnected.
     }

@@ -87,7 +87,7 @@ final class Routes {
     routes.addAll(new NodeRoutes(services, url).routes());
     routes.addAll(
         new CallerRoutes(
-                auditEntries, services.nodes().map(local -> local.members().id()).orElse(1))
+                auditEntries, services.nodes().map(nodes -> nodes.members().id()).orElse(1))
             .routes());
     routes.addAll(health(services.readiness(), warnings).routes());
     tokens.ifPresent(tokenStore -> routes.addAll(new TokenRoutes(tokenStore).routes()));

@@ -1,6 +1,6 @@
 /**
- * The handlers of the Kafka APIs, grouped by subject. {@code kafka.server} calls them on the
- * threads of the connection.
+ * The handlers of the Kafka APIs, with one subpackage per API family. The package {@code
+ * kafka.server} calls them on the connection's threads.
  */
 @NullMarked
 package io.ottla.kafka.handler;

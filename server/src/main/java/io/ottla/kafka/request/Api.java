@@ -15,13 +15,13 @@ import org.apache.kafka.common.protocol.ApiMessage;
 public record Api<T extends ApiMessage>(
     ApiKeys key, short minVersion, short maxVersion, int maxFrameBytes, Handler<T> handler) {
   /** Size limit in bytes for requests without records or group metadata. */
-  public static final int SMALL = 1 << 20;
+  public static final int SMALL_REQUEST_BYTES = 1 << 20;
 
   /** Size limit in bytes for requests with group metadata or many topics. */
-  public static final int MEDIUM = 4 << 20;
+  public static final int MEDIUM_REQUEST_BYTES = 4 << 20;
 
   /** Size limit in bytes for requests with records. */
-  public static final int LARGE = 16 << 20;
+  public static final int LARGE_REQUEST_BYTES = 16 << 20;
 
   /** Validates that the generated classes support the version range. */
   public Api {
@@ -40,9 +40,9 @@ public record Api<T extends ApiMessage>(
   }
 
   /**
-   * Defines a read-only API with the {@link #SMALL} size limit. A paused or partitioned leader
-   * could return stale data, so leadership is confirmed before the handler runs. If that fails, the
-   * connection is closed.
+   * Defines a read-only API with the {@link #SMALL_REQUEST_BYTES} size limit. A paused or
+   * partitioned leader could return stale data, so leadership is confirmed before the handler runs.
+   * If that fails, the connection is closed.
    */
   public static <T extends ApiMessage> Api<T> ofRead(
       ApiKeys key, int minVersion, int maxVersion, Handler<T> handler) {
@@ -50,7 +50,7 @@ public record Api<T extends ApiMessage>(
         key,
         minVersion,
         maxVersion,
-        SMALL,
+        SMALL_REQUEST_BYTES,
         call ->
             call.broker().cluster().confirmLeaders(Duration.ZERO)
                 ? handler.handle(call)

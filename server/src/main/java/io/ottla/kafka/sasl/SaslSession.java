@@ -186,14 +186,12 @@ public final class SaslSession {
       if (username.isEmpty()) {
         return new SaslStep.Failed("The SCRAM client-first message is malformed.");
       }
-      Optional<ScramUser> identity = authenticators.findScramUser(username.get(), mechanism);
+      Optional<ScramUser> user = authenticators.findScramUser(username.get(), mechanism);
       ScramVerifier verifier =
-          identity
-              .flatMap(ScramUser::verifier)
-              .orElse(ScramVerifier.decoy(mechanism, username.get()));
+          user.flatMap(ScramUser::verifier).orElse(ScramVerifier.decoy(mechanism, username.get()));
       pending =
           new PendingExchange(
-              ScramExchange.begin(message, verifier), identity.map(ScramUser::principal));
+              ScramExchange.begin(message, verifier), user.map(ScramUser::principal));
       return new SaslStep.Challenge(pending.exchange().serverFirstMessage().getBytes(UTF_8));
     }
 

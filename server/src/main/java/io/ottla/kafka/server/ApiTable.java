@@ -33,10 +33,20 @@ public final class ApiTable {
   /** Returns a table of the given APIs, plus ApiVersions and the SASL APIs. */
   public static ApiTable of(Collection<Api<?>> apis) {
     List<Api<?>> allApis = new ArrayList<>(apis);
-    allApis.add(Api.of(ApiKeys.SASL_HANDSHAKE, 0, 1, Api.SMALL, ApiTable::handledByConnection));
-    allApis.add(Api.of(ApiKeys.SASL_AUTHENTICATE, 0, 2, Api.SMALL, ApiTable::handledByConnection));
+    allApis.add(
+        Api.of(
+            ApiKeys.SASL_HANDSHAKE, 0, 1, Api.SMALL_REQUEST_BYTES, ApiTable::handledByConnection));
+    allApis.add(
+        Api.of(
+            ApiKeys.SASL_AUTHENTICATE,
+            0,
+            2,
+            Api.SMALL_REQUEST_BYTES,
+            ApiTable::handledByConnection));
     ApiVersions versions = new ApiVersions(List.copyOf(allApis));
-    allApis.add(Api.of(ApiKeys.API_VERSIONS, 0, ApiVersions.MAX_VERSION, Api.SMALL, versions));
+    allApis.add(
+        Api.of(
+            ApiKeys.API_VERSIONS, 0, ApiVersions.MAX_VERSION, Api.SMALL_REQUEST_BYTES, versions));
     allApis.forEach(api -> ApiPermission.of(api.key())); // fail at startup if one is undefined
     return new ApiTable(
         allApis.stream()

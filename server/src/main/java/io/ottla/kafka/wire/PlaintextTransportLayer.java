@@ -19,8 +19,8 @@ public final class PlaintextTransportLayer implements TransportLayer {
   }
 
   /**
-   * Reads at most {@link #MOST_BYTES}, because the JDK copies through a direct buffer of the same
-   * size and caches that buffer.
+   * Reads at most {@link #MAX_TRANSFER_BYTES}, because the JDK copies through a direct buffer of
+   * the same size and caches that buffer.
    */
   @Override
   public int read(ByteBuffer target) throws IOException {

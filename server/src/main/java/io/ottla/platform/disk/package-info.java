@@ -1,7 +1,7 @@
 /**
- * Files as the log needs them. Everything that must survive a crash is written through {@link
- * io.ottla.platform.disk.Disk}. So a test can use a disk that forgets unforced changes. Any thread
- * may call this package.
+ * File system access with explicit durability. Data that must survive a crash is written through
+ * {@link io.ottla.platform.disk.Disk}, so that tests can substitute a disk that drops changes that
+ * were not fsynced. Any thread may call this package.
  */
 @NullMarked
 package io.ottla.platform.disk;

@@ -1,6 +1,6 @@
 /**
- * The JSON building blocks of disk formats and inter-node messages. Any thread may call; this
- * package has no threads of its own.
+ * JSON support for disk formats and inter-node messages. Any thread may call this package; it
+ * starts no threads.
  */
 @NullMarked
 package io.ottla.platform.json;

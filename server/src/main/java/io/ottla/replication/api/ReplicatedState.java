@@ -25,14 +25,15 @@ public interface ReplicatedState extends AutoCloseable {
   public void restore(Optional<byte[]> checkpoint) throws IOException;
 
   /**
-   * Applies the next entry.
+   * Applies the next committed entry. An invalid client request must be reported in the result,
+   * never as an exception.
    *
    * @return the result for the submitter, which must be immutable. It is not persisted, but it is
    *     sent to the node that forwarded the proposal, so it is part of the inter-node protocol
-   * @throws LostReplicaException if damaged files keep this replica from doing what the other
-   *     replicas do. It must be rebuilt, and nothing more is applied to it
-   * @throws IOException if this replica's disk failed. Its broker then fails, and the others go on.
-   *     A user's mistake is a result, never an exception
+   * @throws LostReplicaException if corrupt or missing files prevent this replica from reaching the
+   *     same state as the others. It applies no further entries and must be rebuilt
+   * @throws IOException if this replica's disk has failed. Its broker then fails, while the other
+   *     replicas keep running
    */
   Object apply(Entry entry) throws IOException;
 

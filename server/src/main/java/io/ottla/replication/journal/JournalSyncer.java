@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <h2>Threads</h2>
  *
- * The journal writer thread calls {@link #force}; any thread may call {@link #prepareTruncation}.
+ * The journal writer thread calls {@link #sync}; any thread may call {@link #prepareTruncation}.
  * The monitor guards the truncation marker and is held while the marker is written.
  */
 public final class JournalSyncer {
@@ -176,7 +176,7 @@ public final class JournalSyncer {
    *
    * @param fromIndex the first index to be removed
    * @return a future whose {@code get()} the journal writer thread calls after truncating the
-   *     segments; until then, every {@link #force} fsyncs all segments
+   *     segments; until then, every {@link #sync} fsyncs all segments
    */
   public CompletableFuture<Void> prepareTruncation(long fromIndex) {
     truncations.updateAndGet(current -> current.withPending(fromIndex));

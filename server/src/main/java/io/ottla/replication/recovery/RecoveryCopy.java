@@ -60,14 +60,14 @@ final class RecoveryCopy {
   List<Path> stage(StoppedReplica source, long term, Optional<Path> sourceDirectory)
       throws IOException {
     disk.deleteTree(staging.brokerDirectory());
-    List<Path> incoming = new ArrayList<>();
+    List<Path> pathsToInstall = new ArrayList<>();
     TreeSet<Path> directories = new TreeSet<>();
     disk.createDirectories(staging.journal());
     disk.createDirectories(staging.raftGroup().resolve("sm"));
     source.prefix().write(staging.journal());
     VoteFile.writeUnvoted(disk, staging.journal(), term);
     addWithAncestors(staging.journal(), directories);
-    incoming.add(relative(staging.raftGroup()));
+    pathsToInstall.add(relative(staging.raftGroup()));
     if (source.checkpoint().isPresent()) {
       Checkpoint checkpoint = source.checkpoint().get();
       // Write it twice: the journal starts after this checkpoint, so an older one cannot serve as a
@@ -76,7 +76,7 @@ final class RecoveryCopy {
       store.write(checkpoint);
       store.writeDuplicate(checkpoint);
       addWithAncestors(staging.checkpoints(), directories);
-      incoming.add(relative(staging.checkpoints()));
+      pathsToInstall.add(relative(staging.checkpoints()));
       if (sourceDirectory.isPresent()) {
         for (PinnedFile file : checkpoint.files()) {
           Path target = staging.brokerDirectory().resolve(file.path());
@@ -84,13 +84,13 @@ final class RecoveryCopy {
           copy(sourceDirectory.get().resolve(file.path()), file.lengthBytes(), target);
           addWithAncestors(target.getParent(), directories);
         }
-        incoming.addAll(ReplicaRebuild.topLevelDirectories(checkpoint));
+        pathsToInstall.addAll(ReplicaRebuild.topLevelDirectories(checkpoint));
       }
     }
     for (Path directory : directories.descendingSet()) {
       disk.forceDirectory(directory);
     }
-    return incoming;
+    return pathsToInstall;
   }
 
   private void addWithAncestors(Path start, Set<Path> directories) {

@@ -25,7 +25,7 @@ import org.apache.ratis.server.protocol.TermIndex;
  * <p>After the swap, every member has exactly the data of the chosen replica, and all ack
  * watermarks match it.
  *
- * <p>This record is persisted as JSON, so its component names are part of the on-disk format.
+ * <p>This record is persisted, so its JSON property names are part of the on-disk format.
  *
  * @param term a term in which no member has voted
  * @param endTerm the term of the last entry after the swap
@@ -43,23 +43,23 @@ public record RecoverySwap(
   /**
    * The changes to one member's files. Paths are relative to its broker directory. Immutable.
    *
-   * @param arriving the paths to install from the staged copy
-   * @param leaving the paths to quarantine, if they exist
+   * @param pathsToInstall the paths to install from the staged copy
+   * @param pathsToQuarantine the paths to quarantine, if they exist
    */
   public record MemberSwap(
       @JsonProperty("broker") int broker,
-      @JsonProperty("arriving") List<String> arriving,
-      @JsonProperty("leaving") List<String> leaving) {
+      @JsonProperty("arriving") List<String> pathsToInstall,
+      @JsonProperty("leaving") List<String> pathsToQuarantine) {
     public MemberSwap {
-      arriving = List.copyOf(arriving);
-      leaving = List.copyOf(leaving);
+      pathsToInstall = List.copyOf(pathsToInstall);
+      pathsToQuarantine = List.copyOf(pathsToQuarantine);
     }
 
-    static MemberSwap of(int broker, List<Path> arriving, List<Path> leaving) {
+    static MemberSwap of(int broker, List<Path> pathsToInstall, List<Path> pathsToQuarantine) {
       return new MemberSwap(
           broker,
-          arriving.stream().map(Path::toString).toList(),
-          leaving.stream().map(Path::toString).toList());
+          pathsToInstall.stream().map(Path::toString).toList(),
+          pathsToQuarantine.stream().map(Path::toString).toList());
     }
   }
 
@@ -98,11 +98,11 @@ public record RecoverySwap(
       Disk disk, GroupSpec spec, MemberSwap member, Path brokerDirectory, Path quarantineDirectory)
       throws IOException {
     Path stagingDirectory = RecoveryCopy.stagingDirectory(brokerDirectory, spec);
-    Set<String> names = new LinkedHashSet<>(member.leaving());
-    names.addAll(member.arriving());
+    Set<String> names = new LinkedHashSet<>(member.pathsToQuarantine());
+    names.addAll(member.pathsToInstall());
     for (String name : names) {
       Path target = brokerDirectory.resolve(name);
-      boolean hasReplacement = member.arriving().contains(name);
+      boolean hasReplacement = member.pathsToInstall().contains(name);
       if (hasReplacement && !disk.exists(stagingDirectory.resolve(name))) {
         continue; // Already installed by an earlier attempt.
       }

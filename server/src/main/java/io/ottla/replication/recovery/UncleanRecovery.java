@@ -227,14 +227,14 @@ public final class UncleanRecovery {
     List<RecoverySwap.MemberSwap> members = new ArrayList<>();
     for (int member : spec.memberBrokerIds()) {
       RecoveryCopy copy = new RecoveryCopy(disk, spec, directories.get(member));
-      List<Path> incoming =
+      List<Path> pathsToInstall =
           member == sourceBrokerId
               ? copy.stage(source, latestTerm + 1, Optional.empty())
               : copy.stage(source, latestTerm + 1, Optional.of(directories.get(sourceBrokerId)));
       members.add(
           RecoverySwap.MemberSwap.of(
               member,
-              incoming,
+              pathsToInstall,
               copy.pathsToQuarantine(
                   member == sourceBrokerId ? List.of() : ownedDirectories.get(member))));
     }

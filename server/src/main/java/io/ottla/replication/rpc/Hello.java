@@ -6,19 +6,20 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * The first frame of each connection, which says what is spoken on it. Immutable.
+ * The first frame of each connection, which selects a service and negotiates the protocol version.
+ * Immutable.
  *
- * <h2>Bytes</h2>
+ * <h2>Format</h2>
  *
  * <pre>{@code
- * magic "OTPR" i32 | oldest protocol u16 | newest protocol u16 | the service's name in UTF-8
+ * magic "OTPR" i32 | min version u16 | max version u16 | service name in UTF-8
  * }</pre>
  *
- * The answer is the protocol that both ends speak from now on, as u16. A rolling upgrade requires
- * that the version ranges of the two builds overlap.
+ * The response is the negotiated version (u16). A rolling upgrade requires that the version ranges
+ * of the two builds overlap.
  *
- * @param minVersion the oldest protocol that the caller speaks
- * @param maxVersion the newest protocol that the caller speaks
+ * @param minVersion the lowest protocol version that the client supports, inclusive
+ * @param maxVersion the highest protocol version that the client supports, inclusive
  */
 record Hello(int minVersion, int maxVersion, String service) {
   static final int KIND = 1;

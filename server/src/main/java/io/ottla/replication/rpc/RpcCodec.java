@@ -103,7 +103,10 @@ public final class RpcCodec {
     return request.returnsBatches() ? encoded : compressIfLarge(encoded);
   }
 
-  /** Encodes the response to a call whose request is binary. */
+  /**
+   * Encodes the response to a call whose request has a custom binary format instead of being an
+   * {@link RpcRequest}.
+   */
   public static byte[] encodeResponse(Record response) throws IOException {
     return compressIfLarge(
         JsonWithBuffers.write(JSON.writer(), new byte[] {UNCOMPRESSED}, response));
@@ -122,9 +125,10 @@ public final class RpcCodec {
   }
 
   /**
-   * Decodes the response to a call whose request is binary.
+   * Decodes the response to a call whose request has a custom binary format instead of being an
+   * {@link RpcRequest}.
    *
-   * @throws IOException if the input is not such a response
+   * @throws IOException if the input is not a valid response of the given type
    */
   public static <R> R decodeResponse(Class<R> type, ByteBuffer input) throws IOException {
     return type.cast(decodeValue(JSON.readerFor(type), decompress(input)));

@@ -28,8 +28,8 @@ public final class RpcDispatcher {
   }
 
   /**
-   * Sets one handler for all cases of a sealed request type. It must return the response type of
-   * the case that it receives.
+   * Sets one handler for all subtypes of a sealed request type. The handler must return the
+   * response type that the received subtype declares.
    */
   public <Q> void registerSubtypes(Class<Q> type, RpcHandler<Q, Object> handler) {
     addRoutes(type, request -> handler.handle(type.cast(request)));

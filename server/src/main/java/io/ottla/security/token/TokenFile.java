@@ -90,7 +90,7 @@ public final class TokenFile {
       @JsonProperty("requests_per_second") OptionalLong requestsPerSecond,
       @JsonProperty("received_bytes_per_second") OptionalLong receivedBytesPerSecond,
       @JsonProperty("sent_bytes_per_second") OptionalLong sentBytesPerSecond,
-      @JsonProperty("requests_at_once") OptionalLong requestsAtOnce,
+      @JsonProperty("requests_at_once") OptionalLong concurrentRequests,
       @JsonProperty("created_at") Instant createdAt,
       @JsonProperty("expires_at") @Nullable Instant expiresAt) {
     static TokenJson of(Token token) {
@@ -119,7 +119,7 @@ public final class TokenFile {
               Optional.ofNullable(role).map(Role::parse),
               grants.stream().map(Grant::parse).toList()),
           new RateLimits(
-              requestsPerSecond, receivedBytesPerSecond, sentBytesPerSecond, requestsAtOnce),
+              requestsPerSecond, receivedBytesPerSecond, sentBytesPerSecond, concurrentRequests),
           createdAt,
           Optional.ofNullable(expiresAt));
     }

@@ -333,7 +333,7 @@ public final class ValueType<T> {
     return parser.apply(texts, directory);
   }
 
-  /** Formats a value as strings that {@link #read} accepts. */
+  /** Formats a value as strings that {@link #parse} accepts. */
   List<String> format(T value) {
     return formatter.apply(value);
   }

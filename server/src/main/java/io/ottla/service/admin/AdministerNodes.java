@@ -151,7 +151,9 @@ public final class AdministerNodes {
                         ErrorCode.NODE_IN_USE,
                         "node " + id + " is still reachable and cannot be replaced: stop it first")
                     : commit(
-                        nodes, () -> nodes.controller().replace(id), ErrorCode.NOT_ENOUGH_NODES));
+                        nodes,
+                        () -> nodes.controllerClient().replaceNode(id),
+                        ErrorCode.NOT_ENOUGH_NODES));
   }
 
   /**
@@ -180,7 +182,7 @@ public final class AdministerNodes {
                       nodes,
                       () ->
                           nodes
-                              .controller()
+                              .controllerClient()
                               .changeTopology(new TopologyCommand.DrainNode(id, shouldDrain)),
                       ErrorCode.NODE_NOT_FOUND);
             });
@@ -193,7 +195,8 @@ public final class AdministerNodes {
             nodes ->
                 commit(
                     nodes,
-                    () -> nodes.controller().changeTopology(new TopologyCommand.RemoveNode(id)),
+                    () ->
+                        nodes.controllerClient().changeTopology(new TopologyCommand.RemoveNode(id)),
                     ErrorCode.NODE_IN_USE));
   }
 

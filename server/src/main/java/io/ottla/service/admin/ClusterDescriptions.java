@@ -88,7 +88,7 @@ public final class ClusterDescriptions {
         state,
         ClusterLayout.directory(cluster.identity(), broker.id()),
         broker.failure().map(BrokerFailure::wireReason),
-        Optional.of(cluster.space().reading(broker.id()))
+        Optional.of(cluster.spaceMonitor().reading(broker.id()))
             .filter(space -> space.isKnown() && cluster.locator().isLocal(broker)));
   }
 }

@@ -24,7 +24,7 @@ public record NodeDescription(
     String zone,
     List<HostedBroker> brokers) {
   /**
-   * A broker at its home.
+   * A broker that is assigned to the node.
    *
    * @param inSync whether the broker is running and all its replicas are in sync
    */

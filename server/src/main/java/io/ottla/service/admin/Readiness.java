@@ -52,7 +52,7 @@ public final class Readiness {
     if (nodes.filter(local -> local.members().isRemoved()).isPresent()) {
       return List.of(REMOVED);
     }
-    if (nodes.isPresent() && !nodes.get().quorum().isLeading()) {
+    if (nodes.isPresent() && !nodes.get().quorum().isController()) {
       return nodes.get().quorum().controllerId().isPresent()
           ? reasonsNotInSync(nodes.get())
           : List.of("no controller is known to this node");
@@ -70,7 +70,7 @@ public final class Readiness {
    */
   public List<String> warnings() {
     return deployment.onlineClusters().stream()
-        .flatMap(cluster -> cluster.shortage().stream())
+        .flatMap(cluster -> cluster.diskFullReason().stream())
         .map(shortage -> "publishing is rejected: " + shortage)
         .toList();
   }

@@ -49,7 +49,7 @@ final class SplitCluster {
       if (targetBrokers > currentBrokers) {
         nodes
             .orElseThrow()
-            .controller()
+            .controllerClient()
             .split(identity.split(targetBrokers / currentBrokers, cluster.clock().millis()));
       }
       return nodes.isEmpty() ? ServiceResult.ok(cluster) : awaitReady(targetBrokers, cluster);

@@ -84,12 +84,12 @@ final class TopicDescriptions {
     long endOffset = 0;
     List<ReplicaDescription> replicas = new ArrayList<>();
     List<Integer> replicaIds = new ArrayList<>();
-    for (Broker broker : group.replicaCount()) {
+    for (Broker broker : group.replicas()) {
       replicaIds.add(broker.id());
       Optional<Extent> extent =
           broker
               .stateMachine(group.number())
-              .flatMap(store -> store.reader().extent(topic.id(), partition))
+              .flatMap(stateMachine -> stateMachine.reader().extent(topic.id(), partition))
               .or(
                   () ->
                       Optional.ofNullable(

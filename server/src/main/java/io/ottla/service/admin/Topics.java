@@ -128,9 +128,9 @@ public final class Topics {
     if (error.isPresent()) {
       return ServiceResult.rejected(error.get());
     }
-    Optional<String> diskShortage = cluster.shortage();
-    return diskShortage.isPresent()
-        ? ServiceResult.rejected(ServiceError.diskFull(diskShortage.get()))
+    Optional<String> diskFullReason = cluster.diskFullReason();
+    return diskFullReason.isPresent()
+        ? ServiceResult.rejected(ServiceError.diskFull(diskFullReason.get()))
         : ServiceResult.ok(new PlannedCreation(cluster, request.name(), partitions, config));
   }
 
@@ -296,9 +296,9 @@ public final class Topics {
     if (error.isPresent()) {
       return ServiceResult.rejected(error.get());
     }
-    Optional<String> diskShortage = cluster.shortage();
-    if (partitions > topic.partitions() && diskShortage.isPresent()) {
-      return ServiceResult.rejected(ServiceError.diskFull(diskShortage.get()));
+    Optional<String> diskFullReason = cluster.diskFullReason();
+    if (partitions > topic.partitions() && diskFullReason.isPresent()) {
+      return ServiceResult.rejected(ServiceError.diskFull(diskFullReason.get()));
     }
     return ServiceResult.ok(new PlannedChange(cluster, topic, config, partitions));
   }

@@ -214,12 +214,12 @@ public final class Consumers {
         .then(resolved -> leaveAndUnregister(resolved, consumerId));
   }
 
-  private ServiceResult<Done> leaveAndUnregister(ConsumerRef found, long consumerId) {
-    var member = new MemberKey(found.consumer().group(), found.memberId());
+  private ServiceResult<Done> leaveAndUnregister(ConsumerRef resolved, long consumerId) {
+    var member = new MemberKey(resolved.consumer().group(), resolved.memberId());
     return coordinators
-        .leave(found.cluster(), member)
-        .then(_ -> ConsumerRegistration.unregister(found.cluster(), consumerId))
-        .then(_ -> leaveAgain(found.cluster(), member));
+        .leave(resolved.cluster(), member)
+        .then(_ -> ConsumerRegistration.unregister(resolved.cluster(), consumerId))
+        .then(_ -> leaveAgain(resolved.cluster(), member));
   }
 
   /**

@@ -32,8 +32,8 @@ public final class DescribeConsumers {
   private static final Comparator<MemberActivity> MOST_RECENT_FIRST =
       Comparator.comparingLong(MemberActivity::lastSeenMs)
           .reversed()
-          .thenComparing(activity -> activity.name().group())
-          .thenComparing(activity -> activity.name().memberId());
+          .thenComparing(activity -> activity.key().group())
+          .thenComparing(activity -> activity.key().memberId());
 
   private final TopicDirectory directory;
   private final GroupCoordinators coordinators;
@@ -48,7 +48,7 @@ public final class DescribeConsumers {
   /**
    * A group member with the time of its last request, used for sorting before summaries are built.
    */
-  private record MemberActivity(String cluster, MemberKey name, Member member, long lastSeenMs) {}
+  private record MemberActivity(String cluster, MemberKey key, Member member, long lastSeenMs) {}
 
   /**
    * Lists consumers by the time of their last request, most recent first.
@@ -113,10 +113,10 @@ public final class DescribeConsumers {
       String cluster, Map<MemberKey, Member> members, Map<MemberKey, Long> lastSeenTimes) {
     List<MemberActivity> activities = new ArrayList<>();
     members.forEach(
-        (name, member) ->
+        (key, member) ->
             activities.add(
                 new MemberActivity(
-                    cluster, name, member, lastSeenTimes.getOrDefault(name, member.sinceMs()))));
+                    cluster, key, member, lastSeenTimes.getOrDefault(key, member.sinceMs()))));
     return activities;
   }
 
@@ -126,7 +126,7 @@ public final class DescribeConsumers {
     return new ConsumerSummary(
         member.id(),
         DescribeConsumerGroups.consumerId(member),
-        activity.name().group(),
+        activity.key().group(),
         activity.cluster(),
         member.protocol(),
         MemberClient.of(member),
@@ -136,7 +136,7 @@ public final class DescribeConsumers {
             .filter(
                 topic ->
                     authorization.allowsTopicInGroup(
-                        activity.cluster(), topic, activity.name().group()))
+                        activity.cluster(), topic, activity.key().group()))
             .toList(),
         member.owned().size());
   }

@@ -30,7 +30,7 @@ final class CoordinatorBatch {
   private final List<Event> events = new ArrayList<>();
   private final List<MemberKey> changedMembers = new ArrayList<>();
   private final CompletableFuture<BatchOutcome> outcome = new CompletableFuture<>();
-  private CommitTransaction outboxEntry = CommitTransaction.EMPTY;
+  private CommitTransaction transaction = CommitTransaction.EMPTY;
   private int sizeBytes;
   private long lastSequence;
   private boolean closed;
@@ -46,24 +46,24 @@ final class CoordinatorBatch {
   }
 
   /**
-   * Returns whether the records and outbox entry fit into this batch. They are never split across
-   * batches, and a batch carries at most one dedup token.
+   * Returns whether the records and their transaction fit into this batch. They are never split
+   * across batches, and a batch carries at most one dedup token.
    */
-  boolean hasCapacityFor(EncodedRecords records, CommitTransaction newOutboxEntry) {
+  boolean hasCapacityFor(EncodedRecords records, CommitTransaction newTransaction) {
     return !closed
-        && (outboxEntry.dedupToken().isEmpty() || newOutboxEntry.dedupToken().isEmpty())
+        && (transaction.dedupToken().isEmpty() || newTransaction.dedupToken().isEmpty())
         && sizeBytes < TARGET_SIZE_BYTES
         && (events.isEmpty()
-            || sizeBytes + records.sizeBytes() + newOutboxEntry.sizeBytes()
+            || sizeBytes + records.sizeBytes() + newTransaction.sizeBytes()
                 <= EncodedRecords.MAX_BYTES);
   }
 
-  void add(EncodedRecords records, CommitTransaction newOutboxEntry) {
-    outboxEntry =
-        newOutboxEntry.equals(CommitTransaction.EMPTY)
-            ? outboxEntry
-            : outboxEntry.merge(newOutboxEntry);
-    sizeBytes += records.sizeBytes() + newOutboxEntry.sizeBytes();
+  void add(EncodedRecords records, CommitTransaction newTransaction) {
+    transaction =
+        newTransaction.equals(CommitTransaction.EMPTY)
+            ? transaction
+            : transaction.merge(newTransaction);
+    sizeBytes += records.sizeBytes() + newTransaction.sizeBytes();
     events.addAll(records.events());
     changedMembers.addAll(records.changedMembers());
   }
@@ -90,11 +90,11 @@ final class CoordinatorBatch {
   }
 
   /**
-   * Returns the merged outbox entry of this batch's transactions, which is written atomically with
+   * Returns this batch's transactions, merged into one command that is applied atomically with
    * their offset commits.
    */
-  CommitTransaction outboxEntry() {
-    return outboxEntry;
+  CommitTransaction transaction() {
+    return transaction;
   }
 
   List<Event> events() {

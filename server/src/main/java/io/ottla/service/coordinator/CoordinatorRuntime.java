@@ -178,21 +178,21 @@ public final class CoordinatorRuntime {
    */
   public <T> ServiceResult<GrantedValue<T>> decide(
       Function<DecisionContext, Decision<T>> operation) {
-    return decideWithOutbox(CommitTransaction.EMPTY, operation);
+    return decideWithTransaction(CommitTransaction.EMPTY, operation);
   }
 
   /**
-   * Like {@link #decide}, but if the decision has records, writes a transaction outbox entry
-   * atomically with them. Both must fit into one Raft entry.
+   * Like {@link #decide}, but if the decision has records, commits the transaction atomically with
+   * them. Both must fit into one Raft entry.
    */
-  public <T> ServiceResult<GrantedValue<T>> decideWithOutbox(
-      CommitTransaction outboxEntry, Function<DecisionContext, Decision<T>> operation) {
+  public <T> ServiceResult<GrantedValue<T>> decideWithTransaction(
+      CommitTransaction transaction, Function<DecisionContext, Decision<T>> operation) {
     directory.idleTracker().markActive();
     return LeaderRetry.call(
         cluster,
         () ->
             dataGroup.confirmLeadership()
-                ? decide(Optional.empty(), outboxEntry, operation)
+                ? decide(Optional.empty(), transaction, operation)
                 : ServiceResult.rejected(
                     CoordinatorErrors.withForwardingTarget(
                         noLeader(), dataGroup, OptionalLong.empty())));
@@ -291,7 +291,7 @@ public final class CoordinatorRuntime {
 
   private <T> ServiceResult<GrantedValue<T>> decide(
       Optional<ActiveCoordinator> expected,
-      CommitTransaction outboxEntry,
+      CommitTransaction transaction,
       Function<DecisionContext, Decision<T>> operation) {
     Optional<Leadership> leadership = dataGroup.replication().leadership();
     Optional<LeaderReplica> leader = dataGroup.localLeader();
@@ -326,7 +326,7 @@ public final class CoordinatorRuntime {
                   LeaderOffsets.confirmedSince(cluster, coordinator.createdNanos),
                   clock.millis(),
                   clock::ageMs));
-      pendingBatch = enqueue(coordinator, decision, outboxEntry);
+      pendingBatch = enqueue(coordinator, decision, transaction);
       ticketsToWake = coordinator.coordinators.classic().drainWakeups();
     }
     ticketsToWake.forEach(
@@ -380,15 +380,15 @@ public final class CoordinatorRuntime {
    * @return the batch that must commit before the result is returned, or null if there is none
    */
   private @Nullable CoordinatorBatch enqueue(
-      ActiveCoordinator coordinator, Decision<?> decision, CommitTransaction outboxEntry) {
+      ActiveCoordinator coordinator, Decision<?> decision, CommitTransaction transaction) {
     if (!decision.records().isEmpty()) {
       CoordinatorBatch lastBatch = coordinator.batches.peekLast();
       for (EncodedRecords records : EncodedRecords.encodeInChunks(decision.records())) {
-        if (lastBatch == null || !lastBatch.hasCapacityFor(records, outboxEntry)) {
+        if (lastBatch == null || !lastBatch.hasCapacityFor(records, transaction)) {
           lastBatch = new CoordinatorBatch();
           coordinator.batches.addLast(lastBatch);
         }
-        lastBatch.add(records, outboxEntry);
+        lastBatch.add(records, transaction);
       }
       lastBatch.updateLastSequence(decision.sequence());
       if (!coordinator.sending) {
@@ -479,8 +479,8 @@ public final class CoordinatorRuntime {
           CommandResult.Reason.NO_SUCH_PARTITION, "the cluster is not ready");
     }
     List<Event> events = batch.events();
-    if (!batch.outboxEntry().equals(CommitTransaction.EMPTY)) {
-      return appendWithOutbox(coordinator, batch);
+    if (!batch.transaction().equals(CommitTransaction.EMPTY)) {
+      return appendWithTransaction(coordinator, batch);
     }
     PartitionAppend append =
         new PartitionAppend(
@@ -495,18 +495,19 @@ public final class CoordinatorRuntime {
   }
 
   /**
-   * Appends the batch's records as a transaction part of its outbox entry, so that both are applied
+   * Appends the batch's records as an additional part of its transaction, so that both are applied
    * atomically.
    */
-  private CommandResult appendWithOutbox(ActiveCoordinator coordinator, CoordinatorBatch batch) {
+  private CommandResult appendWithTransaction(
+      ActiveCoordinator coordinator, CoordinatorBatch batch) {
     var offsetsPart =
         new TransactionPart(
             dataGroup.number(), TransactionPart.ANY_GROUP_COUNT, encodeAppend(batch.events()));
-    CommitTransaction outboxEntry =
-        batch.outboxEntry().merge(new CommitTransaction(Optional.empty(), List.of(offsetsPart)));
+    CommitTransaction transaction =
+        batch.transaction().merge(new CommitTransaction(Optional.empty(), List.of(offsetsPart)));
     return switch (dataGroup
         .accumulator()
-        .submitInTerm(coordinator.term, List.of(OfTransaction.of(outboxEntry)))) {
+        .submitInTerm(coordinator.term, List.of(OfTransaction.of(transaction)))) {
       case ProposalOutcome.Applied applied
           when applied
               .result()

@@ -27,7 +27,7 @@ import java.util.UUID;
 public final class FindOffsets {
   private final TopicDirectory directory;
 
-  /** Creates the service with a directory that is restricted to what the principal may consume. */
+  /** Creates the service with a directory that is restricted to what the principal may describe. */
   public FindOffsets(TopicDirectory directory) {
     this.directory = directory;
   }

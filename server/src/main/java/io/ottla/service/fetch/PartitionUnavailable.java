@@ -11,7 +11,7 @@ import java.util.Optional;
 public record PartitionUnavailable(UnavailableReason reason, Optional<Leadership> leader) {
   /** The possible causes, each of which maps to a Kafka error code. */
   public enum UnavailableReason {
-    /** The principal is not authorized to consume the topic, whether or not it exists. */
+    /** The principal is not authorized to access the topic, whether or not it exists. */
     FORBIDDEN,
     /** The topic name or partition does not exist in up-to-date metadata. */
     NO_SUCH_TOPIC,

@@ -86,7 +86,7 @@ public final class DeploymentStatsCollector {
       replicas.addAll(
           replicaStats(
               group.number(),
-              group.replicaCount().stream()
+              group.replicas().stream()
                   .filter(cluster.locator().localBrokers()::contains)
                   .toList()));
     }
@@ -132,7 +132,7 @@ public final class DeploymentStatsCollector {
   }
 
   private static BrokerStats brokerStats(Cluster cluster, Broker broker) {
-    DiskSpaceMonitor spaceMonitor = cluster.space();
+    DiskSpaceMonitor spaceMonitor = cluster.spaceMonitor();
     return new BrokerStats(
         broker.id(),
         broker.state(),

@@ -222,9 +222,9 @@ public final class AppendBatches {
    */
   private static @Nullable NotAppended checkCapacity(
       DataGroup group, Batch batch, long producerId) {
-    Optional<String> diskShortage = group.diskFullReason();
-    if (diskShortage.isPresent()) {
-      return new NotAppended(Reason.DISK_FULL, diskShortage.get());
+    Optional<String> diskFullReason = group.diskFullReason();
+    if (diskFullReason.isPresent()) {
+      return new NotAppended(Reason.DISK_FULL, diskFullReason.get());
     }
     boolean hasCapacity =
         producerId < 0
@@ -282,7 +282,8 @@ public final class AppendBatches {
       return outcome instanceof NotAppended(Reason reason, var _) && reason == Reason.NO_LEADER
           ? dataGroupOf(cluster, batch)
               .diskFullReason()
-              .<CommandResult>map(diskShortage -> new NotAppended(Reason.DISK_FULL, diskShortage))
+              .<CommandResult>map(
+                  diskFullReason -> new NotAppended(Reason.DISK_FULL, diskFullReason))
               .orElse(outcome)
           : outcome;
     }

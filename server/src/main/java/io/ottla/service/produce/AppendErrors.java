@@ -27,9 +27,10 @@ record AppendErrors(ServingCluster cluster, Topic topic) {
           CommandResult.TransactionOutcome _,
           CommandResult.Done _ ->
           throw new IllegalStateException("a successful append has no error");
-      case SequenceExists known -> sequenceReused(partition);
-      case Duplicate repeated ->
-          throw new IllegalStateException("Repeated is expected only for client-built batches");
+      case SequenceExists existing -> sequenceReused(partition);
+      case Duplicate duplicate ->
+          throw new IllegalStateException(
+              "a Duplicate result is expected only for client-built batches");
       case Unknown(String detail) ->
           retriable(ErrorCode.NOT_COMMITTED, prefix + detail).possiblyAppended();
       case NotAppended notAppended -> notAppended(notAppended, prefix);

@@ -94,9 +94,9 @@ final class AppendSender {
     long startNanos = System.nanoTime();
     int requestDelays = 0;
     for (int index = 0; index < pending.length; index++) {
-      Optional<String> diskShortage = dataGroup(index).diskFullReason();
-      if (diskShortage.isPresent()) {
-        outcomes[index] = new NotAppended(Reason.DISK_FULL, diskShortage.get());
+      Optional<String> diskFullReason = dataGroup(index).diskFullReason();
+      if (diskFullReason.isPresent()) {
+        outcomes[index] = new NotAppended(Reason.DISK_FULL, diskFullReason.get());
         return Arrays.asList(outcomes);
       }
       int appendDelays = appends.get(index).delays().size();
@@ -265,7 +265,7 @@ final class AppendSender {
   private NotAppended orDiskFull(int index, NotAppended rejection) {
     return dataGroup(index)
         .diskFullReason()
-        .map(diskShortage -> new NotAppended(Reason.DISK_FULL, diskShortage))
+        .map(diskFullReason -> new NotAppended(Reason.DISK_FULL, diskFullReason))
         .orElse(rejection);
   }
 

@@ -65,7 +65,7 @@ final class StreamedPartition {
     return mark;
   }
 
-  /** Computes the mark after all pending events, and saves it for {@link #onAppend}. */
+  /** Computes the mark after all pending events, and saves it for {@link #onAppended}. */
   Mark computeEndMark() {
     Mark endMark = mark;
     for (NumberedEvent event : pending) {

@@ -199,7 +199,7 @@ final class TopicProduceStream implements ProduceStream {
               partition.onAppended(baseOffset);
               yield true;
             }
-            case SequenceExists known -> partition.adoptProgress(known.progress());
+            case SequenceExists existing -> partition.adoptProgress(existing.progress());
             case null -> true; // not sent, because another append was rejected
             default -> false;
           };

@@ -151,9 +151,9 @@ public final class TransactionEvents {
             ErrorCode.TOPIC_NOT_FOUND, "a topic was deleted during the request");
       }
       DataGroup group = cluster.dataGroup(topic.groupOfPartition().get(id.partition()));
-      Optional<String> diskShortage = group.diskFullReason();
-      if (diskShortage.isPresent()) {
-        return ServiceResult.rejected(ServiceError.diskFull(diskShortage.get()));
+      Optional<String> diskFullReason = group.diskFullReason();
+      if (diskFullReason.isPresent()) {
+        return ServiceResult.rejected(ServiceError.diskFull(diskFullReason.get()));
       }
       if (!leaderHasPartition(group, id, Duration.ofDays(1))
           && !leaderHasPartition(group, id, Duration.ZERO)) {

@@ -112,7 +112,7 @@ public record QueuePartition(
 
   /** Applies acknowledgements, and blocks until they are committed by a majority of replicas. */
   public ServiceResult<AckAndTakeResult> ack(List<Ack> acks) {
-    return submitWork(new AckAndTake(rules, 0, 0, false, acks), false);
+    return ackAndTake(new AckAndTake(rules, 0, 0, false, acks), false);
   }
 
   /**
@@ -123,10 +123,11 @@ public record QueuePartition(
    * @param isLeaseExclusive whether only this request uses the lease, so that a retry may return
    *     the events leased by the first attempt
    */
-  ServiceResult<AckAndTakeResult> submitWork(AckAndTake work, boolean isLeaseExclusive) {
-    var attempt = new AtomicReference<>(work);
+  ServiceResult<AckAndTakeResult> ackAndTake(AckAndTake command, boolean isLeaseExclusive) {
+    var attempt = new AtomicReference<>(command);
     var retry =
-        new AckAndTake(rules, work.lease(), work.maxEvents(), isLeaseExclusive, work.acks());
+        new AckAndTake(
+            rules, command.lease(), command.maxEvents(), isLeaseExclusive, command.acks());
     return LeaderRetry.callAcrossCoordinators(
         cluster,
         () ->

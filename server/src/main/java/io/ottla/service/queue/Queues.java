@@ -83,19 +83,21 @@ public final class Queues {
   }
 
   private ServiceResult<ServedQueue> findAmong(
-      List<ServingCluster> all, Optional<String> cluster, String name) {
+      List<ServingCluster> clusters, Optional<String> clusterName, String name) {
     boolean foundInCache =
-        all.stream().anyMatch(one -> one.isMultiNode() && one.view().queue(name).isPresent());
+        clusters.stream()
+            .anyMatch(
+                candidate -> candidate.isMultiNode() && candidate.view().queue(name).isPresent());
     var candidates =
-        all.stream()
+        clusters.stream()
             .filter(
-                one ->
-                    !one.canResolve(view -> foundInCache || view.queue(name).isPresent())
-                        || one.view().queue(name).isPresent())
+                candidate ->
+                    !candidate.canResolve(view -> foundInCache || view.queue(name).isPresent())
+                        || candidate.view().queue(name).isPresent())
             .toList();
     return candidates.size() == 1
         ? find(candidates.getFirst(), name)
-        : directory.cluster(cluster).then(one -> find(one, name));
+        : directory.cluster(clusterName).then(candidate -> find(candidate, name));
   }
 
   /**
@@ -244,7 +246,7 @@ public final class Queues {
                 cluster, before, after, () -> applyUpdate(cluster, name, topics, update)));
   }
 
-  /** Calls {@code retry} if the queue was changed concurrently. */
+  /** Replaces the queue's definition, or calls {@code retry} if it was changed concurrently. */
   private ServiceResult<ServedQueue> replaceOrRetry(
       ServingCluster cluster,
       Optional<Queue> before,

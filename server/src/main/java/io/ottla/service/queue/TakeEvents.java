@@ -128,7 +128,7 @@ public final class TakeEvents {
           }
         }
         if (reservation != null && error == null) {
-          submitWork(
+          takeFromPartition(
               reservation.partition(),
               acksOf(reservation.partition()),
               request.scope() == LeaseScope.REQUEST);
@@ -190,7 +190,7 @@ public final class TakeEvents {
                 : waitQueues.reserve(queue, 0, maxEvents, false);
         if (reservation != null) {
           try {
-            submitWork(reservation.partition(), List.of(), false);
+            takeFromPartition(reservation.partition(), List.of(), false);
           } finally {
             waitQueues.release(reservation);
           }
@@ -223,11 +223,11 @@ public final class TakeEvents {
       return error == null;
     }
 
-    private void submitWork(QueuePartition partition, List<Ack> acks, boolean reuseLease) {
+    private void takeFromPartition(QueuePartition partition, List<Ack> acks, boolean reuseLease) {
       AckAndTake command =
           new AckAndTake(partition.rules(), request.lease(), offsetsToLease, reuseLease, acks);
       Optional<AckAndTakeResult> result =
-          unwrapOrSaveError(partition.submitWork(command, request.scope() != LeaseScope.SESSION));
+          unwrapOrSaveError(partition.ackAndTake(command, request.scope() != LeaseScope.SESSION));
       if (result.isPresent()) {
         ackResults.putIfAbsent(partition.key(), result.get());
         events =

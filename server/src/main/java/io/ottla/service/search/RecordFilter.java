@@ -53,7 +53,7 @@ final class RecordFilter {
         || pattern.get().occursIn(records.array(), records.recordsStart(), records.recordsEnd());
   }
 
-  /** Returns whether the scan's current record matches the filter. */
+  /** Returns whether the scanner's current record matches the filter. */
   boolean matches(RecordScanner record) throws CorruptBatchException {
     byte[] bytes = record.array();
     if (filter.sinceMs().isPresent() && record.timestampMs() < filter.sinceMs().getAsLong()) {

@@ -45,12 +45,12 @@ public record KafkaTransactions(Permissions permissions, TransactionCoordinators
   }
 
   private static ServiceResult<TransactionOutcome> initProducer(
-      TransactionCoordinator coordinator, String name, InitProducer step) {
+      TransactionCoordinator coordinator, String transactionalId, InitProducer step) {
     ServiceResult<TransactionOutcome> result =
         coordinator
             .state()
-            .then(state -> checkCapacity(coordinator, state, name))
-            .then(_ -> coordinator.submitStep(name, step));
+            .then(state -> checkCapacity(coordinator, state, transactionalId))
+            .then(_ -> coordinator.submitStep(transactionalId, step));
     if (result instanceof ServiceResult.Ok<TransactionOutcome>(TransactionOutcome applied)) {
       var _ = awaitDelivery(coordinator, applied);
     }
@@ -58,8 +58,8 @@ public record KafkaTransactions(Permissions permissions, TransactionCoordinators
   }
 
   private static ServiceResult<Done> checkCapacity(
-      TransactionCoordinator coordinator, DataGroupTransactions state, String name) {
-    if (state.hasMemory() || coordinator.find(name).isPresent()) {
+      TransactionCoordinator coordinator, DataGroupTransactions state, String transactionalId) {
+    if (state.hasMemory() || coordinator.find(transactionalId).isPresent()) {
       return ServiceResult.ok(Done.DONE);
     }
     return ServiceResult.rejected(
@@ -84,13 +84,13 @@ public record KafkaTransactions(Permissions permissions, TransactionCoordinators
   }
 
   private static ServiceResult<TransactionOutcome> endTransaction(
-      TransactionCoordinator coordinator, String name, EndTxn step) {
+      TransactionCoordinator coordinator, String transactionalId, EndTxn step) {
     return coordinator
-        .submitStep(name, step)
+        .submitStep(transactionalId, step)
         .map(
-            result ->
-                awaitDelivery(coordinator, result)
-                    ? result
+            outcome ->
+                awaitDelivery(coordinator, outcome)
+                    ? outcome
                     : new TransactionOutcome(TransactionResult.BUSY));
   }
 
@@ -133,13 +133,14 @@ public record KafkaTransactions(Permissions permissions, TransactionCoordinators
     return authorizedCoordinator(cluster, transactionalId)
         .then(
             coordinator ->
-                joinIfNeeded(cluster, coordinator, transactionalId, producer, group, mayBegin));
+                addParticipantIfNeeded(
+                    cluster, coordinator, transactionalId, producer, group, mayBegin));
   }
 
-  private static ServiceResult<WritePermit> joinIfNeeded(
+  private static ServiceResult<WritePermit> addParticipantIfNeeded(
       ServingCluster cluster,
       TransactionCoordinator coordinator,
-      String name,
+      String transactionalId,
       ProducerKey producer,
       int group,
       boolean mayBegin) {
@@ -153,18 +154,19 @@ public record KafkaTransactions(Permissions permissions, TransactionCoordinators
       return ServiceResult.ok(
           new WritePermit(TransactionResult.DONE, open.get().transactionNumber()));
     }
-    Optional<TransactionalId> id = coordinator.find(name);
+    Optional<TransactionalId> id = coordinator.find(transactionalId);
     if (id.isPresent() && id.get().allowsWrite(producer, group)) {
       return ServiceResult.ok(
           new WritePermit(TransactionResult.DONE, id.get().transactionNumber()));
     }
     return coordinator
-        .submitStep(name, new AddParticipants(producer, new TreeSet<>(Set.of(group)), mayBegin))
+        .submitStep(
+            transactionalId, new AddParticipants(producer, new TreeSet<>(Set.of(group)), mayBegin))
         .map(
-            result ->
+            outcome ->
                 new WritePermit(
-                    result.result(),
-                    result.id().map(TransactionalId::transactionNumber).orElse(0L)));
+                    outcome.result(),
+                    outcome.id().map(TransactionalId::transactionNumber).orElse(0L)));
   }
 
   /**
@@ -174,29 +176,29 @@ public record KafkaTransactions(Permissions permissions, TransactionCoordinators
   public ServiceResult<Done> abort(ServingCluster cluster, String transactionalId) {
     TransactionCoordinator coordinator = coordinators.coordinatorFor(cluster, transactionalId);
     return LeaderRetry.call(cluster, () -> forceAbort(coordinator, transactionalId))
-        .then(result -> awaitAbort(coordinator, transactionalId, result));
+        .then(outcome -> awaitAbort(coordinator, transactionalId, outcome));
   }
 
   private static ServiceResult<TransactionOutcome> forceAbort(
-      TransactionCoordinator coordinator, String name) {
+      TransactionCoordinator coordinator, String transactionalId) {
     return coordinator
         .state()
-        .map(state -> state.table().find(name))
+        .map(state -> state.table().find(transactionalId))
         .then(
             id ->
                 id.isPresent()
                     ? coordinator.submitStep(
-                        name, new ForceAbort(id.get().transactionNumber(), false))
+                        transactionalId, new ForceAbort(id.get().transactionNumber(), false))
                     : ServiceResult.ok(new TransactionOutcome(TransactionResult.NOT_OPEN)));
   }
 
   private static ServiceResult<Done> awaitAbort(
-      TransactionCoordinator coordinator, String name, TransactionOutcome result) {
-    var _ = awaitDelivery(coordinator, result);
-    if (result.result() != TransactionResult.DONE) {
+      TransactionCoordinator coordinator, String transactionalId, TransactionOutcome outcome) {
+    var _ = awaitDelivery(coordinator, outcome);
+    if (outcome.result() != TransactionResult.DONE) {
       return ServiceResult.rejected(
           ErrorCode.TRANSACTION_NOT_FOUND,
-          ServiceError.abbreviate(name) + " has no open transaction");
+          ServiceError.abbreviate(transactionalId) + " has no open transaction");
     }
     return ServiceResult.ok(Done.DONE);
   }

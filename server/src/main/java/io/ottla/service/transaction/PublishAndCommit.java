@@ -113,12 +113,12 @@ public final class PublishAndCommit {
   /**
    * The steps that differ between publishing only, accepting leases and committing offsets.
    *
-   * @param input identifies the consumed events, for the checksum in the dedup token
+   * @param inputFingerprint identifies the consumed events, for the checksum in the dedup token
    * @param coordinator selects the coordinator for the transaction's parts
    * @param decide proposes the transaction to that coordinator
    */
   private record CommitStrategy(
-      String input,
+      String inputFingerprint,
       Function<List<TransactionPart>, TransactionCoordinator> coordinator,
       BiFunction<TransactionCoordinator, CommitTransaction, ServiceResult<CoordinatorOutcome>>
           decide) {}
@@ -205,9 +205,10 @@ public final class PublishAndCommit {
       TransactionCoordinator coordinator,
       CommitTransaction transaction,
       QueuePartition partition,
-      ByteBuffer accept) {
+      ByteBuffer ackEntry) {
     var ackPart =
-        new TransactionPart(coordinator.group().number(), TransactionPart.ANY_GROUP_COUNT, accept);
+        new TransactionPart(
+            coordinator.group().number(), TransactionPart.ANY_GROUP_COUNT, ackEntry);
     ServiceResult<CoordinatorOutcome> result =
         submit(
             coordinator,
@@ -279,14 +280,17 @@ public final class PublishAndCommit {
         return Optional.empty();
       }
       ProducerSequence producer = request.producer().get();
-      Mark end = new Mark(0, events.mark().checksum() + strategy.input().hashCode());
+      Mark end = new Mark(0, events.mark().checksum() + strategy.inputFingerprint().hashCode());
       return Optional.of(
           new SequenceDedupToken(
               ProducerKey.ofHttp(producer.producerId()), producer.sequence(), Mark.START, end, 0));
     }
   }
 
-  /** Assigns the events to data groups on every attempt, because a split may move partitions. */
+  /**
+   * Makes one attempt to commit the transaction. The events are assigned to data groups anew each
+   * time, because a split may move partitions.
+   */
   private ServiceResult<CommittedTransaction> attempt(PreparedTransaction prepared) {
     return prepared.events().buildParts().then(parts -> commitParts(prepared, parts));
   }
@@ -300,25 +304,25 @@ public final class PublishAndCommit {
         .then(state -> checkAdmission(prepared.cluster(), coordinator, state, transaction))
         .then(admitted -> prepared.strategy().decide().apply(coordinator, admitted))
         .then(PublishAndCommit::toServiceResult)
-        .map(result -> awaitDelivery(prepared, coordinator, parts, result));
+        .map(outcome -> awaitDelivery(prepared, coordinator, parts, outcome));
   }
 
   private CommittedTransaction awaitDelivery(
       PreparedTransaction prepared,
       TransactionCoordinator coordinator,
       List<TransactionPart> parts,
-      CoordinatorOutcome result) {
+      CoordinatorOutcome outcome) {
     long deadlineNanos = prepared.startNanos() + prepared.request().timeout().toNanos();
     boolean isReadable =
         coordinator.deliverOutbox(
             parts.stream().map(TransactionPart::group).toList(), deadlineNanos);
-    boolean isDuplicate = result.result() != DONE;
+    boolean isDuplicate = outcome.result() != DONE;
     if (!isDuplicate) {
       prepared.events().recordTraffic();
       coordinators.counts().increment("committed", "http");
       coordinators.counts().httpLatencyNanos().addSince(prepared.startNanos());
     }
-    return new CommittedTransaction(isReadable, isDuplicate, result.commit());
+    return new CommittedTransaction(isReadable, isDuplicate, outcome.commit());
   }
 
   private static ServiceResult<CommitTransaction> checkAdmission(
@@ -393,7 +397,7 @@ public final class PublishAndCommit {
                   + " auto_commit=false"));
     }
     return plan.runtime()
-        .decideWithOutbox(
+        .decideWithTransaction(
             transaction,
             context ->
                 decideCommit(
@@ -404,9 +408,9 @@ public final class PublishAndCommit {
   private static CoordinatorOutcome recheckDuplicate(
       TransactionCoordinator coordinator,
       CommitTransaction transaction,
-      CoordinatorOutcome result) {
-    if (result.result() != TransactionResult.ALREADY_COMMITTED) {
-      return result;
+      CoordinatorOutcome outcome) {
+    if (outcome.result() != TransactionResult.ALREADY_COMMITTED) {
+      return outcome;
     }
     Optional<TransactionResult> current =
         coordinator
@@ -415,7 +419,7 @@ public final class PublishAndCommit {
             .map(leader -> leader.transactions().checkCommit(transaction.dedupToken(), 0));
     return current.equals(Optional.of(TransactionResult.DUPLICATE))
         ? new CoordinatorOutcome(TransactionResult.DUPLICATE, Optional.empty())
-        : result;
+        : outcome;
   }
 
   private static boolean usesAutoCommit(TransactionCoordinator coordinator, ConsumerRef consumer) {

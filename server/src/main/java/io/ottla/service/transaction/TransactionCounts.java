@@ -32,7 +32,7 @@ public record TransactionCounts(
 
   void recordKafkaOutcome(TransactionStep step) {
     switch (step) {
-      case EndTxn finish -> increment(finish.commit() ? "committed" : "aborted", "kafka");
+      case EndTxn endTxn -> increment(endTxn.commit() ? "committed" : "aborted", "kafka");
       case ForceAbort abort -> increment(abort.timedOut() ? "timed_out" : "fenced", "kafka");
       case InitProducer _ -> increment("fenced", "kafka");
       case AddParticipants _ -> {}

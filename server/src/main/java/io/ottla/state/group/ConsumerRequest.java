@@ -64,6 +64,7 @@ public record ConsumerRequest(
         .orElse("");
   }
 
+  /** Returns a copy with the topics that currently match the member's pattern. */
   public ConsumerRequest withMatches(ResolvedPattern newMatches) {
     return new ConsumerRequest(
         group, memberId, epoch, metadata, topics, pattern, newMatches, owned);

@@ -148,8 +148,8 @@ final class OffsetCommits {
   }
 
   /**
-   * Commits those offsets that are higher than the committed ones. A committed offset past records
-   * that the log has lost is compared as the offset at which the log diverged.
+   * Commits those offsets that are higher than the committed ones. If the log was truncated below a
+   * committed offset, the truncation point is used for the comparison instead.
    */
   static void commitIfHigher(
       GroupDraft draft,

@@ -222,7 +222,7 @@ final class Sessions {
 
   void markApplied(long sequence) {
     appliedSequence = Math.max(appliedSequence, sequence);
-    undoLog.removeIf(change -> change.sequence() <= sequence);
+    undoLog.removeIf(undoEntry -> undoEntry.sequence() <= sequence);
   }
 
   /**
@@ -234,7 +234,7 @@ final class Sessions {
    */
   void rollback(GroupView applied) {
     // Undo in reverse order, so that the oldest savepoint wins.
-    undoLog.reversed().forEach(change -> restore(change.savepoint()));
+    undoLog.reversed().forEach(undoEntry -> restore(undoEntry.savepoint()));
     undoLog.clear();
     byGroup
         .entrySet()

@@ -67,6 +67,9 @@ public record Queue(
     public static final int MAX_LEASE_MS = 43_200_000;
     public static final int MAX_DELIVERIES_LIMIT = 1000;
 
+    /**
+     * Returns the default settings: a 30-second lease, five deliveries, unordered and not paused.
+     */
     public static QueueSettings defaults(long fromMs) {
       return new QueueSettings(fromMs, 30_000, 5, false, false);
     }

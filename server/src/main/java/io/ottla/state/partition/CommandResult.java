@@ -58,8 +58,8 @@ public sealed interface CommandResult {
   /**
    * The result of a transaction command.
    *
-   * @param id the resulting state of the transactional id, if the command was a state transition of
-   *     one
+   * @param id the resulting state of the transactional id; empty unless the command was a state
+   *     transition of a transactional id
    */
   @JsonTypeName("transaction_result")
   record TransactionOutcome(TransactionResult result, Optional<TransactionalId> id)

@@ -491,12 +491,12 @@ public final class DataEntryCodec {
     long firstBaseOffset = in.getLong();
     long nextOffset = in.getLong();
     Compression compression = compressionForId(in.get());
-    RetainedOffsets keptOffsets =
+    RetainedOffsets retainedOffsets =
         RetainedOffsets.decode(in)
             .orElseThrow(
                 () -> new CorruptEntryException("malformed kept offsets in compaction command"));
     in.position(in.limit());
-    return new Compaction(firstBaseOffset, nextOffset, compression, keptOffsets);
+    return new Compaction(firstBaseOffset, nextOffset, compression, retainedOffsets);
   }
 
   private static Compression compressionForId(byte id) throws CorruptEntryException {

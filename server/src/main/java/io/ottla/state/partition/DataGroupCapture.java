@@ -45,7 +45,7 @@ final class DataGroupCapture implements ReplicatedState.Capture {
     }
   }
 
-  /** The split checkpoints and the snapshots of all components at that index. */
+  /** The split checkpoints and the snapshot of each {@link StateComponent}, as of this capture. */
   record CapturedTables(
       SplitCheckpoints splitCheckpoints, Map<StateComponent.Tag, Supplier<byte[]>> components) {}
 

@@ -55,7 +55,7 @@ record DataGroupCheckpoint(
     int group,
     List<PartitionCheckpoint> partitions,
     ExpiredProducerIds expired,
-    SplitCheckpoints split,
+    SplitCheckpoints splitCheckpoints,
     Map<StateComponent.Tag, byte[]> components) {
   private static final byte VERSION = 2;
   private static final int HEADER_BYTES = 1 + Integer.BYTES;
@@ -107,8 +107,8 @@ record DataGroupCheckpoint(
     if (sorted.stream().anyMatch(partition -> !partition.ids().isEmpty())) {
       sections.add(new Section(IDS, out -> writeIds(sorted, out)));
     }
-    if (split.groupCount() > 0) {
-      sections.add(new Section(SPLIT, split::writeTo));
+    if (splitCheckpoints.groupCount() > 0) {
+      sections.add(new Section(SPLIT, splitCheckpoints::writeTo));
     }
     for (StateComponent.Tag tag : StateComponent.Tag.values()) {
       byte[] body = componentSection(tag);
@@ -241,7 +241,7 @@ record DataGroupCheckpoint(
   static DataGroupCheckpoint read(int group, byte[] bytes) throws IOException {
     List<PartitionCheckpoint> partitions = List.of();
     Map<StateComponent.Tag, byte[]> components = new EnumMap<>(StateComponent.Tag.class);
-    SplitCheckpoints split = SplitCheckpoints.NONE;
+    SplitCheckpoints splitCheckpoints = SplitCheckpoints.NONE;
     ExpiredProducerIds expired = new ExpiredProducerIds();
     Map<PartitionId, PartitionProducers.Snapshot> producers = Map.of();
     Map<PartitionId, KafkaProducerStates.Snapshot> kafkaProducers = Map.of();
@@ -260,7 +260,7 @@ record DataGroupCheckpoint(
       }
       switch (tag) {
         case PARTITIONS -> partitions = readPartitions(group, section(in, bytes, bodyBytes));
-        case SPLIT -> split = SplitCheckpoints.readFrom(section(in, bytes, bodyBytes));
+        case SPLIT -> splitCheckpoints = SplitCheckpoints.readFrom(section(in, bytes, bodyBytes));
         case PRODUCERS -> {
           DataInputStream section = section(in, bytes, bodyBytes);
           expired = new ExpiredProducerIds(ProducerIdSet.readFrom(section), expired.kafka());
@@ -287,7 +287,7 @@ record DataGroupCheckpoint(
               kafkaProducers.getOrDefault(id, KafkaProducerStates.Snapshot.EMPTY),
               ids.getOrDefault(id, List.of())));
     }
-    return new DataGroupCheckpoint(group, merged, expired, split, components);
+    return new DataGroupCheckpoint(group, merged, expired, splitCheckpoints, components);
   }
 
   private static StateComponent.Tag componentTag(byte id) throws CorruptEntryException {

@@ -324,7 +324,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
             : new DataGroupCheckpoint(
                 group, List.of(), new ExpiredProducerIds(), SplitCheckpoints.NONE, Map.of());
     List<OwnedDirectory> unmatched = directories.rescan(group);
-    Set<PartitionId> transferredIds = Set.copyOf(saved.split().partitions());
+    Set<PartitionId> transferredIds = Set.copyOf(saved.splitCheckpoints().partitions());
     for (DataGroupCheckpoint.PartitionCheckpoint partitionCheckpoint : saved.partitions()) {
       PartitionReplica replica = opener.restore(partitionCheckpoint, unmatched);
       (transferredIds.contains(partitionCheckpoint.metadata().id())
@@ -348,7 +348,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
       }
     }
     producers.restore(saved.expired());
-    splitCheckpoints = saved.split();
+    splitCheckpoints = saved.splitCheckpoints();
     for (StateComponent component : components) {
       component.restore(saved.componentSection(component.tag()));
     }
@@ -551,14 +551,13 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     if (replica == null) {
       return CommandResult.NO_SUCH_PARTITION;
     }
-    replica.configure(alter.config());
+    replica.updateConfig(alter.config());
     return CommandResult.DONE;
   }
 
   private CommandResult split(SplitGroup split, Entry entry) throws IOException {
     if (split.groupCount() > splitCheckpoints.groupCount()) {
-      dropSplitCheckpoints(); // Safe, because a split starts only after the previous one has
-                              // completed.
+      dropSplitCheckpoints(); // Safe, because splits never overlap.
       SortedMap<Integer, byte[]> childStates = new TreeMap<>();
       for (var child : split.children().entrySet()) {
         childStates.put(

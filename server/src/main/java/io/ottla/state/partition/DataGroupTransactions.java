@@ -48,11 +48,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies {@link TransactionCommand}s to a store. Only the apply thread calls the package-private
- * methods and those of {@link StateComponent}. Any thread may call the others.
+ * The transaction state of a data group, which changes by applying {@link TransactionCommand}s.
+ * Only the apply thread calls the package-private methods and those of {@link StateComponent}. Any
+ * thread may call the others.
  *
- * <p>Always true: what comes for a partition that a split has given away is promised on to the
- * children. It counts as kept only when they have it.
+ * <p>Invariant: commands for a partition that a split has transferred are forwarded to the child
+ * groups through the outbox. They are acknowledged to the coordinator only after the children have
+ * applied them.
  */
 public final class DataGroupTransactions implements StateComponent {
   private static final int ABORTED_RANGE_BYTES = 80;
@@ -349,12 +351,12 @@ public final class DataGroupTransactions implements StateComponent {
     var inherited =
         openTransactions.all().stream()
             .map(
-                one ->
+                transaction ->
                     new OpenTransaction(
-                        one.producer(),
-                        one.transactionNumber(),
+                        transaction.producer(),
+                        transaction.transactionNumber(),
                         groupCount,
-                        one.writes(),
+                        transaction.writes(),
                         List.of()))
             .toList();
     return TransactionCodec.write(

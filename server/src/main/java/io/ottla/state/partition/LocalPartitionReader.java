@@ -86,7 +86,8 @@ final class LocalPartitionReader implements PartitionReader, SegmentSource {
   @Override
   public OffsetLookup offsetForTimestamp(UUID topicId, int partition, long timestampMs)
       throws IOException {
-    return lookUpOffset(topicId, partition, times -> times.findFirstAtOrAfter(timestampMs));
+    return lookUpOffset(
+        topicId, partition, timestamps -> timestamps.findFirstAtOrAfter(timestampMs));
   }
 
   @Override
@@ -96,11 +97,11 @@ final class LocalPartitionReader implements PartitionReader, SegmentSource {
 
   /** Finds a record by timestamp. */
   @FunctionalInterface
-  private interface TimeLookup {
-    Optional<TimestampAndOffset> find(LogTimestamps times) throws IOException;
+  private interface TimestampLookup {
+    Optional<TimestampAndOffset> find(LogTimestamps timestamps) throws IOException;
   }
 
-  private OffsetLookup lookUpOffset(UUID topicId, int partition, TimeLookup lookup)
+  private OffsetLookup lookUpOffset(UUID topicId, int partition, TimestampLookup lookup)
       throws IOException {
     PartitionReplica replica = stateMachine.find(topicId, partition);
     if (replica == null) {

@@ -194,7 +194,7 @@ public final class PartitionReplica {
     directoryDurable = true;
   }
 
-  void configure(PartitionConfig newConfig) {
+  void updateConfig(PartitionConfig newConfig) {
     compactedBelow = compactedBelow(log);
     config = newConfig;
     log.updateConfig(newConfig.logConfig());

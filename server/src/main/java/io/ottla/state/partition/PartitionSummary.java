@@ -5,8 +5,10 @@ import io.ottla.storage.segment.LeaderEpochCache;
 /**
  * The partition state that readers on other nodes cache to avoid remote calls. Immutable.
  *
- * @param stableOffset the reported last stable offset, or null if the sender's version does not
- *     support transactions
+ * @param compactableBelow see {@link PartitionReader#compactableBelow}
+ * @param directory the partition directory, relative to the broker directory
+ * @param stableOffset the reported last stable offset. It may exceed {@code endOffset}, because the
+ *     two are not read atomically; use {@link #lastStableOffset}
  */
 public record PartitionSummary(
     PartitionId id,

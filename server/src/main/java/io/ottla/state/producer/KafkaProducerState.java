@@ -129,8 +129,8 @@ final class KafkaProducerState {
     return new KafkaProducerState(epoch, startsAtZero, Math.max(lastUsedMs, nowMs), newBatches);
   }
 
-  private static void requireInOrder(boolean isNext, BatchSequence batch) {
-    if (!isNext) {
+  private static void requireInOrder(boolean isInOrder, BatchSequence batch) {
+    if (!isInOrder) {
       throw new IllegalStateException("batch was appended out of order: " + batch);
     }
   }

@@ -1,8 +1,8 @@
 /**
- * The memory of producers' sequences and of events' ids: how a partition keeps them, in which
- * bytes, and within which limit. {@code PartitionProducers} and {@code EventIdTracker} in {@code
- * state.partition} decide by them whether a batch is appended. Only the apply thread of the
- * partition's group changes them.
+ * Deduplication state: the producer sequence numbers and event ids that a partition tracks, their
+ * encodings, and their memory budget. {@code PartitionProducers} and {@code EventIdTracker} in
+ * {@code state.partition} use this state to decide whether a batch is appended. It is modified only
+ * by the apply thread of the partition's data group.
  */
 @NullMarked
 package io.ottla.state.producer;

@@ -121,6 +121,7 @@ public final class OpenTransactions {
     return Optional.ofNullable(open.get(producerId));
   }
 
+  /** Adds or replaces the producer's open transaction. */
   public synchronized void put(OpenTransaction transaction) {
     pendingOffsetBytes +=
         pendingOffsetBytes(transaction)

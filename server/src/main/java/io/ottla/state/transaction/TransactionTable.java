@@ -143,6 +143,7 @@ public final class TransactionTable {
     return List.copyOf(ids.values());
   }
 
+  /** Returns the transactional ids that have an open transaction. */
   public synchronized List<TransactionalId> withOpenTransaction() {
     return List.copyOf(idsWithOpenTransaction.values());
   }

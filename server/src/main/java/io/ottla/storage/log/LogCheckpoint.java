@@ -150,6 +150,11 @@ public record LogCheckpoint(
     }
   }
 
+  /**
+   * Deserializes the output of {@link #writeTo}.
+   *
+   * @throws IOException if the input is truncated or has an unsupported version
+   */
   public static LogCheckpoint readFrom(DataInput in) throws IOException {
     int version = in.readUnsignedByte();
     if (version != VERSION && version != VERSION_WITH_TRANSACTIONS) {

@@ -33,7 +33,7 @@ import java.util.Optional;
  *
  * <ul>
  *   <li>The content of the {@code .log} files depends only on the calls to {@link #append}, {@link
- *       #trimFront}, {@link #compact}, {@link #rollIfNotEmpty} and {@link #configure}. Replicas
+ *       #trimFront}, {@link #compact}, {@link #rollIfNotEmpty} and {@link #updateConfig}. Replicas
  *       that make the same calls have identical files.
  *   <li>The last segment is the active segment. All others are closed and non-empty.
  *   <li>Each segment starts at the offset where the previous one ends.

@@ -17,7 +17,7 @@ public final class GrowableBuffer extends OutputStream {
    * Creates an empty buffer.
    *
    * @param limitBytes the size limit. Writes do not enforce it; callers check it with {@link
-   *     #hasCapacityFor}
+   *     #canAppend}
    */
   public GrowableBuffer(int initialBytes, int limitBytes) {
     this.array = new byte[initialBytes];

@@ -13,7 +13,10 @@ enum ZstdCodec implements Codec {
 
   private static final int LEVEL = 3;
 
-  /** {@code ZSTD_error_dstSize_tooSmall}. */
+  /**
+   * The code of {@code ZSTD_error_dstSize_tooSmall}, which means that the output buffer is too
+   * small.
+   */
   private static final long TARGET_TOO_SMALL = 70;
 
   @Override

@@ -196,16 +196,16 @@ final class SegmentIndexes {
       Disk disk,
       Path directory,
       SegmentSummary segment,
-      int offsetCount,
-      int timeCount,
+      int offsetEntries,
+      int timeEntries,
       boolean fsync)
       throws IOException {
     Path offsetFile =
         directory.resolve(SegmentNames.fileName(segment, SegmentNames.OFFSET_INDEX_SUFFIX));
-    writeAtomically(disk, offsetFile, offsetIndex.encode(offsetCount), fsync);
+    writeAtomically(disk, offsetFile, offsetIndex.encode(offsetEntries), fsync);
     Path timeFile =
         directory.resolve(SegmentNames.fileName(segment, SegmentNames.TIME_INDEX_SUFFIX));
-    writeAtomically(disk, timeFile, timeIndex.encode(timeCount), fsync);
+    writeAtomically(disk, timeFile, timeIndex.encode(timeEntries), fsync);
   }
 
   private void appendTimeEntry() {

@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/** A base for test doubles, with the behaviour of a single node. */
+/** A base for {@link DataGroup} test doubles, with single-node defaults. */
 public interface FakeDataGroup extends DataGroup {
   @Override
   default Optional<Leadership> leader() {
@@ -30,11 +30,11 @@ public interface FakeDataGroup extends DataGroup {
   }
 
   @Override
-  default <T> Optional<T> queryLeader(LeaderQuery<T> question) {
-    LeaderReplica led =
-        !question.needsReadBarrier() || confirmLeadership() ? localLeader().orElse(null) : null;
+  default <T> Optional<T> queryLeader(LeaderQuery<T> query) {
+    LeaderReplica replica =
+        !query.needsReadBarrier() || confirmLeadership() ? localLeader().orElse(null) : null;
     try {
-      return led == null ? Optional.empty() : Optional.of(question.execute(led));
+      return replica == null ? Optional.empty() : Optional.of(query.execute(replica));
     } catch (IOException e) {
       return Optional.empty();
     }

@@ -8,11 +8,11 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Predicate;
 
-/** A base for test doubles, with the behaviour of a single node. */
+/** A base for {@link ServingCluster} test doubles, with single-node defaults. */
 public interface FakeServingCluster extends ServingCluster {
   @Override
-  default boolean canResolve(Predicate<ClusterView> has) {
-    return has.test(view()) || awaitCurrentView();
+  default boolean canResolve(Predicate<ClusterView> isPresent) {
+    return isPresent.test(view()) || awaitCurrentView();
   }
 
   @Override
@@ -21,7 +21,7 @@ public interface FakeServingCluster extends ServingCluster {
   }
 
   @Override
-  default boolean confirmLeaders(Duration age) throws InterruptedException {
+  default boolean confirmLeaders(Duration maxAge) throws InterruptedException {
     return true;
   }
 
@@ -51,7 +51,7 @@ public interface FakeServingCluster extends ServingCluster {
   }
 
   @Override
-  default boolean hasFinishedSplit(int size) {
+  default boolean hasFinishedSplit(int groupCount) {
     return false;
   }
 
@@ -71,7 +71,7 @@ public interface FakeServingCluster extends ServingCluster {
   }
 
   @Override
-  default double queueMemoryUsed(int moreRuns) {
+  default double queueMemoryUsed(int additionalRanges) {
     return 0;
   }
 

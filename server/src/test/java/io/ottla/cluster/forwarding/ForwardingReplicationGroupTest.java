@@ -28,16 +28,16 @@ class ForwardingReplicationGroupTest {
   private static final int GROUP = 1;
   private static final ProposalOutcome APPLIED = new ProposalOutcome.Applied(1, "local");
 
-  private final LocalReplica local = new LocalReplica();
+  private final LocalReplica localReplica = new LocalReplica();
   private final UnreachablePeers peers = new UnreachablePeers();
-  private ForwardingReplicationGroup.LeadershipCheck check = (_, _) -> true;
+  private ForwardingReplicationGroup.LeadershipCheck leadershipCheck = (_, _) -> true;
   private final ForwardingReplicationGroup group =
       new ForwardingReplicationGroup(
-          local, (since, timeout) -> check.await(since, timeout), peers, "leader");
+          localReplica, (since, timeout) -> leadershipCheck.await(since, timeout), peers, "leader");
 
   @Test
-  void aLocalLeaderReceivesProposalsDirectly() throws Exception {
-    local.elect(1);
+  void localLeaderReceivesProposalsDirectly() throws Exception {
+    localReplica.elect(1);
 
     assertThat(submit(1)).isEqualTo(APPLIED);
     assertThat(group.leaderNode()).hasValue(1);
@@ -45,47 +45,47 @@ class ForwardingReplicationGroupTest {
   }
 
   @Test
-  void aProposalForAnUnreachableLeaderIsTriedOnceAndNotAppended() throws Exception {
-    group.onStatuses(Map.of(2, leader(2, 1)));
+  void proposalToUnreachableLeaderIsTriedOnceAndNotAppended() throws Exception {
+    group.onStatuses(Map.of(2, leaderStatus(2, 1)));
 
     assertThat(submit(1)).isInstanceOf(ProposalOutcome.NotAppended.class);
     assertThat(peers.attempts).containsExactly("2/leader");
   }
 
   @Test
-  void aProposalOfAnOlderTermIsNotForwarded() throws Exception {
-    group.onStatuses(Map.of(2, leader(2, 2)));
+  void proposalFromOlderTermIsNotForwarded() throws Exception {
+    group.onStatuses(Map.of(2, leaderStatus(2, 2)));
 
     assertThat(submit(1)).isInstanceOf(ProposalOutcome.NotAppended.class);
     assertThat(peers.attempts).isEmpty();
   }
 
   @Test
-  void theHighestReportedTermWinsInEitherOrder() {
-    group.onStatuses(new TreeMap<>(Map.of(2, leader(2, 2), 3, leader(3, 1))));
+  void highestReportedTermWinsInEitherOrder() {
+    group.onStatuses(new TreeMap<>(Map.of(2, leaderStatus(2, 2), 3, leaderStatus(3, 1))));
     assertThat(group.leaderNode()).hasValue(2);
 
-    group.onStatuses(new TreeMap<>(Map.of(2, leader(2, 3), 3, leader(3, 4))));
+    group.onStatuses(new TreeMap<>(Map.of(2, leaderStatus(2, 3), 3, leaderStatus(3, 4))));
     assertThat(group.leaderNode()).hasValue(3);
   }
 
   @Test
   void olderLeadersStayFencedWhenTheNewestStopsReporting() {
-    local.elect(1);
-    group.onStatuses(Map.of(3, leader(3, 3)));
+    localReplica.elect(1);
+    group.onStatuses(Map.of(3, leaderStatus(3, 3)));
 
-    group.onStatuses(Map.of(2, leader(2, 2)));
+    group.onStatuses(Map.of(2, leaderStatus(2, 2)));
 
     assertThat(group.leadership()).isEmpty();
     assertThat(group.confirmLeadership(0, true)).isFalse();
   }
 
   @Test
-  void aNewerLocalLeaderReplacesARemoteOne() {
-    group.onStatuses(Map.of(2, leader(2, 1)));
+  void newerLocalLeaderReplacesRemoteLeader() {
+    group.onStatuses(Map.of(2, leaderStatus(2, 1)));
 
-    local.elect(2);
-    group.onStatuses(Map.of(2, leader(2, 1)));
+    localReplica.elect(2);
+    group.onStatuses(Map.of(2, leaderStatus(2, 1)));
 
     assertThat(group.leadership()).contains(new Leadership(1, 2));
     assertThat(group.hasRemoteLeader()).isFalse();
@@ -93,19 +93,19 @@ class ForwardingReplicationGroupTest {
 
   @Test
   void localLeadershipIsConfirmedOnlyByAQuorum() {
-    local.elect(1);
+    localReplica.elect(1);
     assertThat(group.confirmLeadership(0, true)).isTrue();
 
-    check = (_, _) -> false;
+    leadershipCheck = (_, _) -> false;
     assertThat(group.confirmLeadership(0, true)).isFalse();
   }
 
   @Test
-  void aLeaderThatIsDeposedDuringTheCheckIsNotConfirmed() {
-    local.elect(1);
-    check =
+  void leaderDeposedDuringCheckIsNotConfirmed() {
+    localReplica.elect(1);
+    leadershipCheck =
         (_, _) -> {
-          group.onStatuses(Map.of(2, leader(2, 2)));
+          group.onStatuses(Map.of(2, leaderStatus(2, 2)));
           return true;
         };
 
@@ -117,7 +117,7 @@ class ForwardingReplicationGroupTest {
     var notified = new CountDownLatch(1);
     group.onLeadershipChange(notified::countDown);
 
-    group.onStatuses(Map.of(2, leader(2, 1)));
+    group.onStatuses(Map.of(2, leaderStatus(2, 1)));
 
     assertThat(notified.await(30, TimeUnit.SECONDS)).isTrue();
   }
@@ -126,7 +126,7 @@ class ForwardingReplicationGroupTest {
     return group.submit(term, ByteBuffer.allocate(1)).get(30, TimeUnit.SECONDS);
   }
 
-  private static ClusterStatus leader(int broker, long term) {
+  private static ClusterStatus leaderStatus(int broker, long term) {
     return new ClusterStatus(
         Optional.empty(),
         Map.of(GROUP, new LeaderStatus(broker, term, Optional.empty())),
@@ -181,11 +181,11 @@ class ForwardingReplicationGroupTest {
     }
 
     @Override
-    public Runnable offer(String name, PeerService service) {
+    public Runnable register(String name, PeerService service) {
       return () -> {};
     }
 
     @Override
-    public void serve(String name, SocketService service) {}
+    public void registerSocketService(String name, SocketService service) {}
   }
 }

@@ -90,11 +90,11 @@ class NodeStatusTest {
 
   @Test
   void missingOrUnsupportedFeatureLevelIsRejected() throws IOException {
-    String own = responseJson(status(DEPLOYMENT, List.of(LOCAL, PEER), List.of()));
-    assertThatThrownBy(() -> decode(own.replace("level\":0", "other\":0")))
+    String statusJson = responseJson(status(DEPLOYMENT, List.of(LOCAL, PEER), List.of()));
+    assertThatThrownBy(() -> decode(statusJson.replace("level\":0", "other\":0")))
         .isInstanceOf(IOException.class);
-    NodeStatus older = decode(own);
-    NodeStatus newer = decode(own.replace("level\":0", "level\":99"));
+    NodeStatus older = decode(statusJson);
+    NodeStatus newer = decode(statusJson.replace("level\":0", "level\":99"));
     assertThatThrownBy(() -> QuorumStatus.requireSupportedFeatureLevel(List.of(older, newer)))
         .hasMessageContaining("feature level 99")
         .hasMessageContaining("upgrade this node");

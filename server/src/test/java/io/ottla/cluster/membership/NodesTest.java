@@ -110,7 +110,8 @@ class NodesTest {
     for (int i = 0; i < CLUSTERS; i++) {
       for (Nodes node : nodes) {
         ClusterIdentity created =
-            node.controller().create(cluster("c" + i + "-" + node.members().id()), 0, List.of(1));
+            node.controllerClient()
+                .create(cluster("c" + i + "-" + node.members().id()), 0, List.of(1));
 
         assertThat(node.quorum().view().cluster(created.clusterId())).isPresent();
       }
@@ -149,7 +150,7 @@ class NodesTest {
           .ignoreExceptions() // until the new node is seen and a controller is elected
           .until(
               () -> {
-                nodes.get(0).controller().replace(2);
+                nodes.get(0).controllerClient().replaceNode(2);
                 return true;
               });
 
@@ -187,7 +188,7 @@ class NodesTest {
     Awaitility.await()
         .atMost(Duration.ofSeconds(30))
         .ignoreExceptions() // until a controller is elected
-        .untilAsserted(() -> nodes.get(index).controller().create(identity, 0, List.of(1)));
+        .untilAsserted(() -> nodes.get(index).controllerClient().create(identity, 0, List.of(1)));
     return identity.clusterId();
   }
 
@@ -273,14 +274,15 @@ class NodesTest {
   @Test
   void featureLevelRequiresAllNodesAndThenRejectsOlderVersion() throws Exception {
     int unsupportedLevel = FeatureLevel.LATEST + 1;
-    assertThatThrownBy(() -> nodes.getFirst().controller().ensureFeatureLevel(unsupportedLevel))
+    assertThatThrownBy(
+            () -> nodes.getFirst().controllerClient().ensureFeatureLevel(unsupportedLevel))
         .hasMessageContaining("upgrade nodes [1, 2, 3]");
     assertThat(nodes.getFirst().quorum().view().changedTopology())
         .as("nothing was written")
         .isEmpty();
     nodes
         .getFirst()
-        .controller()
+        .controllerClient()
         .changeTopology(new TopologyCommand.RaiseFeatureLevel(unsupportedLevel));
     nodes.removeFirst().close();
     assertThatThrownBy(() -> reopen(0))

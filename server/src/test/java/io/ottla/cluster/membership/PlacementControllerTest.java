@@ -30,67 +30,67 @@ class PlacementControllerTest {
       new PlacementController(Duration.ofSeconds(LOST_AFTER_SECONDS), 0);
   private final Map<Integer, NodeStatus> statuses =
       new HashMap<>(Map.of(1, member(1), 2, member(2), 3, member(3), 4, member(4)));
-  private List<NodeStatus> waiting = List.of();
+  private List<NodeStatus> joiningNodes = List.of();
   private DeploymentView view = DeploymentView.EMPTY;
   private boolean isController = true;
   private boolean isInSync = true;
   private long nowNanos;
 
   @Test
-  void aWaitingNodeIsAdmittedWithTheNextId() {
-    waiting = List.of(status(NEW_NODE, NodeFile.NONE, ADDRESS));
+  void admitsJoiningNodeWithNextId() {
+    joiningNodes = List.of(status(NEW_NODE, NodeFile.NONE, ADDRESS));
 
-    assertThat(stepAfter(1)).contains(new AddNode(5, NEW_NODE));
+    assertThat(runOnceAfter(1)).contains(new AddNode(5, NEW_NODE));
   }
 
   @Test
   void onlyAnInSyncControllerIssuesCommands() {
-    waiting = List.of(status(NEW_NODE, NodeFile.NONE, ADDRESS));
+    joiningNodes = List.of(status(NEW_NODE, NodeFile.NONE, ADDRESS));
 
     isController = false;
-    assertThat(stepAfter(1)).isEmpty();
+    assertThat(runOnceAfter(1)).isEmpty();
 
     isController = true;
     isInSync = false;
-    assertThat(stepAfter(1)).isEmpty();
+    assertThat(runOnceAfter(1)).isEmpty();
   }
 
   @Test
-  void admissionWaitsUntilAMissingMemberIsRemovedAndDoesNotReuseItsId() {
-    waiting = List.of(status(NEW_NODE, NodeFile.NONE, ADDRESS));
+  void admissionWaitsForRemovalOfMissingMemberAndDoesNotReuseItsId() {
+    joiningNodes = List.of(status(NEW_NODE, NodeFile.NONE, ADDRESS));
     statuses.remove(4);
-    assertThat(stepAfter(1)).isEmpty();
+    assertThat(runOnceAfter(1)).isEmpty();
 
     commit(new TopologyCommand.RemoveNode(4));
 
-    assertThat(stepAfter(1)).contains(new AddNode(5, NEW_NODE));
+    assertThat(runOnceAfter(1)).contains(new AddNode(5, NEW_NODE));
   }
 
   @Test
-  void aNodeThatJoinsAnotherDeploymentIsNotAdmitted() {
-    waiting = List.of(status(NEW_NODE, NodeFile.NONE, "elsewhere:7000"));
+  void doesNotAdmitNodeJoiningAnotherDeployment() {
+    joiningNodes = List.of(status(NEW_NODE, NodeFile.NONE, "elsewhere:7000"));
 
-    assertThat(stepAfter(1)).isEmpty();
+    assertThat(runOnceAfter(1)).isEmpty();
   }
 
   @Test
-  void aNodeBelowTheFeatureLevelIsNotAdmitted() {
-    waiting = List.of(status(NEW_NODE, NodeFile.NONE, ADDRESS));
+  void doesNotAdmitNodeBelowFeatureLevel() {
+    joiningNodes = List.of(status(NEW_NODE, NodeFile.NONE, ADDRESS));
     commit(new TopologyCommand.RaiseFeatureLevel(FeatureLevel.LATEST + 1));
 
-    assertThat(stepAfter(1)).isEmpty();
+    assertThat(runOnceAfter(1)).isEmpty();
   }
 
   @Test
-  void aVoterIsRebuiltElsewhereOnlyAfterTheTimeout() {
+  void rebuildsVoterOnAnotherNodeOnlyAfterTimeout() {
     assertNoCommandFor(1);
     statuses.remove(3);
 
-    assertVoterIsRebuiltAfterAFullTimeout();
+    assertVoterRebuiltAfterFullTimeout();
   }
 
   @Test
-  void aStatusRestartsTheTimeout() {
+  void nodeStatusRestartsTimeout() {
     statuses.remove(3);
     assertNoCommandFor(LOST_AFTER_SECONDS);
 
@@ -98,21 +98,21 @@ class PlacementControllerTest {
     assertNoCommandFor(1);
     statuses.remove(3);
 
-    assertVoterIsRebuiltAfterAFullTimeout();
+    assertVoterRebuiltAfterFullTimeout();
   }
 
   @Test
-  void aPauseOfTheControllerRestartsTheTimeout() {
+  void controllerPauseRestartsTimeout() {
     statuses.remove(3);
     assertNoCommandFor(LOST_AFTER_SECONDS);
 
-    assertThat(stepAfter(6)).isEmpty();
+    assertThat(runOnceAfter(6)).isEmpty();
 
-    assertVoterIsRebuiltAfterAFullTimeout();
+    assertVoterRebuiltAfterFullTimeout();
   }
 
   @Test
-  void aLossOfLeadershipRestartsTheTimeout() {
+  void leadershipLossRestartsTimeout() {
     statuses.remove(3);
     assertNoCommandFor(LOST_AFTER_SECONDS);
 
@@ -121,27 +121,33 @@ class PlacementControllerTest {
     isController = true;
     assertNoCommandFor(1);
 
-    assertVoterIsRebuiltAfterAFullTimeout();
+    assertVoterRebuiltAfterFullTimeout();
   }
 
-  private void assertVoterIsRebuiltAfterAFullTimeout() {
+  private void assertVoterRebuiltAfterFullTimeout() {
     assertNoCommandFor(LOST_AFTER_SECONDS);
     var voter = new BrokerName(BrokerName.VOTERS, 3);
-    assertThat(stepAfter(1))
+    assertThat(runOnceAfter(1))
         .contains(new RebuildBroker(voter, 4, view.topology().cellAssignments(voter)));
   }
 
   private void assertNoCommandFor(int seconds) {
     for (int second = 1; second <= seconds; second++) {
-      assertThat(stepAfter(1)).as("second %d", second).isEmpty();
+      assertThat(runOnceAfter(1)).as("second %d", second).isEmpty();
     }
   }
 
-  private Optional<TopologyCommand> stepAfter(int seconds) {
+  private Optional<TopologyCommand> runOnceAfter(int seconds) {
     nowNanos += TimeUnit.SECONDS.toNanos(seconds);
     return controller.runOnce(
         new PlacementController.Observation(
-            isController, isInSync, view, List.of(1, 2, 3, 4), statuses, waiting, List.of(ADDRESS)),
+            isController,
+            isInSync,
+            view,
+            List.of(1, 2, 3, 4),
+            statuses,
+            joiningNodes,
+            List.of(ADDRESS)),
         nowNanos);
   }
 

@@ -116,8 +116,8 @@ class SlowNodesTest {
 
     bootstrap();
     Nodes follower =
-        nodes.stream().filter(node -> !node.quorum().isLeading()).findAny().orElseThrow();
-    follower.controller().replicateTokens("", "by a follower");
+        nodes.stream().filter(node -> !node.quorum().isController()).findAny().orElseThrow();
+    follower.controllerClient().replicateTokens("", "by a follower");
 
     assertThat(follower.quorum().view().tokens()).isEqualTo("by a follower");
   }
@@ -154,10 +154,10 @@ class SlowNodesTest {
    */
   private String callPeer(BrokerControl control) {
     Nodes peer = nodes.getLast();
-    peer.brokers().registerHandlers(control, (_, _) -> List.of(), (_, _) -> Optional.empty());
+    peer.remoteBrokers().registerHandlers(control, (_, _) -> List.of(), (_, _) -> Optional.empty());
     return nodes
         .getFirst()
-        .brokers()
+        .remoteBrokers()
         .control(peer.members().id(), UUID.randomUUID(), 1, BrokerControl.BrokerAction.STOP);
   }
 

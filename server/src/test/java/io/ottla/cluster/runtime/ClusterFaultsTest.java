@@ -203,7 +203,7 @@ class ClusterFaultsTest {
       Optional<PartitionReader> leader = group.leaderReader();
       assertThat(leader).isPresent();
       List<String> leaderValues = readValues(leader.orElseThrow(), topic, partition);
-      for (Broker broker : group.replicaCount()) {
+      for (Broker broker : group.replicas()) {
         assertThat(broker.stateMachine(group.number())).isPresent();
         PartitionReader replica = broker.stateMachine(group.number()).orElseThrow().reader();
         assertThat(replica.extent(topic.id(), partition)).isPresent();

@@ -380,7 +380,7 @@ class CompactorTest {
     for (int partition = 0; partition < 3; partition++) {
       ClusterDataGroup group = cluster.dataGroup(topic(cluster).groupOfPartition().get(partition));
       List<List<String>> files = new ArrayList<>();
-      for (Broker broker : group.replicaCount()) {
+      for (Broker broker : group.replicas()) {
         files.add(segmentChecksums(broker, group, topic(cluster), partition));
       }
       assertThat(files).hasSize(3);

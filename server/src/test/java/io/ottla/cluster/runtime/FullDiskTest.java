@@ -80,7 +80,9 @@ class FullDiskTest {
       publish(deployment, 20);
 
       disk.setSpace(_ -> BELOW_RESERVE);
-      await().atMost(RECOVERY_TIMEOUT).until(() -> cluster(deployment).shortage().isPresent());
+      await()
+          .atMost(RECOVERY_TIMEOUT)
+          .until(() -> cluster(deployment).diskFullReason().isPresent());
 
       ServiceError error = error(tryPublish(deployment, "refused", TIMEOUT));
       assertThat(error.code()).isEqualTo(ErrorCode.DISK_FULL);
@@ -106,7 +108,7 @@ class FullDiskTest {
           .startsWith("publishing is rejected: the disk of broker");
 
       disk.setSpace(_ -> AMPLE_SPACE);
-      await().atMost(RECOVERY_TIMEOUT).until(() -> cluster(deployment).shortage().isEmpty());
+      await().atMost(RECOVERY_TIMEOUT).until(() -> cluster(deployment).diskFullReason().isEmpty());
       assertThat(readiness.warnings()).isEmpty();
       publish(deployment, 20);
       assertThat(readAll(deployment)).containsExactlyInAnyOrderEntriesOf(acked);
@@ -245,7 +247,7 @@ class FullDiskTest {
 
       Files.delete(filler);
       awaitAllRunning(deployment);
-      await().atMost(RECOVERY_TIMEOUT).until(() -> cluster(deployment).shortage().isEmpty());
+      await().atMost(RECOVERY_TIMEOUT).until(() -> cluster(deployment).diskFullReason().isEmpty());
       publish(deployment, 20);
       assertThat(readAll(deployment)).containsAllEntriesOf(acked);
     } finally {

@@ -7,9 +7,10 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * What was damaged of a deployment's identity, and what must start all the same: what is said here
- * of required starts is that of {@code docs/decisions/0017-directory-identity-and-quarantine.md}.
- * It demands nothing where that leaves a start open. One owner.
+ * Records the damage done to a deployment's identity files and broker directories, and determines
+ * whether the server must still start and serve. The rules are those of {@code
+ * docs/decisions/0017-directory-identity-and-quarantine.md}; where that decision leaves the outcome
+ * unspecified, nothing is required. Not thread-safe.
  */
 final class IdentityDamage {
   private final int brokerCount;

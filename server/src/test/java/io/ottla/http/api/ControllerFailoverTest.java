@@ -232,7 +232,7 @@ class ControllerFailoverTest {
     ClusterIdentity c1 = cluster(1, "c1").orElseThrow().identity();
     nodes
         .nodes(nodes.controllerId())
-        .controller()
+        .controllerClient()
         .create(
             new ClusterIdentity(
                 UUID.randomUUID(),

@@ -177,7 +177,7 @@ final class EmbeddedNodes implements AutoCloseable {
   int controllerId() {
     while (true) {
       for (Map.Entry<Integer, Node> entry : running.entrySet()) {
-        if (entry.getValue().deployment().nodes().orElseThrow().quorum().isLeading()) {
+        if (entry.getValue().deployment().nodes().orElseThrow().quorum().isController()) {
           return entry.getKey();
         }
       }

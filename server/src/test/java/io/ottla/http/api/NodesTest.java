@@ -145,7 +145,7 @@ class NodesTest {
     int follower = nodes.controllerId() % 3 + 1;
     String tokens = "\"line\"\n".repeat(300_000);
 
-    nodes.nodes(follower).controller().replicateTokens("", tokens);
+    nodes.nodes(follower).controllerClient().replicateTokens("", tokens);
 
     eventually(
         () -> {

@@ -134,7 +134,7 @@ class KafkaAuthenticationTest {
         ApiKeys.METADATA,
         0,
         12,
-        Api.SMALL,
+        Api.SMALL_REQUEST_BYTES,
         call -> {
           var response = new MetadataResponseData().setClusterId(CLUSTER_ID).setControllerId(1);
           response
@@ -153,7 +153,7 @@ class KafkaAuthenticationTest {
         ApiKeys.DESCRIBE_CLUSTER,
         0,
         1,
-        Api.SMALL,
+        Api.SMALL_REQUEST_BYTES,
         call -> {
           principalNames.add(call.client().principal().name());
           return new Response.Ready(

@@ -131,7 +131,7 @@ class KafkaConnectionTest {
             ApiKeys.PRODUCE,
             3,
             9,
-            Api.LARGE,
+            Api.LARGE_REQUEST_BYTES,
             _ -> {
               allStarted.countDown();
               return new Response.Pending(
@@ -160,7 +160,7 @@ class KafkaConnectionTest {
             ApiKeys.PRODUCE,
             3,
             9,
-            Api.LARGE,
+            Api.LARGE_REQUEST_BYTES,
             _ ->
                 new Response.Pending(
                     () -> {
@@ -172,7 +172,7 @@ class KafkaConnectionTest {
             ApiKeys.HEARTBEAT,
             0,
             4,
-            Api.SMALL,
+            Api.SMALL_REQUEST_BYTES,
             _ -> {
               events.add("heartbeat");
               return new Response.Ready(new HeartbeatResponse(new HeartbeatResponseData()));
@@ -215,7 +215,7 @@ class KafkaConnectionTest {
             ApiKeys.PRODUCE,
             3,
             9,
-            Api.LARGE,
+            Api.LARGE_REQUEST_BYTES,
             call ->
                 new Response.Pending(
                     () ->
@@ -235,7 +235,8 @@ class KafkaConnectionTest {
         () -> {
           throw new OutOfMemoryError("injected error");
         };
-    Api<?> produce = Api.of(ApiKeys.PRODUCE, 3, 9, Api.LARGE, _ -> new Response.Pending(failing));
+    Api<?> produce =
+        Api.of(ApiKeys.PRODUCE, 3, 9, Api.LARGE_REQUEST_BYTES, _ -> new Response.Pending(failing));
     try (KafkaServerFixture fixture = new KafkaServerFixture(List.of(produce))) {
       assertThat(fixture.exchange(produceRequest((short) 1, 1))).isEmpty();
       assertThat(fixture.memory.reservedBytes()).isZero();

@@ -63,7 +63,8 @@ class KafkaServerTest {
           recordsAvailable.await();
           return new Response.Ready(FetchResponse.of(new FetchResponseData()));
         };
-    Api<?> fetch = Api.of(ApiKeys.FETCH, 4, 12, Api.SMALL, _ -> new Response.Pending(deferred));
+    Api<?> fetch =
+        Api.of(ApiKeys.FETCH, 4, 12, Api.SMALL_REQUEST_BYTES, _ -> new Response.Pending(deferred));
     byte[] request = messages.request(ApiKeys.FETCH, (short) 12, 1);
     var timeouts = new KafkaServer.Timeouts(Duration.ofSeconds(3), LONG_TIMEOUT, LONG_TIMEOUT);
     try (KafkaServerFixture fixture = new KafkaServerFixture(List.of(fetch), timeouts);
@@ -98,7 +99,7 @@ class KafkaServerTest {
             ApiKeys.FETCH,
             4,
             12,
-            Api.SMALL,
+            Api.SMALL_REQUEST_BYTES,
             _ -> {
               var partition = new FetchResponseData.PartitionData();
               Records.put(ByteBuffer.allocateDirect(LARGE_BYTES), partition);
@@ -130,7 +131,7 @@ class KafkaServerTest {
             ApiKeys.FETCH,
             4,
             12,
-            Api.SMALL,
+            Api.SMALL_REQUEST_BYTES,
             _ -> {
               var topic = new FetchResponseData.FetchableTopicResponse().setTopic("t");
               for (int i = 0; i < 3; i++) {

@@ -262,8 +262,8 @@ final class RecoveryModel implements ModelChecker.Model<Group> {
   }
 
   /**
-   * A node learns who has the place of the replaced one, forces that, and closes its links to the
-   * former: {@code Membership.updateMembers}, {@code NodeLinks}.
+   * Adds the step in which a node durably records a replacement and closes its connections to the
+   * replaced node. Models {@code Membership.updateMembers} and {@code NodeLinks}.
    */
   private void fenceReplacedNode(Group state, int process, List<Step> steps) {
     Replica replica = state.replica(process);

@@ -33,7 +33,7 @@ class InterNodeProtocolTest {
   private static final String LEADER_RPC = "io.ottla.cluster.forwarding.LeaderRpc";
 
   /** The classes whose non-private constants are frame kinds, status codes or versions. */
-  private static final List<String> BINARY_CALLS =
+  private static final List<String> BINARY_PROTOCOL_CLASSES =
       List.of(
           Hello.class.getName(),
           Frame.class.getName(),
@@ -44,10 +44,10 @@ class InterNodeProtocolTest {
           FileTransferService.class.getName());
 
   private final Golden golden = Golden.named("inter-node-protocol");
-  private final Set<Class<?>> reachable = new HashSet<>();
+  private final Set<Class<?>> reachableTypes = new HashSet<>();
 
   /** Stands in for a request whose response has the given type. */
-  private record Returning(Class<?> type) implements RpcRequest<Object> {
+  private record StubRequest(Class<?> type) implements RpcRequest<Object> {
     @Override
     public JavaType responseType(TypeFactory types) {
       return types.constructType(type);
@@ -56,7 +56,7 @@ class InterNodeProtocolTest {
 
   @Test
   void everyMessageRoundTripsAndMatchesItsGoldenSample() throws Exception {
-    for (String name : BINARY_CALLS) {
+    for (String name : BINARY_PROTOCOL_CLASSES) {
       addNumericIds(Class.forName(name));
     }
     Map<String, Class<?>> requests = new TreeMap<>();
@@ -77,8 +77,8 @@ class InterNodeProtocolTest {
               List.of(), rules, 1, (QueueQuery<?>) JsonSamples.sample(type)));
     }
     for (Class<?> type : Class.forName(LEADER_RPC).getDeclaredClasses()) {
-      JsonSamples.collectReachable(JsonSamples.TYPES.constructType(type), reachable);
-      golden.add("proposal response", roundTrip(new Returning(type), JsonSamples.sample(type)));
+      JsonSamples.collectReachable(JsonSamples.TYPES.constructType(type), reachableTypes);
+      golden.add("proposal response", roundTrip(new StubRequest(type), JsonSamples.sample(type)));
     }
     addCasesAndConstants();
     golden.verify();
@@ -105,27 +105,32 @@ class InterNodeProtocolTest {
 
   private void addCall(RpcRequest<?> request) throws IOException, ReflectiveOperationException {
     JavaType responseType = request.responseType(JsonSamples.TYPES);
-    JsonSamples.collectReachable(JsonSamples.TYPES.constructType(request.getClass()), reachable);
-    JsonSamples.collectReachable(responseType, reachable);
+    JsonSamples.collectReachable(
+        JsonSamples.TYPES.constructType(request.getClass()), reachableTypes);
+    JsonSamples.collectReachable(responseType, reachableTypes);
     ByteBuffer encoded = ByteBuffer.wrap(RpcCodec.encodeRequest(request));
     String typeId = RpcCodec.decodeTypeId(encoded);
     assertThat(RpcCodec.decodeRequest(request.getClass(), encoded.duplicate())).isEqualTo(request);
     golden.add(
         typeId,
-        "> " + textFrame(encoded) + "\n< " + roundTrip(request, JsonSamples.sample(responseType)));
+        "> "
+            + toPrintableText(encoded)
+            + "\n< "
+            + roundTrip(request, JsonSamples.sample(responseType)));
   }
 
   private void addCasesAndConstants() throws IOException, ReflectiveOperationException {
-    for (Class<?> type : reachable.stream().sorted(Comparator.comparing(Class::getName)).toList()) {
+    for (Class<?> type :
+        reachableTypes.stream().sorted(Comparator.comparing(Class::getName)).toList()) {
       List<String> lines = new ArrayList<>();
       if (type.isEnum()) {
         for (Object constant : type.getEnumConstants()) {
-          lines.add(roundTrip(new Returning(type), constant));
+          lines.add(roundTrip(new StubRequest(type), constant));
         }
       } else if (type.isInterface() && type.isSealed()) {
         for (Class<?> subtype : type.getPermittedSubclasses()) {
           assertThat(subtype).hasAnnotation(JsonTypeName.class);
-          lines.add(roundTrip(new Returning(type), JsonSamples.sample(subtype)));
+          lines.add(roundTrip(new StubRequest(type), JsonSamples.sample(subtype)));
         }
       }
       if (!lines.isEmpty()) {
@@ -138,14 +143,14 @@ class InterNodeProtocolTest {
     byte[] encoded = RpcCodec.encodeResponse(request, response);
     Object decoded = RpcCodec.decodeResponse(request, ByteBuffer.wrap(encoded));
     assertThat(RpcCodec.encodeResponse(request, decoded)).isEqualTo(encoded);
-    if (!(response instanceof GroupTable)) { // It has no equals().
+    if (!(response instanceof GroupTable)) { // GroupTable does not implement equals().
       assertThat(decoded).isEqualTo(response);
     }
-    return textFrame(ByteBuffer.wrap(encoded).position(1));
+    return toPrintableText(ByteBuffer.wrap(encoded).position(1));
   }
 
   /** Returns the JSON and buffers of a value. {@link RpcCodecTest} pins the headers. */
-  private static String textFrame(ByteBuffer value) {
+  private static String toPrintableText(ByteBuffer value) {
     StringBuilder text = new StringBuilder();
     for (int i = value.position() + Integer.BYTES; i < value.limit(); i++) {
       byte octet = value.get(i);

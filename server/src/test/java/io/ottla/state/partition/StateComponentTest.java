@@ -63,7 +63,7 @@ class StateComponentTest {
     };
   }
 
-  /** Gives a component state that refers to one partition of the topic. */
+  /** Adds state that refers to one partition of the topic to the component with this tag. */
   private void populate(Tag tag, int partition) throws IOException {
     List<DataCommand> commands =
         switch (tag) {
@@ -120,7 +120,7 @@ class StateComponentTest {
 
   @ParameterizedTest
   @EnumSource
-  void aCheckpointRestoresTheStateAndItsHeapUsage(Tag tag) throws IOException {
+  void checkpointRestoresStateAndHeapUsage(Tag tag) throws IOException {
     assertThat(component(replica, tag).heapBytes()).isZero();
     populate(tag, 0);
     long heapBytes = component(replica, tag).heapBytes();
@@ -160,7 +160,7 @@ class StateComponentTest {
 
   @ParameterizedTest
   @EnumSource
-  void aSplitLosesNoState(Tag tag) throws IOException {
+  void splitLosesNoState(Tag tag) throws IOException {
     populate(tag, 0);
     populate(tag, 1);
 

@@ -4,19 +4,19 @@ import io.ottla.client.wire.Fields;
 import java.util.List;
 
 /**
- * A queue, with the numbers of its events. Immutable.
+ * The configuration, state and event counts of a queue. Immutable.
  *
- * @param name the queue's name, unique in its cluster
- * @param cluster the cluster's name
- * @param topics the topics that it works off
+ * @param name the queue name, unique within its cluster
+ * @param cluster the cluster name
+ * @param topics the topics that the queue reads
  * @param state {@code paused}, {@code failing} or {@code open}
- * @param leaseMs the time for which a worker has an event
- * @param maxDeliveries the number of failed deliveries after which an event is dead
- * @param newEvents the events that no worker has had
- * @param inFlight the events that workers have
- * @param waiting the events that are delayed, or will come again
- * @param dead the dead letters
- * @param json the server's own document
+ * @param leaseMs how long an event is leased to a worker, in milliseconds
+ * @param maxDeliveries the number of failed deliveries after which an event is dead-lettered
+ * @param newEvents the number of events that have never been delivered
+ * @param inFlight the number of events that are leased to workers
+ * @param waiting the number of events that are delayed or awaiting redelivery
+ * @param dead the number of dead-lettered events
+ * @param json the JSON document that the server returned
  */
 public record QueueDescription(
     String name,

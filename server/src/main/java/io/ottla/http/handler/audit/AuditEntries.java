@@ -1,6 +1,6 @@
 package io.ottla.http.handler.audit;
 
-import io.ottla.http.handler.audit.AuditEntry.AuditKind;
+import io.ottla.http.handler.audit.AuditEntry.AuditOutcome;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayDeque;
@@ -16,14 +16,14 @@ import java.util.Set;
  * are bounded separately, so that repeated denials cannot evict the changes. Thread-safe.
  */
 public final class AuditEntries {
-  /** The number of entries retained per kind. Each entry is small. */
-  static final int MAX_ENTRIES_PER_KIND = 1_000;
+  /** The number of entries retained per outcome. Each entry is small. */
+  static final int MAX_ENTRIES_PER_OUTCOME = 1_000;
 
   private final Instant since = Instant.now().truncatedTo(ChronoUnit.MILLIS);
 
-  /** The entries of each kind, oldest first. Guarded by {@code this}. */
-  private final Map<AuditKind, Deque<SequencedEntry>> entriesByKind =
-      new EnumMap<>(AuditKind.class);
+  /** The entries with each outcome, oldest first. Guarded by {@code this}. */
+  private final Map<AuditOutcome, Deque<SequencedEntry>> entriesByOutcome =
+      new EnumMap<>(AuditOutcome.class);
 
   /** Guarded by {@code this}. */
   private long nextSequence;
@@ -35,8 +35,8 @@ public final class AuditEntries {
 
   /** Creates an empty buffer. */
   public AuditEntries() {
-    for (AuditKind outcome : AuditKind.values()) {
-      entriesByKind.put(outcome, new ArrayDeque<>());
+    for (AuditOutcome outcome : AuditOutcome.values()) {
+      entriesByOutcome.put(outcome, new ArrayDeque<>());
     }
   }
 
@@ -45,19 +45,19 @@ public final class AuditEntries {
     return since;
   }
 
-  /** Adds an entry, evicting the oldest entry of the same kind if the limit is reached. */
+  /** Adds an entry, evicting the oldest entry with the same outcome if the limit is reached. */
   public synchronized void add(AuditEntry entry) {
-    Deque<SequencedEntry> entries = entriesByKind.get(entry.outcome());
-    if (entries.size() == MAX_ENTRIES_PER_KIND) {
+    Deque<SequencedEntry> entries = entriesByOutcome.get(entry.outcome());
+    if (entries.size() == MAX_ENTRIES_PER_OUTCOME) {
       entries.removeFirst();
     }
     entries.addLast(new SequencedEntry(nextSequence++, entry));
   }
 
-  /** Returns up to {@code maxEntries} entries of the given kinds, newest first. */
-  synchronized List<AuditEntry> newest(Set<AuditKind> outcomes, int maxEntries) {
+  /** Returns up to {@code maxEntries} entries with the given outcomes, newest first. */
+  synchronized List<AuditEntry> newest(Set<AuditOutcome> outcomes, int maxEntries) {
     return outcomes.stream()
-        .flatMap(outcome -> entriesByKind.get(outcome).stream())
+        .flatMap(outcome -> entriesByOutcome.get(outcome).stream())
         .sorted(Comparator.comparingLong(SequencedEntry::sequence).reversed())
         .limit(maxEntries)
         .map(SequencedEntry::entry)

@@ -16,7 +16,7 @@ import java.time.Instant;
  */
 public record AuditEntry(
     Instant time,
-    AuditKind outcome,
+    AuditOutcome outcome,
     String caller,
     String credential,
     String remote,
@@ -24,8 +24,8 @@ public record AuditEntry(
     String path,
     String fields,
     int status) {
-  /** The two kinds of entries. */
-  public enum AuditKind {
+  /** The outcome of an audited request. */
+  public enum AuditOutcome {
     /** An operator or administrator made or attempted a change. */
     CHANGED("changed"),
     /** The request failed authentication or authorization. */
@@ -33,7 +33,7 @@ public record AuditEntry(
 
     private final String text;
 
-    AuditKind(String text) {
+    AuditOutcome(String text) {
       this.text = text;
     }
 

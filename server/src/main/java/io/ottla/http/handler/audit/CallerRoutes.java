@@ -3,7 +3,7 @@ package io.ottla.http.handler.audit;
 import static io.ottla.security.authorization.Action.ADMINISTER;
 
 import io.ottla.http.codec.Fields;
-import io.ottla.http.handler.audit.AuditEntry.AuditKind;
+import io.ottla.http.handler.audit.AuditEntry.AuditOutcome;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
@@ -83,18 +83,18 @@ public final class CallerRoutes {
     Fields fields = request.fields(Set.of("max_entries", "outcome"));
     int maxEntries =
         fields
-            .integer("max_entries", 1, AuditEntries.MAX_ENTRIES_PER_KIND)
+            .integer("max_entries", 1, AuditEntries.MAX_ENTRIES_PER_OUTCOME)
             .orElse(DEFAULT_MAX_ENTRIES);
     List<AuditEntry> newest = entries.newest(parseOutcomes(fields), maxEntries);
     return Reply.json(200, new AuditJson(node, entries.since(), newest));
   }
 
-  private static Set<AuditKind> parseOutcomes(Fields fields) throws InvalidJsonException {
+  private static Set<AuditOutcome> parseOutcomes(Fields fields) throws InvalidJsonException {
     Optional<String> filter = fields.text("outcome");
     if (filter.isEmpty()) {
-      return EnumSet.allOf(AuditKind.class);
+      return EnumSet.allOf(AuditOutcome.class);
     }
-    return Arrays.stream(AuditKind.values())
+    return Arrays.stream(AuditOutcome.values())
         .filter(outcome -> outcome.text().equals(filter.get()))
         .findAny()
         .map(Set::of)

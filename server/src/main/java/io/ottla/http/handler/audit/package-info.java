@@ -1,6 +1,6 @@
 /**
- * Who calls, and what callers have done: the routes for both, and the entries of the audit log that
- * are in memory. {@code http.server} adds the entries.
+ * Routes that return the current principal and the audit log, and the in-memory buffer of recent
+ * audit entries. The package {@code http.server} adds the entries.
  */
 @NullMarked
 package io.ottla.http.handler.audit;

@@ -25,32 +25,32 @@ final class NdjsonFormat implements StreamFormat {
   }
 
   @Override
-  public void write(Chunk part, StreamOutput out) {
-    boolean hasCursor = includeCursors && part.ids().start().length > 0;
-    if (part.isEmpty() && started && !hasCursor) {
+  public void write(Chunk chunk, StreamOutput out) {
+    boolean hasCursor = includeCursors && chunk.ids().start().length > 0;
+    if (chunk.isEmpty() && started && !hasCursor) {
       out.write(KEEPALIVE, 0, KEEPALIVE.length);
     }
     started = true;
-    if (!part.skipped().isEmpty()) {
+    if (!chunk.skipped().isEmpty()) {
       JsonBuffer line = new JsonBuffer(256);
-      ReadLines.writeSkipped(line, part.skipped());
+      ReadLines.writeSkipped(line, chunk.skipped());
       out.write(line.array(), 0, line.lengthBytes());
     }
-    if (part.beyondEnd().isPresent()) {
+    if (chunk.beyondEnd().isPresent()) {
       JsonBuffer line = new JsonBuffer(256);
-      ReadJson.writeBeyondEnd(line.raw("{\"beyond_end\":"), part.beyondEnd().get());
+      ReadJson.writeBeyondEnd(line.raw("{\"beyond_end\":"), chunk.beyondEnd().get());
       line.raw("}\n");
       out.write(line.array(), 0, line.lengthBytes());
     }
-    byte[] cursor = part.ids().start();
-    for (int i = 0; i < part.records().size(); i++) {
-      PartitionRecords records = part.records().get(i);
+    byte[] cursor = chunk.ids().start();
+    for (int i = 0; i < chunk.records().size(); i++) {
+      PartitionRecords records = chunk.records().get(i);
       for (RecordRun run : records.runs()) {
         EventLines lines = EventLines.of(run, records.partition(), asText);
         out.write(lines.bytes(), lines.start(run.from()), lines.end(run.to() - 1) + 1);
       }
       if (includeCursors) {
-        cursor = part.ids().after(i, records.nextOffset());
+        cursor = chunk.ids().after(i, records.nextOffset());
       }
     }
     if (includeCursors && cursor.length > 0) {

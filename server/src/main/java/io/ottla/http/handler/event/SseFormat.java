@@ -32,27 +32,27 @@ final class SseFormat implements StreamFormat {
   }
 
   @Override
-  public void write(Chunk part, StreamOutput out) {
+  public void write(Chunk chunk, StreamOutput out) {
     JsonBuffer buffer = newBuffer(512);
-    byte[] startId = part.ids().start();
+    byte[] startId = chunk.ids().start();
     if (startId.length > 0 && !Arrays.equals(startId, lastId)) {
       writeId(buffer, startId);
       buffer.raw('\n');
     }
-    if (!part.skipped().isEmpty()) {
+    if (!chunk.skipped().isEmpty()) {
       buffer.raw("event: skipped\ndata: {");
-      ReadJson.writeSkipped(buffer, part.skipped());
+      ReadJson.writeSkipped(buffer, chunk.skipped());
       buffer.raw("}\n\n");
     }
-    if (part.beyondEnd().isPresent()) {
+    if (chunk.beyondEnd().isPresent()) {
       buffer.raw("event: beyond_end\ndata: ");
-      ReadJson.writeBeyondEnd(buffer, part.beyondEnd().get());
+      ReadJson.writeBeyondEnd(buffer, chunk.beyondEnd().get());
       buffer.raw("\n\n");
     }
-    for (int i = 0; i < part.records().size(); i++) {
-      writeRecords(part.records().get(i), i, part.ids(), buffer, out);
+    for (int i = 0; i < chunk.records().size(); i++) {
+      writeRecords(chunk.records().get(i), i, chunk.ids(), buffer, out);
     }
-    if (part.isEmpty() && buffer.lengthBytes() == 0) {
+    if (chunk.isEmpty() && buffer.lengthBytes() == 0) {
       buffer.raw(":\n\n");
     }
     out.write(buffer.array(), 0, buffer.lengthBytes());

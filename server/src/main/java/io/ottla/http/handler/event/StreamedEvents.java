@@ -27,19 +27,19 @@ final class StreamedEvents implements StreamBody {
   @Override
   public void writeTo(StreamOutput out) throws IOException, InterruptedException {
     events.attachReader(out);
-    // Send the first part immediately, even if it only contains the start position.
+    // Send the first chunk immediately, even if it only contains the start position.
     Duration maxWait = Duration.ZERO;
     while (!ended && !isComplete()) {
-      bufferNextPart(out, maxWait);
-      // The part is no longer referenced, so a blocked flush retains only the buffered bytes.
+      bufferNextChunk(out, maxWait);
+      // The chunk is no longer referenced, so a blocked flush retains only the buffered bytes.
       out.flush();
       maxWait = KEEPALIVE_INTERVAL;
     }
   }
 
-  private void bufferNextPart(StreamOutput out, Duration maxWait) throws InterruptedException {
+  private void bufferNextChunk(StreamOutput out, Duration maxWait) throws InterruptedException {
     switch (events.next(maxWait)) {
-      case ServiceResult.Ok<Chunk>(Chunk part) -> format.write(part, out);
+      case ServiceResult.Ok<Chunk>(Chunk chunk) -> format.write(chunk, out);
       case ServiceResult.Rejected<Chunk>(ServiceError error) -> {
         // If the coordinator has moved, end without an error. The client reconnects and is
         // forwarded to the new coordinator.

@@ -109,17 +109,17 @@ public final class GetMetrics implements RequestHandler {
                 scrape.add(Metric.TRANSACTIONS, count.sum(), labels.toArray(String[]::new)));
     scrape.set(Metric.TRANSACTION_TIME, services.transactionCounts().httpLatencyNanos());
     counts.kafka().ifPresent(stats -> addKafka(scrape, stats));
-    services.observeDeployment().nodes().ifPresent(nodes -> addNodes(scrape, nodes));
+    services.statsCollector().nodes().ifPresent(nodes -> addNodes(scrape, nodes));
     scrape.set(
         Metric.PRODUCE_TIME, services.produceEvents(Permissions.ALL).metrics().latencyNanos());
     scrape.set(Metric.COMMIT_TIME, services.commitOffsets(Permissions.ALL).latencyNanos());
     scrape.set(Metric.POLL_TIME, services.pollEvents(Permissions.ALL).latencyNanos());
-    scrape.set(Metric.FSYNC_TIME, services.observeDeployment().journalFsyncTimes(), "journal");
+    scrape.set(Metric.FSYNC_TIME, services.statsCollector().journalFsyncTimes(), "journal");
     services
-        .observeDeployment()
+        .statsCollector()
         .fileFsyncTimes()
         .ifPresent(times -> scrape.set(Metric.FSYNC_TIME, times, "other"));
-    List<ClusterStats> clusters = services.observeDeployment().clusters();
+    List<ClusterStats> clusters = services.statsCollector().clusters();
     DeploymentMetrics deployment = new DeploymentMetrics(clusters, scrape);
     deployment.collect();
     deployment.addTraffic(
@@ -174,7 +174,7 @@ public final class GetMetrics implements RequestHandler {
     scrape.add(Metric.STREAMS, counts.streams());
   }
 
-  /** Adds a queue's metrics if this node administers its cluster and the counts are available. */
+  /** Adds a queue's metrics if this node is the controller and the counts are available. */
   private static void addQueue(Scrape scrape, ServedQueue queue) {
     if (queue.cluster().isController()
         && queue.counts() instanceof ServiceResult.Ok<QueueCounts>(QueueCounts totals)) {

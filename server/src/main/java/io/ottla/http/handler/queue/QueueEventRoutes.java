@@ -96,31 +96,31 @@ public final class QueueEventRoutes {
         .forEach(identity::append);
     ServedQueue queue =
         orProblem(QueueRoutes.findQueue(services, request, fields, CONSUME).requireNotWebhook());
-    Map<Long, QueueKey> keysById = new HashMap<>();
+    Map<Long, QueueKey> keysByHash = new HashMap<>();
     queue
         .partitions()
         .forEach(
-            partition -> keysById.put(Lease.partitionHashOf(partition.key()), partition.key()));
+            partition -> keysByHash.put(Lease.partitionHashOf(partition.key()), partition.key()));
     Map<QueueKey, List<Ack>> acks = new HashMap<>();
     for (ParsedAck item : parsed) {
-      QueueKey key = keysById.get(item.lease.partitionHash());
+      QueueKey key = keysByHash.get(item.lease.partitionHash());
       if (key != null) {
         acks.computeIfAbsent(key, _ -> new ArrayList<>()).add(item.ack);
       }
     }
-    long lease = identity.isEmpty() ? Lease.randomId() : Lease.idForRequest(identity.toString());
+    long leaseId = identity.isEmpty() ? Lease.randomId() : Lease.idForRequest(identity.toString());
     LeaseScope scope = identity.isEmpty() ? LeaseScope.ATTEMPT : LeaseScope.REQUEST;
     TakeResult result =
         services
             .takeEvents()
-            .take(queue, new TakeRequest(lease, scope, acks, limits, request.client()));
+            .take(queue, new TakeRequest(leaseId, scope, acks, limits, request.client()));
     if (result.error().isPresent()) {
       throw new ProblemException(Problem.of(result.error().get()));
     }
 
     Set<String> lost = new LinkedHashSet<>();
     for (ParsedAck item : parsed) {
-      QueueKey key = keysById.get(item.lease.partitionHash());
+      QueueKey key = keysByHash.get(item.lease.partitionHash());
       if (key == null || result.ackResults().get(key).staleAcks().contains(item.ack)) {
         lost.add('"' + item.text + '"');
       }
@@ -135,11 +135,11 @@ public final class QueueEventRoutes {
                 : events.getFirst().partition().rules().leaseMs());
     if (isTake) {
       out.raw(",\"lease\":")
-          .raw(events.isEmpty() ? "null" : '"' + Lease.encode(lease, events) + '"');
+          .raw(events.isEmpty() ? "null" : '"' + Lease.encode(leaseId, events) + '"');
       writeEvents(
           out,
           events,
-          event -> out.raw(",\"lease\":\"").raw(Lease.encode(lease, List.of(event))).raw('"'));
+          event -> out.raw(",\"lease\":\"").raw(Lease.encode(leaseId, List.of(event))).raw('"'));
     }
     return Reply.json(200, out.raw('}'));
   }

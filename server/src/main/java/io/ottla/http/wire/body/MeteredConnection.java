@@ -122,7 +122,7 @@ public final class MeteredConnection implements ConnectionContext, AutoCloseable
 
   /** Returns whether the connection is forwarded by another node. */
   public static boolean isForwarded(ConnectionContext connection) {
-    return connection instanceof MeteredConnection input && input.isForwarded;
+    return connection instanceof MeteredConnection metered && metered.isForwarded;
   }
 
   /** Stops counting once the request headers have been read. */

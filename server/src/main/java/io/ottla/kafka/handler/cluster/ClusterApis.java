@@ -30,12 +30,17 @@ public final class ClusterApis {
     return List.of(
         Api.ofRead(ApiKeys.METADATA, 0, 13, new Metadata(autoCreation)),
         Api.ofRead(ApiKeys.DESCRIBE_TOPIC_PARTITIONS, 0, 0, new DescribeTopicPartitions()),
-        Api.of(ApiKeys.DESCRIBE_CLUSTER, 0, 2, Api.SMALL, new DescribeCluster()),
-        Api.of(ApiKeys.FIND_COORDINATOR, 0, 6, Api.SMALL, new FindCoordinator()),
-        Api.of(ApiKeys.LIST_PARTITION_REASSIGNMENTS, 0, 0, Api.SMALL, _ -> noReassignments()),
-        Api.of(ApiKeys.DESCRIBE_ACLS, 1, 3, Api.SMALL, Acls::describe),
-        Api.of(ApiKeys.CREATE_ACLS, 1, 3, Api.SMALL, Acls::create),
-        Api.of(ApiKeys.DELETE_ACLS, 1, 3, Api.SMALL, Acls::delete));
+        Api.of(ApiKeys.DESCRIBE_CLUSTER, 0, 2, Api.SMALL_REQUEST_BYTES, new DescribeCluster()),
+        Api.of(ApiKeys.FIND_COORDINATOR, 0, 6, Api.SMALL_REQUEST_BYTES, new FindCoordinator()),
+        Api.of(
+            ApiKeys.LIST_PARTITION_REASSIGNMENTS,
+            0,
+            0,
+            Api.SMALL_REQUEST_BYTES,
+            _ -> noReassignments()),
+        Api.of(ApiKeys.DESCRIBE_ACLS, 1, 3, Api.SMALL_REQUEST_BYTES, Acls::describe),
+        Api.of(ApiKeys.CREATE_ACLS, 1, 3, Api.SMALL_REQUEST_BYTES, Acls::create),
+        Api.of(ApiKeys.DELETE_ACLS, 1, 3, Api.SMALL_REQUEST_BYTES, Acls::delete));
   }
 
   /** Reports no ongoing reassignments, because a partition's replica set never changes. */

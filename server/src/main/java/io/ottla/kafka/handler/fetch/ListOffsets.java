@@ -72,8 +72,8 @@ final class ListOffsets implements Handler<ListOffsetsRequestData> {
         yield call.version() < LEADER_EPOCH_VERSION ? response : response.setLeaderEpoch(epoch);
       }
       case OffsetResult.NotFound() -> response;
-      case OffsetResult.Unavailable absent ->
-          response.setErrorCode(PartitionErrors.of(absent.cause()).code());
+      case OffsetResult.Unavailable unavailable ->
+          response.setErrorCode(PartitionErrors.of(unavailable.cause()).code());
       case OffsetResult.Corrupt _ -> response.setErrorCode(Errors.CORRUPT_MESSAGE.code());
     };
   }

@@ -54,8 +54,8 @@ final class OffsetForLeaderEpoch implements Handler<OffsetForLeaderEpochRequestD
       case OffsetResult.Found(long offset, _, int epoch) ->
           response.setEndOffset(offset).setLeaderEpoch(epoch);
       case OffsetResult.NotFound() -> response;
-      case OffsetResult.Unavailable absent ->
-          response.setErrorCode(PartitionErrors.of(absent.cause()).code());
+      case OffsetResult.Unavailable unavailable ->
+          response.setErrorCode(PartitionErrors.of(unavailable.cause()).code());
       case OffsetResult.Corrupt _ -> response.setErrorCode(Errors.CORRUPT_MESSAGE.code());
     };
   }

@@ -11,18 +11,23 @@ public final class GroupApis {
   /** Returns the API definitions. */
   public static List<Api<?>> all() {
     return List.of(
-        Api.of(ApiKeys.JOIN_GROUP, 0, 9, Api.MEDIUM, new JoinGroup()),
-        Api.of(ApiKeys.SYNC_GROUP, 0, 5, Api.MEDIUM, new SyncGroup()),
-        Api.of(ApiKeys.HEARTBEAT, 0, 4, Api.SMALL, new Heartbeat()),
-        Api.of(ApiKeys.LEAVE_GROUP, 0, 5, Api.SMALL, new LeaveGroup()),
-        Api.of(ApiKeys.OFFSET_COMMIT, 2, 10, Api.MEDIUM, new OffsetCommit()),
-        Api.of(ApiKeys.TXN_OFFSET_COMMIT, 0, 5, Api.SMALL, new TxnOffsetCommit()),
+        Api.of(ApiKeys.JOIN_GROUP, 0, 9, Api.MEDIUM_REQUEST_BYTES, new JoinGroup()),
+        Api.of(ApiKeys.SYNC_GROUP, 0, 5, Api.MEDIUM_REQUEST_BYTES, new SyncGroup()),
+        Api.of(ApiKeys.HEARTBEAT, 0, 4, Api.SMALL_REQUEST_BYTES, new Heartbeat()),
+        Api.of(ApiKeys.LEAVE_GROUP, 0, 5, Api.SMALL_REQUEST_BYTES, new LeaveGroup()),
+        Api.of(ApiKeys.OFFSET_COMMIT, 2, 10, Api.MEDIUM_REQUEST_BYTES, new OffsetCommit()),
+        Api.of(ApiKeys.TXN_OFFSET_COMMIT, 0, 5, Api.SMALL_REQUEST_BYTES, new TxnOffsetCommit()),
         Api.ofRead(ApiKeys.OFFSET_FETCH, 1, 10, new OffsetFetch()),
         Api.ofRead(ApiKeys.DESCRIBE_GROUPS, 0, 6, new DescribeGroups()),
         Api.ofRead(ApiKeys.LIST_GROUPS, 0, 5, new ListGroups()),
-        Api.of(ApiKeys.DELETE_GROUPS, 0, 3, Api.SMALL, new DeleteGroups()),
-        Api.of(ApiKeys.OFFSET_DELETE, 0, 0, Api.SMALL, new OffsetDelete()),
-        Api.of(ApiKeys.CONSUMER_GROUP_HEARTBEAT, 0, 1, Api.SMALL, new ConsumerGroupHeartbeat()),
+        Api.of(ApiKeys.DELETE_GROUPS, 0, 3, Api.SMALL_REQUEST_BYTES, new DeleteGroups()),
+        Api.of(ApiKeys.OFFSET_DELETE, 0, 0, Api.SMALL_REQUEST_BYTES, new OffsetDelete()),
+        Api.of(
+            ApiKeys.CONSUMER_GROUP_HEARTBEAT,
+            0,
+            1,
+            Api.SMALL_REQUEST_BYTES,
+            new ConsumerGroupHeartbeat()),
         Api.ofRead(ApiKeys.CONSUMER_GROUP_DESCRIBE, 0, 1, new ConsumerGroupDescribe()));
   }
 }

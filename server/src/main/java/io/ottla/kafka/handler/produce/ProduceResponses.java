@@ -165,8 +165,8 @@ final class ProduceResponses {
   }
 
   /**
-   * Records whether the client will retry the batch. A batch rejected for a sequence gap does not
-   * account for further gaps.
+   * Records whether the client will retry the batch, in which case sequence gaps in its later
+   * batches are expected. A batch that was itself rejected for a gap is not recorded.
    */
   private void trackRetry(QueuedPartition partition, CommandResult result) {
     Errors error = Errors.forCode(partition.response().errorCode());

@@ -116,10 +116,10 @@ final class ProduceValidator {
       case BatchValidationResult.Valid _ ->
           throw new IllegalStateException("a missing batch passed validation");
       case BatchValidationResult.Invalid(
-              Reason fault,
+              Reason reason,
               List<Integer> recordIndexes,
               String detail) ->
-          new ProduceValidation.Rejected(errorOf(fault), detail, recordIndexes, Optional.empty());
+          new ProduceValidation.Rejected(errorOf(reason), detail, recordIndexes, Optional.empty());
     };
   }
 
@@ -162,8 +162,8 @@ final class ProduceValidator {
             Optional.of(dataGroup).filter(_ -> error == Errors.NOT_ENOUGH_REPLICAS));
   }
 
-  private static Errors errorOf(Reason fault) {
-    return switch (fault) {
+  private static Errors errorOf(Reason reason) {
+    return switch (reason) {
       case MALFORMED, KEY_MISSING -> Errors.INVALID_RECORD;
       case CHECKSUM_MISMATCH -> Errors.CORRUPT_MESSAGE;
       case TOO_LARGE -> Errors.MESSAGE_TOO_LARGE;

@@ -188,7 +188,7 @@ final class ShareFetch {
       if (to == types.size() || !types.get(to).equals(types.get(from))) {
         long end = to == types.size() ? last + 1 : first + to;
         partitionAcks.add(
-            new Ack(ACK_TYPES.get(types.get(from)), session.lease, first + from, end));
+            new Ack(ACK_TYPES.get(types.get(from)), session.leaseId, first + from, end));
         from = to;
       }
     }
@@ -228,7 +228,8 @@ final class ShareFetch {
             .takeEvents()
             .take(
                 localQueue,
-                new TakeRequest(session.lease, LeaseScope.SESSION, acksByKey, readLimits, client));
+                new TakeRequest(
+                    session.leaseId, LeaseScope.SESSION, acksByKey, readLimits, client));
     result
         .ackResults()
         .forEach(

@@ -53,13 +53,20 @@ public final class ShareGroups {
     MemoryPool responseMemory = new MemoryPool(RESPONSE_MEMORY_BYTES);
     Handler<ShareFetchRequestData> fetch = call -> ShareFetch.fetch(call, responseMemory);
     return List.of(
-        Api.of(ApiKeys.SHARE_GROUP_HEARTBEAT, 1, 1, Api.SMALL, ShareGroups::heartbeat),
+        Api.of(
+            ApiKeys.SHARE_GROUP_HEARTBEAT, 1, 1, Api.SMALL_REQUEST_BYTES, ShareGroups::heartbeat),
         Api.ofRead(ApiKeys.SHARE_GROUP_DESCRIBE, 1, 1, ShareGroups::describe),
-        Api.of(ApiKeys.SHARE_FETCH, 1, 2, Api.SMALL, fetch),
-        Api.of(ApiKeys.SHARE_ACKNOWLEDGE, 1, 2, Api.SMALL, ShareFetch::acknowledge),
+        Api.of(ApiKeys.SHARE_FETCH, 1, 2, Api.SMALL_REQUEST_BYTES, fetch),
+        Api.of(ApiKeys.SHARE_ACKNOWLEDGE, 1, 2, Api.SMALL_REQUEST_BYTES, ShareFetch::acknowledge),
         Api.ofRead(ApiKeys.DESCRIBE_SHARE_GROUP_OFFSETS, 0, 1, ShareOffsets::describe),
-        Api.of(ApiKeys.ALTER_SHARE_GROUP_OFFSETS, 0, 0, Api.SMALL, ShareOffsets::alter),
-        Api.of(ApiKeys.DELETE_SHARE_GROUP_OFFSETS, 0, 0, Api.SMALL, ShareOffsets::delete));
+        Api.of(
+            ApiKeys.ALTER_SHARE_GROUP_OFFSETS, 0, 0, Api.SMALL_REQUEST_BYTES, ShareOffsets::alter),
+        Api.of(
+            ApiKeys.DELETE_SHARE_GROUP_OFFSETS,
+            0,
+            0,
+            Api.SMALL_REQUEST_BYTES,
+            ShareOffsets::delete));
   }
 
   static ServiceResult<ServedQueue> findQueue(Call<?> call, String group, Action action) {

@@ -97,7 +97,7 @@ final class ShareOffsets {
         call.body().topics().stream().map(topic -> topic.topicName()).toList();
     var lookup =
         queuesIfCoordinator(call, group, Action.OPERATE)
-            .then(queues -> addTopicsIfEmpty(call, queues, group, topicNames))
+            .then(queues -> addTopicsIfNoMembers(call, queues, group, topicNames))
             .then(ServedQueue::awaitReady);
     Optional<ServedQueue> queue =
         valueOrSetError(lookup, response::setErrorCode, response::setErrorMessage);
@@ -106,7 +106,9 @@ final class ShareOffsets {
       for (var requested : topic.partitions()) {
         Errors error =
             queue
-                .flatMap(queues -> queues.partition(topic.topicName(), requested.partitionIndex()))
+                .flatMap(
+                    servedQueue ->
+                        servedQueue.partition(topic.topicName(), requested.partitionIndex()))
                 .map(
                     partition ->
                         partition.reset(requested.startOffset())
@@ -121,7 +123,7 @@ final class ShareOffsets {
     return new Response.Ready(new AlterShareGroupOffsetsResponse(response));
   }
 
-  private static ServiceResult<ServedQueue> addTopicsIfEmpty(
+  private static ServiceResult<ServedQueue> addTopicsIfNoMembers(
       Call<?> call, Queues queues, String group, List<String> topics) {
     ServingCluster cluster = call.broker().cluster();
     return queues
@@ -145,7 +147,7 @@ final class ShareOffsets {
                 current.sources().stream().filter(s -> !topicNames.contains(s.topic())).toList());
     var result =
         queuesIfCoordinator(call, group, Action.OPERATE)
-            .then(queues -> alterIfEmpty(call, queues, group, removeTopics));
+            .then(queues -> alterIfNoMembers(call, queues, group, removeTopics));
     if (valueOrSetError(result, response::setErrorCode, response::setErrorMessage).isPresent()) {
       for (String name : topicNames) {
         response.responses().add(new DeleteShareGroupOffsetsResponseTopic().setTopicName(name));
@@ -154,7 +156,7 @@ final class ShareOffsets {
     return new Response.Ready(new DeleteShareGroupOffsetsResponse(response));
   }
 
-  private static ServiceResult<ServedQueue> alterIfEmpty(
+  private static ServiceResult<ServedQueue> alterIfNoMembers(
       Call<?> call, Queues queues, String group, UnaryOperator<Queue> change) {
     return queues
         .find(call.broker().cluster(), group)

@@ -22,7 +22,7 @@ final class ShareSession implements Client.ConnectionSession {
   static final int INITIAL_EPOCH = 0;
   static final int FINAL_EPOCH = -1;
 
-  final long lease = Lease.randomId();
+  final long leaseId = Lease.randomId();
   final Set<PartitionId> partitions = new HashSet<>();
   private final ServedQueue queue;
   private int epoch = INITIAL_EPOCH;
@@ -48,10 +48,10 @@ final class ShareSession implements Client.ConnectionSession {
   @Override
   public void end() {
     Ack releaseAll =
-        new Ack(AckType.RELEASE, lease, 0, Long.MAX_VALUE, 0, "the worker's share session ended");
+        new Ack(AckType.RELEASE, leaseId, 0, Long.MAX_VALUE, 0, "the worker's share session ended");
     for (QueuePartition partition :
         queue.refresh().map(ServedQueue::partitions).orElse(List.of())) {
-      if (partition.hasLeasedEvents(lease)) {
+      if (partition.hasLeasedEvents(leaseId)) {
         var _ = partition.ack(List.of(releaseAll)); // on failure, lease expiry releases them
       }
     }

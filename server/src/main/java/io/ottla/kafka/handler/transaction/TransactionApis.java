@@ -47,9 +47,15 @@ public final class TransactionApis {
   /** Returns the API definitions. */
   public static List<Api<?>> all() {
     return List.of(
-        Api.of(ApiKeys.ADD_PARTITIONS_TO_TXN, 0, 3, Api.SMALL, TransactionApis::addPartitions),
-        Api.of(ApiKeys.ADD_OFFSETS_TO_TXN, 0, 4, Api.SMALL, TransactionApis::addOffsets),
-        Api.of(ApiKeys.END_TXN, 0, 5, Api.SMALL, TransactionApis::endTxn),
+        Api.of(
+            ApiKeys.ADD_PARTITIONS_TO_TXN,
+            0,
+            3,
+            Api.SMALL_REQUEST_BYTES,
+            TransactionApis::addPartitions),
+        Api.of(
+            ApiKeys.ADD_OFFSETS_TO_TXN, 0, 4, Api.SMALL_REQUEST_BYTES, TransactionApis::addOffsets),
+        Api.of(ApiKeys.END_TXN, 0, 5, Api.SMALL_REQUEST_BYTES, TransactionApis::endTxn),
         Api.ofRead(ApiKeys.LIST_TRANSACTIONS, 0, 1, TransactionLists::list),
         Api.ofRead(ApiKeys.DESCRIBE_TRANSACTIONS, 0, 0, TransactionLists::describe));
   }

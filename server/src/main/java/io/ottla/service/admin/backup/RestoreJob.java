@@ -227,7 +227,8 @@ final class RestoreJob implements BackupVisitor, AutoCloseable {
           ServiceError.of(ErrorCode.DAMAGED_BACKUP, "the backup is corrupt: " + e.getMessage()));
     }
     BackedUpRange range = target().header().topics().get(topicIndex).partitions().get(partition);
-    createPartitionIfAbsent(topic, partition, range.startOffset()); // it may have only ids left
+    // may have ids but no events
+    createPartitionIfAbsent(topic, partition, range.startOffset());
     for (IdWindow.Snapshot chunk : ids.chunksBelow(range.endOffset())) {
       var command = new RestoreIds(topic.id(), partition, target().cluster().maxDedupIds(), chunk);
       target().writer().apply(topic.groupOfPartition().get(partition), List.of(command));

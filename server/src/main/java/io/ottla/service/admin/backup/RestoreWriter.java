@@ -45,9 +45,9 @@ final class RestoreWriter {
     try (Waiter waiter = cluster.waiters().register(List.of(partition))) {
       while (true) {
         requireInProgress(partition.topicId());
-        Optional<String> diskShortage = dataGroup.diskFullReason();
-        if (diskShortage.isPresent()) {
-          throw new RestoreRejectedException(ServiceError.diskFull(diskShortage.get()));
+        Optional<String> diskFullReason = dataGroup.diskFullReason();
+        if (diskFullReason.isPresent()) {
+          throw new RestoreRejectedException(ServiceError.diskFull(diskFullReason.get()));
         }
         String reason =
             switch (dataGroup.accumulator().submitAndAwait(commands)) {

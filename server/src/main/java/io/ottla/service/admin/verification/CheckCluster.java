@@ -128,7 +128,7 @@ public final class CheckCluster {
       Cluster cluster, Topic topic, int partition) {
     ClusterDataGroup group = cluster.dataGroup(topic, partition);
     Map<Integer, Optional<SegmentSource>> replicas = new LinkedHashMap<>();
-    for (Broker broker : group.replicaCount()) {
+    for (Broker broker : group.replicas()) {
       replicas.put(broker.id(), cluster.locator().replicaOf(broker, group.number()));
     }
     return replicas;

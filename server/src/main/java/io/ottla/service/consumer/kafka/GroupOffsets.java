@@ -134,16 +134,18 @@ public final class GroupOffsets {
       ProducerKey producer,
       long transactionNumber) {
     return validateAndCommit(
-        cluster, request, commit -> holdIfMember(cluster, commit, producer, transactionNumber));
+        cluster,
+        request,
+        commit -> stageOffsetsIfMember(cluster, commit, producer, transactionNumber));
   }
 
-  private ServiceResult<KafkaGroupReply<Acknowledged>> holdIfMember(
+  private ServiceResult<KafkaGroupReply<Acknowledged>> stageOffsetsIfMember(
       ServingCluster cluster,
       ClassicRequest.Commit commit,
       ProducerKey producer,
       long transactionNumber) {
     CoordinatorRuntime runtime = coordinators.runtimeFor(cluster, commit.group());
-    DataGroup group = GroupCoordinators.dataGroupOf(cluster, commit.group());
+    DataGroup dataGroup = GroupCoordinators.dataGroupOf(cluster, commit.group());
     ServiceResult<KafkaGroupReply<Acknowledged>> membership = validateMember(runtime, commit);
     boolean isAllowed = membership instanceof ServiceResult.Ok<?>(KafkaGroupReply.Ready<?> _);
     if (!isAllowed || commit.offsets().isEmpty()) {
@@ -157,7 +159,7 @@ public final class GroupOffsets {
     }
     var pendingOffsets =
         new PendingOffsets(commit.group(), new TreeSet<>(commit.offsets().keySet()), entry);
-    if (!group
+    if (!dataGroup
         .submit(new StageOffsets(producer, transactionNumber, pendingOffsets))
         .equals(CommandResult.DONE)) {
       return ServiceResult.rejected(
@@ -209,7 +211,7 @@ public final class GroupOffsets {
                     .collect(Collectors.toSet()));
   }
 
-  /** Returns empty if the topic no longer exists. */
+  /** Resolves a partition's topic id to its name. Returns empty if the topic no longer exists. */
   private static Optional<NamedTopicPartition> withTopicName(
       ServingCluster cluster, TopicPartition partition) {
     return cluster
@@ -371,16 +373,17 @@ public final class GroupOffsets {
   }
 
   /**
-   * Adds the partitions that are still in use to {@code errors}, and lists all in request order.
+   * Adds an error for each partition that is still in use, and returns the error of each requested
+   * partition, in request order.
    */
   private static KafkaGroupReply<List<Optional<ErrorCode>>> deletionErrors(
       KafkaGroupReply<List<TopicPartition>> reply,
       List<NamedTopicPartition> requested,
-      Map<TopicPartition, NamedTopicPartition> names,
+      Map<TopicPartition, NamedTopicPartition> requestedById,
       Map<NamedTopicPartition, ErrorCode> errors) {
     return switch (reply) {
       case KafkaGroupReply.Ready<List<TopicPartition>>(List<TopicPartition> inUse) -> {
-        inUse.forEach(id -> errors.put(names.get(id), ErrorCode.GROUP_ACTIVE));
+        inUse.forEach(id -> errors.put(requestedById.get(id), ErrorCode.GROUP_ACTIVE));
         yield new KafkaGroupReply.Ready<>(
             requested.stream()
                 .map(partition -> Optional.ofNullable(errors.get(partition)))

@@ -34,7 +34,7 @@ import java.util.function.Function;
 
 /** Commits a consumer's offsets, or resets those of a group. Thread-safe. */
 public final class CommitOffsets {
-  private final ConsumerLookup consumers;
+  private final ConsumerLookup consumerLookup;
   private final GroupCoordinators coordinators;
   private final ResetOffsets resetOffsets;
   private final Histogram latencyNanos;
@@ -46,7 +46,7 @@ public final class CommitOffsets {
   private CommitOffsets(
       TopicDirectory directory, GroupCoordinators coordinators, Histogram latencyNanos) {
     this.latencyNanos = latencyNanos;
-    this.consumers = new ConsumerLookup(directory);
+    this.consumerLookup = new ConsumerLookup(directory);
     this.coordinators = coordinators;
     this.resetOffsets = new ResetOffsets(directory, coordinators);
   }
@@ -110,7 +110,7 @@ public final class CommitOffsets {
    * transaction.
    */
   public ServiceResult<PlannedCommit> plan(CommitRequest.ByConsumer request) {
-    return consumers
+    return consumerLookup
         .find(request.consumerId())
         .then(
             consumerRef ->

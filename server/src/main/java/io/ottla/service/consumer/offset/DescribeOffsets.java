@@ -37,12 +37,12 @@ import java.util.function.Function;
 /** Describes the positions, committed offsets and lag of consumers and groups. Thread-safe. */
 public final class DescribeOffsets {
   private final TopicDirectory directory;
-  private final ConsumerLookup consumers;
+  private final ConsumerLookup consumerLookup;
   private final GroupCoordinators coordinators;
 
   public DescribeOffsets(TopicDirectory directory, GroupCoordinators coordinators) {
     this.directory = directory;
-    this.consumers = new ConsumerLookup(directory);
+    this.consumerLookup = new ConsumerLookup(directory);
     this.coordinators = coordinators;
   }
 
@@ -53,7 +53,7 @@ public final class DescribeOffsets {
   public ServiceResult<OffsetsResult> describe(OffsetsRequest request) {
     return switch (request) {
       case OffsetsRequest.OfConsumer(long consumerId) ->
-          consumers.find(consumerId).then(this::describe);
+          consumerLookup.find(consumerId).then(this::describe);
       case OffsetsRequest.OfGroup(Optional<String> cluster, String group, Optional<String> topic) ->
           topic.isPresent()
               ? directory

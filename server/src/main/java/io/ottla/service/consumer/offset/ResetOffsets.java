@@ -34,12 +34,12 @@ final class ResetOffsets {
 
   private final TopicDirectory directory;
   private final GroupCoordinators coordinators;
-  private final ConsumerLookup consumers;
+  private final ConsumerLookup consumerLookup;
 
   ResetOffsets(TopicDirectory directory, GroupCoordinators coordinators) {
     this.directory = directory;
     this.coordinators = coordinators;
-    this.consumers = new ConsumerLookup(directory);
+    this.consumerLookup = new ConsumerLookup(directory);
   }
 
   ServiceResult<CommitResult> reset(CommitRequest.Reset request) {
@@ -76,7 +76,7 @@ final class ResetOffsets {
     String consumerId = group.substring(Group.IMPLICIT_PREFIX.length());
     return !consumerId.isEmpty()
         && consumerId.length() <= MAX_CONSUMER_ID_DIGITS
-        && consumers.find(Long.parseLong(consumerId))
+        && consumerLookup.find(Long.parseLong(consumerId))
             instanceof ServiceResult.Ok<ConsumerRef>(ConsumerRef consumerRef)
         && consumerRef.consumer().group().equals(group);
   }

@@ -34,24 +34,24 @@ import java.util.TreeMap;
 
 /** Seeks a consumer to new positions, without changing its committed offsets. Thread-safe. */
 public final class SeekConsumer {
-  private final ConsumerLookup consumers;
+  private final ConsumerLookup consumerLookup;
   private final GroupCoordinators coordinators;
 
   public SeekConsumer(TopicDirectory directory, GroupCoordinators coordinators) {
-    this.consumers = new ConsumerLookup(directory);
+    this.consumerLookup = new ConsumerLookup(directory);
     this.coordinators = coordinators;
   }
 
   /** Sets the consumer's positions, and ends any poll that it has in progress. */
   public ServiceResult<SeekResult> seek(SeekRequest request) {
-    return consumers
+    return consumerLookup
         .find(request.consumerId())
         .then(consumerRef -> resolveAndSeek(consumerRef, request));
   }
 
-  private ServiceResult<SeekResult> resolveAndSeek(ConsumerRef found, SeekRequest request) {
-    return LeaderRetry.call(found.cluster(), () -> resolveTargets(found, request))
-        .then(targets -> seek(found, runtimeFor(found), targets));
+  private ServiceResult<SeekResult> resolveAndSeek(ConsumerRef consumerRef, SeekRequest request) {
+    return LeaderRetry.call(consumerRef.cluster(), () -> resolveTargets(consumerRef, request))
+        .then(targets -> seek(consumerRef, runtimeFor(consumerRef), targets));
   }
 
   private CoordinatorRuntime runtimeFor(ConsumerRef consumerRef) {

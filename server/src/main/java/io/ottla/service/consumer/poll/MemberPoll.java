@@ -351,11 +351,11 @@ public final class MemberPoll implements AutoCloseable {
               .map(p -> new PartitionId(p.topicId(), p.partition()))
               .toList();
       waiter = consumerRef.cluster().waiters().register(partitions);
-      runtime.polls().add(memberName(), waiter);
+      runtime.polls().add(memberKey(), waiter);
     }
   }
 
-  private MemberKey memberName() {
+  private MemberKey memberKey() {
     return new MemberKey(grantedPlan.value().group(), grantedPlan.value().memberId());
   }
 
@@ -438,7 +438,7 @@ public final class MemberPoll implements AutoCloseable {
   public void close() {
     Waiter currentWaiter = waiter;
     if (currentWaiter != null) {
-      runtime.polls().remove(memberName(), currentWaiter);
+      runtime.polls().remove(memberKey(), currentWaiter);
       currentWaiter.close();
     }
   }

@@ -29,7 +29,7 @@ public final class PollEvents {
   /** The session timeout of a consumer whose request does not specify one. */
   public static final Duration DEFAULT_SESSION_TIMEOUT = Duration.ofSeconds(45);
 
-  private final PollResolver consumers;
+  private final PollResolver pollResolver;
   private final GroupCoordinators coordinators;
   private final BatchReader batchReader;
   private final Histogram latencyNanos;
@@ -45,7 +45,7 @@ public final class PollEvents {
       BatchReader batchReader,
       Histogram latencyNanos) {
     this.latencyNanos = latencyNanos;
-    this.consumers = new PollResolver(directory, coordinators);
+    this.pollResolver = new PollResolver(directory, coordinators);
     this.coordinators = coordinators;
     this.batchReader = batchReader;
   }
@@ -76,7 +76,7 @@ public final class PollEvents {
    * from that moment.
    */
   public ServiceResult<PollResult> poll(PollRequest request, WaitingClient client) {
-    return consumers.withConsumer(request, resolved -> poll(resolved, request, client));
+    return pollResolver.withConsumer(request, resolved -> poll(resolved, request, client));
   }
 
   /**

@@ -19,12 +19,12 @@ import java.util.function.Function;
 public final class PollResolver {
   private final TopicDirectory directory;
   private final GroupCoordinators coordinators;
-  private final ConsumerLookup consumers;
+  private final ConsumerLookup consumerLookup;
 
   public PollResolver(TopicDirectory directory, GroupCoordinators coordinators) {
     this.directory = directory;
     this.coordinators = coordinators;
-    this.consumers = new ConsumerLookup(directory);
+    this.consumerLookup = new ConsumerLookup(directory);
   }
 
   /**
@@ -52,7 +52,7 @@ public final class PollResolver {
       }
     }
     return consumerId.isPresent()
-        ? consumers
+        ? consumerLookup
             .find(consumerId.get())
             .then(consumerRef -> validate(consumerRef, request))
             .then(consumerRef -> action.apply(resolve(consumerRef, request, cursor)))

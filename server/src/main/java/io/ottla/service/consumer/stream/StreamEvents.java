@@ -17,7 +17,7 @@ import io.ottla.service.fetch.reader.BatchReader;
  */
 public final class StreamEvents {
   private final TopicDirectory directory;
-  private final PollResolver consumers;
+  private final PollResolver pollResolver;
   private final GroupCoordinators coordinators;
   private final BatchReader batchReader;
   private final StreamLinger linger;
@@ -33,7 +33,7 @@ public final class StreamEvents {
       BatchReader batchReader,
       StreamLinger linger) {
     this.directory = directory;
-    this.consumers = new PollResolver(directory, coordinators);
+    this.pollResolver = new PollResolver(directory, coordinators);
     this.coordinators = coordinators;
     this.batchReader = batchReader;
     this.linger = linger;
@@ -49,7 +49,7 @@ public final class StreamEvents {
 
   /** Opens a consumer stream. The request's limits apply to each chunk. */
   public ServiceResult<EventStream> open(PollRequest request) {
-    return consumers.withConsumer(
+    return pollResolver.withConsumer(
         request,
         resolved -> {
           CoordinatorRuntime runtime =

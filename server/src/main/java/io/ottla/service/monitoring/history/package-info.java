@@ -1,6 +1,6 @@
 /**
- * The traffic of topics and the lags of consumer groups in the last hour, in memory. The package
- * {@code service.monitoring} measures them and answers requests from them.
+ * The in-memory history of topic traffic and consumer group lag over the last hour. The {@code
+ * service.monitoring} package records the samples and serves queries from them.
  */
 @NullMarked
 package io.ottla.service.monitoring.history;

@@ -147,7 +147,7 @@ public final class ClassicCoordinator {
     ClassicGroup group = loadGroup(draft.group(), nowMs);
     group.processTimeouts(nowMs);
     List<Optional<KafkaGroupError>> results = new ArrayList<>();
-    request.members().forEach(caller -> results.add(group.leave(caller, nowMs)));
+    request.members().forEach(requester -> results.add(group.leave(requester, nowMs)));
     return decide(draft, group, topics, nowMs, new Ready<>(new LeaveResult(results)));
   }
 

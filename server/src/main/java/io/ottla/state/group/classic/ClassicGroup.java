@@ -198,9 +198,9 @@ final class ClassicGroup {
   }
 
   /** Returns an error unless the request is from a member and has the current generation. */
-  Optional<KafkaGroupError> validateMember(RequestingMember caller, int requestGeneration) {
+  Optional<KafkaGroupError> validateMember(RequestingMember requester, int requestGeneration) {
     return members
-        .validateMember(caller)
+        .validateMember(requester)
         .or(
             () ->
                 requestGeneration == generation
@@ -213,30 +213,30 @@ final class ClassicGroup {
    * validateJoin}.
    */
   KafkaGroupReply<JoinResult> join(ClassicRequest.Join request, long nowMs) {
-    RequestingMember caller = request.member();
-    Optional<ClassicMember> existing = member(caller.memberId());
-    Optional<ClassicMember> previous = caller.instanceId().flatMap(members::findByInstanceId);
+    RequestingMember requester = request.member();
+    Optional<ClassicMember> existing = member(requester.memberId());
+    Optional<ClassicMember> previous = requester.instanceId().flatMap(members::findByInstanceId);
     if (existing.isPresent()) {
       return rejoin(existing.get(), request, nowMs);
     }
     if (previous.isPresent()) {
       return replaceStaticMember(previous.get(), request, nowMs);
     }
-    if (caller.memberId().isEmpty()
-        && caller.instanceId().isEmpty()
+    if (requester.memberId().isEmpty()
+        && requester.instanceId().isEmpty()
         && request.requireKnownMemberId()) {
       pendingIds.add(request.newMemberId(), nowMs, request.client().sessionTimeoutMs());
       return KafkaGroupReply.rejected(KafkaGroupError.MEMBER_ID_REQUIRED);
     }
-    pendingIds.remove(caller.memberId());
+    pendingIds.remove(requester.memberId());
     return enqueueJoin(addMember(request, nowMs), nowMs);
   }
 
   private ClassicMember addMember(ClassicRequest.Join request, long nowMs) {
-    RequestingMember caller = request.member();
-    String id = caller.memberId().isEmpty() ? request.newMemberId() : caller.memberId();
+    RequestingMember requester = request.member();
+    String id = requester.memberId().isEmpty() ? request.newMemberId() : requester.memberId();
     ClassicMember member =
-        new ClassicMember(id, caller.instanceId(), request.client(), request.protocols(), nowMs);
+        new ClassicMember(id, requester.instanceId(), request.client(), request.protocols(), nowMs);
     protocolType = request.protocolType();
     members.add(member);
     dirty = true;
@@ -450,18 +450,18 @@ final class ClassicGroup {
   }
 
   /** Removes a member or a pending member id. Returns an error if it is unknown or fenced. */
-  Optional<KafkaGroupError> leave(RequestingMember caller, long nowMs) {
-    if (caller.instanceId().isEmpty() && pendingIds.remove(caller.memberId())) {
+  Optional<KafkaGroupError> leave(RequestingMember requester, long nowMs) {
+    if (requester.instanceId().isEmpty() && pendingIds.remove(requester.memberId())) {
       return Optional.empty();
     }
     RequestingMember resolved =
-        caller.memberId().isEmpty()
-            ? caller
+        requester.memberId().isEmpty()
+            ? requester
                 .instanceId()
                 .flatMap(members::findByInstanceId)
                 .map(member -> new RequestingMember(member.id(), member.instanceId()))
-                .orElse(caller)
-            : caller;
+                .orElse(requester)
+            : requester;
     Optional<KafkaGroupError> error = members.validateMember(resolved);
     if (error.isEmpty()) {
       remove(resolved.memberId(), nowMs);
@@ -475,10 +475,10 @@ final class ClassicGroup {
    * as a heartbeat.
    */
   Optional<KafkaGroupError> validateCommit(
-      RequestingMember caller, int requestGeneration, long nowMs) {
-    Optional<KafkaGroupError> error = validateMember(caller, requestGeneration);
+      RequestingMember requester, int requestGeneration, long nowMs) {
+    Optional<KafkaGroupError> error = validateMember(requester, requestGeneration);
     if (error.isEmpty()) {
-      members.get(caller.memberId()).touch(nowMs);
+      members.get(requester.memberId()).touch(nowMs);
     }
     return error.isEmpty() && phase == Phase.SYNCING
         ? Optional.of(KafkaGroupError.REBALANCING)

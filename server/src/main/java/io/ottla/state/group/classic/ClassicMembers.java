@@ -83,13 +83,15 @@ final class ClassicMembers {
   }
 
   /** Returns an error if the member is unknown, or another member now holds its instance id. */
-  Optional<KafkaGroupError> validateMember(RequestingMember caller) {
-    Optional<ClassicMember> staticMember = caller.instanceId().flatMap(this::findByInstanceId);
-    if (staticMember.isPresent() && !staticMember.get().id().equals(caller.memberId())) {
+  Optional<KafkaGroupError> validateMember(RequestingMember requester) {
+    Optional<ClassicMember> staticMember = requester.instanceId().flatMap(this::findByInstanceId);
+    if (staticMember.isPresent() && !staticMember.get().id().equals(requester.memberId())) {
       return Optional.of(KafkaGroupError.FENCED_INSTANCE);
     }
     boolean isKnown =
-        caller.instanceId().isPresent() ? staticMember.isPresent() : contains(caller.memberId());
+        requester.instanceId().isPresent()
+            ? staticMember.isPresent()
+            : contains(requester.memberId());
     return isKnown ? Optional.empty() : Optional.of(KafkaGroupError.UNKNOWN_MEMBER);
   }
 

@@ -38,12 +38,12 @@ public final class GroupDraft {
     return records;
   }
 
-  /** Adds a record and applies it to {@link #onGroup()}. */
+  /** Adds a record and applies it to {@link #group()}. */
   public GroupDraft add(GroupRecord record) {
     return addAll(List.of(record));
   }
 
-  /** Adds records in order and applies them to {@link #onGroup()}. */
+  /** Adds records in order and applies them to {@link #group()}. */
   public GroupDraft addAll(List<GroupRecord> newRecords) {
     if (!newRecords.isEmpty()) {
       group = group.with(newRecords);

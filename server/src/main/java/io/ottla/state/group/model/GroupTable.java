@@ -213,7 +213,7 @@ public final class GroupTable implements GroupView {
     }
   }
 
-  /** Encodes the table for another node, in its checkpoint format. */
+  /** Serializes the table in the checkpoint format, for sending to another node. */
   @JsonValue
   ByteBuffer toMessage() {
     return ByteBuffer.wrap(capture().toBytes());

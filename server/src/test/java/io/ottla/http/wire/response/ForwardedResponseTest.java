@@ -16,7 +16,7 @@ class ForwardedResponseTest {
 
   @Test
   void detectsNotLeadingHeader() throws IOException {
-    assertThat(parse("HTTP/1.1 503 x\r\nottla-not-leading: true\r\n\r\n").isNotLeader()).isTrue();
+    assertThat(parse("HTTP/1.1 503 x\r\nottla-not-leader: true\r\n\r\n").isNotLeader()).isTrue();
     assertThat(parse("HTTP/1.1 503 x\r\nRetry-After: 1\r\n\r\n").isNotLeader()).isFalse();
   }
 
