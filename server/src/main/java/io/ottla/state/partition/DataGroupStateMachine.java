@@ -5,7 +5,6 @@ import io.ottla.replication.api.Entry;
 import io.ottla.replication.api.FileCheck;
 import io.ottla.replication.api.ReplicatedState;
 import io.ottla.state.group.model.GroupTable;
-import io.ottla.state.metadata.Names;
 import io.ottla.state.partition.DataCommand.AlterPartition;
 import io.ottla.state.partition.DataCommand.Append;
 import io.ottla.state.partition.DataCommand.AppendAt;
@@ -23,25 +22,18 @@ import io.ottla.state.partition.DataCommand.RestorePartition;
 import io.ottla.state.partition.DataCommand.SplitGroup;
 import io.ottla.state.partition.DataCommand.TrimFront;
 import io.ottla.state.partition.PartitionDirectories.OwnedDirectory;
-import io.ottla.state.producer.DedupToken;
 import io.ottla.state.producer.ExpiredProducerIds;
-import io.ottla.state.producer.IdDedupToken;
 import io.ottla.state.producer.IdWindow;
 import io.ottla.state.producer.ProducerMemory;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.queue.QueueCommand;
 import io.ottla.state.queue.QueueTable;
-import io.ottla.state.queue.QueueTable.Delay;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.state.transaction.TransactionCommand.EndTransaction;
 import io.ottla.storage.log.PartitionLog;
-import io.ottla.storage.record.BatchPatch;
 import io.ottla.storage.record.CorruptBatchException;
-import io.ottla.storage.record.RecordBatch;
-import io.ottla.storage.record.StoredRecord;
 import io.ottla.storage.segment.OpenFileCache;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -101,6 +93,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
   private final Disk disk;
   private final PartitionDirectories directories;
   private final PartitionOpener opener;
+  private final PartitionAppender appender;
   private final PartitionListener listener;
   private final ProducerMemory.Account memory;
   private final OtherReplicas otherReplicas;
@@ -155,6 +148,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     this.producers = new DataGroupProducers(partitions.values(), this.memory);
     this.transactions = new DataGroupTransactions(group, this, producers, this.memory);
     this.components = List.of(groups, queues, transactions);
+    this.appender = new PartitionAppender(this, producers, eventIds, listener);
     this.opener =
         new PartitionOpener(this, group, disk, directories, openFiles, this.memory, otherReplicas);
   }
@@ -384,15 +378,15 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
    */
   CommandResult apply(DataCommand command, Entry entry, int ordinal) throws IOException {
     return switch (command) {
-      case Append append -> append(append, entry);
+      case Append append -> appender.append(append, entry);
       case CreatePartition create -> create(create, 0, entry.index() << ORDINAL_BITS | ordinal);
       case RestorePartition restore ->
           create(
               restore.toCreatePartition(),
               restore.firstOffset(),
               entry.index() << ORDINAL_BITS | ordinal);
-      case AppendAt append -> appendAt(append, entry);
-      case RestoreIds restore -> restoreIds(restore, entry);
+      case AppendAt append -> appender.appendAt(append, entry);
+      case RestoreIds restore -> appender.restoreIds(restore, entry);
       case OfQueue queue -> applyQueueCommand(queue);
       case OfTransaction transaction -> transactions.apply(transaction, entry);
       case AlterPartition alter -> alter(alter);
@@ -439,69 +433,6 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     return result.<CommandResult>map(CommandResult.QueueOutcome::new).orElse(CommandResult.DONE);
   }
 
-  private CommandResult append(Append append, Entry entry) throws IOException {
-    PartitionReplica replica = find(append.topicId(), append.partition());
-    if (replica == null) {
-      return CommandResult.NO_SUCH_PARTITION;
-    }
-    RecordBatch batch;
-    try {
-      batch = RecordBatch.wrap(append.batch());
-    } catch (CorruptBatchException e) {
-      return CommandResult.INVALID_BATCH;
-    }
-    CommandResult error =
-        producers.checkAppend(replica, append.dedupToken(), batch, entry.appendTimeMs());
-    if (error == null
-        && append.dedupToken().orElse(null) instanceof DedupToken.OfBatch(_, long transactionNumber)
-        && transactionNumber != 0) {
-      error = transactions.addToTransaction(replica, batch, transactionNumber);
-    }
-    if (error != null) {
-      return error;
-    }
-    if (!(append.dedupToken().orElse(null) instanceof IdDedupToken token)) {
-      return write(replica, append, batch, entry);
-    }
-    PartitionId partition = replica.metadata().id();
-    Map<Integer, IdWindow.IdEntry> duplicates = eventIds.findDuplicates(partition, token);
-    CommandResult.Appended appended = null;
-    if (duplicates.isEmpty()) {
-      appended = write(replica, append, batch, entry);
-      eventIds.recordAppend(partition, token, appended, entry.appendTimeMs());
-    }
-    return new CommandResult.IdsChecked(
-        appended, duplicates, eventIds.windowMs(partition, entry.appendTimeMs()));
-  }
-
-  private CommandResult.Appended write(
-      PartitionReplica replica, Append append, RecordBatch batch, Entry entry) throws IOException {
-    boolean usesLogAppendTime = replica.config().usesLogAppendTime();
-    ByteBuffer bytes =
-        usesLogAppendTime
-            ? BatchPatch.withLogAppendTime(append.batch(), entry.appendTimeMs())
-            : append.batch();
-    long baseOffset = replica.log().append(bytes, (int) entry.term(), entry.appendTimeMs());
-    producers.recordAppend(replica, append.dedupToken(), batch, baseOffset, entry.appendTimeMs());
-    for (Delay delay : append.delays()) {
-      queues.table().addDelay(append.topicId(), append.partition(), baseOffset, delay);
-    }
-    if (replica.topicName().equals(Names.CONSUMER_OFFSETS)) {
-      applyToGroups(batch);
-    }
-    listener.onAppend(append.topicId(), append.partition(), replica.endOffset());
-    return new CommandResult.Appended(
-        baseOffset, usesLogAppendTime ? entry.appendTimeMs() : RecordBatch.NO_LOG_APPEND_TIME);
-  }
-
-  private void applyToGroups(RecordBatch batch) throws IOException {
-    List<GroupTable.KeyValue> records = new ArrayList<>(batch.recordCount());
-    for (StoredRecord record : batch.records()) {
-      records.add(new GroupTable.KeyValue(record.key(), record.value()));
-    }
-    groups.table().apply(records);
-  }
-
   private CommandResult create(CreatePartition create, long firstOffset, long incarnation)
       throws IOException {
     PartitionId id = new PartitionId(create.topicId(), create.partition());
@@ -509,40 +440,6 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
       partitions.put(id, opener.create(create, firstOffset, incarnation));
       listener.onAppend(create.topicId(), create.partition(), firstOffset);
     }
-    return CommandResult.DONE;
-  }
-
-  /**
-   * Appends a batch from a backup at its original offset. A single restore is the partition's only
-   * writer, so if the log extends past that offset, it already contains the batch.
-   */
-  private CommandResult appendAt(AppendAt append, Entry entry) throws IOException {
-    PartitionReplica replica = find(append.topicId(), append.partition());
-    if (replica == null) {
-      return CommandResult.NO_SUCH_PARTITION;
-    }
-    try {
-      var _ = RecordBatch.wrap(append.batch());
-    } catch (CorruptBatchException e) {
-      return CommandResult.INVALID_BATCH;
-    }
-    if (replica.endOffset() < append.baseOffset()) {
-      return CommandResult.offsetGap(replica.endOffset());
-    }
-    if (replica.endOffset() == append.baseOffset()) {
-      replica.log().append(append.batch(), (int) entry.term(), entry.appendTimeMs());
-      listener.onAppend(append.topicId(), append.partition(), replica.endOffset());
-    }
-    return new CommandResult.Appended(append.baseOffset());
-  }
-
-  private CommandResult restoreIds(RestoreIds restore, Entry entry) {
-    PartitionReplica replica = find(restore.topicId(), restore.partition());
-    if (replica == null) {
-      return CommandResult.NO_SUCH_PARTITION;
-    }
-    eventIds.restore(
-        replica.metadata().id(), restore.ids(), restore.maxIds(), entry.appendTimeMs());
     return CommandResult.DONE;
   }
 

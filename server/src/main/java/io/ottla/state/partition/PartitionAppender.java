@@ -1,0 +1,141 @@
+package io.ottla.state.partition;
+
+import io.ottla.replication.api.Entry;
+import io.ottla.state.group.model.GroupTable;
+import io.ottla.state.metadata.Names;
+import io.ottla.state.partition.DataCommand.Append;
+import io.ottla.state.partition.DataCommand.AppendAt;
+import io.ottla.state.partition.DataCommand.RestoreIds;
+import io.ottla.state.producer.DedupToken;
+import io.ottla.state.producer.IdDedupToken;
+import io.ottla.state.producer.IdWindow;
+import io.ottla.state.queue.QueueTable.Delay;
+import io.ottla.storage.record.BatchPatch;
+import io.ottla.storage.record.CorruptBatchException;
+import io.ottla.storage.record.RecordBatch;
+import io.ottla.storage.record.StoredRecord;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Applies the commands that append to a partition: deduplicates each batch, writes it to the log,
+ * and updates the producer, event id, transaction, queue and consumer group state that depends on
+ * it. Used only by the data group's apply thread.
+ */
+final class PartitionAppender {
+  private final DataGroupStateMachine state;
+  private final DataGroupProducers producers;
+  private final EventIdTracker eventIds;
+  private final PartitionListener listener;
+
+  PartitionAppender(
+      DataGroupStateMachine state,
+      DataGroupProducers producers,
+      EventIdTracker eventIds,
+      PartitionListener listener) {
+    this.state = state;
+    this.producers = producers;
+    this.eventIds = eventIds;
+    this.listener = listener;
+  }
+
+  CommandResult append(Append append, Entry entry) throws IOException {
+    PartitionReplica replica = state.find(append.topicId(), append.partition());
+    if (replica == null) {
+      return CommandResult.NO_SUCH_PARTITION;
+    }
+    RecordBatch batch;
+    try {
+      batch = RecordBatch.wrap(append.batch());
+    } catch (CorruptBatchException e) {
+      return CommandResult.INVALID_BATCH;
+    }
+    CommandResult error =
+        producers.checkAppend(replica, append.dedupToken(), batch, entry.appendTimeMs());
+    if (error == null
+        && append.dedupToken().orElse(null) instanceof DedupToken.OfBatch(_, long transactionNumber)
+        && transactionNumber != 0) {
+      error = state.transactions().addToTransaction(replica, batch, transactionNumber);
+    }
+    if (error != null) {
+      return error;
+    }
+    if (!(append.dedupToken().orElse(null) instanceof IdDedupToken token)) {
+      return write(replica, append, batch, entry);
+    }
+    PartitionId partition = replica.metadata().id();
+    Map<Integer, IdWindow.IdEntry> duplicates = eventIds.findDuplicates(partition, token);
+    CommandResult.Appended appended = null;
+    if (duplicates.isEmpty()) {
+      appended = write(replica, append, batch, entry);
+      eventIds.recordAppend(partition, token, appended, entry.appendTimeMs());
+    }
+    return new CommandResult.IdsChecked(
+        appended, duplicates, eventIds.windowMs(partition, entry.appendTimeMs()));
+  }
+
+  private CommandResult.Appended write(
+      PartitionReplica replica, Append append, RecordBatch batch, Entry entry) throws IOException {
+    boolean usesLogAppendTime = replica.config().usesLogAppendTime();
+    ByteBuffer bytes =
+        usesLogAppendTime
+            ? BatchPatch.withLogAppendTime(append.batch(), entry.appendTimeMs())
+            : append.batch();
+    long baseOffset = replica.log().append(bytes, (int) entry.term(), entry.appendTimeMs());
+    producers.recordAppend(replica, append.dedupToken(), batch, baseOffset, entry.appendTimeMs());
+    for (Delay delay : append.delays()) {
+      state.queues().addDelay(append.topicId(), append.partition(), baseOffset, delay);
+    }
+    if (replica.topicName().equals(Names.CONSUMER_OFFSETS)) {
+      applyToGroups(batch);
+    }
+    listener.onAppend(append.topicId(), append.partition(), replica.endOffset());
+    return new CommandResult.Appended(
+        baseOffset, usesLogAppendTime ? entry.appendTimeMs() : RecordBatch.NO_LOG_APPEND_TIME);
+  }
+
+  private void applyToGroups(RecordBatch batch) throws IOException {
+    List<GroupTable.KeyValue> records = new ArrayList<>(batch.recordCount());
+    for (StoredRecord record : batch.records()) {
+      records.add(new GroupTable.KeyValue(record.key(), record.value()));
+    }
+    state.groups().apply(records);
+  }
+
+  /**
+   * Appends a batch from a backup at its original offset. A single restore is the partition's only
+   * writer, so if the log extends past that offset, it already contains the batch.
+   */
+  CommandResult appendAt(AppendAt append, Entry entry) throws IOException {
+    PartitionReplica replica = state.find(append.topicId(), append.partition());
+    if (replica == null) {
+      return CommandResult.NO_SUCH_PARTITION;
+    }
+    try {
+      var _ = RecordBatch.wrap(append.batch());
+    } catch (CorruptBatchException e) {
+      return CommandResult.INVALID_BATCH;
+    }
+    if (replica.endOffset() < append.baseOffset()) {
+      return CommandResult.offsetGap(replica.endOffset());
+    }
+    if (replica.endOffset() == append.baseOffset()) {
+      replica.log().append(append.batch(), (int) entry.term(), entry.appendTimeMs());
+      listener.onAppend(append.topicId(), append.partition(), replica.endOffset());
+    }
+    return new CommandResult.Appended(append.baseOffset());
+  }
+
+  CommandResult restoreIds(RestoreIds restore, Entry entry) {
+    PartitionReplica replica = state.find(restore.topicId(), restore.partition());
+    if (replica == null) {
+      return CommandResult.NO_SUCH_PARTITION;
+    }
+    eventIds.restore(
+        replica.metadata().id(), restore.ids(), restore.maxIds(), entry.appendTimeMs());
+    return CommandResult.DONE;
+  }
+}
