@@ -77,7 +77,7 @@ class AddressTest {
     }
     assertThatThrownBy(() -> new OttlaAdmin("ftp://ada:secret@host").close())
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageEndingWith("ftp://host");
+        .hasMessage("invalid server URL: ftp://host; expected a URL such as http://127.0.0.1:8080");
   }
 
   @Test

@@ -60,7 +60,7 @@ final class DeploymentGroup implements AutoCloseable {
    * A voter that is assigned to this node.
    *
    * @param number the voter's id in the group, starting at 1
-   * @param sinceIndex identifies the voter's {@link BrokerAssignment}
+   * @param sinceIndex identifies the voter's {@link io.ottla.cluster.placement.BrokerAssignment}
    */
   record LocalVoter(int number, long sinceIndex) {
     Path directory(NodeConfig config) {

@@ -114,8 +114,8 @@ class LeaderClientTest {
           return;
         }
       }
-      // Expected: the thread that copies the other direction closed the sockets.
     } catch (IOException e) {
+      // Expected: the thread that copies the other direction closed the sockets.
     }
   }
 }

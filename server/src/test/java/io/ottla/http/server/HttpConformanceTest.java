@@ -184,7 +184,7 @@ class HttpConformanceTest {
             "Allow: GET, OPTIONS"));
   }
 
-  private static Stream<Accepted> messages() {
+  private static Stream<Accepted> requestLines() {
     return Stream.of(
         new Accepted(
             "9112 2.2",
@@ -226,7 +226,11 @@ class HttpConformanceTest {
             "server-wide OPTIONS",
             "OPTIONS *" + VERSION_AND_HOST + "\r\n",
             " 204 ",
-            "Allow: DELETE, GET, HEAD, OPTIONS, POST"),
+            "Allow: DELETE, GET, HEAD, OPTIONS, POST"));
+  }
+
+  private static Stream<Accepted> messageBodies() {
+    return Stream.of(
         new Accepted(
             "9112 6.3",
             "no Content-Length or Transfer-Encoding means no body",
@@ -289,7 +293,7 @@ class HttpConformanceTest {
   }
 
   @ParameterizedTest
-  @MethodSource({"semantics", "methods", "messages", "http10Clients"})
+  @MethodSource({"semantics", "methods", "requestLines", "messageBodies", "http10Clients"})
   void respondsToWellFormedRequest(Accepted testCase) throws IOException {
     Exchange exchange = RawHttp.exchangeHonoringClose(server.port(), testCase.request);
 

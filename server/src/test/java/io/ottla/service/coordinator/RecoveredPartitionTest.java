@@ -84,10 +84,7 @@ class RecoveredPartitionTest {
       value(fixture.tryCommit(lateId));
       crashAndCorruptJournals(fixture, "event-" + CORRUPT_OFFSET, "event-" + (EVENTS - 1));
     }
-    try (var recovery =
-        OfflineRecovery.open(List.of(dataDir), new SystemDisk(), InstantSource.system())) {
-      value(recovery.recoverAllGroups("c1", 1, true));
-    }
+    recoverOffline();
 
     try (ConsumerFixture fixture =
         ConsumerFixture.wrap(TestDeployment.openWithoutCheckpoints(dataDir))) {
@@ -122,6 +119,13 @@ class RecoveredPartitionTest {
       value(afterFailover.tryCommit(lateId));
       assertThat(afterFailover.committedOffset(lateId, PARTITION)).isEqualTo(EVENTS);
       afterFailover.coordinators.close();
+    }
+  }
+
+  private void recoverOffline() throws IOException {
+    try (var recovery =
+        OfflineRecovery.open(List.of(dataDir), new SystemDisk(), InstantSource.system())) {
+      value(recovery.recoverAllGroups("c1", 1, true));
     }
   }
 

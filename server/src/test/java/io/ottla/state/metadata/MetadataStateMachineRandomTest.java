@@ -194,13 +194,7 @@ class MetadataStateMachineRandomTest {
           yield new MetadataResult.RestoreBegun();
         }
         case MetadataCommand.FinishRestore finish -> finishRestore(finish.topicIds());
-        case MetadataCommand.AbandonRestore abandon -> {
-          if (restoring.stream().anyMatch(topic -> topic.id().equals(abandon.topicId()))) {
-            restoring = List.of();
-          }
-          yield new MetadataResult.RestoreAbandoned();
-        }
-
+        case MetadataCommand.AbandonRestore abandon -> abandonRestore(abandon);
         case MetadataCommand.PutTopics _ ->
             throw new AssertionError("PutTopics is sent only by recovery");
         case MetadataCommand.ReplaceQueue _ ->
@@ -211,6 +205,13 @@ class MetadataStateMachineRandomTest {
           yield new MetadataResult.IdsSkipped();
         }
       };
+    }
+
+    private MetadataResult abandonRestore(MetadataCommand.AbandonRestore abandon) {
+      if (restoring.stream().anyMatch(topic -> topic.id().equals(abandon.topicId()))) {
+        restoring = List.of();
+      }
+      return new MetadataResult.RestoreAbandoned();
     }
 
     private MetadataResult create(MetadataCommand.CreateTopic command, long nowMs) {

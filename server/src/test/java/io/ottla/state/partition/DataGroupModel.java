@@ -204,19 +204,7 @@ final class DataGroupModel {
       case DataCommand.DropPartition drop -> partitions.remove(id);
       case DataCommand.Append append -> {
         if (state != null) {
-          long baseOffset = state.values.size();
-          Optional<SequenceDedupToken> dedupToken =
-              append.dedupToken().map(SequenceDedupToken.class::cast);
-          CommandResult rejection = dedupToken.map(state::checkSequence).orElse(null);
-          if (rejection != null) {
-            return rejection;
-          }
-          int count = RecordBatch.wrap(append.batch()).recordCount();
-          dedupToken.ifPresent(token -> state.recordAppend(token, baseOffset, count));
-          for (StoredRecord record : RecordBatch.wrap(append.batch()).records()) {
-            state.values.add(text(record));
-          }
-          return new CommandResult.Appended(baseOffset);
+          return append(state, append);
         }
       }
       case DataCommand.AlterPartition alter -> {
@@ -239,6 +227,23 @@ final class DataGroupModel {
     return state == null && requiresPartition
         ? CommandResult.NO_SUCH_PARTITION
         : CommandResult.DONE;
+  }
+
+  private static CommandResult append(PartitionState state, DataCommand.Append append)
+      throws IOException {
+    long baseOffset = state.values.size();
+    Optional<SequenceDedupToken> dedupToken =
+        append.dedupToken().map(SequenceDedupToken.class::cast);
+    CommandResult rejection = dedupToken.map(state::checkSequence).orElse(null);
+    if (rejection != null) {
+      return rejection;
+    }
+    int count = RecordBatch.wrap(append.batch()).recordCount();
+    dedupToken.ifPresent(token -> state.recordAppend(token, baseOffset, count));
+    for (StoredRecord record : RecordBatch.wrap(append.batch()).records()) {
+      state.values.add(text(record));
+    }
+    return new CommandResult.Appended(baseOffset);
   }
 
   private static CommandResult appendAt(PartitionState state, DataCommand.AppendAt append)

@@ -53,7 +53,6 @@ class EventIdTrackerTest {
 
   @Test
   void neverAppendsIdTwiceWithinReportedWindow() throws IOException {
-
     Random random = new Random(seed);
     Map<Long, OriginalAppend> model = new HashMap<>();
     int duplicates = 0;
@@ -64,12 +63,7 @@ class EventIdTrackerTest {
           random.nextInt(500) == 0
               ? random.nextLong(2 * EventIdTracker.WINDOW_MS)
               : random.nextInt(3) * 30_000L;
-      switch (random.nextInt(200)) {
-        case 0 -> restarting.restart();
-        case 1 -> restarting.checkpoint();
-        case 2 -> restarting.simulatePowerFailure(random);
-        default -> {}
-      }
+      maybeRestartOrCheckpoint(random);
       int partition = random.nextInt(1 + random.nextInt(PARTITIONS));
       long[] ids =
           random
@@ -113,6 +107,15 @@ class EventIdTrackerTest {
 
     assertThat(List.of(duplicates, evicted)).as("seed %d", seed).allMatch(count -> count > 100);
     assertThat(restarting.checkpoint()).as("seed %d", seed).isEqualTo(reference.checkpoint());
+  }
+
+  private void maybeRestartOrCheckpoint(Random random) throws IOException {
+    switch (random.nextInt(200)) {
+      case 0 -> restarting.restart();
+      case 1 -> restarting.checkpoint();
+      case 2 -> restarting.simulatePowerFailure(random);
+      default -> {}
+    }
   }
 
   @Test

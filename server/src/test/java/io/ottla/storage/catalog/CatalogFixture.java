@@ -183,6 +183,11 @@ final class CatalogFixture {
             producers,
             ProducerRow::id,
             row -> joinColumns(row.id(), CLUSTER_ID, row.name(), CREATED_AT_TEXT)));
+    addExpectedConsumerGroupLines(lines);
+    return lines;
+  }
+
+  private void addExpectedConsumerGroupLines(List<String> lines) {
     lines.addAll(
         sortedLines(
             consumers,
@@ -214,7 +219,6 @@ final class CatalogFixture {
                     row.offset(),
                     "note",
                     CREATED_AT_TEXT)));
-    return lines;
   }
 
   /**

@@ -208,7 +208,7 @@ class LogRepairTest {
     assertThatThrownBy(() -> log.read(0, 1_000)).hasMessageContaining("injected fsync failure");
     failing.set(false);
     var capture = log.capture();
-    assertThatThrownBy(capture::flush).hasMessageContaining("an earlier write failure");
+    assertThatThrownBy(capture::flush).hasMessageContaining("an earlier write failed");
   }
 
   @Test

@@ -19,7 +19,7 @@ import org.HdrHistogram.ConcurrentHistogram;
 
 /**
  * Equivalent of Kafka's {@code ProducerPerformance} for the Ottla client library, with the same
- * summary line. See {@link Produce#ottlaClientArguments} for the arguments.
+ * summary line. See {@link ProducerLoad#ottlaClientArguments} for the arguments.
  *
  * <p>The HTTP API requires JSON values, so random values are quoted. The quotes count toward the
  * value size.

@@ -32,7 +32,7 @@ public final class ShiftedClock extends Clock {
     return new ShiftedClock();
   }
 
-  /** Replaces {@link Snapshot#now}. */
+  /** Replaces {@link Instant#now}. */
   public static Instant now() {
     return Instant.ofEpochMilli(currentTimeMillis());
   }

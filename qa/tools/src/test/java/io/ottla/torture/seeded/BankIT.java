@@ -179,6 +179,22 @@ class BankIT {
     injectFaults(halfNanos);
     stopProducing = true;
     int transfers = producerTask.get();
+    awaitTransfersProcessed(processors, transfers);
+    System.out.println("transfers: " + transfers);
+    faults.report();
+    assertThat(run.findings().lines()).isEmpty();
+    for (String ledger : LEDGERS) {
+      await()
+          .atMost(TIMEOUT)
+          .untilAsserted(
+              () ->
+                  assertThat(imbalance(ledger, transfers))
+                      .as("%s, seed %d", ledger, seed)
+                      .isEmpty());
+    }
+  }
+
+  private void awaitTransfersProcessed(List<FutureTask<Integer>> processors, int transfers) {
     await()
         .atMost(TIMEOUT)
         .pollInterval(Duration.ofSeconds(1))
@@ -207,18 +223,6 @@ class BankIT {
                       sendWithRetries(api -> api.get("/transaction")).body().path("transactions"))
                   .isEmpty();
             });
-    System.out.println("transfers: " + transfers);
-    faults.report();
-    assertThat(run.findings().lines()).isEmpty();
-    for (String ledger : LEDGERS) {
-      await()
-          .atMost(TIMEOUT)
-          .untilAsserted(
-              () ->
-                  assertThat(imbalance(ledger, transfers))
-                      .as("%s, seed %d", ledger, seed)
-                      .isEmpty());
-    }
   }
 
   @Test

@@ -106,6 +106,12 @@ public final class BugAgent {
         advise(inst, pendingAppend, named("completeUnknown"), Advices.ReportAppended.class);
         advise(inst, pendingAppend, named("completeNotAppended"), Advices.ReportAppended.class);
       }
+      default -> installOffsetCommitBug(bug, inst);
+    }
+  }
+
+  private static void installOffsetCommitBug(SeededBug bug, Instrumentation inst) {
+    switch (bug) {
       case COMMIT_NOT_APPLIED ->
           advise(
               inst,
