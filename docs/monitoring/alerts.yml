@@ -13,7 +13,7 @@ groups:
           summary: Prometheus cannot reach the server {{ $labels.instance }}.
           description: Check whether the process is running, read the end of its log, and restart it. Crash recovery runs automatically at startup.
 
-      - alert: OttlaGroupWithoutLeader
+      - alert: OttlaRaftGroupWithoutLeader
         expr: ottla_raft_group_has_leader == 0
         for: 1m
         labels:
@@ -40,7 +40,7 @@ groups:
           summary: Free space in {{ $labels.data_directory }} is below the reserve, so publish requests may be rejected with 507.
           description: Free up space on this disk, for example by deleting events or topics. Publishing resumes automatically.
 
-      - alert: OttlaDiskFillsUp
+      - alert: OttlaDiskFillingUp
         expr: predict_linear(ottla_disk_free_bytes[6h], 24 * 3600) < ottla_disk_reserve_bytes
         for: 1h
         labels:
@@ -67,7 +67,7 @@ groups:
           summary: Node {{ $labels.node }} is unreachable from all other nodes.
           description: Check its machine, its process and the network between the nodes, and restart it. It catches up automatically.
 
-      - alert: OttlaNoNodeToSpare
+      - alert: OttlaQuorumAtRisk
         expr: max by (job, node) (ottla_node_up) == 0
         for: 15m
         labels:
@@ -121,7 +121,7 @@ groups:
           summary: Broker {{ $labels.broker }} of cluster {{ $labels.cluster }} has not checkpointed Raft group {{ $labels.raft_group }} for {{ $value | humanizeDuration }}.
           description: Search the server log for "checkpoint", and check the disk. Until a checkpoint is written, the journal grows and a restart takes longer.
 
-      - alert: OttlaDamageOnDisk
+      - alert: OttlaDataCorruption
         expr: increase(ottla_scrub_damaged_ranges_total[1h]) > 0
         labels:
           severity: warning
@@ -174,7 +174,7 @@ groups:
           description: Check that its consumers are running and committing offsets (GET /group/{{ $labels.group }}). Add consumers, up to the number of partitions.
 
       # This also reports consumers that have stopped. After a day, their group counts as abandoned.
-      - alert: OttlaConsumerGroupIsLate
+      - alert: OttlaConsumerGroupLagHigh
         expr: ottla_consumer_group_lag_seconds > 900 and ottla_consumer_group_idle_seconds < 86400
         for: 15m
         labels:
@@ -183,7 +183,7 @@ groups:
           summary: The oldest uncommitted event of group {{ $labels.group }} in topic {{ $labels.topic }} is {{ $value | humanizeDuration }} old.
           description: Check that its consumers are running and committing offsets (GET /group/{{ $labels.group }}). Delete the group if it is no longer used.
 
-      - alert: OttlaQueueIsLate
+      - alert: OttlaQueueLagHigh
         expr: ottla_queue_oldest_seconds > 900
         for: 15m
         labels:
@@ -192,7 +192,7 @@ groups:
           summary: The oldest unacknowledged event of queue {{ $labels.queue }} is {{ $value | humanizeDuration }} old.
           description: GET /queue/{{ $labels.queue }} shows whether it is paused or failing. Check that its workers are running, and add more if they are saturated.
 
-      - alert: OttlaTransactionIsOpenForLong
+      - alert: OttlaLongRunningTransaction
         expr: ottla_transaction_oldest_seconds > 300
         for: 1m
         labels:
@@ -201,7 +201,7 @@ groups:
           summary: Readers in cluster {{ $labels.cluster }} are blocked by a transaction that has been open for {{ $value | humanizeDuration }}.
           description: Find it with GET /transaction. If its producer has stopped, abort it with DELETE /transaction/ID.
 
-      - alert: OttlaTransactionOutboxIsLate
+      - alert: OttlaTransactionOutboxLagHigh
         expr: ottla_transaction_outbox_oldest_seconds > 10
         for: 1m
         labels:
@@ -219,7 +219,7 @@ groups:
           summary: Queue {{ $labels.queue }} has {{ $value }} dead letters.
           description: Check the failure reasons (GET /queue/{{ $labels.queue }}/dead). Redrive or discard the events before retention deletes them.
 
-      - alert: OttlaCertificateEndsSoon
+      - alert: OttlaCertificateExpiringSoon
         expr: ottla_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         for: 10m
         labels:
