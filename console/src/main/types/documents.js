@@ -19,7 +19,7 @@ var ClusterDocument;
 var OfflineCluster;
 
 /**
- * @typedef {{id: number, url: string, state: string, leading: boolean, asked: boolean, voter: boolean, draining: boolean, zone: string,
+ * @typedef {{id: number, url: string, state: string, controller: boolean, asked: boolean, voter: boolean, draining: boolean, zone: string,
  *   brokers: !Array<{size_bytes: number}>}}
  */
 var NodeDocument;

@@ -122,7 +122,7 @@ function Nodes({ nodes, moves }) {
       'ul',
       { class: 'plain' },
       nodes.map((node) =>
-        h('li', { key: node.id }, h(Badge, { tone: node.state === 'up' ? 'good' : 'error', text: `Node ${node.id}` }), ` ${node.url} `, node.state === 'up' ? 'is up' : 'is unreachable', node.leading ? ' and is the controller' : '', node.asked ? ' (serving this page)' : '', ' · ', nodeSummary(node)),
+        h('li', { key: node.id }, h(Badge, { tone: node.state === 'up' ? 'good' : 'error', text: `Node ${node.id}` }), ` ${node.url} `, node.state === 'up' ? 'is up' : 'is unreachable', node.controller ? ' and is the controller' : '', node.asked ? ' (serving this page)' : '', ' · ', nodeSummary(node)),
       ),
       moves.map(({ cluster, broker, from, to, percent }) =>
         h('li', { key: `${cluster}/${broker}` }, h('label', null, `Broker ${broker} of ${cluster} is being reassigned from node ${from} to node ${to} `, h('progress', { max: 100, value: percent }), ` ${percent} %`)),

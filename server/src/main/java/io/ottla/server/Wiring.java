@@ -87,13 +87,13 @@ final class Wiring {
       memoryWarning(Runtime.getRuntime().maxMemory(), system.getTotalMemorySize())
           .ifPresent(warning -> LOG.warn("{}", warning));
     }
-    // Reserve descriptors for requests that are forwarded to and from other nodes.
+    // Requests are forwarded, so budget descriptors for the clients of the three nodes of a cell.
     int nodes = configuration.find(Settings.PEER).isPresent() ? ClusterLayout.CELL_BROKERS : 1;
     DescriptorBudget descriptors =
         DescriptorBudget.of(
             Descriptors.limit(),
             totalConnectionLimit(configuration, nodes, memory),
-            memory.brokers());
+            memory.maxBrokers());
     LOG.debug("file descriptors: limit={} budget={}", Descriptors.limit(), descriptors);
     int connections = localConnectionLimit(configuration, nodes, descriptors);
     LOG.info(
@@ -198,8 +198,8 @@ final class Wiring {
    * Returns the limits for HTTP clients.
    *
    * @param connections the connection limit of this node
-   * @param totalConnections the combined limit of all nodes, whose streams may be forwarded to this
-   *     one
+   * @param totalConnections the combined limit of the three nodes of a cell, whose streams may be
+   *     forwarded to this one; on a single node, its own limit
    */
   private static HttpServer.ClientLimits clientLimits(
       Configuration configuration, int connections, int totalConnections) {

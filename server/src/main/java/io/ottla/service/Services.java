@@ -6,9 +6,9 @@ import static io.ottla.security.authorization.Action.OPERATE;
 import static io.ottla.security.authorization.Action.PRODUCE;
 
 import io.ottla.cluster.api.AuthorizationContext;
-import io.ottla.cluster.api.AuthorizedDirectory;
+import io.ottla.cluster.api.AuthorizedTopicResolver;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.api.TopicResolver;
 import io.ottla.cluster.membership.Nodes;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.security.authorization.Action;
@@ -375,12 +375,12 @@ public final class Services implements AutoCloseable {
     return shareMembers;
   }
 
-  /** Returns a directory restricted to the topics and clusters on which the action is permitted. */
-  private TopicDirectory directoryFor(Permissions permissions, Action action) {
+  /** Returns a resolver restricted to the topics and clusters on which the action is permitted. */
+  private TopicResolver directoryFor(Permissions permissions, Action action) {
     AuthorizationContext authorization = new AuthorizationContext(permissions, action);
     return authorization.isUnlimited()
         ? deployment
-        : new AuthorizedDirectory(deployment, authorization);
+        : new AuthorizedTopicResolver(deployment, authorization);
   }
 
   @Override

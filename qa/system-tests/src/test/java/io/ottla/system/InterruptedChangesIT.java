@@ -99,7 +99,7 @@ class InterruptedChangesIT {
   private static int findController() throws IOException {
     awaitReady();
     for (JsonNode node : sendWithRetries(api -> api.get("/node")).expect(200).required("nodes")) {
-      if (node.required("leading").asBoolean()) {
+      if (node.required("controller").asBoolean()) {
         return node.required("id").asInt();
       }
     }

@@ -71,7 +71,7 @@ class NodesIT {
   private int findController() throws IOException, InterruptedException {
     try (Api api = api(1)) {
       for (JsonNode node : api.get("/node").expect(200).required("nodes")) {
-        if (node.required("leading").asBoolean()) {
+        if (node.required("controller").asBoolean()) {
           return node.required("id").asInt();
         }
       }

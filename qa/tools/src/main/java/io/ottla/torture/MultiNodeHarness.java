@@ -172,7 +172,7 @@ final class MultiNodeHarness implements AutoCloseable {
       for (NodeUnderTest node : nodes) {
         try (Api api = new Api(node.url(), Duration.ofSeconds(2))) {
           for (JsonNode status : api.get("/node").body().path("nodes")) {
-            if (status.path("leading").asBoolean()) {
+            if (status.path("controller").asBoolean()) {
               return status.path("id").asInt();
             }
           }

@@ -71,11 +71,11 @@ public sealed interface LeaderQuery<T> extends RpcRequest<T> {
    * keys}, and empty for partitions in which the queue is not open.
    */
   @JsonTypeName("query_queue")
-  record QueuePartitionsQuery<A>(
-      List<QueueKey> keys, QueueRules rules, long clockMs, QueueQuery<A> query)
-      implements LeaderQuery<List<Optional<A>>> {
+  record QueuePartitionsQuery<R>(
+      List<QueueKey> keys, QueueRules rules, long clockMs, QueueQuery<R> query)
+      implements LeaderQuery<List<Optional<R>>> {
     @Override
-    public List<Optional<A>> execute(LeaderReplica leader) {
+    public List<Optional<R>> execute(LeaderReplica leader) {
       return keys.stream()
           .map(key -> leader.queryQueue(key, rules, clockMs, query::execute))
           .toList();

@@ -11,15 +11,32 @@ import java.util.Optional;
  */
 public interface PeerQueries {
   /** The no-op implementation for a single-node deployment. */
-  PeerQueries NONE = new PeerQueries() {};
+  PeerQueries NONE =
+      new PeerQueries() {
+        @Override
+        public <R extends Record, Q extends Record & NodeQuery<R>> void registerHandler(
+            Class<Q> type, RpcHandler<Q, R> handler) {}
+
+        @Override
+        public <R extends Record, Q extends Record & NodeQuery<R>> Optional<R> query(
+            int node, Q query) {
+          return Optional.empty();
+        }
+
+        @Override
+        public <R extends Record, Q extends Record & NodeQuery<R>> Map<Integer, R> queryAll(
+            Q query) {
+          return Map.of();
+        }
+      };
 
   /**
    * A query to a peer. The query and its response are records that are sent as JSON. A query may be
    * delivered twice, so it must be idempotent.
    *
-   * @param <A> the response type
+   * @param <R> the response type
    */
-  interface NodeQuery<A extends Record> extends RpcRequest<A> {}
+  interface NodeQuery<R extends Record> extends RpcRequest<R> {}
 
   /** The response to a {@link NodeCommand}. */
   record EmptyResponse() {}
@@ -28,23 +45,19 @@ public interface PeerQueries {
   interface NodeCommand extends NodeQuery<EmptyResponse> {}
 
   /** Registers the handler for incoming queries of the given type. */
-  default <A extends Record, Q extends Record & NodeQuery<A>> void registerHandler(
-      Class<Q> type, RpcHandler<Q, A> handler) {}
+  <R extends Record, Q extends Record & NodeQuery<R>> void registerHandler(
+      Class<Q> type, RpcHandler<Q, R> handler);
 
   /**
    * Queries one node and blocks for the response. Returns empty if none arrives within a few
    * seconds.
    */
-  default <A extends Record, Q extends Record & NodeQuery<A>> Optional<A> query(int node, Q query) {
-    return Optional.empty();
-  }
+  <R extends Record, Q extends Record & NodeQuery<R>> Optional<R> query(int node, Q query);
 
   /**
    * Queries all other nodes in parallel and blocks for the responses.
    *
    * @return the responses by node id, omitting nodes that do not respond within three seconds
    */
-  default <A extends Record, Q extends Record & NodeQuery<A>> Map<Integer, A> queryAll(Q query) {
-    return Map.of();
-  }
+  <R extends Record, Q extends Record & NodeQuery<R>> Map<Integer, R> queryAll(Q query);
 }

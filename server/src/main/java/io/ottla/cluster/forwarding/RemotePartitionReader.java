@@ -16,7 +16,7 @@ import io.ottla.state.partition.OffsetLookup;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionRead;
 import io.ottla.state.partition.PartitionReader;
-import io.ottla.state.partition.PartitionReader.Extent;
+import io.ottla.state.partition.PartitionReader.LogInfo;
 import io.ottla.state.partition.PartitionReader.Range;
 import io.ottla.state.partition.PartitionSummary;
 import io.ottla.storage.record.RecordBatch;
@@ -256,11 +256,11 @@ final class RemotePartitionReader implements PartitionReader {
   }
 
   @Override
-  public Optional<Extent> extent(UUID topicId, int partition) {
+  public Optional<LogInfo> logInfo(UUID topicId, int partition) {
     return summary(topicId, partition)
         .map(
             summary ->
-                new Extent(
+                new LogInfo(
                     summary.startOffset(),
                     summary.endOffset(),
                     summary.sizeBytes(),

@@ -25,7 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Expires producers that have been idle for {@link #IDLE_TIMEOUT}. Not thread-safe.
+ * Expires registered (HTTP) producers that have been idle for {@link #IDLE_TIMEOUT}. Not
+ * thread-safe.
  *
  * <p>The expiry is first committed to the metadata. Each data group that has state for the producer
  * then drops it and fences the producer, so a late retry is rejected instead of duplicated. While
@@ -75,22 +76,18 @@ public final class ProducerExpiry {
   /** Checks all producers and expires the idle ones. Blocks while the commands are replicated. */
   public void sweep() {
     Map<Long, Long> lastUsedMs = new HashMap<>();
-    boolean hasAllResponses =
+    boolean canExpire =
         cluster.isViewCurrent() && cluster.isController() && !cluster.view().producers().isEmpty();
     List<? extends DataGroup> groups = cluster.dataGroups();
     for (DataGroup group : groups) {
       Optional<Map<Long, Long>> response =
-          hasAllResponses
-              ? group.queryLeader(new LeaderQuery.ProducersLastUsed())
-              : Optional.empty();
-      hasAllResponses = response.isPresent();
+          canExpire ? group.queryLeader(new LeaderQuery.ProducersLastUsed()) : Optional.empty();
+      canExpire = response.isPresent();
       response.ifPresent(
           times -> times.forEach((id, usedMs) -> lastUsedMs.merge(id, usedMs, Math::max)));
     }
     // If a group was split in the meantime, its response may cover only some of its partitions.
-    if (hasAllResponses
-        && cluster.awaitCurrentView()
-        && cluster.dataGroups().size() == groups.size()) {
+    if (canExpire && cluster.awaitCurrentView() && cluster.dataGroups().size() == groups.size()) {
       List<Long> idleIds = findIdleProducers(lastUsedMs);
       for (int from = 0; from < idleIds.size(); from += MAX_IDS_PER_COMMAND) {
         expire(idleIds.subList(from, Math.min(idleIds.size(), from + MAX_IDS_PER_COMMAND)));
@@ -104,7 +101,7 @@ public final class ProducerExpiry {
 
   /**
    * Expires idle Kafka producers in the data groups with a local leader. Does nothing until the
-   * guarded clock has confirmed that the timeout has really elapsed.
+   * {@link GuardedClock} has confirmed that the timeout has really elapsed.
    */
   static void expireKafkaProducers(ServingCluster cluster, Duration idleTimeout) {
     GuardedClock clock = cluster.clock();
@@ -152,7 +149,7 @@ public final class ProducerExpiry {
   private void propagateToDataGroups() {
     ClusterView view = cluster.view();
     for (DataGroup group : cluster.dataGroups()) {
-      LongPredicate isExpired = id -> view.hasRegisteredProducer(id) && view.producer(id).isEmpty();
+      LongPredicate isExpired = id -> view.wasEverRegistered(id) && view.producer(id).isEmpty();
       List<Long> expiredIds =
           group
               .localLeader()

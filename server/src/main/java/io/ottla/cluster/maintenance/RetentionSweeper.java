@@ -74,7 +74,9 @@ public final class RetentionSweeper {
             startedRemovals.add(id);
           }
           if (mayRemove || needsSpace) {
-            trims.add(new DataCommand.TrimFront(id.topicId(), id.partition(), offset.getAsLong()));
+            trims.add(
+                new DataCommand.AdvanceLogStartOffset(
+                    id.topicId(), id.partition(), offset.getAsLong()));
             recordCount += recordsBefore(offset.getAsLong(), id, leader.reader());
           }
         }

@@ -17,5 +17,5 @@ public interface BrokerControl {
    *
    * @return an error message, or an empty string on success
    */
-  String control(UUID clusterId, int broker, BrokerAction action);
+  String startOrStop(UUID clusterId, int broker, BrokerAction action);
 }

@@ -233,7 +233,7 @@ public final class ControllerQuorum {
     return latestIndex.isPresent() && hasCaughtUp;
   }
 
-  /** Returns the node number of the controller, or empty if none is known. */
+  /** Returns the node id of the controller, or empty if none is known. */
   public OptionalInt controllerId() {
     if (group.isLeader()) {
       return OptionalInt.of(members.id());

@@ -85,7 +85,7 @@ record DeploymentCommand(
   static DeploymentCommand updateTopology(TopologyCommand topologyCommand) {
     return new DeploymentCommand(
         CommandKind.UPDATE_TOPOLOGY,
-        NodeFile.NONE,
+        NodeFile.ZERO_UUID,
         Optional.empty(),
         0,
         Optional.empty(),

@@ -72,7 +72,7 @@ public final class Membership {
     return ids().size();
   }
 
-  /** Returns the node numbers, excluding removed nodes. */
+  /** Returns the node ids, excluding removed nodes. */
   public List<Integer> ids() {
     Set<Integer> removed = removedNodes.get();
     return file.ids().stream().filter(node -> !removed.contains(node)).toList();
@@ -116,8 +116,8 @@ public final class Membership {
   }
 
   /**
-   * Returns the recent statuses of members, by node number. The result is empty if this node is
-   * stale, removed or replaced, so that it serves no requests.
+   * Returns the recent statuses of members, by node id. The result is empty if this node is stale,
+   * removed or replaced, so that it serves no requests.
    */
   SortedMap<Integer, NodeStatus> statuses() {
     SortedMap<Integer, NodeStatus> statuses = poller.members();
@@ -131,7 +131,7 @@ public final class Membership {
         : statuses;
   }
 
-  /** Returns the broker status that each reachable node reports, by node number. */
+  /** Returns the broker status that each reachable node reports, by node id. */
   public SortedMap<Integer, BrokersStatus> brokerStatuses() {
     SortedMap<Integer, BrokersStatus> statuses = new TreeMap<>();
     statuses().forEach((node, status) -> statuses.put(node, status.brokers()));

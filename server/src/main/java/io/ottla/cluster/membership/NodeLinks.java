@@ -52,7 +52,7 @@ public final class NodeLinks implements AutoCloseable {
   /** The incarnation ids of this node and a peer. */
   private record IncarnationPair(UUID local, UUID remote) {
     /** Placeholder for two nodes that must not communicate. No service is registered for it. */
-    static final IncarnationPair NONE = new IncarnationPair(NodeFile.NONE, NodeFile.NONE);
+    static final IncarnationPair NONE = new IncarnationPair(NodeFile.ZERO_UUID, NodeFile.ZERO_UUID);
 
     static IncarnationPair of(NodeIncarnations incarnations, UUID node) {
       return incarnations.stale()

@@ -29,13 +29,13 @@ final class NodeQueries implements PeerQueries {
   }
 
   @Override
-  public <A extends Record, Q extends Record & NodeQuery<A>> void registerHandler(
-      Class<Q> type, RpcHandler<Q, A> handler) {
+  public <R extends Record, Q extends Record & NodeQuery<R>> void registerHandler(
+      Class<Q> type, RpcHandler<Q, R> handler) {
     rpc.register(type, handler);
   }
 
   @Override
-  public <A extends Record, Q extends Record & NodeQuery<A>> Optional<A> query(int node, Q query) {
+  public <R extends Record, Q extends Record & NodeQuery<R>> Optional<R> query(int node, Q query) {
     try {
       return Optional.of(rpc.callReadOnly(node, query, TIMEOUT));
     } catch (IOException e) {
@@ -45,8 +45,8 @@ final class NodeQueries implements PeerQueries {
   }
 
   @Override
-  public <A extends Record, Q extends Record & NodeQuery<A>> Map<Integer, A> queryAll(Q query) {
-    Map<Integer, A> responses = new ConcurrentHashMap<>();
+  public <R extends Record, Q extends Record & NodeQuery<R>> Map<Integer, R> queryAll(Q query) {
+    Map<Integer, R> responses = new ConcurrentHashMap<>();
     CompletableFuture.allOf(
             peerIds.get().stream()
                 .map(

@@ -10,15 +10,17 @@ import java.util.UUID;
  * Status that a node reports to its peers: identity, known members, clock and hosted brokers.
  * Immutable.
  *
- * @param deploymentId the node's deployment, or {@link NodeFile#NONE} if it has not joined one yet
- * @param nodes ids of all nodes of that deployment, ordered by node number
- * @param replaced numbers of the nodes that have been replaced
- * @param incarnations the node's own incarnations, and those that it has observed
+ * @param deploymentId the node's deployment, or {@link NodeFile#ZERO_UUID} if it has not joined one
+ *     yet
+ * @param nodes UUIDs of all nodes of that deployment, ordered by node id
+ * @param replaced ids of the nodes that have been replaced
+ * @param incarnations the node's own incarnations, and those that it has observed. Each process
+ *     start is a new incarnation.
  * @param joinAddresses the peer addresses that the node was started with, sorted
  * @param reachablePeers the peer addresses that currently respond to the node
  * @param url the URL advertised to clients
  * @param quorum the node's role in the controller quorum, and how current its view is
- * @param migration the node's progress in a single-node migration
+ * @param migration the node's progress in a migration from one server to three nodes
  * @param nowMs the node's wall-clock time, in milliseconds since the epoch
  * @param brokers the node's brokers, and the groups that they are leaders of
  */
@@ -44,7 +46,7 @@ record NodeStatus(
   }
 
   boolean isMember() {
-    return !deploymentId.equals(NodeFile.NONE);
+    return !deploymentId.equals(NodeFile.ZERO_UUID);
   }
 
   /** Returns whether this status shows that {@code node} has been replaced by another node. */
@@ -54,7 +56,7 @@ record NodeStatus(
         && !nodes.contains(node.uuid());
   }
 
-  /** Returns the node's number in its deployment, starting at 1, or 0 if it is not a member. */
+  /** Returns the node's id in its deployment, starting at 1, or 0 if it is not a member. */
   int id() {
     return nodes.indexOf(uuid) + 1;
   }

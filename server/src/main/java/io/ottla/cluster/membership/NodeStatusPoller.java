@@ -309,9 +309,7 @@ final class NodeStatusPoller implements AutoCloseable {
     return statuses.values();
   }
 
-  /**
-   * Returns the recent statuses of current members, by node number. Excludes stale incarnations.
-   */
+  /** Returns the recent statuses of current members, by node id. Excludes stale incarnations. */
   SortedMap<Integer, NodeStatus> members() {
     SortedMap<Integer, NodeStatus> statuses = new TreeMap<>();
     List<UUID> memberIds = members;
@@ -364,7 +362,7 @@ final class NodeStatusPoller implements AutoCloseable {
 
   /**
    * Returns the estimated current time of each member that has a recent status, in milliseconds
-   * since the epoch, by node number.
+   * since the epoch, by node id.
    */
   Map<Integer, Long> clocksMsByNode() {
     long nowNanos = System.nanoTime();

@@ -257,8 +257,8 @@ public final class Nodes implements AutoCloseable {
   }
 
   /**
-   * Returns how far each reachable peer's clock is ahead of the local one, by node number. Accurate
-   * to within the latency of a status response.
+   * Returns how far each reachable peer's clock is ahead of the local one, by node id. Accurate to
+   * within the latency of a status response.
    */
   public Map<Integer, Duration> clockSkews() {
     long localMs = config.clock().millis();

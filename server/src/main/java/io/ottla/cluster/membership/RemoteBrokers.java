@@ -1,7 +1,7 @@
 package io.ottla.cluster.membership;
 
 import com.fasterxml.jackson.annotation.JsonTypeName;
-import io.ottla.cluster.membership.PartitionExtents.ReplicaExtent;
+import io.ottla.cluster.membership.ReplicaLogInfoSource.ReplicaLogInfo;
 import io.ottla.replication.rpc.RpcRequest;
 import io.ottla.state.partition.SegmentSource;
 import io.ottla.state.partition.SegmentSource.Layout;
@@ -45,8 +45,8 @@ public final class RemoteBrokers {
       implements RpcRequest<String> {}
 
   @JsonTypeName("replica_extents")
-  private record ExtentsRequest(UUID clusterId, Optional<UUID> topicId)
-      implements RpcRequest<List<ReplicaExtent>> {}
+  private record LogInfoRequest(UUID clusterId, Optional<UUID> topicId)
+      implements RpcRequest<List<ReplicaLogInfo>> {}
 
   private record RemotePartition(UUID clusterId, int group, UUID topicId, int number) {}
 
@@ -74,17 +74,17 @@ public final class RemoteBrokers {
   }
 
   /**
-   * Registers the handlers through which peers control local brokers, list their partition extents
-   * and read their segments.
+   * Registers the handlers through which peers control local brokers, list their partition offset
+   * ranges and sizes and read their segments.
    */
   public void registerHandlers(
-      BrokerControl control, PartitionExtents extents, LocalReplicas replicas) {
+      BrokerControl control, ReplicaLogInfoSource logInfos, LocalReplicas replicas) {
     rpc.register(
         ControlRequest.class,
-        request -> control.control(request.clusterId(), request.broker(), request.action()));
+        request -> control.startOrStop(request.clusterId(), request.broker(), request.action()));
     rpc.register(
-        ExtentsRequest.class,
-        request -> extents.localExtents(request.clusterId(), request.topicId()));
+        LogInfoRequest.class,
+        request -> logInfos.localLogInfos(request.clusterId(), request.topicId()));
     rpc.register(
         BatchRequest.class,
         request -> {
@@ -119,7 +119,8 @@ public final class RemoteBrokers {
    *
    * @return an error message, or an empty string on success
    */
-  public String control(int node, UUID clusterId, int broker, BrokerControl.BrokerAction action) {
+  public String startOrStop(
+      int node, UUID clusterId, int broker, BrokerControl.BrokerAction action) {
     try {
       return rpc.call(node, new ControlRequest(clusterId, broker, action));
 
@@ -159,15 +160,15 @@ public final class RemoteBrokers {
   }
 
   /**
-   * Fetches the extents of another node's partition replicas. Returns an empty list if the request
-   * fails.
+   * Fetches the offset ranges and sizes of another node's partition replicas. Returns an empty list
+   * if the request fails.
    */
-  public List<ReplicaExtent> extents(int node, UUID clusterId, Optional<UUID> topicId) {
+  public List<ReplicaLogInfo> logInfos(int node, UUID clusterId, Optional<UUID> topicId) {
     try {
-      return rpc.call(node, new ExtentsRequest(clusterId, topicId));
+      return rpc.call(node, new LogInfoRequest(clusterId, topicId));
 
     } catch (IOException e) {
-      LOG.debug("failed to fetch partition extents: node={}", node, e);
+      LOG.debug("failed to fetch replica log info: node={}", node, e);
       return List.of();
     }
   }

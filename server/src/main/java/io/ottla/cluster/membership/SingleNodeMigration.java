@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  * <ul>
  *   <li>Until it contains a deployment id, only the source's directories are valid. The source can
  *       still be restarted standalone, and copies are never opened.
- *   <li>From then on, the source opens only the broker that matches its node number, and the copies
+ *   <li>From then on, the source opens only the broker that matches its node id, and the copies
  *       become the other brokers. The source writes the id only after every other node has a
  *       complete and durable copy.
  *   <li>A copy is tagged with its deployment id. The source proposes a new id at every start, so a
@@ -93,7 +93,7 @@ final class SingleNodeMigration {
           bootstrapCopy,
           Optional.of(localSource),
           nodeNumber,
-          new MigrationStatus(deploymentId, NodeFile.NONE, 0, 0));
+          new MigrationStatus(deploymentId, NodeFile.ZERO_UUID, 0, 0));
     }
     return new SingleNodeMigration(
         bootstrapCopy, Optional.empty(), nodeNumber, statusOf(bootstrapCopy));
@@ -102,7 +102,7 @@ final class SingleNodeMigration {
   private static MigrationStatus statusOf(BootstrapCopy bootstrapCopy) throws IOException {
     return bootstrapCopy
         .findCompleted()
-        .map(copy -> new MigrationStatus(NodeFile.NONE, copy.deploymentId(), copy.node(), 100))
+        .map(copy -> new MigrationStatus(NodeFile.ZERO_UUID, copy.deploymentId(), copy.node(), 100))
         .orElse(MigrationStatus.NONE);
   }
 
@@ -156,7 +156,7 @@ final class SingleNodeMigration {
 
   private void reportProgress(String address, int percent, Consumer<String> onProgress) {
     if (status.hasCopy() || status.progressPercent() != percent || percent == 0) {
-      status = new MigrationStatus(NodeFile.NONE, NodeFile.NONE, 0, percent);
+      status = new MigrationStatus(NodeFile.ZERO_UUID, NodeFile.ZERO_UUID, 0, percent);
       onProgress.accept("copying this node's brokers from %s: %d %%".formatted(address, percent));
     }
   }

@@ -77,7 +77,7 @@ public final class Placement {
   /**
    * Creates a placement for the observed state.
    *
-   * @param nodes all nodes except removed ones, by node number
+   * @param nodes all nodes except removed ones, by node id
    * @param brokers all brokers, including the voters of the controller quorum
    */
   public Placement(

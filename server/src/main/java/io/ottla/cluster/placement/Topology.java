@@ -37,7 +37,7 @@ import java.util.stream.IntStream;
  * <p>Invariant: each broker is assigned to exactly one node, which is not a removed one. The
  * brokers of a cell are on different nodes, and at most one of them is being reassigned.
  *
- * @param joined the nodes that were added after bootstrap, by node number
+ * @param joined the nodes that were added after bootstrap, by node id
  * @param assignments the assignments, by cluster and broker. Broker k is on node k unless it is
  *     listed here
  * @param featureLevel the {@link FeatureLevel} that all nodes support

@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  * }</pre>
  *
  * <p>Both have the layout of a data directory. A complete copy is installed by renaming, but only
- * if this node has joined that deployment under that node number. No other copy is ever opened. An
+ * if this node has joined that deployment under that node id. No other copy is ever opened. An
  * interrupted copy is resumed, and keeps the files that are already intact.
  */
 public final class BootstrapCopy {
@@ -46,7 +46,7 @@ public final class BootstrapCopy {
     this.primaryDirectory = dataDirectories.getFirst();
   }
 
-  /** Identifies the deployment and the node number that a copy is for. */
+  /** Identifies the deployment and the node id that a copy is for. */
   public record CopyId(UUID deploymentId, int node) {
     private String directoryName() {
       return ".arrived-" + deploymentId + "-" + node;

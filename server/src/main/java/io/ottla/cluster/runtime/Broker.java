@@ -31,7 +31,7 @@ import org.slf4j.event.Level;
  *
  * <h2>Threads</h2>
  *
- * Only the cluster's {@link BrokerLifeCycle} calls {@link #start} and the methods that shut the
+ * Only the cluster's {@link BrokerLifecycle} calls {@link #start} and the methods that shut the
  * broker down. Any thread may call the others. The monitor guards writes to {@code state}, {@code
  * components}, {@code failure} and {@code closed}, because any thread may report a failure during
  * startup.

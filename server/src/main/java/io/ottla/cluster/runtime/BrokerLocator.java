@@ -8,7 +8,7 @@ import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.cluster.listener.ServerAddress;
 import io.ottla.cluster.membership.BrokerControl.BrokerAction;
 import io.ottla.cluster.membership.NodeAddress;
-import io.ottla.cluster.membership.PartitionExtents.ReplicaExtent;
+import io.ottla.cluster.membership.ReplicaLogInfoSource.ReplicaLogInfo;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicaStatus;
 import io.ottla.replication.api.ReplicationGroup;
@@ -37,7 +37,7 @@ public abstract class BrokerLocator implements KafkaEndpoints {
   private static final Duration PORT_BIND_TIMEOUT = Duration.ofSeconds(2);
 
   final ClusterMembers members;
-  final BrokerLifeCycle lifeCycle;
+  final BrokerLifecycle lifecycle;
   final ServerAddress localAddress;
   private final List<Broker> localBrokers;
   private final ClusterNetwork network;
@@ -55,8 +55,8 @@ public abstract class BrokerLocator implements KafkaEndpoints {
       IntFunction<ReplicationGroup> groups,
       ServerAddress localAddress) {
     this.members = components.members();
-    this.lifeCycle = components.lifeCycle();
-    this.localBrokers = lifeCycle.brokers();
+    this.lifecycle = components.lifecycle();
+    this.localBrokers = lifecycle.brokers();
     this.network = components.network();
     this.groups = groups;
     this.localAddress = localAddress;
@@ -153,10 +153,10 @@ public abstract class BrokerLocator implements KafkaEndpoints {
   }
 
   /**
-   * Returns the Kafka bootstrap address as {@code host:port}, or a message that explains why
-   * clients cannot connect. Empty if the cluster has no Kafka listener.
+   * Returns the Kafka bootstrap address as {@code host:port}, or the error message if a port could
+   * not be bound. For display only. Empty if there is neither an error nor a reachable listener.
    */
-  public Optional<String> kafkaAddress() {
+  public Optional<String> kafkaAddressOrBindError() {
     return kafkaPorts
         .bindError()
         .or(
@@ -182,9 +182,9 @@ public abstract class BrokerLocator implements KafkaEndpoints {
   /**
    * Stops or starts a broker, on this node or another one.
    *
-   * @return the error message; empty on success
+   * @return an error message, or an empty string on success
    */
-  public abstract String control(Broker broker, BrokerAction action);
+  public abstract String startOrStop(Broker broker, BrokerAction action);
 
   final boolean isInSyncLocally(Broker broker) {
     return broker.state() == BrokerState.RUNNING && laggingGroups(broker).isEmpty();
@@ -207,30 +207,34 @@ public abstract class BrokerLocator implements KafkaEndpoints {
         .toList();
   }
 
-  /** Returns the extents of the local replicas of a topic, or of all topics if the id is empty. */
-  List<ReplicaExtent> localExtents(Optional<UUID> topicId) {
-    List<ReplicaExtent> extents = new ArrayList<>();
+  /**
+   * Returns the offset ranges and sizes of the local replicas of a topic, or of all topics if the
+   * id is empty.
+   */
+  List<ReplicaLogInfo> localLogInfos(Optional<UUID> topicId) {
+    List<ReplicaLogInfo> logInfos = new ArrayList<>();
     for (Broker broker : localBrokers) {
       for (DataGroupStateMachine stateMachine : broker.stateMachines()) {
         for (PartitionId id : stateMachine.configs().keySet()) {
           if (topicId.isEmpty() || topicId.get().equals(id.topicId())) {
             stateMachine
                 .reader()
-                .extent(id.topicId(), id.partition())
+                .logInfo(id.topicId(), id.partition())
                 .ifPresent(
-                    extent -> extents.add(ReplicaExtent.of(id.topicId(), id.partition(), extent)));
+                    logInfo ->
+                        logInfos.add(ReplicaLogInfo.of(id.topicId(), id.partition(), logInfo)));
           }
         }
       }
     }
-    return extents;
+    return logInfos;
   }
 
   /**
-   * Fetches the extents of the remote replicas of a topic, or of all topics if the id is empty.
-   * Blocks while the nodes are queried in parallel.
+   * Fetches the offset ranges and sizes of the remote replicas of a topic, or of all topics if the
+   * id is empty. Blocks while the nodes are queried in parallel.
    *
-   * @return the extents by node number; an unreachable node maps to an empty list
+   * @return the offset ranges and sizes by node id; an unreachable node maps to an empty list
    */
-  public abstract Map<Integer, List<ReplicaExtent>> remoteExtents(Optional<UUID> topicId);
+  public abstract Map<Integer, List<ReplicaLogInfo>> remoteLogInfos(Optional<UUID> topicId);
 }

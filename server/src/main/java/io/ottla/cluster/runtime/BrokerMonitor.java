@@ -32,7 +32,7 @@ final class BrokerMonitor implements AutoCloseable {
   private final Disk disk;
   private final Map<Broker, Ballast> ballasts = new HashMap<>();
   private final BrokerRestarter restarter;
-  private final Executor lifeCycle;
+  private final Executor lifecycle;
   private final Runnable onChange;
   private final IdleTracker idleTracker;
   private final RecurringTask task;
@@ -43,7 +43,7 @@ final class BrokerMonitor implements AutoCloseable {
   /**
    * Creates a monitor that is not started yet.
    *
-   * @param lifeCycle the executor that starts and stops brokers
+   * @param lifecycle the executor that starts and stops brokers
    * @param onChange called on that executor after a broker was started or stopped; must not block
    */
   BrokerMonitor(
@@ -52,14 +52,14 @@ final class BrokerMonitor implements AutoCloseable {
       DiskSpaceMonitor spaceMonitor,
       List<Broker> brokers,
       BrokerRestarter restarter,
-      Executor lifeCycle,
+      Executor lifecycle,
       Runnable onChange) {
     this.spaceMonitor = spaceMonitor;
     this.idleTracker = context.idleTracker();
     this.brokers = brokers;
     this.disk = context.disk();
     this.restarter = restarter;
-    this.lifeCycle = lifeCycle;
+    this.lifecycle = lifecycle;
     this.onChange = onChange;
     this.task =
         new RecurringTask(
@@ -82,7 +82,7 @@ final class BrokerMonitor implements AutoCloseable {
     if (shouldRunRestarter() && isRestarterQueued.compareAndSet(false, true)) {
       idleTracker.markActive();
       try {
-        lifeCycle.execute(this::runRestarter);
+        lifecycle.execute(this::runRestarter);
       } catch (RejectedExecutionException e) {
         LOG.debug("the cluster is closed", e);
       }

@@ -41,6 +41,8 @@ public record BrokerSettings(
   private static final long DEFAULT_SCRUB_BYTES_PER_SECOND = 4L << 20;
 
   private static final int DEFAULT_OPEN_FILES = 1_000;
+
+  /** Budget per broker: one replica of the metadata group and of each of three data groups. */
   private static final int MAX_REPLICAS_PER_BROKER = 4;
 
   public BrokerSettings {
@@ -109,7 +111,7 @@ public record BrokerSettings(
       MemoryBudget memory, int maxGroupReplicas, int maxOpenFilesPerBroker) {
     return new BrokerSettings(
             ReplicationSettings.production(),
-            Math.min(MAX_REPLICAS_PER_BROKER * memory.brokers(), maxGroupReplicas),
+            Math.min(MAX_REPLICAS_PER_BROKER * memory.maxBrokers(), maxGroupReplicas),
             maxOpenFilesPerBroker,
             Duration.ofSeconds(5),
             Duration.ofMillis(300))

@@ -65,12 +65,12 @@ final class ClientMemory implements GroupMemoryLimit {
   /** Returns an error if there is not enough memory for this many additional brokers. */
   Optional<ServiceError> checkBrokerCapacity(int additional) {
     int total = brokerCount() + additional;
-    if (total > budget.brokers()) {
+    if (total > budget.maxBrokers()) {
       return Optional.of(
           ServiceError.of(
               ErrorCode.TOO_MANY_CLUSTERS,
               "this process has memory for %d brokers; with this cluster there would be %d"
-                  .formatted(budget.brokers(), total)));
+                  .formatted(budget.maxBrokers(), total)));
     }
     return producerMemory.isFullWith(budget.producerBytesFor(total))
         ? Optional.of(

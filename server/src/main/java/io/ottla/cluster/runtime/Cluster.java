@@ -70,7 +70,7 @@ public final class Cluster implements ServingCluster {
   private final ClusterClock clock;
   private final MaintenanceTasks maintenance;
   private final CatalogWriter catalogWriter;
-  private final BrokerLifeCycle lifeCycle;
+  private final BrokerLifecycle lifecycle;
   private final DiskSpaceMonitor spaceMonitor;
   private final BrokerMonitor brokerMonitor;
   private final RecurringTask leaderLogTask;
@@ -93,7 +93,7 @@ public final class Cluster implements ServingCluster {
     this.network = network;
     this.maintenance = newMaintenance(scrubThrottler);
     members.addBrokers(identity.brokers().stream().map(this::newBroker).toList());
-    this.lifeCycle = new BrokerLifeCycle(identity.name(), network, this::notifyChange);
+    this.lifecycle = new BrokerLifecycle(identity.name(), network, this::notifyChange);
     this.spaceMonitor =
         new DiskSpaceMonitor(context.disk(), context.reserve(), members.directories());
     var components =
@@ -101,7 +101,7 @@ public final class Cluster implements ServingCluster {
             members,
             network,
             brokerDirectories,
-            lifeCycle,
+            lifecycle,
             spaceMonitor,
             this::newBroker,
             this::notifyChange);
@@ -111,7 +111,7 @@ public final class Cluster implements ServingCluster {
     this.recovery =
         new MetadataRecovery(
             members, metadata, brokerDirectories, clock.clock(), this::notifyChange);
-    List<Broker> localBrokers = lifeCycle.brokers();
+    List<Broker> localBrokers = lifecycle.brokers();
     this.brokerMonitor =
         new BrokerMonitor(
             identity.name(),
@@ -125,7 +125,7 @@ public final class Cluster implements ServingCluster {
                 spaceMonitor,
                 Descriptors::free,
                 System::nanoTime),
-            lifeCycle,
+            lifecycle,
             this::notifyChange);
     this.catalogWriter =
         new CatalogWriter(
@@ -509,7 +509,7 @@ public final class Cluster implements ServingCluster {
    * thread.
    */
   void close() {
-    if (lifeCycle.isClosed()) {
+    if (lifecycle.isClosed()) {
       return;
     }
     mode.beginClose();
@@ -569,7 +569,7 @@ public final class Cluster implements ServingCluster {
           directories,
           files,
           mode.partitionListener(
-              group, new StoreListener(waiters, identity().offsetsTopicId(), catalogWriter)),
+              group, new ReplicaApplyListener(waiters, identity().offsetsTopicId(), catalogWriter)),
           context.clientMemory().producerMemory(),
           requester -> locator.otherReplicas(group, requester));
     }
@@ -581,7 +581,7 @@ public final class Cluster implements ServingCluster {
 
     @Override
     public void onBrokerFailure(int brokerId) {
-      lifeCycle.onFailure(brokers().get(brokerId - 1));
+      lifecycle.onFailure(brokers().get(brokerId - 1));
     }
   }
 

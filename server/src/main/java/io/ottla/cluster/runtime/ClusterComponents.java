@@ -16,7 +16,7 @@ record ClusterComponents(
     ClusterMembers members,
     ClusterNetwork network,
     BrokerDirectories directories,
-    BrokerLifeCycle lifeCycle,
+    BrokerLifecycle lifecycle,
     DiskSpaceMonitor spaceMonitor,
     Function<BrokerIdentity, Broker> brokerFactory,
     Runnable onChange) {}

@@ -401,7 +401,7 @@ final class ClusterProvisioner {
         fullest.capacityBytes(),
         fullest.usableBytes(),
         Math.min(
-            config.settings().memory().brokers() / cellSize,
+            config.settings().memory().maxBrokers() / cellSize,
             config.settings().maxGroupReplicas() / ClusterLayout.replicaCount(cellSize)));
   }
 

@@ -112,10 +112,10 @@ final class ClusterReconciler implements ClusterRegistry {
     nodes
         .remoteBrokers()
         .registerHandlers(
-            this::control,
+            this::startOrStop,
             (clusterId, topicId) ->
                 findCluster(clusterId)
-                    .map(cluster -> cluster.locator().localExtents(topicId))
+                    .map(cluster -> cluster.locator().localLogInfos(topicId))
                     .orElse(List.of()),
             this::replica);
     Loop.create(Thread.ofVirtual(), "cluster-reconciler", this::runOnce).start();
@@ -302,14 +302,14 @@ final class ClusterReconciler implements ClusterRegistry {
   }
 
   /** Stops or starts a local broker. Returns an error message, or an empty string on success. */
-  private String control(UUID clusterId, int id, BrokerAction action) {
+  private String startOrStop(UUID clusterId, int id, BrokerAction action) {
     return findCluster(clusterId)
         .flatMap(
             cluster ->
                 cluster
                     .broker(id)
                     .filter(cluster.locator()::isLocal)
-                    .map(broker -> cluster.locator().control(broker, action)))
+                    .map(broker -> cluster.locator().startOrStop(broker, action)))
         .orElse("the node does not host the broker yet");
   }
 

@@ -2,7 +2,7 @@ package io.ottla.cluster.runtime;
 
 import io.ottla.cluster.api.PeerQueries;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.api.TopicResolver;
 import io.ottla.cluster.directory.identity.NodeFile;
 import io.ottla.cluster.directory.identity.NodeFiles;
 import io.ottla.cluster.directory.layout.ClusterLayout;
@@ -44,7 +44,7 @@ import org.slf4j.LoggerFactory;
  * or delete clusters are serialized by the provisioning lock, which each holds for its entire
  * duration.
  */
-public final class Deployment implements TopicDirectory, AutoCloseable {
+public final class Deployment implements TopicResolver, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Deployment.class);
 
   private final DeploymentLock directoryLock;

@@ -45,7 +45,7 @@ final class MultiNodeBrokers implements ReassignmentContext {
   private final MultiNodeLocator locator;
   private final Nodes nodes;
   private final ClusterNetwork network;
-  private final BrokerLifeCycle lifeCycle;
+  private final BrokerLifecycle lifecycle;
   private final ReassignmentRunner reassignmentRunner;
 
   /** Null until {@link #start} is called. */
@@ -59,7 +59,7 @@ final class MultiNodeBrokers implements ReassignmentContext {
     this.locator = locator;
     this.nodes = nodes;
     this.network = components.network();
-    this.lifeCycle = components.lifeCycle();
+    this.lifecycle = components.lifecycle();
     this.reassignmentRunner =
         new ReassignmentRunner(members.identity(), disk, components.directories(), this);
   }
@@ -147,7 +147,7 @@ final class MultiNodeBrokers implements ReassignmentContext {
 
   @Override
   public void stopAllExcept(Set<Integer> brokers) {
-    lifeCycle.stopAndRemove(broker -> !brokers.contains(broker.id()));
+    lifecycle.stopAndRemove(broker -> !brokers.contains(broker.id()));
   }
 
   @Override
@@ -157,7 +157,7 @@ final class MultiNodeBrokers implements ReassignmentContext {
     List<Broker> assigned =
         members.brokers().stream().filter(broker -> brokers.contains(broker.id())).toList();
     assigned.forEach(this::awaitRebuildSources);
-    lifeCycle.addAndStart(assigned);
+    lifecycle.addAndStart(assigned);
   }
 
   /**

@@ -296,7 +296,7 @@ final class MultiNodeCluster implements ClusterMode {
   @Override
   public void closeBrokers() {
     try {
-      components.lifeCycle().closeAll(true);
+      components.lifecycle().closeAll(true);
     } finally {
       brokers.disconnect();
       leaders.close();

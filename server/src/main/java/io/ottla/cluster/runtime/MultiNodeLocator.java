@@ -8,7 +8,7 @@ import io.ottla.cluster.membership.BrokersStatus.ClusterStatus;
 import io.ottla.cluster.membership.BrokersStatus.LocalBrokerStatus;
 import io.ottla.cluster.membership.NodeAddress;
 import io.ottla.cluster.membership.Nodes;
-import io.ottla.cluster.membership.PartitionExtents.ReplicaExtent;
+import io.ottla.cluster.membership.ReplicaLogInfoSource.ReplicaLogInfo;
 import io.ottla.cluster.placement.BrokerAssignment;
 import io.ottla.cluster.placement.BrokerName;
 import io.ottla.cluster.placement.Reassignment;
@@ -88,10 +88,10 @@ final class MultiNodeLocator extends BrokerLocator {
   }
 
   @Override
-  public String control(Broker broker, BrokerAction action) {
+  public String startOrStop(Broker broker, BrokerAction action) {
     return isLocal(broker)
-        ? lifeCycle.control(broker, action)
-        : nodes.remoteBrokers().control(nodeOf(broker.id()), clusterId, broker.id(), action);
+        ? lifecycle.startOrStop(broker, action)
+        : nodes.remoteBrokers().startOrStop(nodeOf(broker.id()), clusterId, broker.id(), action);
   }
 
   @Override
@@ -138,8 +138,8 @@ final class MultiNodeLocator extends BrokerLocator {
   }
 
   @Override
-  public Map<Integer, List<ReplicaExtent>> remoteExtents(Optional<UUID> topicId) {
-    Map<Integer, List<ReplicaExtent>> extents = new ConcurrentHashMap<>();
+  public Map<Integer, List<ReplicaLogInfo>> remoteLogInfos(Optional<UUID> topicId) {
+    Map<Integer, List<ReplicaLogInfo>> logInfos = new ConcurrentHashMap<>();
     try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
       members.brokers().stream()
           .filter(broker -> !isLocal(broker))
@@ -149,10 +149,10 @@ final class MultiNodeLocator extends BrokerLocator {
               node ->
                   executor.execute(
                       () ->
-                          extents.put(
-                              node, nodes.remoteBrokers().extents(node, clusterId, topicId))));
+                          logInfos.put(
+                              node, nodes.remoteBrokers().logInfos(node, clusterId, topicId))));
     }
-    return extents;
+    return logInfos;
   }
 
   private Optional<LocalBrokerStatus> statusOf(Broker broker) {

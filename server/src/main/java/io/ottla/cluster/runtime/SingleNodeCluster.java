@@ -97,7 +97,7 @@ final class SingleNodeCluster implements ClusterMode {
 
   @Override
   public void start() {
-    components.lifeCycle().addAndStart(members.brokers());
+    components.lifecycle().addAndStart(members.brokers());
   }
 
   @Override
@@ -168,6 +168,6 @@ final class SingleNodeCluster implements ClusterMode {
   @Override
   public void closeBrokers() {
     components.network().beginShutdown();
-    components.lifeCycle().closeAll(false);
+    components.lifecycle().closeAll(false);
   }
 }

@@ -4,7 +4,7 @@ import io.ottla.cluster.api.BrokerEndpoint;
 import io.ottla.cluster.listener.ServerAddress;
 import io.ottla.cluster.membership.BrokerControl.BrokerAction;
 import io.ottla.cluster.membership.NodeAddress;
-import io.ottla.cluster.membership.PartitionExtents.ReplicaExtent;
+import io.ottla.cluster.membership.ReplicaLogInfoSource.ReplicaLogInfo;
 import io.ottla.state.partition.DataGroupStateMachine;
 import io.ottla.state.partition.SegmentSource;
 import java.util.List;
@@ -83,8 +83,8 @@ final class SingleNodeLocator extends BrokerLocator {
   }
 
   @Override
-  public String control(Broker broker, BrokerAction action) {
-    return lifeCycle.control(broker, action);
+  public String startOrStop(Broker broker, BrokerAction action) {
+    return lifecycle.startOrStop(broker, action);
   }
 
   @Override
@@ -93,7 +93,7 @@ final class SingleNodeLocator extends BrokerLocator {
   }
 
   @Override
-  public Map<Integer, List<ReplicaExtent>> remoteExtents(Optional<UUID> topicId) {
+  public Map<Integer, List<ReplicaLogInfo>> remoteLogInfos(Optional<UUID> topicId) {
     return Map.of();
   }
 }

@@ -195,8 +195,8 @@ public final class TransactionRoutes {
     List<OpenTransactionJson> transactions = new ArrayList<>();
     for (ServingCluster cluster :
         clusterName.isEmpty()
-            ? service.directory().clusters()
-            : List.of(orProblem(service.directory().cluster(clusterName)))) {
+            ? service.resolver().clusters()
+            : List.of(orProblem(service.resolver().cluster(clusterName)))) {
       service
           .listOpen(cluster)
           .forEach(
@@ -217,7 +217,7 @@ public final class TransactionRoutes {
         orProblem(
             services
                 .describeTransactions(request.permissions())
-                .directory()
+                .resolver()
                 .cluster(request.fields(Set.of("cluster")).text("cluster")));
     orProblem(
         services.kafkaTransactions(request.permissions()).abort(cluster, request.pathParameter(0)));

@@ -2,7 +2,7 @@ package io.ottla.kafka.server;
 
 import io.ottla.cluster.api.KafkaEndpoints;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.api.TopicResolver;
 import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.kafka.request.ListenerBroker;
 import io.ottla.platform.concurrent.RecurringTask;
@@ -28,7 +28,7 @@ public final class BrokerPorts implements AutoCloseable {
   private static final Duration RECONCILE_INTERVAL = Duration.ofMillis(100);
   private static final long RETRY_BACKOFF_NANOS = Duration.ofSeconds(1).toNanos();
 
-  private final TopicDirectory directory;
+  private final TopicResolver resolver;
   private final PortOpener opener;
   private final RecurringTask task;
 
@@ -62,17 +62,17 @@ public final class BrokerPorts implements AutoCloseable {
     }
   }
 
-  private BrokerPorts(TopicDirectory directory, PortOpener opener) {
-    this.directory = directory;
+  private BrokerPorts(TopicResolver resolver, PortOpener opener) {
+    this.resolver = resolver;
     this.opener = opener;
     this.task =
         new RecurringTask(
-            "kafka-ports", RECONCILE_INTERVAL, directory.idleTracker(), this::reconcile);
+            "kafka-ports", RECONCILE_INTERVAL, resolver.idleTracker(), this::reconcile);
   }
 
   /** Opens the ports of all clusters, and keeps reconciling them in the background until closed. */
-  public static BrokerPorts start(TopicDirectory directory, PortOpener opener) {
-    BrokerPorts ports = new BrokerPorts(directory, opener);
+  public static BrokerPorts start(TopicResolver resolver, PortOpener opener) {
+    BrokerPorts ports = new BrokerPorts(resolver, opener);
     ports.reconcile();
     ports.task.start(Thread.ofVirtual());
     return ports;
@@ -83,7 +83,7 @@ public final class BrokerPorts implements AutoCloseable {
       return;
     }
     Set<BrokerKey> desired = new HashSet<>();
-    for (ServingCluster cluster : directory.clusters()) {
+    for (ServingCluster cluster : resolver.clusters()) {
       cluster.kafkaEndpoints().ifPresent(endpoints -> reconcile(cluster, endpoints, desired));
     }
     for (BrokerKey key : List.copyOf(openPorts.keySet())) {

@@ -23,7 +23,7 @@ package io.ottla.platform.memory;
  * @param groupBytes memory for consumer group members, assignments and committed offsets on all
  *     replicas
  * @param partitionReplicas maximum total number of partition replicas
- * @param brokers maximum total number of brokers. Each broker is the leader of one Raft group,
+ * @param maxBrokers maximum total number of brokers. Each broker is the leader of one Raft group,
  *     whose latest entries are cached in memory
  */
 public record MemoryBudget(
@@ -35,7 +35,7 @@ public record MemoryBudget(
     int consumers,
     long groupBytes,
     int partitionReplicas,
-    int brokers) {
+    int maxBrokers) {
   /** Percentage of the heap that all limits may add up to. */
   static final int MAX_HEAP_PERCENT = 85;
 
@@ -75,7 +75,7 @@ public record MemoryBudget(
         || consumers < 1
         || groupBytes < 1
         || partitionReplicas < 1
-        || brokers < 1) {
+        || maxBrokers < 1) {
       throw new IllegalArgumentException("every memory limit must be at least 1");
     }
   }
@@ -93,8 +93,8 @@ public record MemoryBudget(
    */
   public static MemoryBudget ofHeap(long heapBytes) {
     long usableBytes = heapBytes / 100 * MAX_HEAP_PERCENT;
-    int brokers = Math.clamp(heapBytes / 10 * 3 / BROKER_BYTES, MIN_BROKERS, Integer.MAX_VALUE);
-    long percentBytes = (usableBytes - (long) brokers * BROKER_BYTES) / 100;
+    int maxBrokers = Math.clamp(heapBytes / 10 * 3 / BROKER_BYTES, MIN_BROKERS, Integer.MAX_VALUE);
+    long percentBytes = (usableBytes - (long) maxBrokers * BROKER_BYTES) / 100;
     MemoryBudget budget =
         new MemoryBudget(
             Math.min(maxItems(22 * percentBytes, CONNECTION_BYTES), MAX_CONNECTIONS),
@@ -105,7 +105,7 @@ public record MemoryBudget(
             maxItems(3 * percentBytes, CONSUMER_BYTES),
             13 * percentBytes,
             maxItems(9 * percentBytes, PARTITION_REPLICA_BYTES),
-            brokers);
+            maxBrokers);
     if (budget.totalBytes() > usableBytes) {
       throw new IllegalArgumentException(
           "memory budget of %d bytes is too large for a heap of %d bytes"
@@ -128,7 +128,7 @@ public record MemoryBudget(
         + (long) consumers * CONSUMER_BYTES
         + groupBytes
         + (long) partitionReplicas * PARTITION_REPLICA_BYTES
-        + (long) brokers * BROKER_BYTES;
+        + (long) maxBrokers * BROKER_BYTES;
   }
 
   /**
@@ -136,7 +136,7 @@ public record MemoryBudget(
    * the base producer budget plus the budget of every broker that could still be created.
    */
   public long producerBytesFor(int currentBrokers) {
-    return producerBytes + Math.max(0L, brokers - currentBrokers) * BROKER_BYTES;
+    return producerBytes + Math.max(0L, maxBrokers - currentBrokers) * BROKER_BYTES;
   }
 
   /** Returns a copy with the given broker limit. */
@@ -164,7 +164,7 @@ public record MemoryBudget(
         consumers,
         groupBytes,
         partitionReplicas,
-        brokers);
+        maxBrokers);
   }
 
   /** Returns a copy with the given limits on consumer count and group state size. */
@@ -178,7 +178,7 @@ public record MemoryBudget(
         limit,
         bytes,
         partitionReplicas,
-        brokers);
+        maxBrokers);
   }
 
   /** Returns a copy with the given partition replica limit. */
@@ -192,6 +192,6 @@ public record MemoryBudget(
         consumers,
         groupBytes,
         limit,
-        brokers);
+        maxBrokers);
   }
 }

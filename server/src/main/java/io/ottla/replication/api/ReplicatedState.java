@@ -11,6 +11,8 @@ import java.util.Optional;
  * <p>The state after entry i is a pure function of entries 0 through i. Calls to {@link #apply},
  * {@link #capture} and {@link #restore} are serialized but may come from different threads.
  * Implementations are responsible for safely publishing their state to other threads.
+ *
+ * <p>A checkpoint is a Raft snapshot. It is written from a {@link Capture} of the state.
  */
 public interface ReplicatedState extends AutoCloseable {
   /**
@@ -63,7 +65,7 @@ public interface ReplicatedState extends AutoCloseable {
   @Override
   void close() throws IOException;
 
-  /** A snapshot of the state at one index. Confined to the thread that takes checkpoints. */
+  /** The state at one index, to be checkpointed. Confined to the thread that takes checkpoints. */
   interface Capture {
     /** Fsyncs every file and directory that {@link #state} references. */
     void force() throws IOException;

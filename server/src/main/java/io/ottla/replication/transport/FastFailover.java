@@ -18,9 +18,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Starts an election as soon as a leader's broker is known to be down, without waiting for the
- * election timeout. Within one process, such a failure is detected immediately. The local member
- * with the latest durable entry becomes the candidate in a regular Raft election. If it loses, the
- * normal timeouts apply. Stateless.
+ * election timeout. The failure of a broker in this process is detected immediately. The local
+ * member with the latest durable entry becomes the candidate in a regular Raft election. If it
+ * loses, the normal timeouts apply. Stateless.
  */
 public final class FastFailover {
   private static final Logger LOG = LoggerFactory.getLogger(FastFailover.class);

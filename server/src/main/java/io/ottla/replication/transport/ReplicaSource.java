@@ -15,10 +15,10 @@ public interface ReplicaSource extends AutoCloseable {
    * The condition that a checkpoint must satisfy to replace a replica. Immutable.
    *
    * <p>Leaders rely on everything that the replica has acked, so the checkpoint must cover every
-   * entry in the replica's journal that is or will be committed. Let the journal end at term t and
-   * index i, and the checkpoint at term T and index c. All entries up to (T, c) have been applied
-   * and are therefore committed. Let X be a journal entry with index j ≤ i and term s ≤ t that is
-   * eventually committed.
+   * entry in the replica's journal (its Raft log) that is or will be committed. Let the journal end
+   * at term t and index i, and the checkpoint at term T and index c. All entries up to (T, c) have
+   * been applied and are therefore committed. Let X be a journal entry with index j ≤ i and term s
+   * ≤ t that is eventually committed.
    *
    * <ul>
    *   <li>If c ≥ i, then j ≤ c. Only one entry is ever committed at an index, so the checkpoint
@@ -28,7 +28,7 @@ public interface ReplicaSource extends AutoCloseable {
    * </ul>
    *
    * <p>Either condition is sufficient, regardless of which member is the leader or whether it is
-   * ready.
+   * ready. A leader is ready once it has applied an entry of its own term.
    *
    * <p>A replica that has lost its journal may have acked more than is known. Only a ready leader
    * can then determine which of those acks were counted, and only after confirming its leadership.

@@ -68,7 +68,7 @@ public final class ClusterDescriptions {
         identity.defaultPartitions(),
         identity.retentionHours(),
         cluster.brokers().stream().map(broker -> describeBroker(cluster, broker)).toList(),
-        cluster.locator().kafkaAddress(),
+        cluster.locator().kafkaAddressOrBindError(),
         identity.createdAtMs(),
         quarantined,
         topics);

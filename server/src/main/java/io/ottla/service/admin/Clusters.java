@@ -187,7 +187,7 @@ public final class Clusters {
     return findBroker(cluster, brokerId)
         .then(
             resolved -> {
-              String error = resolved.cluster.locator().control(resolved.broker, action);
+              String error = resolved.cluster.locator().startOrStop(resolved.broker, action);
               return error.isEmpty()
                   ? ServiceResult.ok(
                       ClusterDescriptions.describeBroker(

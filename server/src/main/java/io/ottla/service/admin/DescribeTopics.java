@@ -1,7 +1,7 @@
 package io.ottla.service.admin;
 
 import io.ottla.cluster.api.AuthorizationContext;
-import io.ottla.cluster.api.AuthorizedDirectory;
+import io.ottla.cluster.api.AuthorizedTopicResolver;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
@@ -45,7 +45,7 @@ public final class DescribeTopics {
 
   /** Describes a topic. If no cluster is named, the topic must exist in exactly one cluster. */
   public ServiceResult<TopicDescription> describe(Optional<String> clusterName, String name) {
-    return new AuthorizedDirectory(deployment, authorization)
+    return new AuthorizedTopicResolver(deployment, authorization)
         .topic(clusterName, name)
         .then(resolved -> deployment.resolveTopic(Optional.of(resolved.cluster().name()), name))
         .then(

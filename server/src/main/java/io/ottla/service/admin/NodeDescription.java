@@ -8,7 +8,7 @@ import java.util.List;
  *
  * @param url the node's client URL; empty while it is unreachable
  * @param state {@code up} or {@code unreachable}
- * @param leading whether the node is the last known controller
+ * @param controller whether the node is the last known controller
  * @param asked whether this is the responding node
  * @param voter whether the node is one of the three voters of the controller quorum
  * @param brokers the brokers assigned to the node
@@ -17,7 +17,7 @@ public record NodeDescription(
     int id,
     String url,
     String state,
-    boolean leading,
+    boolean controller,
     boolean asked,
     boolean voter,
     boolean draining,

@@ -2,7 +2,7 @@ package io.ottla.service.admin;
 
 import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.directory.layout.ClusterLayout;
-import io.ottla.cluster.membership.PartitionExtents.ReplicaExtent;
+import io.ottla.cluster.membership.ReplicaLogInfoSource.ReplicaLogInfo;
 import io.ottla.cluster.runtime.Broker;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.ClusterDataGroup;
@@ -10,7 +10,7 @@ import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.service.admin.TopicDescription.PartitionDescription;
 import io.ottla.service.admin.TopicDescription.ReplicaDescription;
 import io.ottla.state.metadata.Topic;
-import io.ottla.state.partition.PartitionReader.Extent;
+import io.ottla.state.partition.PartitionReader.LogInfo;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -25,12 +25,12 @@ final class TopicDescriptions {
 
   /** Describes the topics of a cluster that the principal is authorized for, sorted by name. */
   static List<TopicDescription> describeAll(Cluster cluster, AuthorizationContext authorization) {
-    Map<Integer, List<ReplicaExtent>> extentsByNode =
-        cluster.locator().remoteExtents(Optional.empty());
+    Map<Integer, List<ReplicaLogInfo>> logInfosByNode =
+        cluster.locator().remoteLogInfos(Optional.empty());
     return cluster.view().topics().stream()
         .filter(topic -> authorization.allowsTopic(cluster.name(), topic.name()))
         .sorted(Comparator.comparing(Topic::name))
-        .map(topic -> of(cluster, topic, remoteExtentsOf(topic, extentsByNode)))
+        .map(topic -> of(cluster, topic, remoteLogInfosOf(topic, logInfosByNode)))
         .toList();
   }
 
@@ -38,31 +38,31 @@ final class TopicDescriptions {
     return of(
         cluster,
         topic,
-        remoteExtentsOf(topic, cluster.locator().remoteExtents(Optional.of(topic.id()))));
+        remoteLogInfosOf(topic, cluster.locator().remoteLogInfos(Optional.of(topic.id()))));
   }
 
   /** Identifies a partition's replica on another node. */
   private record RemoteReplica(int node, int partition) {}
 
-  private static Map<RemoteReplica, Extent> remoteExtentsOf(
-      Topic topic, Map<Integer, List<ReplicaExtent>> extentsByNode) {
-    Map<RemoteReplica, Extent> extents = new HashMap<>();
-    extentsByNode.forEach(
+  private static Map<RemoteReplica, LogInfo> remoteLogInfosOf(
+      Topic topic, Map<Integer, List<ReplicaLogInfo>> logInfosByNode) {
+    Map<RemoteReplica, LogInfo> logInfos = new HashMap<>();
+    logInfosByNode.forEach(
         (node, replicas) -> {
-          for (ReplicaExtent replica : replicas) {
+          for (ReplicaLogInfo replica : replicas) {
             if (replica.topicId().equals(topic.id())) {
-              extents.put(new RemoteReplica(node, replica.partition()), replica.extent());
+              logInfos.put(new RemoteReplica(node, replica.partition()), replica.logInfo());
             }
           }
         });
-    return extents;
+    return logInfos;
   }
 
   private static TopicDescription of(
-      Cluster cluster, Topic topic, Map<RemoteReplica, Extent> remoteExtents) {
+      Cluster cluster, Topic topic, Map<RemoteReplica, LogInfo> remoteLogInfos) {
     List<PartitionDescription> partitions = new ArrayList<>();
     for (int partition = 0; partition < topic.partitions(); partition++) {
-      partitions.add(describePartition(cluster, topic, partition, remoteExtents));
+      partitions.add(describePartition(cluster, topic, partition, remoteLogInfos));
     }
     return new TopicDescription(
         topic.id(),
@@ -75,7 +75,7 @@ final class TopicDescriptions {
   }
 
   private static PartitionDescription describePartition(
-      Cluster cluster, Topic topic, int partition, Map<RemoteReplica, Extent> remoteExtents) {
+      Cluster cluster, Topic topic, int partition, Map<RemoteReplica, LogInfo> remoteLogInfos) {
     ClusterDataGroup group = cluster.dataGroup(topic, partition);
     Optional<Leadership> leadership = group.leader();
     OptionalInt leader =
@@ -86,20 +86,20 @@ final class TopicDescriptions {
     List<Integer> replicaIds = new ArrayList<>();
     for (Broker broker : group.replicas()) {
       replicaIds.add(broker.id());
-      Optional<Extent> extent =
+      Optional<LogInfo> logInfo =
           broker
               .stateMachine(group.number())
-              .flatMap(stateMachine -> stateMachine.reader().extent(topic.id(), partition))
+              .flatMap(stateMachine -> stateMachine.reader().logInfo(topic.id(), partition))
               .or(
                   () ->
                       Optional.ofNullable(
-                          remoteExtents.get(
+                          remoteLogInfos.get(
                               new RemoteReplica(
                                   cluster.locator().nodeOf(broker.id()), partition))));
-      if (extent.isEmpty()) {
+      if (logInfo.isEmpty()) {
         continue;
       }
-      Extent replica = extent.get();
+      LogInfo replica = logInfo.get();
       String directory =
           ClusterLayout.directory(cluster.identity(), broker.id())
               + "/"

@@ -125,7 +125,7 @@ public final class TrimTopic {
 
   private static ServiceResult<Range> trim(
       Cluster cluster, DataGroup group, Topic topic, int partition, long newStartOffset) {
-    var command = new DataCommand.TrimFront(topic.id(), partition, newStartOffset);
+    var command = new DataCommand.AdvanceLogStartOffset(topic.id(), partition, newStartOffset);
     return switch (group.accumulator().submitAndAwait(List.of(command))) {
       case CommandResult.NotAppended notAppended
           when notAppended.equals(CommandResult.NO_SUCH_PARTITION)
@@ -144,7 +144,7 @@ public final class TrimTopic {
                       "partition %d of topic %s: %s".formatted(partition, topic.name(), reason))
                   .retrySoon());
       case CommandResult other ->
-          throw new IllegalStateException("unexpected result of TrimFront: " + other);
+          throw new IllegalStateException("unexpected result of AdvanceLogStartOffset: " + other);
     };
   }
 

@@ -1,7 +1,7 @@
 package io.ottla.service.consumer;
 
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
@@ -34,14 +34,14 @@ public final class Consumers {
   private static final String TOPICS_FIELD = "topics";
   private static final int MAX_TOPICS = 100;
 
-  private final TopicDirectory directory;
+  private final TopicResolver resolver;
   private final GroupCoordinators coordinators;
   private final ConsumerLookup consumerLookup;
 
-  public Consumers(TopicDirectory directory, GroupCoordinators coordinators) {
-    this.directory = directory;
+  public Consumers(TopicResolver resolver, GroupCoordinators coordinators) {
+    this.resolver = resolver;
     this.coordinators = coordinators;
-    this.consumerLookup = new ConsumerLookup(directory);
+    this.consumerLookup = new ConsumerLookup(resolver);
   }
 
   /**
@@ -72,7 +72,7 @@ public final class Consumers {
             .then(
                 cluster ->
                     ConsumerRegistration.register(
-                        cluster, request.group(), directory.authorization()))
+                        cluster, request.group(), resolver.authorization()))
             .then(registered -> joinOrUnregister(registered, request));
   }
 
@@ -113,14 +113,14 @@ public final class Consumers {
 
   private Optional<ServiceError> authorizeTopic(
       ServingCluster cluster, String topic, Optional<String> group) {
-    return directory.authorization().checkTopic(cluster.name(), topic, group);
+    return resolver.authorization().checkTopic(cluster.name(), topic, group);
   }
 
   /** Resolves the cluster from the first topic, and checks that it also has the other topics. */
   private ServiceResult<ServingCluster> resolveCluster(NewConsumer request) {
     List<String> topics = request.settings().topics();
     ServiceResult<ServingCluster> cluster =
-        withTopicIndex(0, directory.topic(request.cluster(), topics.getFirst()))
+        withTopicIndex(0, resolver.topic(request.cluster(), topics.getFirst()))
             .map(resolved -> resolved.cluster());
     for (int i = 1; i < topics.size(); i++) {
       int index = i;

@@ -1,7 +1,7 @@
 package io.ottla.service.consumer;
 
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
@@ -12,11 +12,11 @@ import java.util.Optional;
 
 /** Deletes consumer groups, including their committed offsets and inactive members. Thread-safe. */
 public final class DeleteGroup {
-  private final TopicDirectory directory;
+  private final TopicResolver resolver;
   private final GroupCoordinators coordinators;
 
-  public DeleteGroup(TopicDirectory directory, GroupCoordinators coordinators) {
-    this.directory = directory;
+  public DeleteGroup(TopicResolver resolver, GroupCoordinators coordinators) {
+    this.resolver = resolver;
     this.coordinators = coordinators;
   }
 
@@ -25,7 +25,7 @@ public final class DeleteGroup {
    * if the group has active members.
    */
   public ServiceResult<Done> delete(Optional<String> cluster, String name) {
-    return directory.cluster(cluster).then(resolved -> delete(resolved, name));
+    return resolver.cluster(cluster).then(resolved -> delete(resolved, name));
   }
 
   /**

@@ -5,7 +5,7 @@ import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.GroupDescription.MemberDescription;
@@ -38,11 +38,11 @@ import java.util.function.Function;
 
 /** Describes consumer groups from the state of their coordinators. Thread-safe. */
 public final class DescribeConsumerGroups {
-  private final TopicDirectory directory;
+  private final TopicResolver resolver;
   private final GroupCoordinators coordinators;
 
-  public DescribeConsumerGroups(TopicDirectory directory, GroupCoordinators coordinators) {
-    this.directory = directory;
+  public DescribeConsumerGroups(TopicResolver resolver, GroupCoordinators coordinators) {
+    this.resolver = resolver;
     this.coordinators = coordinators;
   }
 
@@ -80,7 +80,7 @@ public final class DescribeConsumerGroups {
       GroupFilter filter,
       Function<ServingCluster, Function<Group, T>> describerFactory) {
     if (cluster.isPresent()) {
-      return directory
+      return resolver
           .cluster(cluster)
           .then(
               servingCluster ->
@@ -89,7 +89,7 @@ public final class DescribeConsumerGroups {
                       () -> list(servingCluster, filter, describerFactory.apply(servingCluster))));
     }
     List<T> matches = new ArrayList<>();
-    for (ServingCluster servingCluster : directory.clusters()) {
+    for (ServingCluster servingCluster : resolver.clusters()) {
       switch (LeaderRetry.call(
           servingCluster,
           () -> list(servingCluster, filter, describerFactory.apply(servingCluster)))) {
@@ -113,7 +113,7 @@ public final class DescribeConsumerGroups {
       }
       groupTable.get().groups().stream()
           .filter(filter::includes)
-          .filter(group -> directory.authorization().allowsGroup(cluster.name(), group.name()))
+          .filter(group -> resolver.authorization().allowsGroup(cluster.name(), group.name()))
           .forEach(matches::add);
     }
     matches.sort(Comparator.comparing(Group::name));
@@ -122,7 +122,7 @@ public final class DescribeConsumerGroups {
 
   /** Describes a group, including its members, offsets and lag. */
   public ServiceResult<GroupDescription> describe(Optional<String> cluster, String name) {
-    return directory
+    return resolver
         .cluster(cluster)
         .then(
             servingCluster ->
@@ -130,7 +130,7 @@ public final class DescribeConsumerGroups {
   }
 
   private ServiceResult<GroupDescription> describe(ServingCluster cluster, String name) {
-    AuthorizationContext authorization = directory.authorization();
+    AuthorizationContext authorization = resolver.authorization();
     Optional<ServiceError> authorizationError = authorization.checkGroup(cluster.name(), name);
     if (authorizationError.isPresent()) {
       return ServiceResult.rejected(authorizationError.get());
@@ -142,7 +142,7 @@ public final class DescribeConsumerGroups {
 
   private ServiceResult<GroupDescription> describeWithProgress(
       ServingCluster cluster, CoordinatorRuntime runtime, GroupPositions positions) {
-    return DescribeOffsets.progress(cluster, positions, directory.authorization())
+    return DescribeOffsets.progress(cluster, positions, resolver.authorization())
         .then(progress -> describeWithLastSeen(cluster, runtime, positions, progress.partitions()));
   }
 
@@ -186,7 +186,7 @@ public final class DescribeConsumerGroups {
             .map(
                 member ->
                     describeMember(
-                        directory
+                        resolver
                             .authorization()
                             .withAuthorizedTopics(cluster.name(), group.name(), member),
                         lastSeenMs.getOrDefault(

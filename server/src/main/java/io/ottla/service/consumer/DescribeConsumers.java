@@ -5,7 +5,7 @@ import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.coordinator.ConsumerLookup;
@@ -35,14 +35,14 @@ public final class DescribeConsumers {
           .thenComparing(activity -> activity.key().group())
           .thenComparing(activity -> activity.key().memberId());
 
-  private final TopicDirectory directory;
+  private final TopicResolver resolver;
   private final GroupCoordinators coordinators;
   private final ConsumerLookup consumerLookup;
 
-  public DescribeConsumers(TopicDirectory directory, GroupCoordinators coordinators) {
-    this.directory = directory;
+  public DescribeConsumers(TopicResolver resolver, GroupCoordinators coordinators) {
+    this.resolver = resolver;
     this.coordinators = coordinators;
-    this.consumerLookup = new ConsumerLookup(directory);
+    this.consumerLookup = new ConsumerLookup(resolver);
   }
 
   /**
@@ -60,10 +60,10 @@ public final class DescribeConsumers {
   public ServiceResult<List<ConsumerSummary>> listRecent(
       Optional<String> cluster, Optional<String> group, int limit) {
     return cluster.isPresent()
-        ? directory
+        ? resolver
             .cluster(cluster)
             .then(servingCluster -> listRecent(List.of(servingCluster), group, limit))
-        : listRecent(directory.clusters(), group, limit);
+        : listRecent(resolver.clusters(), group, limit);
   }
 
   private ServiceResult<List<ConsumerSummary>> listRecent(
@@ -84,7 +84,7 @@ public final class DescribeConsumers {
         allMembers.stream().sorted(MOST_RECENT_FIRST).limit(limit).map(this::toSummary).toList());
   }
 
-  /** Returns the members of the authorized groups of one coordinator. */
+  /** Returns the members of the consumer groups in this data group that the caller may describe. */
   private ServiceResult<List<MemberActivity>> listMembers(
       ServingCluster cluster, DataGroup dataGroup, Optional<String> groupFilter) {
     Optional<GroupTable> groupTable = dataGroup.queryLeader(new LeaderQuery.ConsumerGroups());
@@ -95,7 +95,7 @@ public final class DescribeConsumers {
     Map<MemberKey, Member> members = new HashMap<>();
     for (Group group : groupTable.get().groups()) {
       if (groupFilter.orElse(group.name()).equals(group.name())
-          && directory.authorization().allowsGroup(cluster.name(), group.name())) {
+          && resolver.authorization().allowsGroup(cluster.name(), group.name())) {
         group
             .members()
             .forEach((id, member) -> members.put(new MemberKey(group.name(), id), member));
@@ -122,7 +122,7 @@ public final class DescribeConsumers {
 
   private ConsumerSummary toSummary(MemberActivity activity) {
     Member member = activity.member();
-    AuthorizationContext authorization = directory.authorization();
+    AuthorizationContext authorization = resolver.authorization();
     return new ConsumerSummary(
         member.id(),
         DescribeConsumerGroups.consumerId(member),

@@ -3,7 +3,7 @@ package io.ottla.service.coordinator;
 import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
@@ -14,10 +14,10 @@ import java.util.Optional;
 
 /** Looks up consumers and topics in the cluster metadata. Thread-safe. */
 public final class ConsumerLookup {
-  private final TopicDirectory directory;
+  private final TopicResolver resolver;
 
-  public ConsumerLookup(TopicDirectory directory) {
-    this.directory = directory;
+  public ConsumerLookup(TopicResolver resolver) {
+    this.resolver = resolver;
   }
 
   /**
@@ -47,11 +47,11 @@ public final class ConsumerLookup {
    * metadata may be stale.
    */
   public ServiceResult<ConsumerRef> find(long consumerId) {
-    Optional<ServingCluster> cluster = directory.clusterForClientId(consumerId);
+    Optional<ServingCluster> cluster = resolver.clusterForClientId(consumerId);
     if (cluster.isEmpty()) {
       boolean isKnownAbsent =
-          directory.confirmClusters(Optional.empty())
-              && directory.clusterForClientId(consumerId).isEmpty();
+          resolver.confirmClusters(Optional.empty())
+              && resolver.clusterForClientId(consumerId).isEmpty();
       return ServiceResult.rejected(
           isKnownAbsent
               ? notFound(consumerId)
@@ -61,7 +61,7 @@ public final class ConsumerLookup {
     Optional<Consumer> consumer = cluster.get().view().consumer(consumerId);
     if (consumer.isPresent()) {
       ConsumerRef consumerRef =
-          new ConsumerRef(cluster.get(), consumer.get(), directory.authorization());
+          new ConsumerRef(cluster.get(), consumer.get(), resolver.authorization());
       return consumerRef.authorization().isUnlimited()
           ? ServiceResult.ok(consumerRef)
           : LeaderRetry.call(consumerRef.cluster(), () -> authorize(consumerRef));

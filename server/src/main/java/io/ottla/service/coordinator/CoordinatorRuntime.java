@@ -4,7 +4,7 @@ import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderOffsets;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.api.TopicResolver;
 import io.ottla.cluster.api.TopicsSnapshot;
 import io.ottla.cluster.append.Event;
 import io.ottla.cluster.append.PartitionAppend;
@@ -93,7 +93,7 @@ public final class CoordinatorRuntime {
    */
   private static final Duration RESOLVE_BACKOFF = Duration.ofMillis(50);
 
-  private final TopicDirectory directory;
+  private final TopicResolver resolver;
   private final ServingCluster cluster;
   private final DataGroup dataGroup;
   private final GuardedClock clock;
@@ -106,8 +106,8 @@ public final class CoordinatorRuntime {
   private volatile boolean closed;
 
   CoordinatorRuntime(
-      TopicDirectory directory, ServingCluster cluster, DataGroup dataGroup, GuardedClock clock) {
-    this.directory = directory;
+      TopicResolver resolver, ServingCluster cluster, DataGroup dataGroup, GuardedClock clock) {
+    this.resolver = resolver;
     this.cluster = cluster;
     this.dataGroup = dataGroup;
     this.clock = clock;
@@ -187,7 +187,7 @@ public final class CoordinatorRuntime {
    */
   public <T> ServiceResult<GrantedValue<T>> decideWithTransaction(
       CommitTransaction transaction, Function<DecisionContext, Decision<T>> operation) {
-    directory.idleTracker().markActive();
+    resolver.idleTracker().markActive();
     return LeaderRetry.call(
         cluster,
         () ->
@@ -221,7 +221,7 @@ public final class CoordinatorRuntime {
    */
   public <T> ServiceResult<T> decide(
       ActiveCoordinator expected, Function<DecisionContext, Decision<T>> operation) {
-    directory.idleTracker().markActive();
+    resolver.idleTracker().markActive();
     return decide(Optional.of(expected), CommitTransaction.EMPTY, operation)
         .then(granted -> ServiceResult.ok(granted.value()));
   }
@@ -232,7 +232,7 @@ public final class CoordinatorRuntime {
    */
   public <T> Optional<T> inspect(
       ActiveCoordinator expected, Function<HttpGroupCoordinator, T> query) {
-    directory.idleTracker().markActive();
+    resolver.idleTracker().markActive();
     synchronized (lock) {
       return isCurrent(expected) && !dataGroup.hasRemoteLeader()
           ? Optional.of(query.apply(expected.coordinators.http()))
@@ -662,7 +662,7 @@ public final class CoordinatorRuntime {
 
   /** Returns an error if the cluster was deleted. */
   public Optional<ServiceError> checkClusterDeleted() {
-    return DeletionChecks.checkCluster(directory, cluster);
+    return DeletionChecks.checkCluster(resolver, cluster);
   }
 
   private ServiceError noLeader() {

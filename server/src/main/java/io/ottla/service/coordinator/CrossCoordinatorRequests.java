@@ -5,7 +5,7 @@ import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.PeerQueries.NodeQuery;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
@@ -31,7 +31,7 @@ import java.util.stream.IntStream;
  * groups and therefore cannot be forwarded to a single node. Thread-safe.
  */
 public final class CrossCoordinatorRequests {
-  private final TopicDirectory directory;
+  private final TopicResolver resolver;
   private final GroupCoordinators coordinators;
 
   /**
@@ -53,14 +53,14 @@ public final class CrossCoordinatorRequests {
 
   private record LastSeenResponse(List<MemberKey> members, List<Long> timesMs) {}
 
-  CrossCoordinatorRequests(TopicDirectory directory, GroupCoordinators coordinators) {
-    this.directory = directory;
+  CrossCoordinatorRequests(TopicResolver resolver, GroupCoordinators coordinators) {
+    this.resolver = resolver;
     this.coordinators = coordinators;
   }
 
   void registerHandlers() {
-    directory.peerQueries().registerHandler(RestoreGroupRequest.class, this::restoreLocally);
-    directory
+    resolver.peerQueries().registerHandler(RestoreGroupRequest.class, this::restoreLocally);
+    resolver
         .peerQueries()
         .registerHandler(
             LastSeenRequest.class,
@@ -83,7 +83,7 @@ public final class CrossCoordinatorRequests {
         () -> {
           RestoreGroupResponse response =
               dataGroup.hasRemoteLeader()
-                  ? directory
+                  ? resolver
                       .peerQueries()
                       .query(dataGroup.leaderNode().orElse(0), request)
                       .orElse(
@@ -112,7 +112,7 @@ public final class CrossCoordinatorRequests {
     var reset = new GroupRequest.Reset(request.group(), targets, true);
     LogBounds restoredBounds = partition -> Optional.ofNullable(bounds.get(partition));
     ServiceResult<?> result =
-        directory
+        resolver
             .cluster(Optional.of(request.cluster()))
             .then(
                 cluster ->
@@ -137,7 +137,7 @@ public final class CrossCoordinatorRequests {
     var request = new LastSeenRequest(cluster.name(), dataGroup.number(), List.copyOf(members));
     Optional<LastSeenResponse> response =
         dataGroup.hasRemoteLeader()
-            ? directory.peerQueries().query(dataGroup.leaderNode().orElse(0), request)
+            ? resolver.peerQueries().query(dataGroup.leaderNode().orElse(0), request)
             : localLastSeen(request);
     return response
         .map(
@@ -156,7 +156,7 @@ public final class CrossCoordinatorRequests {
 
   private Optional<LastSeenResponse> localLastSeen(LastSeenRequest request) {
     ServiceResult<Map<MemberKey, Long>> result =
-        directory
+        resolver
             .cluster(Optional.of(request.cluster()))
             .then(
                 cluster ->

@@ -1,7 +1,7 @@
 package io.ottla.service.coordinator;
 
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import java.util.Collection;
@@ -18,8 +18,8 @@ public final class DeletionChecks {
 
   /** Returns an error if the cluster was deleted. */
   public static Optional<ServiceError> checkCluster(
-      TopicDirectory directory, ServingCluster cluster) {
-    return directory.serves(cluster)
+      TopicResolver resolver, ServingCluster cluster) {
+    return resolver.serves(cluster)
         ? Optional.empty()
         : Optional.of(
             ServiceError.of(

@@ -2,7 +2,7 @@ package io.ottla.service.coordinator;
 
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.concurrent.Loop;
 import io.ottla.platform.concurrent.RecurringTask;
@@ -41,7 +41,7 @@ public final class GroupCoordinators implements AutoCloseable {
   private static final Duration TICK_INTERVAL = Duration.ofMillis(250);
   private static final Duration ORPHAN_CLEANUP_INTERVAL = Duration.ofMinutes(10);
 
-  private final TopicDirectory directory;
+  private final TopicResolver resolver;
   private final Function<ServingCluster, GuardedClock> clocks;
   private final Map<RuntimeKey, CoordinatorRuntime> runtimes = new ConcurrentHashMap<>();
   private final RecurringTask orphanCleanup =
@@ -51,9 +51,8 @@ public final class GroupCoordinators implements AutoCloseable {
 
   private record RuntimeKey(UUID clusterId, int dataGroup) {}
 
-  private GroupCoordinators(
-      TopicDirectory directory, Function<ServingCluster, GuardedClock> clocks) {
-    this.directory = directory;
+  private GroupCoordinators(TopicResolver resolver, Function<ServingCluster, GuardedClock> clocks) {
+    this.resolver = resolver;
     this.clocks = clocks;
   }
 
@@ -62,14 +61,14 @@ public final class GroupCoordinators implements AutoCloseable {
    * each cluster's own clock, so wall clock adjustments do not affect them. Long-inactive members
    * are expired by the same clock, since it also produces the timestamps in the log.
    */
-  public static GroupCoordinators start(TopicDirectory directory) {
-    return start(directory, ServingCluster::clock);
+  public static GroupCoordinators start(TopicResolver resolver) {
+    return start(resolver, ServingCluster::clock);
   }
 
   /** Starts the coordinators with custom clocks instead of the cluster clocks. */
   static GroupCoordinators start(
-      TopicDirectory directory, Function<ServingCluster, GuardedClock> clocks) {
-    GroupCoordinators coordinators = new GroupCoordinators(directory, clocks);
+      TopicResolver resolver, Function<ServingCluster, GuardedClock> clocks) {
+    GroupCoordinators coordinators = new GroupCoordinators(resolver, clocks);
     Loop.create(Thread.ofVirtual(), "group-sessions", coordinators::runOnce).start();
     coordinators.orphanCleanup.start(Thread.ofVirtual());
     coordinators.crossCoordinatorRequests().registerHandlers();
@@ -91,7 +90,7 @@ public final class GroupCoordinators implements AutoCloseable {
 
   /** Returns the operations that work on both local and remote coordinators. */
   public CrossCoordinatorRequests crossCoordinatorRequests() {
-    return new CrossCoordinatorRequests(directory, this);
+    return new CrossCoordinatorRequests(resolver, this);
   }
 
   /**
@@ -105,7 +104,7 @@ public final class GroupCoordinators implements AutoCloseable {
   public CoordinatorRuntime runtimeFor(ServingCluster cluster, DataGroup dataGroup) {
     return runtimes.computeIfAbsent(
         new RuntimeKey(cluster.id(), dataGroup.number()),
-        _ -> new CoordinatorRuntime(directory, cluster, dataGroup, clocks.apply(cluster)));
+        _ -> new CoordinatorRuntime(resolver, cluster, dataGroup, clocks.apply(cluster)));
   }
 
   /**
@@ -117,7 +116,7 @@ public final class GroupCoordinators implements AutoCloseable {
    */
   private boolean runOnce() throws InterruptedException {
     Thread.sleep(TICK_INTERVAL);
-    IdleTracker idleTracker = directory.idleTracker();
+    IdleTracker idleTracker = resolver.idleTracker();
     if (!closed && idleTracker.isIdle()) {
       idleTracker.sleepWhileIdle(timeUntilDue());
     }
@@ -139,7 +138,7 @@ public final class GroupCoordinators implements AutoCloseable {
    * coordinators whose leader is on another node.
    */
   void tick() {
-    for (ServingCluster cluster : directory.clusters()) {
+    for (ServingCluster cluster : resolver.clusters()) {
       for (DataGroup dataGroup : cluster.dataGroups()) {
         if (dataGroup.hasRemoteLeader()) {
           runtimeFor(cluster, dataGroup).polls().wakeAll();
@@ -159,7 +158,7 @@ public final class GroupCoordinators implements AutoCloseable {
   private void closeDeleted() {
     List<RuntimeKey> keys = List.copyOf(runtimes.keySet());
     Set<UUID> liveClusterIds =
-        directory.clusters().stream().map(ServingCluster::id).collect(Collectors.toSet());
+        resolver.clusters().stream().map(ServingCluster::id).collect(Collectors.toSet());
     for (RuntimeKey key : keys) {
       CoordinatorRuntime removed =
           liveClusterIds.contains(key.clusterId()) ? null : runtimes.remove(key);
@@ -171,7 +170,7 @@ public final class GroupCoordinators implements AutoCloseable {
 
   /** Deletes old consumers that are not a member of any group. */
   void deleteOrphanConsumers() {
-    for (ServingCluster cluster : directory.clusters()) {
+    for (ServingCluster cluster : resolver.clusters()) {
       OrphanConsumerCleaner.deleteOrphans(cluster, clocks.apply(cluster)::ageMs);
     }
   }
@@ -260,7 +259,7 @@ public final class GroupCoordinators implements AutoCloseable {
   public void close() {
     closed = true;
     orphanCleanup.close();
-    directory.idleTracker().markActive();
+    resolver.idleTracker().markActive();
     runtimes.values().forEach(CoordinatorRuntime::close);
   }
 }

@@ -1,8 +1,8 @@
 package io.ottla.service.fetch;
 
 import io.ottla.cluster.api.LeaderRetry;
-import io.ottla.cluster.api.TopicDirectory;
-import io.ottla.cluster.api.TopicDirectory.TopicRef;
+import io.ottla.cluster.api.TopicResolver;
+import io.ottla.cluster.api.TopicResolver.TopicRef;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
@@ -37,18 +37,18 @@ public final class DescribeVolume {
    */
   private static final long DEFAULT_RANGE_MS = Duration.ofHours(1).toMillis();
 
-  private final TopicDirectory directory;
+  private final TopicResolver resolver;
   private final InstantSource clock;
 
-  /** Creates the service for one principal, whose permissions are enforced by the directory. */
-  public DescribeVolume(TopicDirectory directory, InstantSource clock) {
-    this.directory = directory;
+  /** Creates the service for one principal, whose permissions are enforced by the resolver. */
+  public DescribeVolume(TopicResolver resolver, InstantSource clock) {
+    this.resolver = resolver;
     this.clock = clock;
   }
 
   /** Returns the histogram. Retries for a few seconds if a partition has no available replica. */
   public ServiceResult<Volume> describe(VolumeRequest request) {
-    return directory
+    return resolver
         .topic(request.cluster(), request.topic())
         .then(
             topicRef -> {

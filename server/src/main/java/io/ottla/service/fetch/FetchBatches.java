@@ -2,7 +2,7 @@ package io.ottla.service.fetch;
 
 import io.ottla.cluster.api.PartitionWaiters.Waiter;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.metrics.TopicTraffic;
 import io.ottla.service.fetch.LeaderPartitions.PartitionLocation;
 import io.ottla.state.partition.PartitionId;
@@ -30,17 +30,17 @@ public final class FetchBatches {
   /** Maximum time that a fetch waits for records. */
   public static final Duration MAX_WAIT = Duration.ofSeconds(60);
 
-  private final TopicDirectory directory;
+  private final TopicResolver resolver;
   private final TopicTraffic traffic;
 
   /**
    * Creates the service for one principal.
    *
-   * @param directory the directory, restricted to what the principal may consume
+   * @param resolver the resolver, restricted to what the principal may consume
    * @param traffic counts the fetched events
    */
-  public FetchBatches(TopicDirectory directory, TopicTraffic traffic) {
-    this.directory = directory;
+  public FetchBatches(TopicResolver resolver, TopicTraffic traffic) {
+    this.resolver = resolver;
     this.traffic = traffic;
   }
 
@@ -94,7 +94,7 @@ public final class FetchBatches {
   public PendingFetch begin(
       ServingCluster cluster, int brokerId, List<PartitionFetch> requests, FetchLimits limits) {
     return new PendingFetch(
-        new LeaderPartitions(cluster, brokerId, directory.authorization()), requests, limits);
+        new LeaderPartitions(cluster, brokerId, resolver.authorization()), requests, limits);
   }
 
   /**

@@ -1,6 +1,6 @@
 package io.ottla.service.fetch;
 
-import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.metrics.TopicTraffic;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceResult;
@@ -12,11 +12,11 @@ import java.time.Duration;
  * Thread-safe.
  */
 public final class FetchEvents {
-  private final TopicDirectory directory;
+  private final TopicResolver resolver;
   private final BatchReader batchReader;
 
-  public FetchEvents(TopicDirectory directory, BatchReader batchReader) {
-    this.directory = directory;
+  public FetchEvents(TopicResolver resolver, BatchReader batchReader) {
+    this.resolver = resolver;
     this.batchReader = batchReader;
   }
 
@@ -30,7 +30,7 @@ public final class FetchEvents {
    * expires.
    */
   public ServiceResult<FetchResult> fetch(FetchRequest request) {
-    return PartitionTailer.open(directory, request, batchReader)
+    return PartitionTailer.open(resolver, request, batchReader)
         .then(tailer -> readOnce(tailer, request.limits().maxWait()));
   }
 

@@ -1,7 +1,7 @@
 package io.ottla.service.fetch;
 
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.api.TopicResolver;
 import io.ottla.service.fetch.LeaderPartitions.PartitionLocation;
 import io.ottla.service.fetch.PartitionUnavailable.UnavailableReason;
 import io.ottla.state.partition.LeaderReplica;
@@ -25,11 +25,11 @@ import java.util.UUID;
  * Thread-safe.
  */
 public final class FindOffsets {
-  private final TopicDirectory directory;
+  private final TopicResolver resolver;
 
-  /** Creates the service with a directory that is restricted to what the principal may describe. */
-  public FindOffsets(TopicDirectory directory) {
-    this.directory = directory;
+  /** Creates the service with a resolver that is restricted to what the principal may describe. */
+  public FindOffsets(TopicResolver resolver) {
+    this.resolver = resolver;
   }
 
   /** Specifies the offset to look up. */
@@ -70,7 +70,7 @@ public final class FindOffsets {
   /** Looks up an offset. The broker must be the partition's leader. */
   public OffsetResult find(
       ServingCluster cluster, int brokerId, RequestedPartition requested, OffsetSpec spec) {
-    return switch (new LeaderPartitions(cluster, brokerId, directory.authorization())
+    return switch (new LeaderPartitions(cluster, brokerId, resolver.authorization())
         .locate(requested)) {
       case PartitionLocation.Unavailable(PartitionUnavailable unavailable) ->
           new OffsetResult.Unavailable(unavailable);
@@ -124,7 +124,7 @@ public final class FindOffsets {
   /** Describes the active Kafka producers of a partition. The broker must be its leader. */
   public ProducersResult describeProducers(
       ServingCluster cluster, int brokerId, RequestedPartition requested) {
-    return switch (new LeaderPartitions(cluster, brokerId, directory.authorization())
+    return switch (new LeaderPartitions(cluster, brokerId, resolver.authorization())
         .locate(requested)) {
       case PartitionLocation.Unavailable(PartitionUnavailable unavailable) ->
           new ProducersResult(Optional.of(unavailable), List.of());
@@ -176,7 +176,7 @@ public final class FindOffsets {
    */
   public OffsetResult endOfEpoch(
       ServingCluster cluster, int brokerId, RequestedPartition requested, int epoch) {
-    return switch (new LeaderPartitions(cluster, brokerId, directory.authorization())
+    return switch (new LeaderPartitions(cluster, brokerId, resolver.authorization())
         .locate(requested)) {
       case PartitionLocation.Unavailable(PartitionUnavailable unavailable) ->
           new OffsetResult.Unavailable(unavailable);

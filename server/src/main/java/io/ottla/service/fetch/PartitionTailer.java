@@ -3,8 +3,8 @@ package io.ottla.service.fetch;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.PartitionWaiters.Waiter;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
-import io.ottla.cluster.api.TopicDirectory.TopicRef;
+import io.ottla.cluster.api.TopicResolver;
+import io.ottla.cluster.api.TopicResolver.TopicRef;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
@@ -43,7 +43,7 @@ public final class PartitionTailer implements AutoCloseable {
   /** How long to keep retrying while no replica can serve the read. */
   private static final long RETRY_TIMEOUT_NANOS = Duration.ofSeconds(2).toNanos();
 
-  private final TopicDirectory directory;
+  private final TopicResolver resolver;
   private final ServingCluster cluster;
   private final Topic topic;
   private final FetchRequest request;
@@ -63,8 +63,8 @@ public final class PartitionTailer implements AutoCloseable {
   private volatile boolean cancelled;
 
   private PartitionTailer(
-      TopicDirectory directory, TopicRef topicRef, FetchRequest request, BatchReader batchReader) {
-    this.directory = directory;
+      TopicResolver resolver, TopicRef topicRef, FetchRequest request, BatchReader batchReader) {
+    this.resolver = resolver;
     this.cluster = topicRef.cluster();
     this.topic = topicRef.topic();
     this.request = request;
@@ -77,8 +77,8 @@ public final class PartitionTailer implements AutoCloseable {
 
   /** Opens a tailer at the requested start position. The caller must close it. */
   public static ServiceResult<PartitionTailer> open(
-      TopicDirectory directory, FetchRequest request, BatchReader batchReader) {
-    return directory
+      TopicResolver resolver, FetchRequest request, BatchReader batchReader) {
+    return resolver
         .topic(request.cluster(), request.topic())
         .then(
             topicRef -> {
@@ -90,8 +90,7 @@ public final class PartitionTailer implements AutoCloseable {
                                   topicRef.topic(), request.partition()));
               return error.isPresent()
                   ? ServiceResult.rejected(error.get())
-                  : ServiceResult.ok(
-                      new PartitionTailer(directory, topicRef, request, batchReader));
+                  : ServiceResult.ok(new PartitionTailer(resolver, topicRef, request, batchReader));
             });
   }
 
@@ -120,7 +119,7 @@ public final class PartitionTailer implements AutoCloseable {
     long startNanos = System.nanoTime();
     while (true) {
       Optional<ServiceError> deletionError =
-          DeletionChecks.checkCluster(directory, cluster)
+          DeletionChecks.checkCluster(resolver, cluster)
               .or(() -> DeletionChecks.checkTopic(cluster, topic.id(), topic.name()));
       if (deletionError.isPresent()) {
         return ServiceResult.rejected(deletionError.get());

@@ -3,7 +3,7 @@ package io.ottla.service.monitoring;
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.cluster.api.PeerQueries.NodeQuery;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.concurrent.Loop;
 import io.ottla.platform.metrics.TopicTraffic;
 import io.ottla.service.consumer.GroupLags;
@@ -42,7 +42,7 @@ public final class ActivityRecorder implements AutoCloseable {
   private static final long INTERVAL_NANOS = ActivityHistory.INTERVAL.toNanos();
   private static final int LOCAL_NODE = 0;
 
-  private final TopicDirectory directory;
+  private final TopicResolver resolver;
   private final BooleanSupplier isController;
   private final TopicTraffic publishedTraffic;
   private final TopicTraffic readTraffic;
@@ -92,12 +92,12 @@ public final class ActivityRecorder implements AutoCloseable {
    * @param readTraffic the counters of events read by clients
    */
   public ActivityRecorder(
-      TopicDirectory directory,
+      TopicResolver resolver,
       BooleanSupplier isController,
       TopicTraffic publishedTraffic,
       TopicTraffic readTraffic,
       Clocks clocks) {
-    this.directory = directory;
+    this.resolver = resolver;
     this.isController = isController;
     this.publishedTraffic = publishedTraffic;
     this.readTraffic = readTraffic;
@@ -110,7 +110,7 @@ public final class ActivityRecorder implements AutoCloseable {
    * #close}.
    */
   public void start() {
-    directory.peerQueries().registerHandler(TrafficQuery.class, _ -> snapshotLocal());
+    resolver.peerQueries().registerHandler(TrafficQuery.class, _ -> snapshotLocal());
     Loop.create(Thread.ofPlatform().daemon(), "activity", this::runOnce).start();
   }
 
@@ -157,7 +157,7 @@ public final class ActivityRecorder implements AutoCloseable {
   private Map<Integer, CounterSnapshot> snapshotAllNodes() {
     CounterSnapshot local = snapshotLocal();
     Map<Integer, CounterSnapshot> snapshots =
-        new HashMap<>(directory.peerQueries().queryAll(new TrafficQuery()));
+        new HashMap<>(resolver.peerQueries().queryAll(new TrafficQuery()));
     snapshots.put(LOCAL_NODE, local);
     return snapshots;
   }
@@ -191,7 +191,7 @@ public final class ActivityRecorder implements AutoCloseable {
   }
 
   private boolean topicExists(UUID topic) {
-    return directory.clusters().stream()
+    return resolver.clusters().stream()
         .anyMatch(cluster -> cluster.view().topic(topic).isPresent());
   }
 
@@ -206,7 +206,7 @@ public final class ActivityRecorder implements AutoCloseable {
   private Interval buildInterval(
       Map<Integer, CounterSnapshot> earlier, Map<Integer, CounterSnapshot> current) {
     TrafficSample otherTopics = sumDeltas(earlier, current, CounterSnapshot::otherTopics);
-    List<ServingCluster> clusters = directory.clusters();
+    List<ServingCluster> clusters = resolver.clusters();
     boolean isComplete = otherTopics.equals(TrafficSample.ZERO);
     Optional<Interval> previous = history.snapshot().last();
     Map<UUID, ClusterActivity> activities = new HashMap<>();

@@ -4,7 +4,7 @@ import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.GroupLags;
@@ -28,13 +28,13 @@ import java.util.stream.Collectors;
  * Thread-safe.
  */
 public final class DescribeHistory {
-  private final TopicDirectory directory;
+  private final TopicResolver resolver;
 
   private final ActivityHistory activityHistory;
 
-  /** Creates the service for one principal, whose permissions are enforced by the directory. */
-  public DescribeHistory(TopicDirectory directory, ActivityHistory activityHistory) {
-    this.directory = directory;
+  /** Creates the service for one principal, whose permissions are enforced by the resolver. */
+  public DescribeHistory(TopicResolver resolver, ActivityHistory activityHistory) {
+    this.resolver = resolver;
 
     this.activityHistory = activityHistory;
   }
@@ -49,7 +49,7 @@ public final class DescribeHistory {
 
   /** Returns the combined traffic of the cluster's topics that the principal may see. */
   public ServiceResult<History<TrafficSample>> clusterTraffic(Optional<String> cluster) {
-    return directory
+    return resolver
         .cluster(cluster)
         .then(
             servingCluster ->
@@ -58,7 +58,7 @@ public final class DescribeHistory {
 
   private Function<ClusterActivity, Optional<TrafficSample>> visibleTraffic(
       ServingCluster cluster) {
-    AuthorizationContext authorization = directory.authorization();
+    AuthorizationContext authorization = resolver.authorization();
     if (authorization.isUnlimited()) {
       return ClusterActivity::total;
     }
@@ -73,7 +73,7 @@ public final class DescribeHistory {
   /** Returns the traffic of a topic. */
   public ServiceResult<History<TrafficSample>> topicTraffic(
       Optional<String> cluster, String topic) {
-    return directory
+    return resolver
         .topic(cluster, topic)
         .then(
             topicRef ->
@@ -87,12 +87,12 @@ public final class DescribeHistory {
    * principal may see all of the group's topics.
    */
   public ServiceResult<History<Long>> groupLag(Optional<String> cluster, String group) {
-    return directory
+    return resolver
         .cluster(cluster)
         .then(
             servingCluster -> {
               Optional<ServiceError> forbidden =
-                  directory.authorization().checkGroup(servingCluster.name(), group);
+                  resolver.authorization().checkGroup(servingCluster.name(), group);
               return forbidden.isPresent()
                   ? ServiceResult.rejected(forbidden.get())
                   : LeaderRetry.call(servingCluster, () -> lagHistory(servingCluster, group));
@@ -107,7 +107,7 @@ public final class DescribeHistory {
               List<String> topics =
                   List.copyOf(new GroupLags(cluster).lagByTopic(groupState).keySet());
               boolean isAuthorized =
-                  directory.authorization().checkTopics(cluster.name(), topics, group).isEmpty();
+                  resolver.authorization().checkTopics(cluster.name(), topics, group).isEmpty();
               return ServiceResult.ok(
                   buildHistory(cluster, activity -> activity.lag(group).filter(_ -> isAuthorized)));
             });

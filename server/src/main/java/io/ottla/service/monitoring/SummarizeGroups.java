@@ -1,7 +1,7 @@
 package io.ottla.service.monitoring;
 
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.DescribeConsumerGroups;
 import io.ottla.service.consumer.DescribeConsumerGroups.GroupFilter;
@@ -23,18 +23,18 @@ import java.util.function.Function;
 public final class SummarizeGroups {
   private static final int RECENT_INTERVALS = 18;
 
-  private final TopicDirectory directory;
+  private final TopicResolver resolver;
   private final DescribeConsumerGroups groups;
   private final TimeLagSampler timeLagSampler;
   private final ActivityHistory history;
 
-  /** Creates the service for one principal, whose permissions are enforced by the directory. */
+  /** Creates the service for one principal, whose permissions are enforced by the resolver. */
   public SummarizeGroups(
-      TopicDirectory directory,
+      TopicResolver resolver,
       DescribeConsumerGroups groups,
       TimeLagSampler timeLagSampler,
       ActivityHistory history) {
-    this.directory = directory;
+    this.resolver = resolver;
     this.groups = groups;
     this.timeLagSampler = timeLagSampler;
     this.history = history;
@@ -89,7 +89,7 @@ public final class SummarizeGroups {
               .removeIf(
                   topic ->
                       !topicFilter.orElse(topic).equals(topic)
-                          || !directory
+                          || !resolver
                               .authorization()
                               .allowsTopicInGroup(cluster.name(), topic, group.name()));
       return new GroupSummary(

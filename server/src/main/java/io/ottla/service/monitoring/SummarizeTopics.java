@@ -2,7 +2,7 @@ package io.ottla.service.monitoring;
 
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.GroupLags;
 import io.ottla.service.monitoring.history.ActivityHistory;
@@ -11,7 +11,7 @@ import io.ottla.service.monitoring.history.TrafficSample;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.PartitionReader;
-import io.ottla.state.partition.PartitionReader.Extent;
+import io.ottla.state.partition.PartitionReader.LogInfo;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -27,12 +27,12 @@ import org.jspecify.annotations.Nullable;
  * I/O. Thread-safe.
  */
 public final class SummarizeTopics {
-  private final TopicDirectory directory;
+  private final TopicResolver resolver;
   private final ActivityHistory history;
 
-  /** Creates the service for one principal, whose permissions are enforced by the directory. */
-  public SummarizeTopics(TopicDirectory directory, ActivityHistory history) {
-    this.directory = directory;
+  /** Creates the service for one principal, whose permissions are enforced by the resolver. */
+  public SummarizeTopics(TopicResolver resolver, ActivityHistory history) {
+    this.resolver = resolver;
     this.history = history;
   }
 
@@ -42,12 +42,12 @@ public final class SummarizeTopics {
    */
   public ServiceResult<List<TopicSummary>> list(Optional<String> cluster) {
     if (cluster.isPresent()) {
-      return directory
+      return resolver
           .cluster(cluster)
           .then(servingCluster -> ServiceResult.ok(list(servingCluster)));
     }
     return ServiceResult.ok(
-        directory.clusters().stream()
+        resolver.clusters().stream()
             .flatMap(servingCluster -> list(servingCluster).stream())
             .toList());
   }
@@ -62,7 +62,7 @@ public final class SummarizeTopics {
     }
     Map<String, Long> lags = maxLagByTopic(cluster);
     return topics.stream()
-        .filter(topic -> directory.authorization().allowsTopic(cluster.name(), topic.name()))
+        .filter(topic -> resolver.authorization().allowsTopic(cluster.name(), topic.name()))
         .map(topic -> summarize(cluster, topic, readers, lastInterval, lags.get(topic.name())))
         .toList();
   }
@@ -80,7 +80,7 @@ public final class SummarizeTopics {
       lags.keySet()
           .removeIf(
               topic ->
-                  !directory
+                  !resolver
                       .authorization()
                       .allowsTopicInGroup(cluster.name(), topic, group.name()));
       Map<String, Long> maxLags = group.hasActiveMembers() ? activeLags : idleLags;
@@ -102,13 +102,13 @@ public final class SummarizeTopics {
     boolean allAvailable = true;
     for (int i = 0; i < topic.partitions(); i++) {
       int partition = i;
-      Optional<Extent> extent =
+      Optional<LogInfo> logInfo =
           readers
               .get(topic.groupOfPartition().get(i) - 1)
-              .flatMap(reader -> reader.extent(topic.id(), partition));
-      allAvailable &= extent.isPresent();
-      events += extent.map(range -> range.endOffset() - range.startOffset()).orElse(0L);
-      sizeBytes += extent.map(Extent::sizeBytes).orElse(0L);
+              .flatMap(reader -> reader.logInfo(topic.id(), partition));
+      allAvailable &= logInfo.isPresent();
+      events += logInfo.map(range -> range.endOffset() - range.startOffset()).orElse(0L);
+      sizeBytes += logInfo.map(LogInfo::sizeBytes).orElse(0L);
     }
     Optional<TrafficSample> traffic =
         lastInterval

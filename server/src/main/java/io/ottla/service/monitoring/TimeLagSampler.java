@@ -2,7 +2,7 @@ package io.ottla.service.monitoring;
 
 import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.concurrent.Loop;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.offset.DescribeOffsets;
@@ -36,20 +36,20 @@ public final class TimeLagSampler implements AutoCloseable {
   private static final int SLEEP_TO_WORK_RATIO = 20;
   private static final Duration MAX_SLEEP = Duration.ofMinutes(1);
 
-  private final TopicDirectory directory;
+  private final TopicResolver resolver;
   private final Semaphore refreshRequests = new Semaphore(0);
   private final CountDownLatch closed = new CountDownLatch(1);
   private volatile Map<LagKey, Long> lagsMs = Map.of();
 
   private record LagKey(UUID cluster, String group, String topic) {}
 
-  private TimeLagSampler(TopicDirectory directory) {
-    this.directory = directory;
+  private TimeLagSampler(TopicResolver resolver) {
+    this.resolver = resolver;
   }
 
   /** Starts a sampler, which runs until it is closed. */
-  public static TimeLagSampler start(TopicDirectory directory) {
-    TimeLagSampler sampler = new TimeLagSampler(directory);
+  public static TimeLagSampler start(TopicResolver resolver) {
+    TimeLagSampler sampler = new TimeLagSampler(resolver);
     Loop.create(Thread.ofPlatform().daemon(), "time-lag-sampler", sampler::runOnce).start();
     return sampler;
   }
@@ -72,7 +72,7 @@ public final class TimeLagSampler implements AutoCloseable {
     refreshRequests.drainPermits();
     long startNanos = System.nanoTime();
     Map<LagKey, Long> samples = new HashMap<>();
-    for (ServingCluster cluster : directory.clusters()) {
+    for (ServingCluster cluster : resolver.clusters()) {
       for (Group group : NamedGroups.listLocal(cluster)) {
         if (closed.getCount() == 0) {
           return false;

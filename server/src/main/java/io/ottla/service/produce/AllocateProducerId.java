@@ -1,7 +1,7 @@
 package io.ottla.service.produce;
 
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.MetadataCommand;
@@ -24,7 +24,7 @@ public final class AllocateProducerId {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final int BLOCK_SIZE = 100;
 
-  private final TopicDirectory directory;
+  private final TopicResolver resolver;
 
   /**
    * The current block of each cluster. Keys are weak, so that a block is collected with its
@@ -33,21 +33,20 @@ public final class AllocateProducerId {
   private final Map<ServingCluster, IdBlock> blocksByCluster;
 
   /** Creates the service. The first block is reserved on demand. */
-  public AllocateProducerId(TopicDirectory directory) {
-    this(directory, Collections.synchronizedMap(new WeakHashMap<>()));
+  public AllocateProducerId(TopicResolver resolver) {
+    this(resolver, Collections.synchronizedMap(new WeakHashMap<>()));
   }
 
-  private AllocateProducerId(
-      TopicDirectory directory, Map<ServingCluster, IdBlock> blocksByCluster) {
-    this.directory = directory;
+  private AllocateProducerId(TopicResolver resolver, Map<ServingCluster, IdBlock> blocksByCluster) {
+    this.resolver = resolver;
     this.blocksByCluster = blocksByCluster;
   }
 
   /**
-   * Returns a view of this service that resolves clusters through another directory. The id blocks
+   * Returns a view of this service that resolves clusters through another resolver. The id blocks
    * are shared.
    */
-  public AllocateProducerId withDirectory(TopicDirectory newDirectory) {
+  public AllocateProducerId withDirectory(TopicResolver newDirectory) {
     return new AllocateProducerId(newDirectory, blocksByCluster);
   }
 
@@ -56,7 +55,7 @@ public final class AllocateProducerId {
    * reserved.
    */
   public ServiceResult<Long> allocate(String cluster) {
-    return directory.cluster(Optional.of(cluster)).then(this::allocateNext);
+    return resolver.cluster(Optional.of(cluster)).then(this::allocateNext);
   }
 
   private ServiceResult<Long> allocateNext(ServingCluster cluster) {

@@ -2,8 +2,8 @@ package io.ottla.service.produce;
 
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
-import io.ottla.cluster.api.TopicDirectory.TopicRef;
+import io.ottla.cluster.api.TopicResolver;
+import io.ottla.cluster.api.TopicResolver.TopicRef;
 import io.ottla.cluster.append.Accumulator;
 import io.ottla.cluster.append.AccumulatorLimits;
 import io.ottla.cluster.append.PartitionAppend;
@@ -43,16 +43,16 @@ import org.jspecify.annotations.Nullable;
 public final class AppendBatches {
   private static final Condition NO_CONDITION = new Condition.None();
 
-  private final TopicDirectory directory;
+  private final TopicResolver resolver;
   private final ProduceMetrics metrics;
 
   /**
-   * Creates the service for one principal, whose permissions are enforced by the directory.
+   * Creates the service for one principal, whose permissions are enforced by the resolver.
    *
    * @param metrics the metrics shared by all produce paths
    */
-  public AppendBatches(TopicDirectory directory, ProduceMetrics metrics) {
-    this.directory = directory;
+  public AppendBatches(TopicResolver resolver, ProduceMetrics metrics) {
+    this.resolver = resolver;
     this.metrics = metrics;
   }
 
@@ -122,7 +122,7 @@ public final class AppendBatches {
    * write to it.
    */
   public ServiceResult<Topic> writableTopic(ServingCluster cluster, String name) {
-    return directory.topic(Optional.of(cluster.name()), name).then(AppendBatches::requireWritable);
+    return resolver.topic(Optional.of(cluster.name()), name).then(AppendBatches::requireWritable);
   }
 
   /**

@@ -1,7 +1,7 @@
 package io.ottla.service.produce;
 
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.Producer;
 import java.util.ArrayList;
@@ -11,10 +11,10 @@ import java.util.Optional;
 
 /** Lists the registered producers. Thread-safe. */
 public final class DescribeProducers {
-  private final TopicDirectory directory;
+  private final TopicResolver resolver;
 
-  public DescribeProducers(TopicDirectory directory) {
-    this.directory = directory;
+  public DescribeProducers(TopicResolver resolver) {
+    this.resolver = resolver;
   }
 
   /** A producer and the cluster that it is registered in. */
@@ -29,12 +29,12 @@ public final class DescribeProducers {
   public ServiceResult<List<RegisteredProducer>> listNewest(
       Optional<String> cluster, Optional<String> name, int limit) {
     return cluster.isPresent()
-        ? directory
+        ? resolver
             .cluster(cluster)
             .then(
                 servingCluster ->
                     ServiceResult.ok(listNewest(List.of(servingCluster), name, limit)))
-        : ServiceResult.ok(listNewest(directory.clusters(), name, limit));
+        : ServiceResult.ok(listNewest(resolver.clusters(), name, limit));
   }
 
   private static List<RegisteredProducer> listNewest(

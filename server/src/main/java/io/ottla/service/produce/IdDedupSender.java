@@ -1,6 +1,6 @@
 package io.ottla.service.produce;
 
-import io.ottla.cluster.api.TopicDirectory.TopicRef;
+import io.ottla.cluster.api.TopicResolver.TopicRef;
 import io.ottla.cluster.append.Event;
 import io.ottla.cluster.append.PartitionAppend;
 import io.ottla.platform.result.ServiceError;

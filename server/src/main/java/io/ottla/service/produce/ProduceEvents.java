@@ -1,8 +1,8 @@
 package io.ottla.service.produce;
 
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
-import io.ottla.cluster.api.TopicDirectory.TopicRef;
+import io.ottla.cluster.api.TopicResolver;
+import io.ottla.cluster.api.TopicResolver.TopicRef;
 import io.ottla.cluster.append.Event;
 import io.ottla.cluster.append.PartitionAppend;
 import io.ottla.cluster.append.PartitionAppend.Condition;
@@ -39,31 +39,31 @@ import org.jspecify.annotations.Nullable;
 public final class ProduceEvents {
   private static final Condition NO_CONDITION = new Condition.None();
 
-  private final TopicDirectory directory;
+  private final TopicResolver resolver;
   private final InstantSource clock;
   private final Partitioner partitioner;
   private final ProduceMetrics metrics;
 
-  public ProduceEvents(TopicDirectory directory, InstantSource clock) {
-    this(directory, clock, new Partitioner(), new ProduceMetrics());
+  public ProduceEvents(TopicResolver resolver, InstantSource clock) {
+    this(resolver, clock, new Partitioner(), new ProduceMetrics());
   }
 
   private ProduceEvents(
-      TopicDirectory directory,
+      TopicResolver resolver,
       InstantSource clock,
       Partitioner partitioner,
       ProduceMetrics metrics) {
-    this.directory = directory;
+    this.resolver = resolver;
     this.clock = clock;
     this.partitioner = partitioner;
     this.metrics = metrics;
   }
 
   /**
-   * Returns a view of this service that resolves and authorizes topics through another directory.
+   * Returns a view of this service that resolves and authorizes topics through another resolver.
    * All other state is shared.
    */
-  public ProduceEvents withDirectory(TopicDirectory newDirectory) {
+  public ProduceEvents withDirectory(TopicResolver newDirectory) {
     return new ProduceEvents(newDirectory, clock, partitioner, metrics);
   }
 
@@ -80,7 +80,7 @@ public final class ProduceEvents {
    */
   public ServiceResult<ProduceResult> produce(ProduceRequest request) {
     long deadlineNanos = System.nanoTime() + request.timeout().toNanos();
-    return switch (directory.topic(request.cluster(), request.topic())) {
+    return switch (resolver.topic(request.cluster(), request.topic())) {
       case ServiceResult.Rejected<TopicRef>(ServiceError error) ->
           ServiceResult.rejected(error.notAppended());
       case ServiceResult.Ok<TopicRef>(TopicRef topicRef) ->
@@ -94,9 +94,7 @@ public final class ProduceEvents {
     Optional<ServiceError> error =
         EventRules.validateTopic(topic)
             .or(() -> validateEvents(topic, request))
-            .or(
-                () ->
-                    ProducerValidator.validate(directory, topicRef.cluster(), request.producer()));
+            .or(() -> ProducerValidator.validate(resolver, topicRef.cluster(), request.producer()));
     if (error.isPresent()) {
       return ServiceResult.rejected(error.get());
     }
@@ -203,10 +201,10 @@ public final class ProduceEvents {
   /** Validates the events of a transaction and builds their batches, without appending them. */
   public ServiceResult<TransactionEvents> prepareTransaction(
       ServingCluster cluster, List<TopicEvent> events, Optional<ProducerSequence> producer) {
-    Optional<ServiceError> error = ProducerValidator.validate(directory, cluster, producer);
+    Optional<ServiceError> error = ProducerValidator.validate(resolver, cluster, producer);
     return error.isPresent()
         ? ServiceResult.rejected(error.get())
-        : new TransactionEvents(directory, cluster, metrics)
+        : new TransactionEvents(resolver, cluster, metrics)
             .prepare(events, producer, partitioner, clock.millis());
   }
 
@@ -217,7 +215,7 @@ public final class ProduceEvents {
    *     attempt may have
    */
   public ServiceResult<ProduceStream> openStream(StreamRequest request) {
-    return switch (directory.topic(request.cluster(), request.topic())) {
+    return switch (resolver.topic(request.cluster(), request.topic())) {
       case ServiceResult.Rejected<TopicRef>(ServiceError error) ->
           ServiceResult.rejected(error.notAppended());
       case ServiceResult.Ok<TopicRef>(TopicRef topicRef) -> {
@@ -226,7 +224,7 @@ public final class ProduceEvents {
                 .or(
                     () ->
                         ProducerValidator.validate(
-                            directory, topicRef.cluster(), request.producer()));
+                            resolver, topicRef.cluster(), request.producer()));
         yield error.isPresent()
             ? ServiceResult.rejected(error.get())
             : ServiceResult.ok(

@@ -1,7 +1,7 @@
 package io.ottla.service.produce;
 
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.api.TopicResolver;
 import io.ottla.cluster.append.PartitionAppend;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
@@ -25,20 +25,20 @@ final class ProducerValidator {
    * whether an earlier attempt may have appended the events.
    */
   static Optional<ServiceError> validate(
-      TopicDirectory directory, ServingCluster cluster, Optional<ProducerSequence> producer) {
+      TopicResolver resolver, ServingCluster cluster, Optional<ProducerSequence> producer) {
     return producer.isEmpty()
         ? Optional.empty()
-        : validate(directory, cluster, producer.get().producerId());
+        : validate(resolver, cluster, producer.get().producerId());
   }
 
   private static Optional<ServiceError> validate(
-      TopicDirectory directory, ServingCluster cluster, long producerId) {
+      TopicResolver resolver, ServingCluster cluster, long producerId) {
     ClusterView view = cluster.view();
     if (view.producer(producerId).isPresent()) {
       return Optional.empty();
     }
     boolean isForeignId =
-        directory
+        resolver
             .clusterForClientId(producerId)
             .filter(other -> other.id().equals(cluster.id()))
             .isEmpty();
@@ -57,7 +57,7 @@ final class ProducerValidator {
       return Optional.empty();
     }
     return Optional.of(
-        currentView.hasRegisteredProducer(producerId)
+        currentView.wasEverRegistered(producerId)
             ? ServiceError.of(
                     ErrorCode.PRODUCER_EXPIRED,
                     "producer " + producerId + " has expired because it was idle for too long")

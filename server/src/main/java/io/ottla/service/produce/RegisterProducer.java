@@ -1,7 +1,7 @@
 package io.ottla.service.produce;
 
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
@@ -16,10 +16,10 @@ import java.util.Optional;
 public final class RegisterProducer {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-  private final TopicDirectory directory;
+  private final TopicResolver resolver;
 
-  public RegisterProducer(TopicDirectory directory) {
-    this.directory = directory;
+  public RegisterProducer(TopicResolver resolver) {
+    this.resolver = resolver;
   }
 
   /**
@@ -30,7 +30,7 @@ public final class RegisterProducer {
    */
   public ServiceResult<Producer> register(Optional<String> cluster, String name) {
     return Names.isLabel(name)
-        ? directory.cluster(cluster).then(servingCluster -> register(servingCluster, name))
+        ? resolver.cluster(cluster).then(servingCluster -> register(servingCluster, name))
         : ServiceResult.rejected(
             ServiceError.invalid("name", "name must have 1 to 249 printable characters"));
   }

@@ -2,7 +2,7 @@ package io.ottla.service.produce;
 
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.api.TopicResolver;
 import io.ottla.cluster.append.Event;
 import io.ottla.cluster.append.PartitionAppend;
 import io.ottla.platform.result.ErrorCode;
@@ -33,7 +33,7 @@ import java.util.stream.Collectors;
  * thread.
  */
 public final class TransactionEvents {
-  private final TopicDirectory directory;
+  private final TopicResolver resolver;
   private final ServingCluster cluster;
   private final ProduceMetrics metrics;
   private final Map<String, Topic> topics = new HashMap<>();
@@ -44,8 +44,8 @@ public final class TransactionEvents {
   /** An event and the name of its destination topic. */
   public record TopicEvent(String topic, Event event) {}
 
-  TransactionEvents(TopicDirectory directory, ServingCluster cluster, ProduceMetrics metrics) {
-    this.directory = directory;
+  TransactionEvents(TopicResolver resolver, ServingCluster cluster, ProduceMetrics metrics) {
+    this.resolver = resolver;
     this.cluster = cluster;
     this.metrics = metrics;
   }
@@ -107,7 +107,7 @@ public final class TransactionEvents {
     ServiceResult<Topic> result =
         cached != null
             ? ServiceResult.ok(cached)
-            : directory
+            : resolver
                 .topic(Optional.of(cluster.name()), topicEvent.topic())
                 .then(ref -> ServiceResult.ok(ref.topic()));
     return result.then(

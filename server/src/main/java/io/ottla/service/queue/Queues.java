@@ -4,7 +4,7 @@ import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
@@ -44,10 +44,10 @@ public final class Queues {
   private static final int MAX_PARTITIONS = 5000;
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-  private final TopicDirectory directory;
+  private final TopicResolver resolver;
 
-  public Queues(TopicDirectory directory) {
-    this.directory = directory;
+  public Queues(TopicResolver resolver) {
+    this.resolver = resolver;
   }
 
   /**
@@ -66,15 +66,15 @@ public final class Queues {
   /** Lists the queues that the principal may access, from this node's cached metadata. */
   public List<ServedQueue> listCached(ServingCluster cluster) {
     return cluster.view().queues().stream()
-        .filter(queue -> directory.authorization().allowsGroup(cluster.name(), queue.name()))
+        .filter(queue -> resolver.authorization().allowsGroup(cluster.name(), queue.name()))
         .map(queue -> authorizedView(cluster, queue))
         .toList();
   }
 
   private ServiceResult<List<ServingCluster>> resolveClusters(Optional<String> name) {
     return name.isEmpty()
-        ? ServiceResult.ok(directory.clusters())
-        : directory.cluster(name).map(servingCluster -> List.of(servingCluster));
+        ? ServiceResult.ok(resolver.clusters())
+        : resolver.cluster(name).map(servingCluster -> List.of(servingCluster));
   }
 
   /** Finds a queue in the named cluster, or in the only cluster that has it. */
@@ -97,7 +97,7 @@ public final class Queues {
             .toList();
     return candidates.size() == 1
         ? find(candidates.getFirst(), name)
-        : directory.cluster(clusterName).then(candidate -> find(candidate, name));
+        : resolver.cluster(clusterName).then(candidate -> find(candidate, name));
   }
 
   /**
@@ -129,14 +129,14 @@ public final class Queues {
 
   private Optional<ServiceError> authorize(
       ServingCluster cluster, String name, List<String> topics) {
-    AuthorizationContext authorization = directory.authorization();
+    AuthorizationContext authorization = resolver.authorization();
     return authorization
         .checkGroup(cluster.name(), name)
         .or(() -> authorization.checkTopics(cluster.name(), topics, name));
   }
 
   private ServedQueue authorizedView(ServingCluster cluster, Queue queue) {
-    AuthorizationContext authorization = directory.authorization();
+    AuthorizationContext authorization = resolver.authorization();
     return ServedQueue.of(
         cluster,
         queue,
@@ -166,7 +166,7 @@ public final class Queues {
     Queue newQueue = new Queue(UUID.randomUUID(), name, List.of(), settings, webhook);
     ServiceResult<Queue> alreadyExists =
         ServiceResult.rejected(ErrorCode.QUEUE_EXISTS, "queue " + name + " already exists");
-    return directory
+    return resolver
         .topic(clusterName, topics.getFirst())
         .then(
             firstTopic ->
@@ -304,7 +304,7 @@ public final class Queues {
   private ServiceResult<Queue> withTopic(ServingCluster cluster, Queue queue, String name) {
     return queue.topics().contains(name)
         ? ServiceResult.ok(queue)
-        : directory
+        : resolver
             .topic(Optional.of(cluster.name()), name)
             .then(
                 topicRef ->

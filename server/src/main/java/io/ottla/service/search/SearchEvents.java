@@ -1,8 +1,8 @@
 package io.ottla.service.search;
 
 import io.ottla.cluster.api.DataGroup;
-import io.ottla.cluster.api.TopicDirectory;
-import io.ottla.cluster.api.TopicDirectory.TopicRef;
+import io.ottla.cluster.api.TopicResolver;
+import io.ottla.cluster.api.TopicResolver.TopicRef;
 import io.ottla.platform.metrics.TopicTraffic;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
@@ -29,7 +29,7 @@ public final class SearchEvents {
   /** The time after which a request starts no further chunk. */
   private static final long TIME_BUDGET_NANOS = Duration.ofMillis(900).toNanos();
 
-  private final TopicDirectory directory;
+  private final TopicResolver resolver;
   private final TopicTraffic traffic;
 
   /**
@@ -37,8 +37,8 @@ public final class SearchEvents {
    *
    * @param traffic counts the events that searches return
    */
-  public SearchEvents(TopicDirectory directory, TopicTraffic traffic) {
-    this.directory = directory;
+  public SearchEvents(TopicResolver resolver, TopicTraffic traffic) {
+    this.resolver = resolver;
     this.traffic = traffic;
   }
 
@@ -49,7 +49,7 @@ public final class SearchEvents {
    *     partition is unavailable
    */
   public ServiceResult<SearchResult> search(SearchRequest request) {
-    return directory
+    return resolver
         .topic(request.cluster(), request.topic())
         .then(
             topicRef -> {
@@ -171,7 +171,7 @@ public final class SearchEvents {
    */
   private ServiceError unavailableError(TopicRef topicRef) {
     Topic topic = topicRef.topic();
-    return DeletionChecks.checkCluster(directory, topicRef.cluster())
+    return DeletionChecks.checkCluster(resolver, topicRef.cluster())
         .or(() -> DeletionChecks.checkTopic(topicRef.cluster(), topic.id(), topic.name()))
         .orElseGet(() -> CoordinatorErrors.noLeader("a partition of topic " + topic.name()));
   }

@@ -3,7 +3,7 @@ package io.ottla.service.transaction;
 import io.ottla.cluster.api.LeaderQuery.ReportTransactions;
 import io.ottla.cluster.api.LeaderQuery.TransactionReport;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.api.TopicResolver;
 import io.ottla.state.transaction.TransactionalId;
 import java.util.Comparator;
 import java.util.List;
@@ -12,7 +12,7 @@ import java.util.List;
  * Lists the open Kafka transactions and the partitions whose last stable offset they hold back.
  * Data groups without a leader are omitted. Thread-safe.
  */
-public record DescribeTransactions(TopicDirectory directory) {
+public record DescribeTransactions(TopicResolver resolver) {
   /** An open transaction, with only those partitions that the principal is authorized to see. */
   public record TransactionDescription(TransactionalId id, List<BlockedPartition> partitions) {}
 
@@ -28,8 +28,8 @@ public record DescribeTransactions(TopicDirectory directory) {
    * to.
    */
   public boolean canDescribe(ServingCluster cluster, String transactionalId) {
-    return directory.authorization().isUnlimited()
-        || directory
+    return resolver.authorization().isUnlimited()
+        || resolver
             .authorization()
             .permissions()
             .allowsTransactionalId(cluster.name(), transactionalId);
@@ -64,7 +64,7 @@ public record DescribeTransactions(TopicDirectory directory) {
    * such cluster.
    */
   public List<TransactionDescription> listOpen(String cluster) {
-    return directory.clusters().stream()
+    return resolver.clusters().stream()
         .filter(candidate -> candidate.name().equals(cluster))
         .flatMap(match -> listOpen(match).stream())
         .toList();
@@ -84,7 +84,7 @@ public record DescribeTransactions(TopicDirectory directory) {
                         topic ->
                             new BlockedPartition(topic.name(), write.partition(), write.offset()))
                     .stream())
-        .filter(blocked -> directory.authorization().allowsTopic(cluster.name(), blocked.topic()))
+        .filter(blocked -> resolver.authorization().allowsTopic(cluster.name(), blocked.topic()))
         .sorted(
             Comparator.comparing(BlockedPartition::topic)
                 .thenComparingInt(BlockedPartition::partition))

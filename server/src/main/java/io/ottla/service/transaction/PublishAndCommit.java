@@ -4,7 +4,7 @@ import static io.ottla.state.transaction.TransactionResult.DONE;
 
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.api.TopicResolver;
 import io.ottla.cluster.append.AccumulatorLimits;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
@@ -65,21 +65,21 @@ public final class PublishAndCommit {
   /** An upper bound on the size of one metadata character after JSON escaping. */
   private static final int MAX_BYTES_PER_CHAR = 6;
 
-  private final TopicDirectory directory;
+  private final TopicResolver resolver;
   private final ProduceEvents produce;
   private final CommitOffsets commit;
   private final TransactionCoordinators coordinators;
 
   /**
    * Creates the service for a principal that is authorized to publish to the topics in {@code
-   * directory}.
+   * resolver}.
    */
   public PublishAndCommit(
-      TopicDirectory directory,
+      TopicResolver resolver,
       ProduceEvents produce,
       CommitOffsets commit,
       TransactionCoordinators coordinators) {
-    this.directory = directory;
+    this.resolver = resolver;
     this.produce = produce;
     this.commit = commit;
     this.coordinators = coordinators;
@@ -128,7 +128,7 @@ public final class PublishAndCommit {
    * they are readable or the request's timeout elapses.
    */
   public ServiceResult<CommittedTransaction> publish(TransactionRequest request) {
-    return directory
+    return resolver
         .topic(request.cluster(), request.events().getFirst().topic())
         .then(topicRef -> publish(topicRef.cluster(), request));
   }

@@ -2,7 +2,7 @@ package io.ottla.service.transaction;
 
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.concurrent.RecurringTask;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.service.coordinator.GroupCoordinators;
@@ -22,7 +22,7 @@ import java.util.concurrent.ConcurrentHashMap;
 public final class TransactionCoordinators implements AutoCloseable {
   private static final Duration TICK_INTERVAL = Duration.ofMillis(250);
 
-  private final TopicDirectory directory;
+  private final TopicResolver resolver;
   private final AllocateProducerId producerIds;
   private final TransactionCounts counts = new TransactionCounts();
   private final Map<CoordinatorKey, TransactionCoordinator> coordinators =
@@ -37,11 +37,11 @@ public final class TransactionCoordinators implements AutoCloseable {
 
   private record CoordinatorKey(ServingCluster cluster, int group) {}
 
-  public TransactionCoordinators(TopicDirectory directory, AllocateProducerId producerIds) {
-    this.directory = directory;
+  public TransactionCoordinators(TopicResolver resolver, AllocateProducerId producerIds) {
+    this.resolver = resolver;
     this.producerIds = producerIds;
     this.timer =
-        new RecurringTask("transactions", TICK_INTERVAL, directory.idleTracker(), this::tick);
+        new RecurringTask("transactions", TICK_INTERVAL, resolver.idleTracker(), this::tick);
   }
 
   /**
@@ -70,9 +70,9 @@ public final class TransactionCoordinators implements AutoCloseable {
   }
 
   private void tick() {
-    coordinators.keySet().removeIf(key -> !directory.clusters().contains(key.cluster()));
-    checkedForOrphans.retainAll(directory.clusters());
-    for (ServingCluster cluster : directory.clusters()) {
+    coordinators.keySet().removeIf(key -> !resolver.clusters().contains(key.cluster()));
+    checkedForOrphans.retainAll(resolver.clusters());
+    for (ServingCluster cluster : resolver.clusters()) {
       if (!checkedForOrphans.contains(cluster)
           && new OrphanedTransactions(cluster, this).abortAll()) {
         checkedForOrphans.add(cluster);
@@ -84,7 +84,7 @@ public final class TransactionCoordinators implements AutoCloseable {
             && state.isUsed()
             && coordinatorFor(cluster, group)
                 .tick(state, group.leader().map(Leadership::term).orElse(0L))) {
-          directory.idleTracker().markActive();
+          resolver.idleTracker().markActive();
         }
       }
     }

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.cluster.api.PeerQueries.NodeQuery;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.concurrent.Loop;
 import io.ottla.platform.concurrent.RecurringTask;
 import io.ottla.platform.memory.MemoryPool;
@@ -45,18 +45,18 @@ public final class Webhooks implements AutoCloseable {
   final Queues queues;
   final TakeEvents takeEvents;
   final WebhookClient client;
-  private final TopicDirectory directory;
+  private final TopicResolver resolver;
   private final Map<UUID, WebhookSender> senders = new ConcurrentHashMap<>();
   private final RecurringTask reconciler;
 
-  public Webhooks(TopicDirectory directory, TakeEvents takeEvents, WebhookClient client) {
-    this.directory = directory;
-    this.queues = new Queues(directory);
+  public Webhooks(TopicResolver resolver, TakeEvents takeEvents, WebhookClient client) {
+    this.resolver = resolver;
+    this.queues = new Queues(resolver);
     this.takeEvents = takeEvents;
     this.client = client;
     this.reconciler =
         new RecurringTask(
-            "webhooks", Duration.ofSeconds(1), directory.idleTracker(), this::startSenders);
+            "webhooks", Duration.ofSeconds(1), resolver.idleTracker(), this::startSenders);
   }
 
   @JsonTypeName("webhook_sender_state")
@@ -75,7 +75,7 @@ public final class Webhooks implements AutoCloseable {
     UUID id = queue.queue().id();
     return Stream.concat(
         Stream.of(localState(id)),
-        directory.peerQueries().queryAll(new SenderStateQuery(id)).values().stream());
+        resolver.peerQueries().queryAll(new SenderStateQuery(id)).values().stream());
   }
 
   /**
@@ -83,18 +83,18 @@ public final class Webhooks implements AutoCloseable {
    * senders for new webhooks.
    */
   public void start() {
-    directory
+    resolver
         .peerQueries()
         .registerHandler(SenderStateQuery.class, query -> localState(query.webhookId()));
     reconciler.start(Thread.ofVirtual());
   }
 
   boolean isActiveFor(ServingCluster cluster) {
-    return !reconciler.isClosed() && directory.serves(cluster);
+    return !reconciler.isClosed() && resolver.serves(cluster);
   }
 
   private void startSenders() {
-    directory.clusters().stream()
+    resolver.clusters().stream()
         .filter(this::isActiveFor)
         .flatMap(cluster -> queues.listCached(cluster).stream())
         .filter(queue -> queue.queue().webhook().isPresent())

@@ -185,7 +185,7 @@ public final class ClusterView {
   /**
    * Returns whether this producer id was ever allocated, even if the producer has since expired.
    */
-  public boolean hasRegisteredProducer(long id) {
+  public boolean wasEverRegistered(long id) {
     return identity
         .filter(
             cluster -> id >= cluster.idOf(1) && id <= cluster.idOf(counters.producersRegistered))

@@ -103,7 +103,8 @@ public sealed interface DataCommand {
    *
    * @param newStartOffset the first offset to keep; ignored if it is below the current start offset
    */
-  record TrimFront(UUID topicId, int partition, long newStartOffset) implements OfPartition {}
+  record AdvanceLogStartOffset(UUID topicId, int partition, long newStartOffset)
+      implements OfPartition {}
 
   /** Compacts a range of closed segments by rewriting them with only the surviving records. */
   record Compact(UUID topicId, int partition, Compaction compaction) implements OfPartition {}

@@ -1,5 +1,6 @@
 package io.ottla.state.partition;
 
+import io.ottla.state.partition.DataCommand.AdvanceLogStartOffset;
 import io.ottla.state.partition.DataCommand.AlterPartition;
 import io.ottla.state.partition.DataCommand.Append;
 import io.ottla.state.partition.DataCommand.AppendAt;
@@ -16,7 +17,6 @@ import io.ottla.state.partition.DataCommand.OfTransaction;
 import io.ottla.state.partition.DataCommand.RestoreIds;
 import io.ottla.state.partition.DataCommand.RestorePartition;
 import io.ottla.state.partition.DataCommand.SplitGroup;
-import io.ottla.state.partition.DataCommand.TrimFront;
 import io.ottla.state.producer.CorruptEntryException;
 import io.ottla.state.producer.DedupToken;
 import io.ottla.state.producer.IdDedupToken;
@@ -174,7 +174,7 @@ public final class DataEntryCodec {
       case RestoreIds restore -> Integer.BYTES + restore.ids().sizeBytes();
       case AlterPartition alter -> CONFIG_BYTES;
       case DropPartition drop -> 0;
-      case TrimFront trim -> Long.BYTES;
+      case AdvanceLogStartOffset trim -> Long.BYTES;
       case Compact compact ->
           2 * Long.BYTES + 1 + compact.compaction().retained().bytes().remaining();
     };
@@ -214,7 +214,7 @@ public final class DataEntryCodec {
           case RestoreIds restore -> RESTORE_IDS;
           case AlterPartition alter -> ALTER;
           case DropPartition drop -> DROP;
-          case TrimFront trim -> TRIM;
+          case AdvanceLogStartOffset trim -> TRIM;
           case Compact compact -> COMPACT;
           case ExpireProducers expire -> EXPIRE_PRODUCERS;
           case EvictSequences evict -> EVICT_SEQUENCES;
@@ -274,7 +274,7 @@ public final class DataEntryCodec {
       case RestoreIds restore -> out.putInt(restore.maxIds()).put(restore.ids().toBytes());
       case AlterPartition alter -> writeConfig(alter.config(), out);
       case DropPartition drop -> {}
-      case TrimFront trim -> out.putLong(trim.newStartOffset());
+      case AdvanceLogStartOffset trim -> out.putLong(trim.newStartOffset());
       case Compact compact -> writeCompaction(compact.compaction(), out);
     }
   }
@@ -414,7 +414,7 @@ public final class DataEntryCodec {
           new RestoreIds(topicId, partition, body.getInt(), IdWindow.Snapshot.readFrom(body));
       case ALTER -> new AlterPartition(topicId, partition, readConfig(body));
       case DROP -> new DropPartition(topicId, partition);
-      case TRIM -> new TrimFront(topicId, partition, body.getLong());
+      case TRIM -> new AdvanceLogStartOffset(topicId, partition, body.getLong());
       case COMPACT -> new Compact(topicId, partition, readCompaction(body));
       default -> throw new CorruptEntryException("unknown command kind: kind=" + kind);
     };

@@ -5,6 +5,7 @@ import io.ottla.replication.api.Entry;
 import io.ottla.replication.api.FileCheck;
 import io.ottla.replication.api.ReplicatedState;
 import io.ottla.state.group.model.GroupTable;
+import io.ottla.state.partition.DataCommand.AdvanceLogStartOffset;
 import io.ottla.state.partition.DataCommand.AlterPartition;
 import io.ottla.state.partition.DataCommand.Append;
 import io.ottla.state.partition.DataCommand.AppendAt;
@@ -20,7 +21,6 @@ import io.ottla.state.partition.DataCommand.OfTransaction;
 import io.ottla.state.partition.DataCommand.RestoreIds;
 import io.ottla.state.partition.DataCommand.RestorePartition;
 import io.ottla.state.partition.DataCommand.SplitGroup;
-import io.ottla.state.partition.DataCommand.TrimFront;
 import io.ottla.state.partition.PartitionDirectories.OwnedDirectory;
 import io.ottla.state.producer.ExpiredProducerIds;
 import io.ottla.state.producer.IdWindow;
@@ -392,7 +392,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
       case AlterPartition alter -> alter(alter);
       case DropPartition drop ->
           drop(partitions.remove(new PartitionId(drop.topicId(), drop.partition())));
-      case TrimFront trim -> trim(trim);
+      case AdvanceLogStartOffset trim -> trim(trim);
       case Compact compact -> compact(compact);
       case ExpireProducers expire -> producers.expire(expire);
       case EvictSequences evict -> producers.evictSequences(evict);
@@ -523,14 +523,14 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     return CommandResult.DONE;
   }
 
-  private CommandResult trim(TrimFront trim) throws IOException {
+  private CommandResult trim(AdvanceLogStartOffset trim) throws IOException {
     PartitionReplica replica = find(trim.topicId(), trim.partition());
     if (replica == null) {
       return CommandResult.NO_SUCH_PARTITION;
     }
     PartitionLog log = replica.log();
     if (trim.newStartOffset() > log.startOffset()) {
-      log.trimFront(Math.min(trim.newStartOffset(), log.endOffset()));
+      log.advanceLogStartOffset(Math.min(trim.newStartOffset(), log.endOffset()));
       components.forEach(component -> component.trim(replica.metadata().id(), log.startOffset()));
     }
     return CommandResult.DONE;

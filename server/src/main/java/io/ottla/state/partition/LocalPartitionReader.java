@@ -191,12 +191,12 @@ final class LocalPartitionReader implements PartitionReader, SegmentSource {
   }
 
   @Override
-  public Optional<Extent> extent(UUID topicId, int partition) {
+  public Optional<LogInfo> logInfo(UUID topicId, int partition) {
     PartitionReplica replica = stateMachine.find(topicId, partition);
     return replica == null
         ? Optional.empty()
         : Optional.of(
-            new Extent(
+            new LogInfo(
                 replica.startOffset(),
                 replica.endOffset(),
                 replica.sizeBytes(),
@@ -214,9 +214,9 @@ final class LocalPartitionReader implements PartitionReader, SegmentSource {
 
   @Override
   public Optional<Layout> layout(UUID topicId, int partition) {
-    Optional<Extent> extent = extent(topicId, partition);
+    Optional<LogInfo> logInfo = logInfo(topicId, partition);
     List<SegmentSummary> segments = segments(topicId, partition);
-    return extent
+    return logInfo
         .filter(_ -> !segments.isEmpty())
         .map(e -> new Layout(e.directory().toString(), e.startOffset(), e.endOffset(), segments));
   }

@@ -110,7 +110,7 @@ public interface PartitionReader {
    * Returns the partition's offsets, size and location on this replica, or empty if the partition
    * is unknown.
    */
-  Optional<Extent> extent(UUID topicId, int partition);
+  Optional<LogInfo> logInfo(UUID topicId, int partition);
 
   /**
    * A range of offsets in a partition.
@@ -128,5 +128,5 @@ public interface PartitionReader {
    * @param sizeBytes the total size of all segments
    * @param directory the partition directory, relative to the broker directory
    */
-  record Extent(long startOffset, long endOffset, long sizeBytes, Path directory) {}
+  record LogInfo(long startOffset, long endOffset, long sizeBytes, Path directory) {}
 }

@@ -33,8 +33,8 @@ import java.util.Optional;
  *
  * <ul>
  *   <li>The content of the {@code .log} files depends only on the calls to {@link #append}, {@link
- *       #trimFront}, {@link #compact}, {@link #rollIfNotEmpty} and {@link #updateConfig}. Replicas
- *       that make the same calls have identical files.
+ *       #advanceLogStartOffset}, {@link #compact}, {@link #rollIfNotEmpty} and {@link
+ *       #updateConfig}. Replicas that make the same calls have identical files.
  *   <li>The last segment is the active segment. All others are closed and non-empty.
  *   <li>Each segment starts at the offset where the previous one ends.
  *   <li>The files of trimmed and compacted segments stay in place until {@link
@@ -169,7 +169,7 @@ public final class PartitionLog implements AutoCloseable {
    *
    * @param newStartOffset must be at most {@link #endOffset}
    */
-  public void trimFront(long newStartOffset) throws IOException {
+  public void advanceLogStartOffset(long newStartOffset) throws IOException {
     if (newStartOffset > endOffset) {
       throw new IllegalArgumentException(
           "start offset is past the end of the log: newStartOffset=%d endOffset=%d"
@@ -358,7 +358,7 @@ public final class PartitionLog implements AutoCloseable {
 
   /**
    * Returns a verifier for the current state. Reads the epochs before the start offset, because
-   * {@link #trimFront} updates them in the opposite order.
+   * {@link #advanceLogStartOffset} updates them in the opposite order.
    */
   BatchVerifier batchVerifier() {
     LeaderEpochCache currentEpochs = epochs;

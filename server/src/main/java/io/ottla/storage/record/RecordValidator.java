@@ -16,10 +16,7 @@ final class RecordValidator extends RecordFieldReader {
   /** Marks a record without a timestamp, as in Kafka. */
   private static final long NO_TIMESTAMP = -1;
 
-  /**
-   * The maximum number of keyless records to report. Clients may resend the records that are not
-   * reported.
-   */
+  /** The maximum number of keyless records to report. Limits the size of the error response. */
   private static final int MAX_REPORTED_RECORDS = 1_000;
 
   private final List<Integer> keylessIndexes = new ArrayList<>();
@@ -69,7 +66,7 @@ final class RecordValidator extends RecordFieldReader {
       throw new CorruptBatchException("invalid record length " + length);
     }
     int recordEnd = position + length;
-    readByte();
+    readByte(); // attributes
     long timestampMs = baseTimestampMs + readVarlong();
     int offsetDelta = readVarint();
     if (offsetDelta != index) {

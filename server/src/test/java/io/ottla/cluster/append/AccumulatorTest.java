@@ -343,7 +343,8 @@ class AccumulatorTest {
     var result =
         accumulator.submit(
             List.of(
-                new DataCommand.DropPartition(TOPIC, 4), new DataCommand.TrimFront(TOPIC, 5, 1)));
+                new DataCommand.DropPartition(TOPIC, 4),
+                new DataCommand.AdvanceLogStartOffset(TOPIC, 5, 1)));
     inFlight.succeed();
     group.next().succeed();
 

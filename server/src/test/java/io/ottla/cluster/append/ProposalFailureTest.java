@@ -135,7 +135,7 @@ class ProposalFailureTest {
     failNextSubmit.set(true);
 
     CommandResult result =
-        accumulator.submitAndAwait(List.of(new DataCommand.TrimFront(TOPIC, 0, 1)));
+        accumulator.submitAndAwait(List.of(new DataCommand.AdvanceLogStartOffset(TOPIC, 0, 1)));
 
     assertThat(result).isInstanceOf(CommandResult.Unknown.class);
     group.next();
@@ -197,7 +197,7 @@ class ProposalFailureTest {
 
   @Test
   void waitForControlCommandsTimesOut() {
-    DataCommand trim = new DataCommand.TrimFront(TOPIC, 0, 1);
+    DataCommand trim = new DataCommand.AdvanceLogStartOffset(TOPIC, 0, 1);
     Duration shortTimeout = Duration.ofMillis(1);
 
     assertThat(

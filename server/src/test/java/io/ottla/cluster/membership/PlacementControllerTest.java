@@ -38,14 +38,14 @@ class PlacementControllerTest {
 
   @Test
   void admitsJoiningNodeWithNextId() {
-    joiningNodes = List.of(status(NEW_NODE, NodeFile.NONE, ADDRESS));
+    joiningNodes = List.of(status(NEW_NODE, NodeFile.ZERO_UUID, ADDRESS));
 
     assertThat(runOnceAfter(1)).contains(new AddNode(5, NEW_NODE));
   }
 
   @Test
   void onlyAnInSyncControllerIssuesCommands() {
-    joiningNodes = List.of(status(NEW_NODE, NodeFile.NONE, ADDRESS));
+    joiningNodes = List.of(status(NEW_NODE, NodeFile.ZERO_UUID, ADDRESS));
 
     isController = false;
     assertThat(runOnceAfter(1)).isEmpty();
@@ -57,7 +57,7 @@ class PlacementControllerTest {
 
   @Test
   void admissionWaitsForRemovalOfMissingMemberAndDoesNotReuseItsId() {
-    joiningNodes = List.of(status(NEW_NODE, NodeFile.NONE, ADDRESS));
+    joiningNodes = List.of(status(NEW_NODE, NodeFile.ZERO_UUID, ADDRESS));
     statuses.remove(4);
     assertThat(runOnceAfter(1)).isEmpty();
 
@@ -68,14 +68,14 @@ class PlacementControllerTest {
 
   @Test
   void doesNotAdmitNodeJoiningAnotherDeployment() {
-    joiningNodes = List.of(status(NEW_NODE, NodeFile.NONE, "elsewhere:7000"));
+    joiningNodes = List.of(status(NEW_NODE, NodeFile.ZERO_UUID, "elsewhere:7000"));
 
     assertThat(runOnceAfter(1)).isEmpty();
   }
 
   @Test
   void doesNotAdmitNodeBelowFeatureLevel() {
-    joiningNodes = List.of(status(NEW_NODE, NodeFile.NONE, ADDRESS));
+    joiningNodes = List.of(status(NEW_NODE, NodeFile.ZERO_UUID, ADDRESS));
     commit(new TopologyCommand.RaiseFeatureLevel(FeatureLevel.LATEST + 1));
 
     assertThat(runOnceAfter(1)).isEmpty();

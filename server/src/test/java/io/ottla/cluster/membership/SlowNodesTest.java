@@ -158,7 +158,7 @@ class SlowNodesTest {
     return nodes
         .getFirst()
         .remoteBrokers()
-        .control(peer.members().id(), UUID.randomUUID(), 1, BrokerControl.BrokerAction.STOP);
+        .startOrStop(peer.members().id(), UUID.randomUUID(), 1, BrokerControl.BrokerAction.STOP);
   }
 
   @Test

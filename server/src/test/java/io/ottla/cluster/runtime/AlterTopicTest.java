@@ -111,7 +111,7 @@ class AlterTopicTest {
                   assertThat(
                           leaderReplica(deployment)
                               .reader()
-                              .extent(id, 0)
+                              .logInfo(id, 0)
                               .orElseThrow()
                               .sizeBytes())
                       .isBetween(1_000_000L, 1_300_000L));

@@ -206,7 +206,7 @@ class ClusterFaultsTest {
       for (Broker broker : group.replicas()) {
         assertThat(broker.stateMachine(group.number())).isPresent();
         PartitionReader replica = broker.stateMachine(group.number()).orElseThrow().reader();
-        assertThat(replica.extent(topic.id(), partition)).isPresent();
+        assertThat(replica.logInfo(topic.id(), partition)).isPresent();
         assertThat(readValues(replica, topic, partition)).isEqualTo(leaderValues);
       }
     }

@@ -361,7 +361,7 @@ class CompactorTest {
       bytes +=
           TestDeployment.awaitLeaderReader(
                   cluster.dataGroup(topic(cluster).groupOfPartition().get(partition)))
-              .extent(topic(cluster).id(), partition)
+              .logInfo(topic(cluster).id(), partition)
               .orElseThrow()
               .sizeBytes();
     }
@@ -421,7 +421,7 @@ class CompactorTest {
                 Locale.ROOT, "%020d.%d.log", segment.baseOffset(), segment.compactions());
     return broker
         .directory()
-        .resolve(reader.extent(replica.topicId(), replica.partition()).orElseThrow().directory())
+        .resolve(reader.logInfo(replica.topicId(), replica.partition()).orElseThrow().directory())
         .resolve(name);
   }
 

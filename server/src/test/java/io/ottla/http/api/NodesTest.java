@@ -82,7 +82,7 @@ class NodesTest {
     assertThat(page.find("ottla_node_up", "node", "" + node)).as("itself").isEmpty();
     double controllers = 0;
     for (int peer : NODE_IDS) {
-      controllers += page.value("ottla_node_leader", "node", "" + peer);
+      controllers += page.value("ottla_node_controller", "node", "" + peer);
       if (peer != node) {
         assertThat(page.value("ottla_node_up", "node", "" + peer)).isEqualTo(1);
         double expectedSkewSeconds =
@@ -176,7 +176,7 @@ class NodesTest {
     MetricsPage page = metrics(survivor);
     assertThat(page.value("ottla_forwarded_request_failures_total")).isEqualTo(before + 1);
     for (int peer : NODE_IDS) {
-      assertThat(page.value("ottla_node_leader", "node", "" + peer)).isZero();
+      assertThat(page.value("ottla_node_controller", "node", "" + peer)).isZero();
       if (peer != survivor) {
         assertThat(page.value("ottla_node_up", "node", "" + peer)).isZero();
         assertThat(page.find("ottla_node_clock_ahead_seconds", "node", "" + peer)).isEmpty();

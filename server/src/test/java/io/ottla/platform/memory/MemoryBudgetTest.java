@@ -21,7 +21,7 @@ class MemoryBudgetTest {
   void defaultHeapSupportsDocumentedLimits() {
     MemoryBudget budget = MemoryBudget.ofHeap(512 * MIB);
 
-    assertThat(budget.brokers()).isEqualTo(9);
+    assertThat(budget.maxBrokers()).isEqualTo(9);
     assertThat(budget.connections()).isBetween(2_700, 2_750);
     assertThat(budget.partitionReplicas() / 3).isBetween(2_950, 3_000);
   }

@@ -157,7 +157,8 @@ class ConsumeThroughFaultsTest {
       fixture.publish("t", 0, "a", "b", "c");
       long consumerId = fixture.poll(Poll.subscribe("t").withLimits(1, Duration.ZERO)).consumerId();
       ServingCluster cluster = cluster(fixture);
-      var trim = new DataCommand.TrimFront(cluster.view().topic("t").orElseThrow().id(), 0, 3);
+      var trim =
+          new DataCommand.AdvanceLogStartOffset(cluster.view().topic("t").orElseThrow().id(), 0, 3);
       cluster.dataGroup(1).accumulator().submit(List.of(trim)).join();
       fixture.publish("t", 0, "d");
 

@@ -3,7 +3,7 @@ package io.ottla.service.coordinator;
 import static io.ottla.cluster.runtime.TestDeployment.value;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.api.TopicResolver;
 import io.ottla.cluster.append.Event;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.cluster.runtime.TestTime;
@@ -66,9 +66,9 @@ final class ConsumerFixture implements AutoCloseable {
   final SeekConsumer seekService;
   final DescribeConsumerGroups describeGroups;
   final DeleteGroup deleteGroup;
-  private final TopicDirectory directory;
+  private final TopicResolver directory;
 
-  private ConsumerFixture(TestDeployment deployment, TopicDirectory directory) {
+  private ConsumerFixture(TestDeployment deployment, TopicResolver directory) {
     this.deployment = deployment;
     this.directory = directory;
     GuardedClock clock = GuardedClock.start(new TestTime(nowMs::get), Optional.empty());
@@ -96,7 +96,7 @@ final class ConsumerFixture implements AutoCloseable {
     return new ConsumerFixture(deployment, deployment.deployment());
   }
 
-  static ConsumerFixture wrap(TestDeployment deployment, TopicDirectory directory) {
+  static ConsumerFixture wrap(TestDeployment deployment, TopicResolver directory) {
     return new ConsumerFixture(deployment, directory);
   }
 

@@ -13,7 +13,7 @@ import io.ottla.service.consumer.poll.PollEvents.PollResult;
 import io.ottla.service.consumer.poll.WaitingClient;
 import io.ottla.service.consumer.stream.EventStream;
 import io.ottla.service.coordinator.ConsumerFixture.Poll;
-import io.ottla.service.coordinator.FaultyDirectory.Fault;
+import io.ottla.service.coordinator.FaultyResolver.Fault;
 import io.ottla.state.group.model.MemberClient;
 import io.ottla.state.group.model.StartFrom;
 import java.io.IOException;
@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * changes between any two of them.
  */
 class CoordinatorLeaderChangeTest {
-  private FaultyDirectory faultyDirectory;
+  private FaultyResolver faultyDirectory;
   private ConsumerFixture fixture;
 
   @BeforeEach
@@ -43,7 +43,7 @@ class CoordinatorLeaderChangeTest {
     TestDeployment deployment = TestDeployment.open(dataDir);
     deployment.createCluster("c1", 1);
     deployment.createTopic("t", 1);
-    faultyDirectory = new FaultyDirectory(deployment);
+    faultyDirectory = new FaultyResolver(deployment);
     fixture = ConsumerFixture.wrap(deployment, faultyDirectory);
     fixture.publish("t", 0, "a", "b");
   }

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
@@ -143,8 +143,8 @@ class DeletionDuringReadTest {
    * Simulates a deployment as observed by a timer that is delayed for seconds: after any activity,
    * it is already idle again.
    */
-  private record AlwaysIdleDirectory(TopicDirectory delegate, IdleTracker idleTracker)
-      implements TopicDirectory {
+  private record AlwaysIdleDirectory(TopicResolver delegate, IdleTracker idleTracker)
+      implements TopicResolver {
     @Override
     public ServiceResult<ServingCluster> cluster(Optional<String> cluster) {
       return delegate.cluster(cluster);

@@ -15,7 +15,7 @@ import io.ottla.service.consumer.offset.CommitResult;
 import io.ottla.service.consumer.poll.PollEvents.PollResult;
 import io.ottla.service.consumer.stream.EventStream;
 import io.ottla.service.coordinator.ConsumerFixture.Poll;
-import io.ottla.service.coordinator.FaultyDirectory.Fault;
+import io.ottla.service.coordinator.FaultyResolver.Fault;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -35,7 +35,7 @@ class RejectedProposalTest {
 
   @Test
   void retriesDecisionAfterRejectedProposal() throws IOException {
-    try (FaultyDirectory directory = open();
+    try (FaultyResolver directory = open();
         ConsumerFixture fixture = ConsumerFixture.wrap(directory.deployment(), directory)) {
       fixture.publish("t", 0, "a", "b");
       long id = fixture.poll(Poll.subscribe("t").withManualCommit()).consumerId();
@@ -50,7 +50,7 @@ class RejectedProposalTest {
 
   @Test
   void rejectedProposalsHaveNoEffect() throws IOException {
-    try (FaultyDirectory directory = open();
+    try (FaultyResolver directory = open();
         ConsumerFixture fixture = ConsumerFixture.wrap(directory.deployment(), directory)) {
       fixture.publish("t", 0, "a", "b");
       long id = fixture.poll(Poll.subscribe("t").withManualCommit()).consumerId();
@@ -68,7 +68,7 @@ class RejectedProposalTest {
 
   @Test
   void coordinatorResumesOnlyAfterUnknownOutcomeIsResolved() throws IOException {
-    try (FaultyDirectory directory = open();
+    try (FaultyResolver directory = open();
         ConsumerFixture fixture = ConsumerFixture.wrap(directory.deployment(), directory)) {
       fixture.publish("t", 0, "a", "b");
       PollResult first = fixture.poll(Poll.subscribe("t").withManualCommit());
@@ -92,7 +92,7 @@ class RejectedProposalTest {
       value = Fault.class,
       names = {"THROW_EXCEPTION", "COORDINATOR_ERROR"})
   void coordinatorFailsRequestAndRecoversWhenProposingThrows(Fault fault) throws IOException {
-    try (FaultyDirectory directory = open();
+    try (FaultyResolver directory = open();
         ConsumerFixture fixture = ConsumerFixture.wrap(directory.deployment(), directory)) {
       fixture.publish("t", 0, "a", "b");
       long id = fixture.poll(Poll.subscribe("t").withManualCommit()).consumerId();
@@ -109,7 +109,7 @@ class RejectedProposalTest {
 
   @Test
   void unregistersConsumerWhoseJoinIsRejected() throws IOException {
-    try (FaultyDirectory directory = open();
+    try (FaultyResolver directory = open();
         ConsumerFixture fixture = ConsumerFixture.wrap(directory.deployment(), directory)) {
       directory.injectFault(Fault.REJECT_ALL);
 
@@ -125,7 +125,7 @@ class RejectedProposalTest {
 
   @Test
   void consumerKeepsPositionWhenDeletionIsRejected() throws IOException {
-    try (FaultyDirectory directory = open();
+    try (FaultyResolver directory = open();
         ConsumerFixture fixture = ConsumerFixture.wrap(directory.deployment(), directory)) {
       fixture.publish("t", 0, "a", "b");
       long id = fixture.poll(Poll.subscribe("t").withManualCommit()).consumerId();
@@ -141,7 +141,7 @@ class RejectedProposalTest {
 
   @Test
   void completedDeletionIsNotForwardedToNewCoordinator() throws IOException {
-    try (FaultyDirectory directory = open();
+    try (FaultyResolver directory = open();
         ConsumerFixture fixture = ConsumerFixture.wrap(directory.deployment(), directory)) {
       long id = fixture.poll(Poll.subscribe("t").withManualCommit()).consumerId();
 
@@ -154,7 +154,7 @@ class RejectedProposalTest {
 
   @Test
   void rejectedPollDoesNotEndStream() throws Exception {
-    try (FaultyDirectory directory = open();
+    try (FaultyResolver directory = open();
         ConsumerFixture fixture = ConsumerFixture.wrap(directory.deployment(), directory)) {
       directory.deployment().createTopic("u", 1);
       fixture.publish("t", 0, "a");
@@ -186,10 +186,10 @@ class RejectedProposalTest {
     }
   }
 
-  private FaultyDirectory open() throws IOException {
+  private FaultyResolver open() throws IOException {
     TestDeployment deployment = TestDeployment.open(dataDir);
     deployment.createCluster("c1", 1);
     deployment.createTopic("t", 1);
-    return new FaultyDirectory(deployment);
+    return new FaultyResolver(deployment);
   }
 }

@@ -391,7 +391,8 @@ class StreamsTest {
   void reportsEventsDeletedBeforeTheyWereRead() throws Exception {
     fixture.publish(topic, 0, "a", "b", "c");
     ServingCluster cluster = fixture.deployment.deployment().clusters().getFirst();
-    var trim = new DataCommand.TrimFront(cluster.view().topic(topic).orElseThrow().id(), 0, 2);
+    var trim =
+        new DataCommand.AdvanceLogStartOffset(cluster.view().topic(topic).orElseThrow().id(), 0, 2);
     try (EventStream partitionStream =
             value(fixture.streamService.open(fetchRequest(Optional.of(0L))));
         EventStream stream =

@@ -5,7 +5,7 @@ import io.ottla.cluster.api.FakeDataGroup;
 import io.ottla.cluster.api.FakeServingCluster;
 import io.ottla.cluster.api.PartitionWaiters;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.api.TopicResolver;
 import io.ottla.cluster.append.Accumulator;
 import io.ottla.cluster.append.AccumulatorLimits;
 import io.ottla.cluster.append.ScriptedGroup;
@@ -37,7 +37,7 @@ import java.util.UUID;
  * A fake cluster with two scripted data groups. Partition {@code p} of the first topic belongs to
  * group {@code 1 + p % 2}.
  */
-final class ScriptedCluster implements FakeServingCluster, TopicDirectory, AutoCloseable {
+final class ScriptedCluster implements FakeServingCluster, TopicResolver, AutoCloseable {
   final ScriptedGroup first = new ScriptedGroup();
   final ScriptedGroup second = new ScriptedGroup();
   private final MetadataStateMachine metadata = new MetadataStateMachine(_ -> {});

@@ -195,7 +195,7 @@ class RandomSearchTest {
     if (random.nextInt(4) == 0) {
       long start = log.startOffset() + random.nextInt(20);
       if (start <= log.endOffset()) {
-        log.trimFront(start);
+        log.advanceLogStartOffset(start);
         events.headMap(log.startOffset()).clear();
       }
     }

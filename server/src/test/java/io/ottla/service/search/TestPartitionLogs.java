@@ -127,7 +127,7 @@ final class TestPartitionLogs implements PartitionReader, AutoCloseable {
   }
 
   @Override
-  public Optional<Extent> extent(UUID topicId, int partition) {
+  public Optional<LogInfo> logInfo(UUID topicId, int partition) {
     throw new UnsupportedOperationException();
   }
 

@@ -347,9 +347,7 @@ class MetadataStateMachineRandomTest {
       assertThat(actualProducers).as(description).isEqualTo(nameOfProducer);
       for (long id = identity.idOf(0); id <= identity.idOf(producerCounter + 2); id++) {
         boolean registered = id > identity.idOf(0) && id <= identity.idOf(producerCounter);
-        assertThat(view.hasRegisteredProducer(id))
-            .as(description)
-            .isEqualTo(registered && initialized);
+        assertThat(view.wasEverRegistered(id)).as(description).isEqualTo(registered && initialized);
       }
     }
   }

@@ -3,6 +3,7 @@ package io.ottla.state.partition;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.state.partition.DataCommand.AdvanceLogStartOffset;
 import io.ottla.state.partition.DataCommand.AlterPartition;
 import io.ottla.state.partition.DataCommand.Append;
 import io.ottla.state.partition.DataCommand.AppendAt;
@@ -13,7 +14,6 @@ import io.ottla.state.partition.DataCommand.EvictSequences;
 import io.ottla.state.partition.DataCommand.ExpireKafkaProducers;
 import io.ottla.state.partition.DataCommand.ExpireProducers;
 import io.ottla.state.partition.DataCommand.RestorePartition;
-import io.ottla.state.partition.DataCommand.TrimFront;
 import io.ottla.state.producer.CorruptEntryException;
 import io.ottla.state.producer.DedupToken;
 import io.ottla.state.producer.SequenceDedupToken;
@@ -69,7 +69,7 @@ class DataEntryCodecTest {
             new CreatePartition(topic, "liked", 1, config),
             new AlterPartition(topic, 1, config),
             new DropPartition(topic, 1),
-            new TrimFront(topic, 0, 99),
+            new AdvanceLogStartOffset(topic, 0, 99),
             new Compact(
                 topic, 0, new Compaction(16, 80, Compression.LZ4, retainAllExcept(16, 20, 21))),
             new ExpireProducers(List.of(12L, 13L)),
@@ -170,7 +170,7 @@ class DataEntryCodecTest {
       case 2 -> new AlterPartition(topic, partition, randomConfig());
       case 3 -> new DropPartition(topic, partition);
       case 4 -> new Compact(topic, partition, randomCompaction());
-      default -> new TrimFront(topic, partition, random.nextLong());
+      default -> new AdvanceLogStartOffset(topic, partition, random.nextLong());
     };
   }
 

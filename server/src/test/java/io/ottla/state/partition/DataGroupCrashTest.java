@@ -210,7 +210,7 @@ class DataGroupCrashTest {
           Path directory =
               stateMachine
                   .reader()
-                  .extent(replica.topicId(), replica.partition())
+                  .logInfo(replica.topicId(), replica.partition())
                   .orElseThrow()
                   .directory();
           assertThat(owned).as(description).contains(directory);
@@ -253,7 +253,8 @@ class DataGroupCrashTest {
         case 0, 1, 2 ->
             new DataCommand.CreatePartition(id, topic.name(), partition, randomConfig());
         case 3 -> new DataCommand.AlterPartition(id, partition, randomConfig());
-        case 4 -> new DataCommand.TrimFront(id, partition, random.nextLong(endOffset + 3));
+        case 4 ->
+            new DataCommand.AdvanceLogStartOffset(id, partition, random.nextLong(endOffset + 3));
         case 5 -> {
           int topicIndex = currentTopics.indexOf(topic);
           if (random.nextBoolean()) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.replication.api.Entry;
 import io.ottla.state.group.model.TopicPartition;
+import io.ottla.state.partition.DataCommand.AdvanceLogStartOffset;
 import io.ottla.state.partition.DataCommand.AlterPartition;
 import io.ottla.state.partition.DataCommand.Append;
 import io.ottla.state.partition.DataCommand.AppendAt;
@@ -17,7 +18,6 @@ import io.ottla.state.partition.DataCommand.ExpireKafkaProducers;
 import io.ottla.state.partition.DataCommand.ExpireProducers;
 import io.ottla.state.partition.DataCommand.OfTransaction;
 import io.ottla.state.partition.DataCommand.RestorePartition;
-import io.ottla.state.partition.DataCommand.TrimFront;
 import io.ottla.state.producer.DedupToken;
 import io.ottla.state.producer.IdDedupToken;
 import io.ottla.state.producer.IdWindow;
@@ -112,7 +112,7 @@ class DataGroupFormatsTest {
         new ExpireProducers(List.of(1L, 1L << 40)),
         new AlterPartition(ORDERS, 0, LOG_APPEND_TIME),
         new Append(ORDERS, 0, batch("tombstone", null), Optional.empty()),
-        new TrimFront(ORDERS, 0, 1),
+        new AdvanceLogStartOffset(ORDERS, 0, 1),
         new RestorePartition(PRICES, "prices", 1, COMPACTED, 40),
         new AppendAt(PRICES, 1, 40, batch("tea", utf8("4"))),
         new AppendAt(PRICES, 1, 41, batch("tea", utf8("5"))),

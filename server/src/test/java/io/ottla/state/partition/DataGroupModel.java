@@ -212,7 +212,7 @@ final class DataGroupModel {
           state.config = alter.config();
         }
       }
-      case DataCommand.TrimFront trim -> {
+      case DataCommand.AdvanceLogStartOffset trim -> {
         if (state != null) {
           long newStartOffset = Math.min(trim.newStartOffset(), state.values.size());
           state.startOffset = Math.max(state.startOffset, newStartOffset);

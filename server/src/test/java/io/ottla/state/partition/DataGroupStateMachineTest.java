@@ -14,12 +14,12 @@ import io.ottla.state.group.model.TopicPartition;
 import io.ottla.state.metadata.CleanupPolicy;
 import io.ottla.state.metadata.Names;
 import io.ottla.state.metadata.TopicConfig;
+import io.ottla.state.partition.DataCommand.AdvanceLogStartOffset;
 import io.ottla.state.partition.DataCommand.AlterPartition;
 import io.ottla.state.partition.DataCommand.Append;
 import io.ottla.state.partition.DataCommand.Compact;
 import io.ottla.state.partition.DataCommand.CreatePartition;
 import io.ottla.state.partition.DataCommand.DropPartition;
-import io.ottla.state.partition.DataCommand.TrimFront;
 import io.ottla.storage.log.Compaction;
 import io.ottla.storage.log.RetainedOffsets;
 import io.ottla.storage.record.Compression;
@@ -137,7 +137,7 @@ class DataGroupStateMachineTest {
 
     apply(new CreatePartition(TOPIC_ID, "liked", 0, CONFIG));
 
-    assertThat(extent(TOPIC_ID).endOffset()).isEqualTo(1);
+    assertThat(logInfo(TOPIC_ID).endOffset()).isEqualTo(1);
   }
 
   @Test
@@ -159,7 +159,7 @@ class DataGroupStateMachineTest {
     assertThat(deletedDir).doesNotExist();
     assertThat(stateMachine.reader().read(TOPIC_ID, 0, 0, 100))
         .isEqualTo(new PartitionRead.NoSuchPartition());
-    assertThat(extent(recreatedId).endOffset()).isZero();
+    assertThat(logInfo(recreatedId).endOffset()).isZero();
     assertThat(notifications).endsWith("0 dropped", "0 to 0");
   }
 
@@ -174,9 +174,9 @@ class DataGroupStateMachineTest {
     stateMachine = open(Optional.of(checkpoint));
 
     assertThat(stateMachine.partitions()).hasSize(1);
-    assertThat(extent(TOPIC_ID).endOffset()).isEqualTo(1);
+    assertThat(logInfo(TOPIC_ID).endOffset()).isEqualTo(1);
     assertThat(stateMachine.capture().state()).isEqualTo(checkpoint);
-    assertThat(stateMachine.ownedDirectories()).containsExactly(extent(TOPIC_ID).directory());
+    assertThat(stateMachine.ownedDirectories()).containsExactly(logInfo(TOPIC_ID).directory());
   }
 
   @Test
@@ -190,7 +190,7 @@ class DataGroupStateMachineTest {
 
     stateMachine = open(Optional.of(checkpoint));
 
-    assertThat(extent(TOPIC_ID).endOffset()).isEqualTo(1);
+    assertThat(logInfo(TOPIC_ID).endOffset()).isEqualTo(1);
     assertThat(metadata).hasBinaryContent(original);
     stateMachine.close();
     disk.deleteTree(brokerDir.resolve("topics/liked-0"));
@@ -220,9 +220,9 @@ class DataGroupStateMachineTest {
       apply(append(TOPIC_ID, 0, "v" + i));
     }
 
-    apply(new TrimFront(TOPIC_ID, 0, 3));
-    assertThat(extent(TOPIC_ID).startOffset()).isEqualTo(3);
-    apply(new TrimFront(TOPIC_ID, 0, 1), new TrimFront(TOPIC_ID, 0, 99));
+    apply(new AdvanceLogStartOffset(TOPIC_ID, 0, 3));
+    assertThat(logInfo(TOPIC_ID).startOffset()).isEqualTo(3);
+    apply(new AdvanceLogStartOffset(TOPIC_ID, 0, 1), new AdvanceLogStartOffset(TOPIC_ID, 0, 99));
 
     PartitionReplica replica = stateMachine.partition(TOPIC_ID, 0).orElseThrow();
     assertThat(replica.config()).isEqualTo(small);
@@ -334,12 +334,12 @@ class DataGroupStateMachineTest {
     otherGroup.restore(Optional.empty());
 
     assertThat(otherGroup.ownedDirectories()).isEmpty();
-    assertThat(extent(TOPIC_ID).endOffset()).isEqualTo(1);
+    assertThat(logInfo(TOPIC_ID).endOffset()).isEqualTo(1);
     otherGroup.close();
   }
 
-  private PartitionReader.Extent extent(UUID topicId) {
-    return stateMachine.reader().extent(topicId, 0).orElseThrow();
+  private PartitionReader.LogInfo logInfo(UUID topicId) {
+    return stateMachine.reader().logInfo(topicId, 0).orElseThrow();
   }
 
   private byte[] checkpoint() throws IOException {

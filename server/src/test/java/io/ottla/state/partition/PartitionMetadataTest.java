@@ -135,10 +135,10 @@ class PartitionMetadataTest {
       open(group, directories, Optional.empty()).close();
     }
     DataGroupStateMachine stateMachine = open(1, directories, Optional.of(checkpoint));
-    assertThat(stateMachine.reader().extent(TOPIC_ID, 0).orElseThrow().endOffset())
+    assertThat(stateMachine.reader().logInfo(TOPIC_ID, 0).orElseThrow().endOffset())
         .as(description)
         .isEqualTo(1);
-    assertThat(stateMachine.reader().extent(TOPIC_ID, 0).orElseThrow().sizeBytes())
+    assertThat(stateMachine.reader().logInfo(TOPIC_ID, 0).orElseThrow().sizeBytes())
         .as(description)
         .isPositive();
     assertThat(stateMachine.partitions().iterator().next().repair().knownCorruptRanges())

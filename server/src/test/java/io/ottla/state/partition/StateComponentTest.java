@@ -194,7 +194,7 @@ class StateComponentTest {
   @ParameterizedTest
   @EnumSource
   void trimmingDiscardsOnlyTheStateOfDeletedRecords(Tag tag) throws IOException {
-    assertReleasesPartitionZero(tag, new DataCommand.TrimFront(TOPIC, 0, 1));
+    assertReleasesPartitionZero(tag, new DataCommand.AdvanceLogStartOffset(TOPIC, 0, 1));
 
     assertThat(partitionsWithState(replica, tag)).containsExactly(0, 1);
   }

@@ -134,7 +134,7 @@ class CompactionTest {
   @Test
   void dropsRecordsBelowStartOffsetWithoutReadingThem() throws IOException {
     try (PartitionLog log = createLog(20)) {
-      log.trimFront(1);
+      log.advanceLogStartOffset(1);
       assertThat(log.segments().getFirst().baseOffset()).isZero();
       Path file = directory.resolve("00000000000000000000.log");
       byte[] corrupted = disk.readAll(file);
@@ -175,7 +175,7 @@ class CompactionTest {
         assertThat(log.compact(invalid)).as("%d to %d", range[0], range[1]).isFalse();
       }
       assertThat(log.segments()).isEqualTo(before);
-      log.trimFront(secondBaseOffset);
+      log.advanceLogStartOffset(secondBaseOffset);
       assertThat(log.compact(new Compaction(0, secondBaseOffset, Compression.NONE, retainNone)))
           .isFalse();
       assertThat(Logs.readAll(log, 100)).hasSize((int) (20 - secondBaseOffset));

@@ -46,7 +46,7 @@ class ConcurrentReadersTest {
       for (int i = 0; i < RECORDS; i++) {
         log.append(Logs.batch(i, "v" + i), i / 1000, i);
         if (i % 300 == 299) {
-          log.trimFront(i - 1500);
+          log.advanceLogStartOffset(i - 1500);
           LogCapture capture = log.capture();
           executor
               .submit(

@@ -104,7 +104,7 @@ class LogPowerFailureTest {
             switch (kind) {
               case 0 ->
                   log ->
-                      log.trimFront(
+                      log.advanceLogStartOffset(
                           log.startOffset()
                               + (long) (fraction * (log.endOffset() - log.startOffset())));
               case 1, 2 -> log -> compact(log, fraction, compression, salt);

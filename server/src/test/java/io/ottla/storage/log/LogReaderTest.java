@@ -71,7 +71,7 @@ class LogReaderTest {
         log.append(Logs.batch(i, "0123456789"), 1, 1);
       }
       assertThat(log.segments().size()).isGreaterThan(3);
-      log.trimFront(45);
+      log.advanceLogStartOffset(45);
 
       for (int offset = 45; offset < 300; offset++) {
         assertThat(log.reader().sizeBytesFrom(offset))
@@ -100,7 +100,7 @@ class LogReaderTest {
       }
 
       for (int startOffset = 0; startOffset < timestamps.size(); startOffset++) {
-        log.trimFront(startOffset);
+        log.advanceLogStartOffset(startOffset);
         assertThat(log.timestamps().findMaxTimestamp())
             .as("seed %d start %d", seed, startOffset)
             .isEqualTo(expectedMaxTimestamp(timestamps, startOffset));

@@ -54,7 +54,7 @@ class LogTimestampsTest {
       assertThat(log.timestamps().firstTimestampMs(77)).hasValue(1_077);
       assertThat(log.timestamps().firstTimestampMs(1_000_000)).isEmpty();
 
-      log.trimFront(77);
+      log.advanceLogStartOffset(77);
 
       assertThat(log.timestamps().firstTimestampMs(0)).hasValue(1_077);
       assertThat(log.timestamps().estimateOffset(0)).hasValue(77);

@@ -107,7 +107,7 @@ class PartitionLogTest {
   void readOutsideLogReturnsOutOfRange() throws IOException {
     try (PartitionLog log = createLog(SMALL_SEGMENTS)) {
       log.append(Logs.batch(1, "a", "b", "c"), 1, 1);
-      log.trimFront(1);
+      log.advanceLogStartOffset(1);
 
       assertThat(log.read(0, 100)).isEqualTo(new ReadResult.OutOfRange(1, 3));
       assertThat(log.read(4, 100)).isEqualTo(new ReadResult.OutOfRange(1, 3));
@@ -154,7 +154,7 @@ class PartitionLogTest {
             .hasValue(expected);
       }
       assertThat(log.timestamps().offsetForTimestamp(1596)).isEqualTo(OptionalLong.empty());
-      log.trimFront(31);
+      log.advanceLogStartOffset(31);
       assertThat(log.timestamps().offsetForTimestamp(0)).hasValue(31);
     }
   }
@@ -191,7 +191,7 @@ class PartitionLogTest {
       }
       LogCapture before = log.capture();
       before.flush();
-      log.trimFront(3);
+      log.advanceLogStartOffset(3);
       LogCapture after = log.capture();
       after.flush();
 
@@ -211,7 +211,7 @@ class PartitionLogTest {
   void trimmingToEndOffsetLeavesEmptySegment() throws IOException {
     try (PartitionLog log = createLog(SMALL_SEGMENTS)) {
       log.append(Logs.batch(1, "a", "b"), 7, 1);
-      log.trimFront(2);
+      log.advanceLogStartOffset(2);
       LogCapture capture = log.capture();
       capture.flush();
       capture.deleteObsoleteFiles();
@@ -221,7 +221,8 @@ class PartitionLogTest {
       assertThat(logFiles()).containsExactly(segmentName(2));
       assertThat(log.latestEpoch()).isEqualTo(7);
       assertThat(log.append(Logs.batch(1, "c"), 7, 2)).isEqualTo(2);
-      assertThatThrownBy(() -> log.trimFront(9)).isInstanceOf(IllegalArgumentException.class);
+      assertThatThrownBy(() -> log.advanceLogStartOffset(9))
+          .isInstanceOf(IllegalArgumentException.class);
     }
   }
 
@@ -230,7 +231,7 @@ class PartitionLogTest {
     PartitionLog log = createLog(new LogConfig(1, 1000, 100));
     log.append(Logs.batch(1, "a"), 1, 1);
     log.append(Logs.batch(1, "b"), 1, 1);
-    log.trimFront(1);
+    log.advanceLogStartOffset(1);
     LogCapture capture = log.capture();
     capture.flush();
     log.close();
@@ -247,7 +248,7 @@ class PartitionLogTest {
       for (int i = 0; i < 20; i++) {
         log.append(Logs.batch(i, "v" + i), i / 5, i);
       }
-      log.trimFront(3);
+      log.advanceLogStartOffset(3);
       LogCapture capture = log.capture();
       capture.flush();
       checkpoint = roundTrip(capture.checkpoint());

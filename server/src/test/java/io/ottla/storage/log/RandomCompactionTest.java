@@ -107,8 +107,8 @@ class RandomCompactionTest {
     private void trim() throws IOException {
       long offsetCount = log.endOffset() - log.startOffset();
       long newStartOffset = log.startOffset() + random.nextLong(offsetCount / 3 + 1);
-      log.trimFront(newStartOffset);
-      referenceLog.trimFront(newStartOffset);
+      log.advanceLogStartOffset(newStartOffset);
+      referenceLog.advanceLogStartOffset(newStartOffset);
       model.headMap(newStartOffset).clear();
     }
 

@@ -28,7 +28,7 @@ public record NodeDescription(
         fields.integer("id"),
         fields.text("url"),
         fields.text("state"),
-        fields.flag("leading"),
+        fields.flag("controller"),
         fields.flag("draining"),
         fields.flag("voter"),
         fields.objects("brokers", Fields::json).size(),

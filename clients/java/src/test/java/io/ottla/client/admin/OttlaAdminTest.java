@@ -114,7 +114,7 @@ class OttlaAdminTest {
   @Test
   void listsNodes() {
     String node =
-        "{\"id\":2,\"url\":\"http://h:8080\",\"state\":\"up\",\"leading\":true,"
+        "{\"id\":2,\"url\":\"http://h:8080\",\"state\":\"up\",\"controller\":true,"
             + "\"voter\":true,\"draining\":false,\"brokers\":[{\"id\":2}]}";
     server.stub("GET /node", 200, "{\"nodes\":[" + node + "]}");
 

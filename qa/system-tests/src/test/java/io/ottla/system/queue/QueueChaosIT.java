@@ -126,7 +126,7 @@ class QueueChaosIT {
                     .atMost(TIMEOUT)
                     .until(
                         () ->
-                            api.get("/node").body().findValuesAsString("leading").indexOf("true")
+                            api.get("/node").body().findValuesAsString("controller").indexOf("true")
                                 + 1,
                         id -> id > 0);
             nodes.node(controllerId).kill();

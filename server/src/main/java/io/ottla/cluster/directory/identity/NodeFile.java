@@ -13,7 +13,7 @@ import java.util.stream.IntStream;
  * @param version the file format version
  * @param revision incremented by each write; the copy with the highest revision is authoritative
  * @param uuid this node's UUID, generated when the file is created
- * @param deploymentId the deployment id, or {@link #NONE} until the node belongs to one
+ * @param deploymentId the deployment id, or {@link #ZERO_UUID} until the node belongs to one
  * @param nodes the UUIDs of all nodes, with node k at index k - 1; empty until the node belongs to
  *     a deployment
  * @param replaced the ids of the nodes that are replacements for lost nodes
@@ -31,7 +31,7 @@ public record NodeFile(
     @JsonProperty("joined") boolean joined,
     @JsonProperty("starts") NodeIncarnations incarnations) {
   /** The deployment id of a node that does not belong to a deployment. */
-  public static final UUID NONE = new UUID(0, 0);
+  public static final UUID ZERO_UUID = new UUID(0, 0);
 
   public NodeFile {
     Objects.requireNonNull(uuid, "uuid");
@@ -48,7 +48,7 @@ public record NodeFile(
         ChecksummedJson.VERSION,
         0,
         uuid,
-        NONE,
+        ZERO_UUID,
         List.of(),
         List.of(),
         false,
@@ -57,7 +57,7 @@ public record NodeFile(
 
   /** Returns whether the node belongs to a deployment. */
   public boolean hasDeployment() {
-    return !deploymentId.equals(NONE);
+    return !deploymentId.equals(ZERO_UUID);
   }
 
   /** Returns the node id, starting at 1, or 0 if the node does not belong to a deployment yet. */

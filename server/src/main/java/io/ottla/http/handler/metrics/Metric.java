@@ -12,7 +12,11 @@ import java.util.List;
  */
 enum Metric {
   BUILD(GAUGE, "ottla_build_info", "Always 1, with the server version as a label.", "version"),
-  READY(GAUGE, "ottla_ready", "1 if every Raft group has a leader that accepts writes, else 0."),
+  READY(
+      GAUGE,
+      "ottla_ready",
+      "1 if every Raft group has a leader that accepts writes and, in a multi-node deployment,"
+          + " the controller is known to this node, else 0."),
   CERTIFICATE_EXPIRY(
       GAUGE,
       "ottla_certificate_expiry_timestamp_seconds",
@@ -50,7 +54,8 @@ enum Metric {
   QUEUE_OUTCOMES(
       COUNTER,
       "ottla_queue_outcomes_total",
-      "Queue events by outcome: accepted, failed, or expired by retention.",
+      "Queue events by outcome: accepted, failed, or expired (removed by retention or part of an"
+          + " aborted transaction).",
       "cluster",
       "queue",
       "outcome"),
@@ -76,12 +81,14 @@ enum Metric {
   OUTBOX_PENDING_BYTES(
       GAUGE,
       "ottla_transaction_outbox_pending_bytes",
-      "Bytes of decided transactions whose delivery to their partitions is not yet confirmed.",
+      "Bytes written by committed transactions and not yet confirmed as applied to their"
+          + " partitions.",
       "cluster"),
   OUTBOX_OLDEST(
       GAUGE,
       "ottla_transaction_outbox_oldest_seconds",
-      "Age of the oldest pending entry in the transaction outbox.",
+      "Age of the oldest write of a committed transaction not yet confirmed as applied to its"
+          + " partition.",
       "cluster"),
   UNSTABLE_EVENTS(
       GAUGE,
@@ -126,7 +133,7 @@ enum Metric {
   KAFKA_CONNECTIONS(GAUGE, "ottla_kafka_connections", "Open Kafka client connections."),
   KAFKA_REJECTED(
       COUNTER,
-      "ottla_kafka_refused_connections_total",
+      "ottla_kafka_rejected_connections_total",
       "Kafka connections closed because the client sent an invalid or disallowed request."),
 
   PUBLISHED_EVENTS(
@@ -180,7 +187,7 @@ enum Metric {
   HAS_LEADER(
       GAUGE,
       "ottla_raft_group_has_leader",
-      "1 if the Raft group has a leader that accepts entries, else 0. Group 0 is the metadata"
+      "1 if the Raft group has a leader that accepts writes, else 0. Group 0 is the metadata"
           + " group.",
       "cluster",
       "raft_group"),
@@ -265,7 +272,7 @@ enum Metric {
   NODE_UP(GAUGE, "ottla_node_up", "1 if the peer node is reachable, else 0.", "node"),
   NODE_IS_CONTROLLER(
       GAUGE,
-      "ottla_node_leader",
+      "ottla_node_controller",
       "1 if the node is the controller in this node's view, else 0.",
       "node"),
   NODE_CLOCK_SKEW(

@@ -57,7 +57,7 @@ public final class WebhookRoutes {
    * JSON representation of a webhook. The secret and the URL, which may also be confidential, are
    * visible only to operators.
    *
-   * @param answers the most recent delivery attempts
+   * @param recentAttempts the most recent delivery attempts
    */
   @JsonPropertyOrder("queue")
   record WebhookJson(
@@ -65,7 +65,7 @@ public final class WebhookRoutes {
       Optional<String> url,
       Optional<String> secret,
       String state,
-      List<DeliveryAttempt> answers) {}
+      List<DeliveryAttempt> recentAttempts) {}
 
   private WebhookJson toJson(Request request, ServedQueue queue) throws ProblemException {
     Optional<Webhook> visibleWebhook =

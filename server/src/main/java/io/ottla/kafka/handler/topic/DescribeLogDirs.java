@@ -48,10 +48,10 @@ final class DescribeLogDirs implements Handler<DescribeLogDirsRequestData> {
         .describeAll(Administration.clusterName(call))
         .map(
             topics ->
-                describeDirectory(call, cluster.brokers()).setTopics(hostedTopics(call, topics)));
+                describeResolver(call, cluster.brokers()).setTopics(hostedTopics(call, topics)));
   }
 
-  private static DescribeLogDirsResult describeDirectory(
+  private static DescribeLogDirsResult describeResolver(
       Call<?> call, List<BrokerDescription> brokers) {
     BrokerDescription broker = brokers.get(call.broker().brokerId() - 1);
     var directory = new DescribeLogDirsResult().setLogDir(broker.directory());

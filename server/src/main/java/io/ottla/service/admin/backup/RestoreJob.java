@@ -13,10 +13,10 @@ import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataResult;
 import io.ottla.state.metadata.Topic;
+import io.ottla.state.partition.DataCommand.AdvanceLogStartOffset;
 import io.ottla.state.partition.DataCommand.AppendAt;
 import io.ottla.state.partition.DataCommand.RestoreIds;
 import io.ottla.state.partition.DataCommand.RestorePartition;
-import io.ottla.state.partition.DataCommand.TrimFront;
 import io.ottla.state.partition.PartitionConfig;
 import io.ottla.state.producer.CorruptEntryException;
 import io.ottla.state.producer.IdWindow;
@@ -209,7 +209,9 @@ final class RestoreJob implements BackupVisitor, AutoCloseable {
     long startOffset =
         target().header().topics().get(topicIndex).partitions().get(partition).startOffset();
     if (isNewPartition && startOffset > batches.getLong(batches.position())) {
-      target().writer().apply(group, List.of(new TrimFront(topic.id(), partition, startOffset)));
+      target()
+          .writer()
+          .apply(group, List.of(new AdvanceLogStartOffset(topic.id(), partition, startOffset)));
     }
   }
 

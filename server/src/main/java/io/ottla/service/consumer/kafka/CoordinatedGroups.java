@@ -2,7 +2,7 @@ package io.ottla.service.consumer.kafka;
 
 import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
@@ -23,25 +23,25 @@ import org.jspecify.annotations.Nullable;
 
 /** Lists, describes and deletes the groups of one coordinator, regardless of their protocol. */
 public final class CoordinatedGroups {
-  private final TopicDirectory describeDirectory;
-  private final TopicDirectory operateDirectory;
+  private final TopicResolver describeResolver;
+  private final TopicResolver operateResolver;
   private final GroupCoordinators coordinators;
   private final DeleteGroup deleteGroup;
 
   /**
    * Creates the service for one principal.
    *
-   * @param describeDirectory the directory, restricted to what the principal may describe
-   * @param operateDirectory the directory, restricted to what the principal may modify
+   * @param describeResolver the resolver, restricted to what the principal may describe
+   * @param operateResolver the resolver, restricted to what the principal may modify
    */
   public CoordinatedGroups(
-      TopicDirectory describeDirectory,
-      TopicDirectory operateDirectory,
+      TopicResolver describeResolver,
+      TopicResolver operateResolver,
       GroupCoordinators coordinators) {
-    this.describeDirectory = describeDirectory;
-    this.operateDirectory = operateDirectory;
+    this.describeResolver = describeResolver;
+    this.operateResolver = operateResolver;
     this.coordinators = coordinators;
-    this.deleteGroup = new DeleteGroup(operateDirectory, coordinators);
+    this.deleteGroup = new DeleteGroup(operateResolver, coordinators);
   }
 
   /**
@@ -70,7 +70,7 @@ public final class CoordinatedGroups {
         .orElse(List.of())
         .forEach(
             group -> groupsByName.put(group.name(), combine(group, classic.get(group.name()))));
-    AuthorizationContext authorization = describeDirectory.authorization();
+    AuthorizationContext authorization = describeResolver.authorization();
     return groupsByName.values().stream()
         .filter(group -> !group.isAbsent())
         .filter(group -> authorization.allowsGroup(cluster.name(), group.persisted().name()))
@@ -96,7 +96,7 @@ public final class CoordinatedGroups {
    */
   public ServiceResult<CoordinatedGroup> describe(ServingCluster cluster, String name) {
     Optional<ServiceError> forbidden =
-        describeDirectory.authorization().checkGroup(cluster.name(), name);
+        describeResolver.authorization().checkGroup(cluster.name(), name);
     if (forbidden.isPresent()) {
       return ServiceResult.rejected(forbidden.get());
     }
@@ -121,7 +121,7 @@ public final class CoordinatedGroups {
     SortedMap<String, Member> members = new TreeMap<>(group.members());
     members.replaceAll(
         (_, member) ->
-            describeDirectory
+            describeResolver
                 .authorization()
                 .withAuthorizedTopics(cluster.name(), group.name(), member));
     return new Group(group.name(), group.header(), members, group.offsets());
@@ -130,7 +130,7 @@ public final class CoordinatedGroups {
   /** Deletes a group and its committed offsets. Fails if the group has active members. */
   public ServiceResult<Done> delete(ServingCluster cluster, String name) {
     Optional<ServiceError> forbidden =
-        operateDirectory.authorization().checkGroup(cluster.name(), name);
+        operateResolver.authorization().checkGroup(cluster.name(), name);
     return forbidden.isPresent()
         ? ServiceResult.rejected(forbidden.get())
         : deleteGroup.delete(Optional.of(cluster.name()), name);

@@ -3,7 +3,7 @@ package io.ottla.service.consumer.kafka;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.PartitionWaiters.Waiter;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.coordinator.ConsumerRegistration;
@@ -44,14 +44,14 @@ public final class GroupMembership {
    */
   private static final long MAX_WAIT_MS = 5_000;
 
-  private final TopicDirectory directory;
+  private final TopicResolver resolver;
   private final GroupCoordinators coordinators;
   private final TopicPatterns patterns;
 
   public GroupMembership(
-      TopicDirectory directory, GroupCoordinators coordinators, TopicPatterns patterns) {
+      TopicResolver resolver, GroupCoordinators coordinators, TopicPatterns patterns) {
     this.patterns = patterns;
-    this.directory = directory;
+    this.resolver = resolver;
     this.coordinators = coordinators;
   }
 
@@ -138,7 +138,7 @@ public final class GroupMembership {
       return ServiceResult.ok(request);
     }
     Predicate<String> isAllowed =
-        topic -> directory.authorization().allowsTopicInGroup(cluster.name(), topic, group);
+        topic -> resolver.authorization().allowsTopicInGroup(cluster.name(), topic, group);
     return patterns
         .matchingTopics(cluster, pattern)
         .then(
@@ -177,13 +177,13 @@ public final class GroupMembership {
   private Optional<ServiceError> validateSubscription(
       ServingCluster cluster, String group, List<String> topics) {
     return ConsumerRegistration.validateGroupName(Optional.of(group))
-        .or(() -> directory.authorization().checkGroup(cluster.name(), group))
-        .or(() -> directory.authorization().checkTopics(cluster.name(), topics, group))
+        .or(() -> resolver.authorization().checkGroup(cluster.name(), group))
+        .or(() -> resolver.authorization().checkTopics(cluster.name(), topics, group))
         .or(() -> ConsumerRegistration.checkNotQueue(cluster, group));
   }
 
   private Optional<ServiceError> authorizeGroup(ServingCluster cluster, ClassicRequest request) {
-    return directory.authorization().checkGroup(cluster.name(), request.group());
+    return resolver.authorization().checkGroup(cluster.name(), request.group());
   }
 
   /** Runs an operation on the coordinator, and blocks while its result depends on other members. */

@@ -4,7 +4,7 @@ import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderOffsets;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
@@ -50,20 +50,20 @@ import java.util.stream.Collectors;
 public final class GroupOffsets {
   private static final int MAX_PENDING_OFFSET_BYTES = 2 << 20;
 
-  private final TopicDirectory directory;
-  private final TopicDirectory describeDirectory;
+  private final TopicResolver resolver;
+  private final TopicResolver describeResolver;
   private final GroupCoordinators coordinators;
 
   /**
    * Creates the service for one principal.
    *
-   * @param directory the directory, restricted to what the principal may consume
-   * @param describeDirectory the directory, restricted to what the principal may describe
+   * @param resolver the resolver, restricted to what the principal may consume
+   * @param describeResolver the resolver, restricted to what the principal may describe
    */
   public GroupOffsets(
-      TopicDirectory directory, TopicDirectory describeDirectory, GroupCoordinators coordinators) {
-    this.directory = directory;
-    this.describeDirectory = describeDirectory;
+      TopicResolver resolver, TopicResolver describeResolver, GroupCoordinators coordinators) {
+    this.resolver = resolver;
+    this.describeResolver = describeResolver;
     this.coordinators = coordinators;
   }
 
@@ -271,14 +271,14 @@ public final class GroupOffsets {
 
   private Optional<ServiceError> validateGroup(ServingCluster cluster, String group) {
     return ConsumerRegistration.validateGroupName(Optional.of(group))
-        .or(() -> directory.authorization().checkGroup(cluster.name(), group))
+        .or(() -> resolver.authorization().checkGroup(cluster.name(), group))
         .or(() -> ConsumerRegistration.checkNotQueue(cluster, group));
   }
 
   private ServiceResult<Topic> validateCommit(
       ServingCluster cluster, String group, KafkaCommit commit) {
     NamedTopicPartition partition = commit.partition();
-    if (!directory.authorization().allowsTopicInGroup(cluster.name(), partition.topic(), group)) {
+    if (!resolver.authorization().allowsTopicInGroup(cluster.name(), partition.topic(), group)) {
       return ServiceResult.rejected(ErrorCode.FORBIDDEN, "not authorized to access the topic");
     }
     int metadataBytes = commit.metadata().getBytes(StandardCharsets.UTF_8).length;
@@ -300,7 +300,7 @@ public final class GroupOffsets {
   public ServiceResult<SortedMap<NamedTopicPartition, CommittedOffset>> fetch(
       ServingCluster cluster, String group) {
     Optional<ServiceError> forbidden =
-        describeDirectory.authorization().checkGroup(cluster.name(), group);
+        describeResolver.authorization().checkGroup(cluster.name(), group);
     if (forbidden.isPresent()) {
       return ServiceResult.rejected(forbidden.get());
     }
@@ -317,7 +317,7 @@ public final class GroupOffsets {
 
   /** Returns whether the principal may see the group's committed offsets in this topic. */
   public boolean canDescribe(ServingCluster cluster, String group, String topic) {
-    return describeDirectory.authorization().allowsTopicInGroup(cluster.name(), topic, group);
+    return describeResolver.authorization().allowsTopicInGroup(cluster.name(), topic, group);
   }
 
   private SortedMap<NamedTopicPartition, CommittedOffset> visibleOffsets(
@@ -348,7 +348,7 @@ public final class GroupOffsets {
    */
   public ServiceResult<KafkaGroupReply<List<Optional<ErrorCode>>>> deleteOffsets(
       ServingCluster cluster, String group, List<NamedTopicPartition> partitions) {
-    Optional<ServiceError> forbidden = directory.authorization().checkGroup(cluster.name(), group);
+    Optional<ServiceError> forbidden = resolver.authorization().checkGroup(cluster.name(), group);
     if (forbidden.isPresent()) {
       return ServiceResult.rejected(forbidden.get());
     }

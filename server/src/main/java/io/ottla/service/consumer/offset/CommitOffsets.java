@@ -2,7 +2,7 @@ package io.ottla.service.consumer.offset;
 
 import io.ottla.cluster.api.LeaderOffsets;
 import io.ottla.cluster.api.LeaderRetry;
-import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.metrics.Histogram;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
@@ -39,24 +39,24 @@ public final class CommitOffsets {
   private final ResetOffsets resetOffsets;
   private final Histogram latencyNanos;
 
-  public CommitOffsets(TopicDirectory directory, GroupCoordinators coordinators) {
-    this(directory, coordinators, Histogram.ofNanos());
+  public CommitOffsets(TopicResolver resolver, GroupCoordinators coordinators) {
+    this(resolver, coordinators, Histogram.ofNanos());
   }
 
   private CommitOffsets(
-      TopicDirectory directory, GroupCoordinators coordinators, Histogram latencyNanos) {
+      TopicResolver resolver, GroupCoordinators coordinators, Histogram latencyNanos) {
     this.latencyNanos = latencyNanos;
-    this.consumerLookup = new ConsumerLookup(directory);
+    this.consumerLookup = new ConsumerLookup(resolver);
     this.coordinators = coordinators;
-    this.resetOffsets = new ResetOffsets(directory, coordinators);
+    this.resetOffsets = new ResetOffsets(resolver, coordinators);
   }
 
   /**
-   * Returns a view of this service that resolves and authorizes topics through another directory.
+   * Returns a view of this service that resolves and authorizes topics through another resolver.
    * All other state is shared.
    */
-  public CommitOffsets withDirectory(TopicDirectory directory) {
-    return new CommitOffsets(directory, coordinators, latencyNanos);
+  public CommitOffsets withDirectory(TopicResolver resolver) {
+    return new CommitOffsets(resolver, coordinators, latencyNanos);
   }
 
   /** Returns the histogram of commit latency, in nanoseconds. */

@@ -5,7 +5,7 @@ import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderOffsets;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.api.TopicResolver;
 import io.ottla.cluster.api.TopicsSnapshot;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
@@ -36,13 +36,13 @@ import java.util.function.Function;
 
 /** Describes the positions, committed offsets and lag of consumers and groups. Thread-safe. */
 public final class DescribeOffsets {
-  private final TopicDirectory directory;
+  private final TopicResolver resolver;
   private final ConsumerLookup consumerLookup;
   private final GroupCoordinators coordinators;
 
-  public DescribeOffsets(TopicDirectory directory, GroupCoordinators coordinators) {
-    this.directory = directory;
-    this.consumerLookup = new ConsumerLookup(directory);
+  public DescribeOffsets(TopicResolver resolver, GroupCoordinators coordinators) {
+    this.resolver = resolver;
+    this.consumerLookup = new ConsumerLookup(resolver);
     this.coordinators = coordinators;
   }
 
@@ -56,12 +56,12 @@ public final class DescribeOffsets {
           consumerLookup.find(consumerId).then(this::describe);
       case OffsetsRequest.OfGroup(Optional<String> cluster, String group, Optional<String> topic) ->
           topic.isPresent()
-              ? directory
+              ? resolver
                   .topicForGroup(cluster, topic.get(), Optional.of(group))
                   .then(
                       topicRef ->
                           describe(topicRef.cluster(), group, Optional.of(topicRef.topic())))
-              : directory
+              : resolver
                   .cluster(cluster)
                   .then(servingCluster -> describe(servingCluster, group, Optional.empty()));
     };
@@ -121,7 +121,7 @@ public final class DescribeOffsets {
 
   private ServiceResult<OffsetsResult> progress(
       ServingCluster cluster, String name, Function<Group, Set<TopicPartition>> partitionSelector) {
-    Optional<ServiceError> forbidden = directory.authorization().checkGroup(cluster.name(), name);
+    Optional<ServiceError> forbidden = resolver.authorization().checkGroup(cluster.name(), name);
     return forbidden.isPresent()
         ? ServiceResult.rejected(forbidden.get())
         : LeaderRetry.call(
@@ -129,7 +129,7 @@ public final class DescribeOffsets {
             () ->
                 readPositions(
                         coordinators.runtimeFor(cluster, name), cluster, name, partitionSelector)
-                    .then(positions -> progress(cluster, positions, directory.authorization())));
+                    .then(positions -> progress(cluster, positions, resolver.authorization())));
   }
 
   /**

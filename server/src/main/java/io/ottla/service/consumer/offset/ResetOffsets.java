@@ -3,8 +3,8 @@ package io.ottla.service.consumer.offset;
 import io.ottla.cluster.api.LeaderOffsets;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
-import io.ottla.cluster.api.TopicDirectory.TopicRef;
+import io.ottla.cluster.api.TopicResolver;
+import io.ottla.cluster.api.TopicResolver.TopicRef;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
@@ -32,14 +32,14 @@ import java.util.TreeMap;
 final class ResetOffsets {
   private static final int MAX_CONSUMER_ID_DIGITS = 18;
 
-  private final TopicDirectory directory;
+  private final TopicResolver resolver;
   private final GroupCoordinators coordinators;
   private final ConsumerLookup consumerLookup;
 
-  ResetOffsets(TopicDirectory directory, GroupCoordinators coordinators) {
-    this.directory = directory;
+  ResetOffsets(TopicResolver resolver, GroupCoordinators coordinators) {
+    this.resolver = resolver;
     this.coordinators = coordinators;
-    this.consumerLookup = new ConsumerLookup(directory);
+    this.consumerLookup = new ConsumerLookup(resolver);
   }
 
   ServiceResult<CommitResult> reset(CommitRequest.Reset request) {
@@ -53,7 +53,7 @@ final class ResetOffsets {
           "group %s does not exist: there is no such standalone consumer"
               .formatted(request.group()));
     }
-    return directory
+    return resolver
         .topicForGroup(request.cluster(), request.topic(), Optional.of(request.group()))
         .then(topic -> resetTopic(topic, request));
   }

@@ -2,7 +2,7 @@ package io.ottla.service.consumer.offset;
 
 import io.ottla.cluster.api.LeaderOffsets;
 import io.ottla.cluster.api.LeaderRetry;
-import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.offset.CommitRequest.PartitionOffset;
@@ -37,8 +37,8 @@ public final class SeekConsumer {
   private final ConsumerLookup consumerLookup;
   private final GroupCoordinators coordinators;
 
-  public SeekConsumer(TopicDirectory directory, GroupCoordinators coordinators) {
-    this.consumerLookup = new ConsumerLookup(directory);
+  public SeekConsumer(TopicResolver resolver, GroupCoordinators coordinators) {
+    this.consumerLookup = new ConsumerLookup(resolver);
     this.coordinators = coordinators;
   }
 

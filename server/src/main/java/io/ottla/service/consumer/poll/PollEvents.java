@@ -1,7 +1,7 @@
 package io.ottla.service.consumer.poll;
 
 import io.ottla.cluster.api.LeaderRetry;
-import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.metrics.Histogram;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
@@ -35,27 +35,27 @@ public final class PollEvents {
   private final Histogram latencyNanos;
 
   public PollEvents(
-      TopicDirectory directory, GroupCoordinators coordinators, BatchReader batchReader) {
-    this(directory, coordinators, batchReader, Histogram.ofNanos());
+      TopicResolver resolver, GroupCoordinators coordinators, BatchReader batchReader) {
+    this(resolver, coordinators, batchReader, Histogram.ofNanos());
   }
 
   private PollEvents(
-      TopicDirectory directory,
+      TopicResolver resolver,
       GroupCoordinators coordinators,
       BatchReader batchReader,
       Histogram latencyNanos) {
     this.latencyNanos = latencyNanos;
-    this.pollResolver = new PollResolver(directory, coordinators);
+    this.pollResolver = new PollResolver(resolver, coordinators);
     this.coordinators = coordinators;
     this.batchReader = batchReader;
   }
 
   /**
-   * Returns a view of this service that resolves and authorizes topics through another directory.
+   * Returns a view of this service that resolves and authorizes topics through another resolver.
    * All other state is shared.
    */
-  public PollEvents withDirectory(TopicDirectory directory) {
-    return new PollEvents(directory, coordinators, batchReader, latencyNanos);
+  public PollEvents withDirectory(TopicResolver resolver) {
+    return new PollEvents(resolver, coordinators, batchReader, latencyNanos);
   }
 
   /**

@@ -1,6 +1,6 @@
 package io.ottla.service.consumer.poll;
 
-import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.poll.PollEvents.PollRequest;
@@ -17,14 +17,14 @@ import java.util.function.Function;
 
 /** Resolves a poll request to an existing consumer, or registers a new one. Thread-safe. */
 public final class PollResolver {
-  private final TopicDirectory directory;
+  private final TopicResolver resolver;
   private final GroupCoordinators coordinators;
   private final ConsumerLookup consumerLookup;
 
-  public PollResolver(TopicDirectory directory, GroupCoordinators coordinators) {
-    this.directory = directory;
+  public PollResolver(TopicResolver resolver, GroupCoordinators coordinators) {
+    this.resolver = resolver;
     this.coordinators = coordinators;
-    this.consumerLookup = new ConsumerLookup(directory);
+    this.consumerLookup = new ConsumerLookup(resolver);
   }
 
   /**
@@ -101,12 +101,12 @@ public final class PollResolver {
     if (error.isPresent()) {
       return ServiceResult.rejected(error.get());
     }
-    return directory
+    return resolver
         .topicForGroup(request.cluster(), request.topic().get(), request.group())
         .then(
             topic ->
                 ConsumerRegistration.register(
-                    topic.cluster(), request.group(), directory.authorization()))
+                    topic.cluster(), request.group(), resolver.authorization()))
         .then(
             newConsumer ->
                 coordinators.deleteConsumerOnError(

@@ -1,6 +1,6 @@
 package io.ottla.service.consumer.stream;
 
-import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.poll.PollEvents.PollRequest;
 import io.ottla.service.consumer.poll.PollResolver;
@@ -16,34 +16,34 @@ import io.ottla.service.fetch.reader.BatchReader;
  * Thread-safe.
  */
 public final class StreamEvents {
-  private final TopicDirectory directory;
+  private final TopicResolver resolver;
   private final PollResolver pollResolver;
   private final GroupCoordinators coordinators;
   private final BatchReader batchReader;
   private final StreamLinger linger;
 
   public StreamEvents(
-      TopicDirectory directory, GroupCoordinators coordinators, BatchReader batchReader) {
-    this(directory, coordinators, batchReader, new StreamLinger());
+      TopicResolver resolver, GroupCoordinators coordinators, BatchReader batchReader) {
+    this(resolver, coordinators, batchReader, new StreamLinger());
   }
 
   private StreamEvents(
-      TopicDirectory directory,
+      TopicResolver resolver,
       GroupCoordinators coordinators,
       BatchReader batchReader,
       StreamLinger linger) {
-    this.directory = directory;
-    this.pollResolver = new PollResolver(directory, coordinators);
+    this.resolver = resolver;
+    this.pollResolver = new PollResolver(resolver, coordinators);
     this.coordinators = coordinators;
     this.batchReader = batchReader;
     this.linger = linger;
   }
 
   /**
-   * Returns a view of this service that resolves and authorizes topics through another directory.
+   * Returns a view of this service that resolves and authorizes topics through another resolver.
    * All other state is shared.
    */
-  public StreamEvents withDirectory(TopicDirectory newDirectory) {
+  public StreamEvents withDirectory(TopicResolver newDirectory) {
     return new StreamEvents(newDirectory, coordinators, batchReader, linger);
   }
 
@@ -62,7 +62,7 @@ public final class StreamEvents {
 
   /** Opens a partition stream. The request's limits apply to each chunk. */
   public ServiceResult<EventStream> open(FetchRequest request) {
-    return PartitionTailer.open(directory, request, batchReader)
+    return PartitionTailer.open(resolver, request, batchReader)
         .then(tailer -> ServiceResult.ok(new PartitionStream(tailer, linger)));
   }
 }

@@ -3368,12 +3368,12 @@ components:
           type: array
           items:
             type: object
-            required: [id, url, state, leading, asked, voter, draining, zone, brokers]
+            required: [id, url, state, controller, asked, voter, draining, zone, brokers]
             properties:
               id: {description: The node id, type: integer}
               url: {description: The node's client URL; empty while the node is unreachable, type: string}
               state: {type: string, enum: [up, unreachable]}
-              leading: {description: Whether this node is the controller, type: boolean}
+              controller: {description: Whether this node is the controller, type: boolean}
               asked: {description: Whether this node served the request, type: boolean}
               voter: {description: Whether this node is one of the three voters of the controller quorum, type: boolean}
               draining: {type: boolean}
@@ -4501,7 +4501,7 @@ components:
     Webhook:
       type: object
       required: [name, cluster, topics, lease_ms, max_deliveries, ordered, paused, webhook, new, in_flight, waiting, dead,
-        accepted, expired, oldest_at, failing, by_topic, url, secret, state, answers]
+        accepted, expired, oldest_at, failing, by_topic, url, secret, state, recent_attempts]
       properties:
         name: {type: string}
         cluster: {type: string}
@@ -4525,7 +4525,7 @@ components:
         url: {description: Visible only to operators, type: [string, 'null']}
         secret: {description: Visible only to operators, type: [string, 'null']}
         state: {description: 'While the endpoint is `down`, requests are sent one at a time', type: string, enum: [sending, down, paused]}
-        answers:
+        recent_attempts:
           description: The last 20 delivery attempts; lost on restart or failover
           type: array
           items: {$ref: '#/components/schemas/DeliveryAttempt'}

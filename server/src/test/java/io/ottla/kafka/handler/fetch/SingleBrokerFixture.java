@@ -153,7 +153,8 @@ public final class SingleBrokerFixture implements AutoCloseable {
   void deleteRecordsBefore(Topic topic, int partition, long newStartOffset) {
     dataGroup(topic, partition)
         .accumulator()
-        .submitAndAwait(List.of(new DataCommand.TrimFront(topic.id(), partition, newStartOffset)));
+        .submitAndAwait(
+            List.of(new DataCommand.AdvanceLogStartOffset(topic.id(), partition, newStartOffset)));
   }
 
   public DataGroup dataGroup(Topic topic, int partition) {

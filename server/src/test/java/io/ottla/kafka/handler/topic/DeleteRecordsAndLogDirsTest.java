@@ -129,6 +129,8 @@ class DeleteRecordsAndLogDirsTest {
   void everyDescribeLogDirsVersionReportsPartitionSizes() {
     createTopic("sized", "delete");
     cluster.append("sized", 0, 100);
+    // A follower may not have applied the append yet.
+    int leader = cluster.leaderOf("sized", 0);
     for (int version = 1; version <= 4; version++) {
       var request = new DescribeLogDirsRequestData();
       request
@@ -136,17 +138,18 @@ class DeleteRecordsAndLogDirsTest {
           .add(new DescribableLogDirTopic().setTopic("sized").setPartitions(List.of(0)));
 
       var oneTopic =
-          cluster.send(version, request, DescribeLogDirsResponseData.class, 2, Permissions.ALL);
+          cluster.send(
+              version, request, DescribeLogDirsResponseData.class, leader, Permissions.ALL);
       var allTopics =
           cluster.send(
               version,
               new DescribeLogDirsRequestData().setTopics(null),
               DescribeLogDirsResponseData.class,
-              2,
+              leader,
               Permissions.ALL);
 
       var logDir = oneTopic.results().getFirst();
-      assertThat(logDir.logDir()).isEqualTo("c1/broker-2");
+      assertThat(logDir.logDir()).isEqualTo("c1/broker-" + leader);
       assertThat(logDir.topics())
           .singleElement()
           .extracting(result -> result.name())

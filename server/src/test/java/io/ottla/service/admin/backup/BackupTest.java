@@ -236,7 +236,7 @@ class BackupTest {
         .cluster("c1")
         .dataGroup(1)
         .accumulator()
-        .submitAndAwait(List.of(new DataCommand.TrimFront(topic.id(), 0, offset)));
+        .submitAndAwait(List.of(new DataCommand.AdvanceLogStartOffset(topic.id(), 0, offset)));
   }
 
   /**

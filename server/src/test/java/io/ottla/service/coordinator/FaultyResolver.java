@@ -5,7 +5,7 @@ import io.ottla.cluster.api.FakeDataGroup;
 import io.ottla.cluster.api.FakeServingCluster;
 import io.ottla.cluster.api.PartitionWaiters;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.api.TopicResolver;
 import io.ottla.cluster.append.Accumulator;
 import io.ottla.cluster.append.AccumulatorLimits;
 import io.ottla.cluster.runtime.TestDeployment;
@@ -29,10 +29,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * A topic directory that injects faults into the data group of a deployment with one single-broker
+ * A topic resolver that injects faults into the data group of a deployment with one single-broker
  * cluster.
  */
-final class FaultyDirectory implements TopicDirectory, AutoCloseable {
+final class FaultyResolver implements TopicResolver, AutoCloseable {
   private final TestDeployment deployment;
   private final AtomicReference<Fault> nextFault = new AtomicReference<>(Fault.NONE);
   private final FaultyCluster cluster;
@@ -64,7 +64,7 @@ final class FaultyDirectory implements TopicDirectory, AutoCloseable {
     REMOTE_LEADER
   }
 
-  FaultyDirectory(TestDeployment deployment) {
+  FaultyResolver(TestDeployment deployment) {
     this.deployment = deployment;
     ServingCluster delegate = deployment.deployment().clusters().getFirst();
     DataGroup dataGroup = delegate.dataGroup(1);

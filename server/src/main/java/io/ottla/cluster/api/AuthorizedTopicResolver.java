@@ -6,11 +6,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A {@link TopicDirectory} restricted to the permissions of one principal. Looking up an
+ * A {@link TopicResolver} restricted to the permissions of one principal. Looking up an
  * unauthorized name fails whether or not the resource exists. Immutable.
  */
-public record AuthorizedDirectory(TopicDirectory delegate, AuthorizationContext authorization)
-    implements TopicDirectory {
+public record AuthorizedTopicResolver(TopicResolver delegate, AuthorizationContext authorization)
+    implements TopicResolver {
   @Override
   public ServiceResult<ServingCluster> cluster(Optional<String> cluster) {
     Optional<ServiceError> forbidden = cluster.flatMap(authorization::checkCluster);

@@ -23,8 +23,8 @@ import org.slf4j.LoggerFactory;
  * Starts, stops and crashes the local brokers of a cluster. All operations are serialized on a
  * dedicated lifecycle thread. Thread-safe.
  */
-final class BrokerLifeCycle implements Executor {
-  private static final Logger LOG = LoggerFactory.getLogger(BrokerLifeCycle.class);
+final class BrokerLifecycle implements Executor {
+  private static final Logger LOG = LoggerFactory.getLogger(BrokerLifecycle.class);
 
   private final List<Broker> brokers = new CopyOnWriteArrayList<>();
   private final ClusterNetwork network;
@@ -36,7 +36,7 @@ final class BrokerLifeCycle implements Executor {
    *
    * @param onChange called after a failed broker has been closed
    */
-  BrokerLifeCycle(String clusterName, ClusterNetwork network, Runnable onChange) {
+  BrokerLifecycle(String clusterName, ClusterNetwork network, Runnable onChange) {
 
     this.network = network;
     this.onChange = onChange;
@@ -99,7 +99,7 @@ final class BrokerLifeCycle implements Executor {
   }
 
   /** Stops or starts a broker. Returns an error message, or an empty string on success. */
-  String control(Broker broker, BrokerAction action) {
+  String startOrStop(Broker broker, BrokerAction action) {
     AtomicReference<String> error = new AtomicReference<>("");
     runAndWait(
         () -> {

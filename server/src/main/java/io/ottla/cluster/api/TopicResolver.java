@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** Resolves the cluster and topic names in client requests. Thread-safe. */
-public interface TopicDirectory {
+public interface TopicResolver {
   /** A topic and the cluster that it belongs to. */
   record TopicRef(ServingCluster cluster, Topic topic) {}
 
@@ -55,7 +55,7 @@ public interface TopicDirectory {
     return PeerQueries.NONE;
   }
 
-  /** Returns the authorization context that applies to lookups in this directory. */
+  /** Returns the authorization context that applies to lookups in this resolver. */
   default AuthorizationContext authorization() {
     return AuthorizationContext.UNLIMITED;
   }

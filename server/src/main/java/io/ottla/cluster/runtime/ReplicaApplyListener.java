@@ -5,7 +5,8 @@ import io.ottla.state.partition.PartitionListener;
 import java.util.UUID;
 
 /** Wakes waiting readers and the catalog writer after a replica has applied an entry. */
-record StoreListener(PartitionWaiters waiters, UUID offsetsTopicId, CatalogWriter catalogWriter)
+record ReplicaApplyListener(
+    PartitionWaiters waiters, UUID offsetsTopicId, CatalogWriter catalogWriter)
     implements PartitionListener {
 
   @Override

@@ -1,0 +1,47 @@
+package io.ottla.cluster.membership;
+
+import io.ottla.state.partition.PartitionReader.LogInfo;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+
+/** Provides the offset ranges and sizes of local partition replicas to other nodes. Thread-safe. */
+@FunctionalInterface
+public interface ReplicaLogInfoSource {
+  /**
+   * Offset range and size of one partition replica.
+   *
+   * @param directory the partition directory, relative to the broker directory
+   */
+  record ReplicaLogInfo(
+      UUID topicId,
+      int partition,
+      long startOffset,
+      long endOffset,
+      long sizeBytes,
+      String directory) {
+    /** Creates an instance from the offset range and size of a partition's log. */
+    public static ReplicaLogInfo of(UUID topicId, int partition, LogInfo logInfo) {
+      return new ReplicaLogInfo(
+          topicId,
+          partition,
+          logInfo.startOffset(),
+          logInfo.endOffset(),
+          logInfo.sizeBytes(),
+          logInfo.directory().toString());
+    }
+
+    /** Converts this back to the offset range and size of a log. */
+    public LogInfo logInfo() {
+      return new LogInfo(startOffset, endOffset, sizeBytes, Path.of(directory));
+    }
+  }
+
+  /**
+   * Returns the offset ranges and sizes of a cluster's partition replicas on this node.
+   *
+   * @param topicId the topic to include, or empty for all topics
+   */
+  List<ReplicaLogInfo> localLogInfos(UUID clusterId, Optional<UUID> topicId);
+}
