@@ -105,7 +105,8 @@ final class CommandTree {
       case "broker" ->
           commandGroup("Stops and starts brokers.", BrokerCommands.subcommands(console));
       case "node" ->
-          commandGroup("Lists nodes and replaces lost ones.", NodeCommands.subcommands(console));
+          commandGroup(
+              "Lists, drains, removes and replaces nodes.", NodeCommands.subcommands(console));
       case "token" ->
           commandGroup("Creates, lists and revokes tokens.", TokenCommands.subcommands(console));
       case "certs" -> new CommandLine(new CertsCommand(console));

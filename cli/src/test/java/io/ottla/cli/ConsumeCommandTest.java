@@ -176,7 +176,8 @@ class ConsumeCommandTest {
             new Result(
                 2,
                 "",
-                "ottla: a numeric offset requires --partition, because offsets are per partition\n"));
+                "ottla: a numeric offset requires --partition, because offsets are per"
+                    + " partition\n"));
   }
 
   @Test

@@ -214,7 +214,8 @@ final class ReplicaCheckpoints {
             .orElseThrow(
                 () ->
                     new IOException(
-                        "no checkpoint to pin: no entry has been applied, or the checkpoint is corrupt"))
+                        "no checkpoint to pin: no entry has been applied, or the checkpoint is"
+                            + " corrupt"))
             .index());
     return checkpoint.get();
   }

@@ -282,7 +282,8 @@ class PackageDependenciesTest {
     "org.sqlite, storage.catalog",
     "org.xerial.snappy, storage.record",
     "picocli, server cli demo benchmarks torture",
-    "tools.jackson.core, platform.json security storage.archive state cluster http server client cli",
+    "tools.jackson.core, platform.json security storage.archive state cluster http server client"
+        + " cli",
     "tools.jackson.databind, platform.json security storage.archive replication.rpc state cluster"
         + " http testkit demo benchmarks torture",
     "tools.jackson.dataformat, http server testkit"

@@ -291,7 +291,8 @@ public final class Queues {
                 ServiceError.of(
                     ErrorCode.GROUP_PROTOCOL,
                     name
-                        + " is a consumer group; a queue cannot have the same name, so choose another"));
+                        + " is a consumer group; a queue cannot have the same name, so choose"
+                        + " another"));
   }
 
   private static ServiceError limitExceeded() {
