@@ -57,8 +57,8 @@ function GroupHealth({ groups }) {
   const behind = groups.filter((group) => statusOf(group).tone === 'warning');
   const stopped = groups.filter((group) => group.members === 0 && group.lag > 0 && group.idle_ms < ABANDONED_MS);
   return [
-    behind.length > 0 && h(HealthStatus, { tone: 'warning' }, behind.length === 1 ? `The group ${behind[0].group} is behind.` : `${number(behind.length)} groups are behind.`),
-    stopped.length > 0 && h(HealthStatus, { tone: 'idle' }, `${pluralize(stopped.length, 'group')} ${stopped.length === 1 ? 'has' : 'have'} lag and no consumers.`),
+    behind.length > 0 && h(HealthStatus, { tone: 'warning' }, behind.length === 1 ? `Consumer group "${behind[0].group}" is lagging.` : `${number(behind.length)} consumer groups are lagging.`),
+    stopped.length > 0 && h(HealthStatus, { tone: 'idle' }, `${pluralize(stopped.length, 'consumer group')} ${stopped.length === 1 ? 'has' : 'have'} lag and no consumers.`),
   ];
 }
 

@@ -29,7 +29,7 @@ import picocli.CommandLine.Option;
     description = {
       "Offline disaster recovery. Reports on the data directories of a stopped server, assigns a"
           + " directory to a broker when startup would reject it, or rebuilds all replicas of a"
-          + " group from a single replica.",
+          + " Raft group from a single replica.",
       "Without --execute, this is a dry run that changes nothing."
     })
 public final class RecoverMain implements Callable<Integer> {
@@ -77,7 +77,7 @@ public final class RecoverMain implements Callable<Integer> {
         paramLabel = "NAME",
         required = true,
         description =
-            "The cluster in which to run an unclean recovery. This is a last resort for groups"
+            "The cluster in which to run an unclean recovery. This is a last resort for Raft groups"
                 + " that cannot be recovered otherwise.")
     private String cluster;
 
@@ -89,7 +89,7 @@ public final class RecoverMain implements Callable<Integer> {
         paramLabel = "B",
         required = true,
         description =
-            "The broker whose replica replaces all other replicas of the group. Acknowledged"
+            "The broker whose replica replaces all other replicas of the Raft group. Acknowledged"
                 + " events that it lacks are LOST; the output gives an upper bound on their"
                 + " number.")
     private int sourceBroker;
@@ -101,15 +101,15 @@ public final class RecoverMain implements Callable<Integer> {
         names = "--group",
         paramLabel = "N",
         required = true,
-        description = "The group to recover (0 is the metadata group).")
+        description = "The Raft group to recover (0 is the metadata group).")
     private int group;
 
     @Option(
         names = "--all-groups",
         required = true,
         description =
-            "Recover, one at a time, every group that could not elect a leader at the next"
-                + " startup. If a group fails, the others are still recovered and the exit code"
+            "Recover, one at a time, every Raft group that could not elect a leader at the next"
+                + " startup. If one fails, the others are still recovered and the exit code"
                 + " is 1.")
     private boolean all;
   }

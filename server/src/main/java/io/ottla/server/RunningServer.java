@@ -165,7 +165,7 @@ final class RunningServer {
     try {
       Thread.ofPlatform().daemon().name("stop-watchdog").start(() -> haltOnTimeout(stopped));
       wiring.close();
-      LOG.info("stopped: leadership transferred and all data fsynced");
+      LOG.info("stopped: all data fsynced");
       return 0;
     } catch (IOException | RuntimeException | Error e) {
       LOG.error("unclean shutdown: recovery will run at the next startup", e);

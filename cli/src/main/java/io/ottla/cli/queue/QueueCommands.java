@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.ClusterOption;
+import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Confirmation;
 import io.ottla.cli.terminal.Console;
@@ -49,7 +50,7 @@ public final class QueueCommands {
             "WAITING",
             "DEAD",
             "LEASE MS",
-            "DELIVERIES",
+            "MAX DELIVERIES",
             "TOPICS");
     for (QueueDescription queue : queues) {
       table.addRow(
@@ -194,8 +195,11 @@ public final class QueueCommands {
 
     @Override
     protected int run(OttlaAdmin admin) {
-      return printQueue(
-          admin.alterQueue(cluster.name(), name, options.settings().with("paused", paused)));
+      Settings changes = options.settings().with("paused", paused);
+      if (changes.isEmpty()) {
+        throw CommandFailure.usage("specify at least one setting to change for queue " + name);
+      }
+      return printQueue(admin.alterQueue(cluster.name(), name, changes));
     }
   }
 

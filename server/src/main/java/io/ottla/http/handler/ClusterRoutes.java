@@ -65,7 +65,8 @@ public final class ClusterRoutes {
     var newCluster =
         new Clusters.NewCluster(
             fields.requiredText("name"),
-            fields.integer("num_brokers", 1, ClusterIdentity.MAX_BROKERS),
+            // The service validates the range, which depends on the deployment.
+            fields.integer("num_brokers", Integer.MIN_VALUE, Integer.MAX_VALUE),
             fields.text("log_directory"),
             TopicFields.partitions(fields),
             TopicFields.retentionHours(fields),

@@ -59,8 +59,8 @@ final class RequestErrors {
               Problem.of(
                       405,
                       "method_not_allowed",
-                      "%s is not allowed for this path. Use %s."
-                          .formatted(request.method(), String.join(" or ", allow)))
+                      "%s is not allowed for this path. Allowed methods: %s."
+                          .formatted(request.method(), String.join(", ", allow)))
                   .with("allow", allow));
       case Match.NotFound(Optional<String> suggestion) ->
           throw new ProblemException(

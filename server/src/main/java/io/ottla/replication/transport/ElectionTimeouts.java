@@ -80,7 +80,7 @@ public final class ElectionTimeouts {
     TimeoutRange next = configured.extend(current, requiredMinMs);
     if (next.minMs() > configured.minMs() && current.minMs() == configured.minMs()) {
       LOG.warn(
-          "peers are responding slowly, extending election timeouts: cluster={} broker={}"
+          "peers are responding slowly, extending election timeouts: clusterId={} broker={}"
               + " latencyMs={}",
           config.network().clusterId(),
           config.brokerId(),

@@ -18,7 +18,8 @@ final class TopicRules {
     if (!Names.isTopicName(name)) {
       return Optional.of(
           ServiceError.invalid(
-              "name", "a topic name must match " + Names.TOPIC_REGEX + " and must not be . or .."));
+              "name",
+              "a topic name must match " + Names.TOPIC_REGEX + " and must not be \".\" or \"..\""));
     }
     if (Names.isInternal(name)) {
       return Optional.of(

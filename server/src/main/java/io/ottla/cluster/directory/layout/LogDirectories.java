@@ -56,7 +56,7 @@ public final class LogDirectories {
     for (String segment : segments) {
       if (!Names.isClusterName(segment)) {
         return invalid(
-            "must be 1 to 4 relative segments of the form "
+            "must be relative to the data directory, with 1 to 4 segments of the form "
                 + Names.CLUSTER_REGEX
                 + ", separated by \"/\"");
       }

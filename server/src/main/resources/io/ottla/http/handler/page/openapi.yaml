@@ -915,7 +915,7 @@ paths:
                   summary: A list of events
                   value: {topic: liked, committed: true, events: [{partition: 1, offset: 0}, {partition: 0, offset: 0}]}
                 partitions:
-                  summary: NDJSON, an array, or `results=partitions`
+                  summary: NDJSON, an array, or results=partitions
                   value:
                     topic: liked
                     committed: true
@@ -1436,7 +1436,7 @@ paths:
     post:
       operationId: heartbeat
       tags: [Consumers]
-      summary: Keep a consumer's session alive when processing exceeds `session_timeout_ms`
+      summary: Keep a consumer's session alive when processing exceeds the session timeout
       responses:
         '200':
           description: The session was extended
