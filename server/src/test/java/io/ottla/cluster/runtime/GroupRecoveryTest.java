@@ -327,7 +327,7 @@ class GroupRecoveryTest {
     value(recoverAll(disk, data, 1, true));
 
     assertThat(value(recoverAll(disk, data, 1, false)))
-        .filteredOn(line -> line.endsWith("no recovery needed"))
+        .filteredOn(line -> line.contains(": no recovery needed"))
         .hasSize(4);
     assertRecovered(data, 3, 0);
   }
