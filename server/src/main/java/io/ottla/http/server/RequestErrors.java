@@ -71,8 +71,14 @@ final class RequestErrors {
                       + sanitize(request.target().path())
                       + suggestion
                           .map(path -> ". Did you mean " + path + "?")
-                          .orElse(". See /docs for all routes.")));
+                          .orElseGet(() -> missingRouteHint(request.target().path()))));
     };
+  }
+
+  private static String missingRouteHint(String path) {
+    return path.equals("/token")
+        ? ". Token management requires a server that was started with --tokens."
+        : ". See /docs for all routes.";
   }
 
   static String sanitize(String path) {
