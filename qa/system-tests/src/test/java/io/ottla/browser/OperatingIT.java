@@ -39,6 +39,13 @@ class OperatingIT {
     }
   }
 
+  /** Makes the overview load its data again, which it does only if another view was rendered. */
+  private static void reopenOverview() {
+    console.open("topics");
+    assertThat(console.page().locator("h1")).hasText("Topics");
+    console.open("");
+  }
+
   private static Locator.FilterOptions withText(String text) {
     return new Locator.FilterOptions().setHasText(text);
   }
@@ -82,8 +89,7 @@ class OperatingIT {
     Files.createDirectories(quarantined);
     Files.write(quarantined.resolve("old"), new byte[3000]);
 
-    console.open("topics");
-    console.open("");
+    reopenOverview();
 
     assertThat(console.page().locator("section").filter(withText("Disks")))
         .containsText(Pattern.compile("data.* GiB free. Ottla rejects new events"));
@@ -113,8 +119,7 @@ class OperatingIT {
               route.fulfill(new FulfillOptions().setBody(modified));
             });
 
-    console.open("topics");
-    console.open("");
+    reopenOverview();
 
     assertThat(console.page().getByRole(AriaRole.ALERT).first())
         .containsText(Pattern.compile("The disk of .* is full: 1.0 MiB free"));
@@ -217,8 +222,7 @@ class OperatingIT {
       controlBroker(broker, "stop");
     }
     awaitReadiness(503);
-    console.open("topics");
-    console.open("");
+    reopenOverview();
 
     assertThat(console.page().getByRole(AriaRole.ALERT).first()).containsText("has no leader");
 
@@ -226,8 +230,7 @@ class OperatingIT {
       controlBroker(broker, "start");
     }
     awaitReadiness(200);
-    console.open("topics");
-    console.open("");
+    reopenOverview();
     assertThat(console.text("All topics are available.")).isVisible();
   }
 
