@@ -109,6 +109,35 @@ class StreamsTest {
     assertThat(delivered).containsExactlyInAnyOrder("a", "b", "c", "d");
   }
 
+  /** The newer request arrives after the stream checked its status and before it polls again. */
+  @Test
+  void abandonedStreamDoesNotSupersedeNewerPoll() {
+    long id = value(fixture.tryCreateConsumer(Optional.of(topic), topic)).consumerId();
+    ConsumerRef consumer = value(new ConsumerLookup(fixture.deployment.deployment()).find(id));
+    CoordinatorRuntime runtime = fixture.coordinators.runtimeFor(consumer.cluster(), topic);
+    var request =
+        new GroupRequest.Poll(
+            topic,
+            consumer.memberId(),
+            List.of(topic),
+            Optional.empty(),
+            Optional.empty(),
+            0,
+            Optional.empty(),
+            0,
+            MemberClient.UNKNOWN);
+    var reader = new BatchReader();
+    var limits = ConsumerFixture.DEFAULT_LIMITS;
+
+    try (MemberPoll stream = value(MemberPoll.begin(consumer, runtime, reader, request, limits));
+        MemberPoll newer = value(MemberPoll.begin(consumer, runtime, reader, request, limits))) {
+      ServiceResult<MemberPoll> next = stream.beginNext(request);
+
+      assertThat(newer.status()).isEqualTo(PollStatus.CURRENT);
+      assertThat(error(next).code()).isEqualTo(ErrorCode.POLL_SUPERSEDED);
+    }
+  }
+
   private static PollRequest request(Poll poll, boolean autoCommit) {
     return request(poll, autoCommit, SHORT_WAIT);
   }

@@ -20,6 +20,8 @@ import io.ottla.state.group.GroupReply.Membership;
 import io.ottla.state.group.GroupReply.PollPlan;
 import io.ottla.state.group.GroupRequest;
 import io.ottla.state.group.PollStatus;
+import io.ottla.state.group.decision.Decision;
+import io.ottla.state.group.decision.GroupError;
 import io.ottla.state.group.model.Member;
 import io.ottla.state.group.model.Member.Ownership;
 import io.ottla.state.group.model.Member.Subscription;
@@ -34,6 +36,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -113,6 +117,21 @@ public final class MemberPoll implements AutoCloseable {
         .map(grantedPlan -> new MemberPoll(consumerRef, runtime, grantedPlan, batchReader, limits));
   }
 
+  /**
+   * Starts the poll that follows this one in a stream. Fails with {@code POLL_SUPERSEDED} if a
+   * newer request has superseded this poll. The check runs under the coordinator's lock, so that an
+   * abandoned stream does not in turn supersede that request. The caller must close both polls.
+   */
+  public ServiceResult<MemberPoll> beginNext(GroupRequest.Poll request) {
+    // Checked only once: on a retry, the newer poll could be this call's own first attempt.
+    var isFirstAttempt = new AtomicBoolean(true);
+    BooleanSupplier isSuperseded =
+        () -> isFirstAttempt.getAndSet(false) && status() == PollStatus.SUPERSEDED;
+    return plan(consumerRef, runtime, request, isSuperseded)
+        .then(nextPlan -> authorize(consumerRef, nextPlan))
+        .map(nextPlan -> new MemberPoll(consumerRef, runtime, nextPlan, batchReader, limits));
+  }
+
   /** Rejects the poll if the principal may not read one of the assigned topics. */
   private static ServiceResult<GrantedValue<PollPlan>> authorize(
       ConsumerRef consumerRef, GrantedValue<PollPlan> grantedPlan) {
@@ -140,16 +159,33 @@ public final class MemberPoll implements AutoCloseable {
    */
   public static ServiceResult<GrantedValue<PollPlan>> plan(
       ConsumerRef consumerRef, CoordinatorRuntime runtime, GroupRequest.Poll request) {
+    return plan(consumerRef, runtime, request, () -> false);
+  }
+
+  private static ServiceResult<GrantedValue<PollPlan>> plan(
+      ConsumerRef consumerRef,
+      CoordinatorRuntime runtime,
+      GroupRequest.Poll request,
+      BooleanSupplier isSuperseded) {
     return LeaderRetry.callAcrossCoordinators(
-        consumerRef.cluster(), () -> planOnce(consumerRef, runtime, request), () -> true);
+        consumerRef.cluster(),
+        () -> planOnce(consumerRef, runtime, request, isSuperseded),
+        () -> true);
   }
 
   private static ServiceResult<GrantedValue<PollPlan>> planOnce(
-      ConsumerRef consumerRef, CoordinatorRuntime runtime, GroupRequest.Poll request) {
+      ConsumerRef consumerRef,
+      CoordinatorRuntime runtime,
+      GroupRequest.Poll request,
+      BooleanSupplier isSuperseded) {
     return runtime
-        .decide(
+        .<PollPlan>decide(
             context ->
-                context.http().poll(request, context.topics(), context.bounds(), context.nowMs()))
+                isSuperseded.getAsBoolean()
+                    ? Decision.denied(new GroupError.PollSuperseded())
+                    : context
+                        .http()
+                        .poll(request, context.topics(), context.bounds(), context.nowMs()))
         .then(
             grantedPlan -> {
               // Wake any older poll of this member, so that it detects that it was superseded.

@@ -49,9 +49,6 @@ final class ConsumerStream implements EventStream {
   private static final int HEARTBEATS_PER_SESSION = 3;
 
   private final ConsumerRef consumerRef;
-  private final CoordinatorRuntime runtime;
-  private final BatchReader batchReader;
-  private final ReadLimits limits;
   private final Duration heartbeatInterval;
   private final StreamAutoCommitter committer;
   private final StreamLinger linger;
@@ -89,17 +86,9 @@ final class ConsumerStream implements EventStream {
       long requestedAtNanos, Optional<StreamAutoCommitter.SentCursor> lastSent) {}
 
   private ConsumerStream(
-      ResolvedPoll resolved,
-      CoordinatorRuntime runtime,
-      BatchReader batchReader,
-      ReadLimits limits,
-      StreamLinger linger,
-      MemberPoll newPoll) {
+      ResolvedPoll resolved, CoordinatorRuntime runtime, StreamLinger linger, MemberPoll newPoll) {
     var settings = StreamAutoCommitter.CommitSettings.of(newPoll.subscription(), resolved.poll());
     this.consumerRef = resolved.consumerRef();
-    this.runtime = runtime;
-    this.batchReader = batchReader;
-    this.limits = limits;
     this.linger = linger;
     this.lastChunkNanos = System.nanoTime();
     this.heartbeatInterval = settings.sessionTimeout().dividedBy(HEARTBEATS_PER_SESSION);
@@ -127,8 +116,7 @@ final class ConsumerStream implements EventStream {
         .then(
             newPoll -> {
               newPoll.register();
-              return ServiceResult.ok(
-                  new ConsumerStream(resolved, runtime, batchReader, limits, linger, newPoll));
+              return ServiceResult.ok(new ConsumerStream(resolved, runtime, linger, newPoll));
             });
   }
 
@@ -269,7 +257,7 @@ final class ConsumerStream implements EventStream {
     }
     Optional<Cursor> cursor = afterSeek ? Optional.empty() : lastCursor;
     GroupRequest.Poll request = pollRequest(consumerRef, List.of(), Optional.empty(), cursor);
-    return switch (MemberPoll.begin(consumerRef, runtime, batchReader, request, limits)) {
+    return switch (poll.beginNext(request)) {
       case ServiceResult.Ok<MemberPoll>(MemberPoll newPoll) -> {
         MemberPoll previousPoll = poll;
         newPoll.register();
