@@ -72,7 +72,7 @@ class FirstRequestsTest {
     assertThat(crossOrigin.problem(403, "forbidden_origin").get("detail").asString())
         .contains("https://shop.example", "allowed_origins");
     assertThat(
-            Stream.of("/topics", "/groups/g", "/event", "/cluster/c/broker/1/stop/", "/token", "/x")
+            Stream.of("/topics", "/groups/g", "/event", "/cluster/c/broker/1/stop/", "/x")
                 .map(
                     path -> api.get(path).problem(404, "route_not_found").get("detail").asString()))
         .containsExactly(
@@ -81,8 +81,6 @@ class FirstRequestsTest {
             "No route matches /event. Did you mean /events?",
             "No route matches /cluster/c/broker/1/stop/. Did you mean"
                 + " /cluster/{name}/brokers/{id}/stop?",
-            "No route matches /token. Token management requires a server that was started with"
-                + " --tokens.",
             "No route matches /x. See /docs for all routes.");
   }
 }

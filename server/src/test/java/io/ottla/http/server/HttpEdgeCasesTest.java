@@ -79,6 +79,11 @@ class HttpEdgeCasesTest {
     server.stop();
   }
 
+  @Test
+  void missingTokenRouteNamesTheRequiredOption() throws IOException {
+    assertThat(body("/token")).contains("route_not_found", "started with --tokens");
+  }
+
   @ParameterizedTest
   @CsvSource({
     "GET,    /nope,            404, route_not_found",
