@@ -76,19 +76,24 @@ public record PartitionAppend(
 
   /** Returns the delivery delays of the payload; see {@link #delaysOf}. */
   public List<Delay> delays() {
-    return payload instanceof Events eventPayload ? delaysOf(eventPayload.events()) : List.of();
+    return payload instanceof Events eventPayload ? delaysOf(eventPayload) : List.of();
   }
 
   /**
    * Returns the index ranges of the delayed events, merging adjacent events with the same delay.
    */
-  public static List<Delay> delaysOf(List<Event> events) {
+  public static List<Delay> delaysOf(Events payload) {
+    List<Event> events = payload.events();
     List<Delay> delays = new ArrayList<>();
     for (int i = 0; i < events.size(); i++) {
       long delayMs = events.get(i).delayMs();
       if (delayMs > 0) {
         boolean extendsPrevious = i > 0 && events.get(i - 1).delayMs() == delayMs;
-        delays.add(new Delay(extendsPrevious ? delays.removeLast().first() : i, i + 1, delayMs));
+        delays.add(
+            new Delay(
+                extendsPrevious ? delays.removeLast().first() : i,
+                i + 1,
+                payload.timestampMs() + delayMs));
       }
     }
     return delays;

@@ -89,7 +89,7 @@ public final class TransactionEvents {
               id.partition(),
               cluster.dataGroup(topic, id.partition()).accumulator().buildBatch(payload),
               Optional.empty(),
-              PartitionAppend.delaysOf(payload.events()));
+              PartitionAppend.delaysOf(payload));
       appends.put(id, append);
       delayCount += append.delays().size();
     }

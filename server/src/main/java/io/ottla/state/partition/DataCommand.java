@@ -79,9 +79,15 @@ public sealed interface DataCommand {
    * partition already extends past that offset.
    *
    * @param baseOffset the offset of the batch's first record
+   * @param delays the record ranges whose delivery by queues is delayed, in record order
    */
-  record AppendAt(UUID topicId, int partition, long baseOffset, ByteBuffer batch)
-      implements OfPartition {}
+  record AppendAt(
+      UUID topicId, int partition, long baseOffset, ByteBuffer batch, List<Delay> delays)
+      implements OfPartition {
+    public AppendAt(UUID topicId, int partition, long baseOffset, ByteBuffer batch) {
+      this(topicId, partition, baseOffset, batch, List.of());
+    }
+  }
 
   /**
    * Loads event ids from a backup into a restored partition's deduplication window. Idempotent.

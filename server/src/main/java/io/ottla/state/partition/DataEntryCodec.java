@@ -58,9 +58,9 @@ import java.util.UUID;
  *  6 compact          long firstBaseOffset | long nextOffset | byte Kafka compression id
  *                     | RetainedOffsets
  *  9 restore          long firstOffset | config | topic name (UTF-8)
- * 10 append at        long baseOffset | batch
+ * 10 append at        long baseOffset | delays | batch
  * 12 restore ids      int maxIds | IdWindow.Snapshot
- * 13 append delayed   int count | count × (int first | int end | long delayMs) | token | batch
+ * 13 append delayed   delays | token | batch
  * 14 queue            long sourceId | QueueCommand
  *
  * Group commands: the body is
@@ -82,6 +82,7 @@ import java.util.UUID;
  *  6 transactional    byte isOldest | long transactionNumber; otherwise as 3
  *
  * partitionId  long topicId msb | long topicId lsb | int partition
+ * delays       int count | count × (int first | int end | long dueMs)
  * mark         long line | long checksum
  * config       long segmentBytes | long segmentMs | long retentionMs | long retentionBytes
  *              | byte cleanup policy, plus 16 if the partition uses log append time
@@ -140,7 +141,11 @@ public final class DataEntryCodec {
 
   /** Returns the number of bytes that delays add to an append. */
   public static int sizeBytes(List<Delay> delays) {
-    return delays.isEmpty() ? 0 : Integer.BYTES + delays.size() * (2 * Integer.BYTES + Long.BYTES);
+    return delays.isEmpty() ? 0 : delayListBytes(delays);
+  }
+
+  private static int delayListBytes(List<Delay> delays) {
+    return Integer.BYTES + delays.size() * (2 * Integer.BYTES + Long.BYTES);
   }
 
   private static int bodyBytes(DataCommand command) {
@@ -170,7 +175,8 @@ public final class DataEntryCodec {
       case CreatePartition create ->
           CONFIG_BYTES + create.topicName().getBytes(StandardCharsets.UTF_8).length;
       case RestorePartition restore -> Long.BYTES + argumentBytes(restore.toCreatePartition());
-      case AppendAt append -> Long.BYTES + append.batch().remaining();
+      case AppendAt append ->
+          Long.BYTES + delayListBytes(append.delays()) + append.batch().remaining();
       case RestoreIds restore -> Integer.BYTES + restore.ids().sizeBytes();
       case AlterPartition alter -> CONFIG_BYTES;
       case DropPartition drop -> 0;
@@ -261,8 +267,7 @@ public final class DataEntryCodec {
       case OfQueue queue -> out.putLong(queue.sourceId()).put(queue.payload().duplicate());
       case Append append -> {
         if (!append.delays().isEmpty()) {
-          out.putInt(append.delays().size());
-          append.delays().forEach(d -> out.putInt(d.first()).putInt(d.end()).putLong(d.delayMs()));
+          writeDelays(append.delays(), out);
         }
         writeToken(append.dedupToken(), out);
         out.put(append.batch().duplicate());
@@ -270,13 +275,21 @@ public final class DataEntryCodec {
       case CreatePartition create -> writeCreatePartition(create, out);
       case RestorePartition restore ->
           writeCreatePartition(restore.toCreatePartition(), out.putLong(restore.firstOffset()));
-      case AppendAt append -> out.putLong(append.baseOffset()).put(append.batch().duplicate());
+      case AppendAt append -> {
+        writeDelays(append.delays(), out.putLong(append.baseOffset()));
+        out.put(append.batch().duplicate());
+      }
       case RestoreIds restore -> out.putInt(restore.maxIds()).put(restore.ids().toBytes());
       case AlterPartition alter -> writeConfig(alter.config(), out);
       case DropPartition drop -> {}
       case AdvanceLogStartOffset trim -> out.putLong(trim.newStartOffset());
       case Compact compact -> writeCompaction(compact.compaction(), out);
     }
+  }
+
+  private static void writeDelays(List<Delay> delays, ByteBuffer out) {
+    out.putInt(delays.size());
+    delays.forEach(delay -> out.putInt(delay.first()).putInt(delay.end()).putLong(delay.dueMs()));
   }
 
   private static void writeCreatePartition(CreatePartition create, ByteBuffer out) {
@@ -389,10 +402,7 @@ public final class DataEntryCodec {
     int partition = body.getInt();
     return switch (kind) {
       case APPEND, APPEND_DELAYED -> {
-        List<Delay> delays = new ArrayList<>();
-        for (int remaining = kind == APPEND ? 0 : body.getInt(); remaining > 0; remaining--) {
-          delays.add(new Delay(body.getInt(), body.getInt(), body.getLong()));
-        }
+        List<Delay> delays = kind == APPEND ? List.of() : readDelays(body);
         Optional<DedupToken> token = readToken(body);
         yield new Append(topicId, partition, readRemaining(body), token, delays);
       }
@@ -409,7 +419,11 @@ public final class DataEntryCodec {
         PartitionConfig config = readConfig(body);
         yield new RestorePartition(topicId, readTopicName(body), partition, config, firstOffset);
       }
-      case APPEND_AT -> new AppendAt(topicId, partition, body.getLong(), readRemaining(body));
+      case APPEND_AT -> {
+        long baseOffset = body.getLong();
+        List<Delay> delays = readDelays(body);
+        yield new AppendAt(topicId, partition, baseOffset, readRemaining(body), delays);
+      }
       case RESTORE_IDS ->
           new RestoreIds(topicId, partition, body.getInt(), IdWindow.Snapshot.readFrom(body));
       case ALTER -> new AlterPartition(topicId, partition, readConfig(body));
@@ -418,6 +432,14 @@ public final class DataEntryCodec {
       case COMPACT -> new Compact(topicId, partition, readCompaction(body));
       default -> throw new CorruptEntryException("unknown command kind: kind=" + kind);
     };
+  }
+
+  private static List<Delay> readDelays(ByteBuffer body) {
+    List<Delay> delays = new ArrayList<>();
+    for (int remaining = body.getInt(); remaining > 0; remaining--) {
+      delays.add(new Delay(body.getInt(), body.getInt(), body.getLong()));
+    }
+    return delays;
   }
 
   private static ByteBuffer readRemaining(ByteBuffer body) {

@@ -124,6 +124,9 @@ final class PartitionAppender {
     }
     if (replica.endOffset() == append.baseOffset()) {
       replica.log().append(append.batch(), (int) entry.term(), entry.appendTimeMs());
+      for (Delay delay : append.delays()) {
+        state.queues().addDelay(append.topicId(), append.partition(), append.baseOffset(), delay);
+      }
       listener.onAppend(append.topicId(), append.partition(), replica.endOffset());
     }
     return new CommandResult.Appended(append.baseOffset());

@@ -40,12 +40,6 @@ public final class QueueTable {
   /** The heap usage of one delayed range. */
   public static final int RANGE_BYTES = DeliveryRangeSet.RANGE_BYTES;
 
-  /**
-   * A due time may be rounded up by the delay divided by this value, so that adjacent events can be
-   * merged into one range.
-   */
-  private static final int DELAY_PRECISION = 1000;
-
   private static final long GRACE_MS = 1000;
   private static final DeliveryRangeSet NO_DELAYS = new DeliveryRangeSet();
   private static final Comparator<QueueKey> ORDER =
@@ -71,9 +65,11 @@ public final class QueueTable {
   }
 
   /**
-   * The delivery delay for the records at the zero-based indexes {@code [first, end)} of a batch.
+   * The due time of the records at the zero-based indexes {@code [first, end)} of a batch.
+   *
+   * @param dueMs the earliest delivery time in epoch milliseconds, which may be in the past
    */
-  public record Delay(int first, int end, long delayMs) {}
+  public record Delay(int first, int end, long dueMs) {}
 
   /** Advances the clock to an entry's append time, and removes the delays that have elapsed. */
   public synchronized void advanceTo(long appendTimeMs) {
@@ -148,8 +144,7 @@ public final class QueueTable {
   public synchronized void addDelay(UUID topicId, int partition, long baseOffset, Delay delay) {
     DeliveryRangeSet ranges =
         delays.computeIfAbsent(new QueueKey(topicId, partition, 0), _ -> new DeliveryRangeSet());
-    long stepMs = Math.max(1, delay.delayMs() / DELAY_PRECISION);
-    long dueMs = Math.ceilDiv(nowMs + delay.delayMs(), stepMs) * stepMs;
+    long dueMs = delay.dueMs();
     long first = baseOffset + delay.first();
     DeliveryRange previous = ranges.ceiling(first - 1);
     if (previous != null && previous.dueMs() == dueMs) {

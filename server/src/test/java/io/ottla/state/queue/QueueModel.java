@@ -111,7 +111,9 @@ public final class QueueModel implements Runnable {
     long delayMs = random.nextInt(6) == 0 ? random.nextInt(1, 4) * 1500L : 0;
     if (delayMs > 0) {
       forEachReplica(
-          queues -> queues.addDelay(KEY.topicId(), 0, events.size(), new Delay(0, count, delayMs)));
+          queues ->
+              queues.addDelay(
+                  KEY.topicId(), 0, events.size(), new Delay(0, count, nowMs + delayMs)));
     }
     for (int i = 0; i < count; i++) {
       events.add(new EventState());
