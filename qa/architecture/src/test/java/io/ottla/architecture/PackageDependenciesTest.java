@@ -58,7 +58,7 @@ class PackageDependenciesTest {
           allow("replication.rpc", "platform.json security"),
           allow("state.group"),
           allow("state.queue"),
-          allow("state.metadata", "platform.json storage.record replication.api"),
+          allow("state.metadata", "platform.json storage.record replication.api state.queue"),
           allow(
               "http",
               "platform.concurrent platform.memory platform.metrics platform.result",
@@ -81,7 +81,7 @@ class PackageDependenciesTest {
   /** The order within a layer. A package may not import one from a later element of its list. */
   private static final Map<String, List<String>> SUBPACKAGE_ORDER =
       Map.of(
-          "state", List.of("metadata group queue", "producer", "transaction", "partition"),
+          "state", List.of("group queue", "metadata", "producer", "transaction", "partition"),
           "cluster",
               List.of(
                   "listener",

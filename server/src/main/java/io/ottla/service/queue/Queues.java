@@ -183,7 +183,7 @@ public final class Queues {
    */
   public ServiceResult<ServedQueue> createOrUpdate(
       ServingCluster cluster, String name, List<String> topics, UnaryOperator<Queue> update) {
-    var defaults = QueueSettings.defaults(QueueSettings.LATEST);
+    var defaults = QueueSettings.shareGroupDefaults();
     Queue newQueue = new Queue(UUID.randomUUID(), name, List.of(), defaults, Optional.empty());
     var existingTopics =
         topics.stream().filter(topic -> cluster.view().topic(topic).isPresent()).toList();

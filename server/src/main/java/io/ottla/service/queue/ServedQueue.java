@@ -46,8 +46,7 @@ public record ServedQueue(
   static ServedQueue of(ServingCluster cluster, Queue queue, Predicate<QueuePartition> filter) {
     QueueSettings settings = queue.settings();
     int capacity = cluster.queueMemoryUsed(0) < 1 ? PARTITION_CAPACITY : LOW_MEMORY_CAPACITY;
-    var rules =
-        new QueueRules(settings.leaseMs(), settings.maxDeliveries(), settings.ordered(), capacity);
+    var rules = new QueueRules(settings.leaseMs(), settings.retry(), settings.ordered(), capacity);
     List<QueuePartition> partitions = new ArrayList<>();
     for (QueueSource source : queue.sources()) {
       Topic topic = cluster.view().topic(source.topic()).orElse(null);

@@ -169,11 +169,7 @@ final class WebhookSender {
     QueueSettings settings = queue.settings();
     return queue.with(
         new QueueSettings(
-            settings.fromMs(),
-            settings.leaseMs(),
-            settings.maxDeliveries(),
-            settings.ordered(),
-            true));
+            settings.fromMs(), settings.leaseMs(), settings.retry(), settings.ordered(), true));
   }
 
   /**

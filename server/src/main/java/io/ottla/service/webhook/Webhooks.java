@@ -17,6 +17,7 @@ import io.ottla.service.queue.TakeEvents;
 import io.ottla.service.webhook.WebhookClient.DeliveryAttempt;
 import io.ottla.state.metadata.Queue.QueueSettings;
 import io.ottla.state.metadata.Webhook;
+import io.ottla.state.queue.RetryPolicy;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -34,12 +35,7 @@ import java.util.stream.Stream;
 public final class Webhooks implements AutoCloseable {
   /** The default queue settings of a webhook. The lease is longer than the request timeout. */
   public static final QueueSettings DEFAULT_SETTINGS =
-      new QueueSettings(
-          QueueSettings.LATEST,
-          40_000,
-          WebhookSender.RETRY_DELAYS_SECONDS.size() + 1,
-          false,
-          false);
+      new QueueSettings(QueueSettings.LATEST, 40_000, RetryPolicy.DEFAULT, false, false);
 
   final MemoryPool bodyMemory = new MemoryPool(32 << 20);
   final Queues queues;

@@ -1,6 +1,7 @@
 package io.ottla.state.metadata;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import io.ottla.state.queue.RetryPolicy;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -51,27 +52,40 @@ public record Queue(
    * @param fromMs the start position in a newly added topic: a timestamp, {@link #EARLIEST} or
    *     {@link #LATEST}
    * @param leaseMs how long a worker may hold an event before it can be redelivered
-   * @param maxDeliveries the number of failed deliveries after which an event is dead-lettered
+   * @param retry how often and when a failed event is redelivered
    * @param ordered whether each partition's events are delivered in offset order
    * @param paused whether delivery is suspended
    */
   public record QueueSettings(
       @JsonProperty("from_ms") long fromMs,
       @JsonProperty("lease_ms") int leaseMs,
-      @JsonProperty("max_deliveries") int maxDeliveries,
+      @JsonProperty("retry") RetryPolicy retry,
       @JsonProperty("ordered") boolean ordered,
       @JsonProperty("paused") boolean paused) {
     public static final long EARLIEST = -2;
     public static final long LATEST = -1;
     public static final int MIN_LEASE_MS = 1000;
     public static final int MAX_LEASE_MS = 43_200_000;
-    public static final int MAX_DELIVERIES_LIMIT = 1000;
 
     /**
-     * Returns the default settings: a 30-second lease, five deliveries, unordered and not paused.
+     * Returns the default settings: a 30-second lease, retries for about a day, unordered and not
+     * paused.
      */
     public static QueueSettings defaults(long fromMs) {
-      return new QueueSettings(fromMs, 30_000, 5, false, false);
+      return new QueueSettings(fromMs, 30_000, RetryPolicy.DEFAULT, false, false);
+    }
+
+    /** Returns the settings of a queue that a Kafka client creates, which are Kafka's defaults. */
+    public static QueueSettings shareGroupDefaults() {
+      return defaults(LATEST).withRetry(RetryPolicy.SHARE_GROUP);
+    }
+
+    public QueueSettings withRetry(RetryPolicy newRetry) {
+      return new QueueSettings(fromMs, leaseMs, newRetry, ordered, paused);
+    }
+
+    public QueueSettings withPaused(boolean isPaused) {
+      return new QueueSettings(fromMs, leaseMs, retry, ordered, isPaused);
     }
   }
 

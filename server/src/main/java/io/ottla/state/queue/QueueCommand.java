@@ -40,7 +40,7 @@ public sealed interface QueueCommand {
    *
    * @param capacity the limit on delivered but unfinished events, and separately on dead letters
    */
-  record QueueRules(int leaseMs, int maxDeliveries, boolean ordered, int capacity) {}
+  record QueueRules(int leaseMs, RetryPolicy retry, boolean ordered, int capacity) {}
 
   /**
    * Acknowledges the events in {@code [first, end)} that are held by the given lease.
@@ -50,7 +50,7 @@ public sealed interface QueueCommand {
    * @param reason the failure reason to record if the events are dead-lettered
    */
   record Ack(AckType type, long lease, long first, long end, long delayMs, String reason) {
-    /** Selects exponential backoff: one second, doubling with each delivery, up to one hour. */
+    /** Selects the delay of the queue's {@link RetryPolicy}. */
     public static final long BACK_OFF = -1;
 
     public Ack(AckType type, long lease, long first, long end) {
@@ -110,7 +110,9 @@ public sealed interface QueueCommand {
   private static void write(AckAndTake command, DataOutputStream out) throws IOException {
     out.writeByte(3);
     out.writeInt(command.rules().leaseMs());
-    out.writeInt(command.rules().maxDeliveries());
+    out.writeInt(command.rules().retry().maxDeliveries());
+    out.writeInt(command.rules().retry().backoffMs());
+    out.writeInt(command.rules().retry().backoffMaxMs());
     out.writeBoolean(command.rules().ordered());
     out.writeInt(command.rules().capacity());
     out.writeLong(command.lease());
@@ -136,7 +138,9 @@ public sealed interface QueueCommand {
       case 1 -> new Open(in.readLong(), in.readBoolean());
       case 2 -> new Close();
       case 3 -> {
-        var rules = new QueueRules(in.readInt(), in.readInt(), in.readBoolean(), in.readInt());
+        int leaseMs = in.readInt();
+        var retry = new RetryPolicy(in.readInt(), in.readInt(), in.readInt());
+        var rules = new QueueRules(leaseMs, retry, in.readBoolean(), in.readInt());
         yield new AckAndTake(rules, in.readLong(), in.readInt(), in.readBoolean(), readAcks(in));
       }
       default -> throw new IOException("unknown queue command kind: kind=" + copy[0]);

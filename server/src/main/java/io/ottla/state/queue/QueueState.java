@@ -219,8 +219,9 @@ public final class QueueState {
      * delay.
      */
     private long retryDelayMs(Ack ack, int deliveries) {
-      long backoffMs = Math.min(1000L << Math.min(deliveries - 1, 20), MAX_BACKOFF_MS);
-      boolean useBackoff = ack.delayMs() == Ack.BACK_OFF || deliveries >= rules.maxDeliveries();
+      long backoffMs = rules.retry().delayMs(deliveries, nowMs);
+      boolean useBackoff =
+          ack.delayMs() == Ack.BACK_OFF || deliveries >= rules.retry().maxDeliveries();
       return Math.max(ack.delayMs(), useBackoff ? backoffMs : 0);
     }
 
@@ -265,7 +266,7 @@ public final class QueueState {
 
     private boolean isFailing() {
       return consecutiveFailures >= FAILING_THRESHOLD
-          && consecutiveFailures > rules.maxDeliveries();
+          && consecutiveFailures > rules.retry().maxDeliveries();
     }
 
     /**
@@ -313,7 +314,8 @@ public final class QueueState {
     private boolean deliver(DeliveryRange range, AckAndTake command) {
       int delivery = range.deliveries() + 1;
       boolean unbatched =
-          delivery > 1 && delivery >= Math.min(FIRST_UNBATCHED_DELIVERY, rules.maxDeliveries());
+          delivery > 1
+              && delivery >= Math.min(FIRST_UNBATCHED_DELIVERY, rules.retry().maxDeliveries());
       long maxEvents =
           Math.min(
               command.maxEvents() - deliveredCount, delivery == 1 ? remainingCapacity() : NEVER);
@@ -325,7 +327,7 @@ public final class QueueState {
       if (range.lease() != 0 && recordFailure(slice, "no worker finished it")) {
         return true;
       }
-      boolean isLastAttempt = delivery >= rules.maxDeliveries() && !isFailing();
+      boolean isLastAttempt = delivery >= rules.retry().maxDeliveries() && !isFailing();
       delivered.add(withLease(slice, delivery, command.lease(), isLastAttempt));
       deliveredCount += slice.count();
       return !unbatched;

@@ -32,6 +32,7 @@ import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.QueueRules;
 import io.ottla.state.queue.QueueTable.Delay;
 import io.ottla.state.queue.QueueTable.QueueKey;
+import io.ottla.state.queue.RetryPolicy;
 import io.ottla.state.transaction.OpenTransactions.PendingOffsets;
 import io.ottla.state.transaction.TransactionCommand.AcknowledgeParts;
 import io.ottla.state.transaction.TransactionCommand.ApplyParts;
@@ -218,7 +219,7 @@ class DataGroupFormatsTest {
 
   private static List<DataCommand> commandsWithQueues() {
     QueueKey key = new QueueKey(ORDERS, 0, 9);
-    QueueRules rules = new QueueRules(30_000, 5, false, 10_000);
+    QueueRules rules = new QueueRules(30_000, new RetryPolicy(5, 1000, 3_600_000), false, 10_000);
     List<Ack> acks = new ArrayList<>();
     for (String ackType : "ACCEPT RELEASE REJECT RENEW UNDO SKIP REDRIVE DISCARD".split(" ", -1)) {
       acks.add(new Ack(AckType.valueOf(ackType), 7, acks.size(), acks.size() + 1L, 500, "why"));

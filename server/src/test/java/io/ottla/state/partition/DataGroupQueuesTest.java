@@ -10,6 +10,7 @@ import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.QueueRules;
 import io.ottla.state.queue.QueueTable.Delay;
 import io.ottla.state.queue.QueueTable.QueueKey;
+import io.ottla.state.queue.RetryPolicy;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatchBuilder;
 import java.io.IOException;
@@ -60,7 +61,12 @@ class DataGroupQueuesTest {
               .map(range -> new Ack(ackType, range.lease(), range.first(), range.end()))
               .toList();
       var command =
-          new QueueCommand.AckAndTake(new QueueRules(1000, 3, false, 10_000), step, 3, false, acks);
+          new QueueCommand.AckAndTake(
+              new QueueRules(1000, new RetryPolicy(3, 1000, 3_600_000), false, 10_000),
+              step,
+              3,
+              false,
+              acks);
       leased =
           ((CommandResult.QueueOutcome) apply(new DataCommand.OfQueue(KEY, command)))
               .result()

@@ -12,6 +12,7 @@ import io.ottla.state.partition.StateComponent.Tag;
 import io.ottla.state.producer.DedupToken;
 import io.ottla.state.queue.QueueCommand;
 import io.ottla.state.queue.QueueTable.QueueKey;
+import io.ottla.state.queue.RetryPolicy;
 import io.ottla.state.transaction.TransactionCommand.ApplyStep;
 import io.ottla.state.transaction.TransactionStep.InitProducer;
 import io.ottla.storage.record.Compression;
@@ -227,7 +228,8 @@ class StateComponentTest {
   }
 
   private static List<DataCommand> leaseEvent(int partition) {
-    var rules = new QueueCommand.QueueRules(1000, 3, false, 10_000);
+    var rules =
+        new QueueCommand.QueueRules(1000, new RetryPolicy(3, 1000, 3_600_000), false, 10_000);
     return List.of(
         new DataCommand.OfQueue(queueKey(partition), new QueueCommand.Open(0, false)),
         new DataCommand.OfQueue(

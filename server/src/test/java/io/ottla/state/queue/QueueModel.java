@@ -59,7 +59,11 @@ public final class QueueModel implements Runnable {
     this.seed = seed;
     random = new SplittableRandom(seed);
     rules =
-        new QueueRules(1000, random.nextInt(1, 7), random.nextInt(4) == 0, random.nextInt(1, 24));
+        new QueueRules(
+            1000,
+            new RetryPolicy(random.nextInt(1, 7), 1000, 3_600_000),
+            random.nextInt(4) == 0,
+            random.nextInt(1, 24));
     replica = seed % 16 == 0 ? new QueueTable() : null;
   }
 
@@ -139,7 +143,8 @@ public final class QueueModel implements Runnable {
         isRetry
             && liveEvents()
                 .anyMatch(
-                    event -> event.lease == lease && event.deliveries < rules.maxDeliveries());
+                    event ->
+                        event.lease == lease && event.deliveries < rules.retry().maxDeliveries());
     boolean wasDue = inspect(state -> state.estimateDueEvents(1)) > 0;
     List<DeliveryRange> delivered =
         apply(new AckAndTake(rules, lease, remaining, isRetry, List.of())).delivered();
@@ -219,7 +224,7 @@ public final class QueueModel implements Runnable {
    */
   private boolean isStillLeased(int offset) {
     EventState event = events.get(offset);
-    return event.deliveries < rules.maxDeliveries()
+    return event.deliveries < rules.retry().maxDeliveries()
         || table
             .apply(
                 KEY,
@@ -258,7 +263,7 @@ public final class QueueModel implements Runnable {
     for (DeliveryRange range : inspect(state -> state.deadLettersFrom(0))) {
       for (EventState event : eventsIn(range)) {
         check(
-            event.isRejected || event.deliveries >= rules.maxDeliveries(),
+            event.isRejected || event.deliveries >= rules.retry().maxDeliveries(),
             "deliveries: an event was dead-lettered too early");
         event.isDead = true;
         event.lease = 0;

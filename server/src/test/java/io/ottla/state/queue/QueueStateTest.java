@@ -33,7 +33,8 @@ class QueueStateTest {
   private static final QueueKey KEY = new QueueKey(new UUID(1, 2), 0, 7);
 
   private final QueueTable table = new QueueTable();
-  private QueueRules rules = new QueueRules(1000, 5, false, 10_000);
+  private QueueRules rules =
+      new QueueRules(1000, new RetryPolicy(5, 1000, 3_600_000), false, 10_000);
   private long nowMs;
 
   /**
@@ -150,7 +151,7 @@ class QueueStateTest {
   @ParameterizedTest
   @CsvSource({"false, 5", "true, 5", "false, 80", "true, 80"})
   void deadLettersOnlyThePoisonEventOfFailingBatch(boolean ordered, int maxDeliveries) {
-    rules = new QueueRules(1000, maxDeliveries, ordered, 10_000);
+    rules = new QueueRules(1000, new RetryPolicy(maxDeliveries, 1000, 3_600_000), ordered, 10_000);
 
     for (int day = 0; day < maxDeliveries + 2; day++) {
       processNextDay(range -> range.first() == 0 ? AckType.RELEASE : AckType.ACCEPT);

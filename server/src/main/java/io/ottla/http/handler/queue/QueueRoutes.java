@@ -23,8 +23,10 @@ import io.ottla.state.metadata.Queue.QueueSettings;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.metadata.Webhook;
 import io.ottla.state.queue.QueueState.QueueCounts;
+import io.ottla.state.queue.RetryPolicy;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -58,6 +60,8 @@ public final class QueueRoutes {
       List<String> topics,
       int leaseMs,
       int maxDeliveries,
+      int retryBackoffMs,
+      int retryBackoffMaxMs,
       boolean ordered,
       boolean paused,
       boolean webhook,
@@ -75,7 +79,9 @@ public final class QueueRoutes {
           servedQueue.cluster().name(),
           List.copyOf(byTopic.keySet()),
           settings.leaseMs(),
-          settings.maxDeliveries(),
+          settings.retry().maxDeliveries(),
+          settings.retry().backoffMs(),
+          settings.retry().backoffMaxMs(),
           settings.ordered(),
           settings.paused(),
           queue.webhook().isPresent(),
@@ -109,8 +115,7 @@ public final class QueueRoutes {
 
   private Reply create(Request request) throws InvalidJsonException, ProblemException {
     Fields fields =
-        request.fields(
-            Set.of("name", "cluster", "topics", "from", "lease_ms", "max_deliveries", "ordered"));
+        request.fields(withRetryFields("name", "cluster", "topics", "from", "lease_ms", "ordered"));
     QueueSettings defaults = QueueSettings.defaults(QueueSettings.EARLIEST);
     return Reply.json(
         201,
@@ -136,22 +141,39 @@ public final class QueueRoutes {
 
   /**
    * Returns a function that applies the settings in the request and leaves the others unchanged.
+   * The exception is a default retry policy, which follows a change of {@code ordered}.
    */
   static UnaryOperator<QueueSettings> parseSettingsUpdate(Fields fields)
       throws InvalidJsonException {
     Optional<Long> fromMs = fields.startFrom("from").map(QueueRoutes::fromMs);
     var leaseMs =
         fields.integer("lease_ms", QueueSettings.MIN_LEASE_MS, QueueSettings.MAX_LEASE_MS);
-    var maxDeliveries = fields.integer("max_deliveries", 1, QueueSettings.MAX_DELIVERIES_LIMIT);
+    var maxDeliveries = fields.integer("max_deliveries", 1, RetryPolicy.MAX_DELIVERIES_LIMIT);
+    var backoffMs = fields.integer("retry_backoff_ms", 0, RetryPolicy.BACKOFF_LIMIT_MS);
+    var backoffMaxMs = fields.integer("retry_backoff_max_ms", 0, RetryPolicy.BACKOFF_LIMIT_MS);
     Optional<Boolean> ordered = fields.bool("ordered");
     Optional<Boolean> paused = fields.bool("paused");
-    return current ->
-        new QueueSettings(
-            fromMs.orElse(current.fromMs()),
-            leaseMs.orElse(current.leaseMs()),
-            maxDeliveries.orElse(current.maxDeliveries()),
-            ordered.orElse(current.ordered()),
-            paused.orElse(current.paused()));
+    return current -> {
+      boolean isOrdered = ordered.orElse(current.ordered());
+      boolean hasDefaultRetry = current.retry().equals(RetryPolicy.defaults(current.ordered()));
+      RetryPolicy retry = hasDefaultRetry ? RetryPolicy.defaults(isOrdered) : current.retry();
+      return new QueueSettings(
+          fromMs.orElse(current.fromMs()),
+          leaseMs.orElse(current.leaseMs()),
+          new RetryPolicy(
+              maxDeliveries.orElse(retry.maxDeliveries()),
+              backoffMs.orElse(retry.backoffMs()),
+              backoffMaxMs.orElse(retry.backoffMaxMs())),
+          isOrdered,
+          paused.orElse(current.paused()));
+    };
+  }
+
+  /** Returns the given field names together with those of the retry policy. */
+  static Set<String> withRetryFields(String... names) {
+    Set<String> fields = new HashSet<>(List.of(names));
+    fields.addAll(List.of("max_deliveries", "retry_backoff_ms", "retry_backoff_max_ms"));
+    return fields;
   }
 
   private static long fromMs(StartFrom from) {
@@ -178,8 +200,7 @@ public final class QueueRoutes {
   }
 
   private Reply alter(Request request) throws InvalidJsonException, ProblemException {
-    Fields fields =
-        request.fields(Set.of("cluster", "lease_ms", "max_deliveries", "ordered", "paused"));
+    Fields fields = request.fields(withRetryFields("cluster", "lease_ms", "ordered", "paused"));
     UnaryOperator<QueueSettings> update = parseSettingsUpdate(fields);
     ServedQueue queue = findQueue(services, request, fields, OPERATE);
     if (fields.has("lease_ms") && queue.queue().webhook().isPresent()) {

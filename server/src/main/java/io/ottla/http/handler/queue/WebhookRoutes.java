@@ -81,7 +81,7 @@ public final class WebhookRoutes {
   private Reply create(Request request) throws InvalidJsonException, ProblemException {
     Fields fields =
         request.fields(
-            Set.of("name", "cluster", "topics", "from", "max_deliveries", "ordered", "url"));
+            QueueRoutes.withRetryFields("name", "cluster", "topics", "from", "ordered", "url"));
     String url = orProblem(services.webhooks().validateUrl(fields.requiredText("url")));
     var webhook = Optional.of(Webhooks.rotateSecret(new Webhook(url, List.of(), 0)));
     var queue =
@@ -112,7 +112,7 @@ public final class WebhookRoutes {
   private Reply alter(Request request) throws InvalidJsonException, ProblemException {
     Fields fields =
         request.fields(
-            Set.of("cluster", "max_deliveries", "ordered", "paused", "url", "new_secret"));
+            QueueRoutes.withRetryFields("cluster", "ordered", "paused", "url", "new_secret"));
     UnaryOperator<QueueSettings> settingsUpdate = QueueRoutes.parseSettingsUpdate(fields);
     boolean rotateSecret = fields.bool("new_secret").orElse(false);
     Optional<String> url = fields.text("url");

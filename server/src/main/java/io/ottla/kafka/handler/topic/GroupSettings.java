@@ -8,6 +8,7 @@ import io.ottla.security.authorization.Action;
 import io.ottla.service.queue.Queues;
 import io.ottla.service.queue.ServedQueue;
 import io.ottla.state.metadata.Queue.QueueSettings;
+import io.ottla.state.queue.RetryPolicy;
 import java.time.Duration;
 import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
@@ -26,8 +27,10 @@ final class GroupSettings {
   private static final String AUTO_OFFSET_RESET = "share.auto.offset.reset";
   private static final String LOCK_DURATION = "share.record.lock.duration.ms";
   private static final String DELIVERY_LIMIT = "share.delivery.count.limit";
+  private static final String RETRY_BACKOFF = "ottla.retry.backoff.ms";
+  private static final String RETRY_BACKOFF_MAX = "ottla.retry.backoff.max.ms";
   private static final String BY_DURATION = "by_duration:";
-  private static final QueueSettings DEFAULTS = QueueSettings.defaults(QueueSettings.LATEST);
+  private static final QueueSettings DEFAULTS = QueueSettings.shareGroupDefaults();
 
   private GroupSettings() {}
 
@@ -39,7 +42,9 @@ final class GroupSettings {
         AUTO_OFFSET_RESET,
         fromMs >= 0 ? byDuration : fromMs == QueueSettings.LATEST ? "latest" : "earliest");
     configs.put(LOCK_DURATION, Integer.toString(settings.leaseMs()));
-    configs.put(DELIVERY_LIMIT, Integer.toString(settings.maxDeliveries()));
+    configs.put(DELIVERY_LIMIT, Integer.toString(settings.retry().maxDeliveries()));
+    configs.put(RETRY_BACKOFF, Integer.toString(settings.retry().backoffMs()));
+    configs.put(RETRY_BACKOFF_MAX, Integer.toString(settings.retry().backoffMaxMs()));
     configs.put("share.heartbeat.interval.ms", "5000");
     configs.put("share.isolation.level", "read_uncommitted");
     configs.put("share.renew.acknowledge.enable", "true");
@@ -90,7 +95,9 @@ final class GroupSettings {
   private static QueueSettings applyChanges(QueueSettings current, AlterConfigsResource resource) {
     long fromMs = current.fromMs();
     int leaseMs = current.leaseMs();
-    int maxDeliveries = current.maxDeliveries();
+    int maxDeliveries = current.retry().maxDeliveries();
+    int backoffMs = current.retry().backoffMs();
+    int backoffMaxMs = current.retry().backoffMaxMs();
     for (var setting : resource.configs()) {
       String name = setting.name();
       String defaultValue = toConfigs(DEFAULTS).get(name);
@@ -105,11 +112,15 @@ final class GroupSettings {
         case LOCK_DURATION ->
             leaseMs = parseInt(name, value, QueueSettings.MIN_LEASE_MS, QueueSettings.MAX_LEASE_MS);
         case DELIVERY_LIMIT ->
-            maxDeliveries = parseInt(name, value, 1, QueueSettings.MAX_DELIVERIES_LIMIT);
+            maxDeliveries = parseInt(name, value, 1, RetryPolicy.MAX_DELIVERIES_LIMIT);
+        case RETRY_BACKOFF -> backoffMs = parseInt(name, value, 0, RetryPolicy.BACKOFF_LIMIT_MS);
+        case RETRY_BACKOFF_MAX ->
+            backoffMaxMs = parseInt(name, value, 0, RetryPolicy.BACKOFF_LIMIT_MS);
         default -> require(value.equals(defaultValue), name + " can only be " + defaultValue);
       }
     }
-    return new QueueSettings(fromMs, leaseMs, maxDeliveries, current.ordered(), current.paused());
+    var retry = new RetryPolicy(maxDeliveries, backoffMs, backoffMaxMs);
+    return new QueueSettings(fromMs, leaseMs, retry, current.ordered(), current.paused());
   }
 
   private static long parseOffsetReset(String value) {
