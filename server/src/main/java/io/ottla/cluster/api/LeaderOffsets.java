@@ -58,8 +58,8 @@ public record LeaderOffsets(
   @Override
   public Optional<Bounds> of(TopicPartition partition) {
     return leaderReader(partition)
-        .flatMap(reader -> reader.range(partition.topicId(), partition.partition()))
-        .map(range -> new Bounds(range.startOffset(), range.endOffset()));
+        .flatMap(reader -> reader.offsets(partition.topicId(), partition.partition()))
+        .map(offsets -> new Bounds(offsets.logStartOffset(), offsets.logEndOffset()));
   }
 
   @Override

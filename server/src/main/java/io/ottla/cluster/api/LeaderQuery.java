@@ -233,9 +233,9 @@ public sealed interface LeaderQuery<T> extends RpcRequest<T> {
 
   @JsonTypeName("corrupt_range")
   record CorruptRangeAt(PartitionId id, long offset)
-      implements ReaderQuery<Optional<PartitionReader.Range>> {
+      implements ReaderQuery<Optional<PartitionReader.CorruptOffsets>> {
     @Override
-    public Optional<PartitionReader.Range> execute(LeaderReplica leader) {
+    public Optional<PartitionReader.CorruptOffsets> execute(LeaderReplica leader) {
       return leader.reader().corruptRangeAt(id.topicId(), id.partition(), offset);
     }
   }

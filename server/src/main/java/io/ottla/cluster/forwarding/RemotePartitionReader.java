@@ -12,12 +12,12 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.forwarding.PartitionChangeTracker.PartitionChanges;
 import io.ottla.cluster.forwarding.PartitionChangeTracker.PartitionChangesRequest;
 import io.ottla.platform.concurrent.ReadBarrier;
+import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.OffsetLookup;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionRead;
 import io.ottla.state.partition.PartitionReader;
 import io.ottla.state.partition.PartitionReader.LogInfo;
-import io.ottla.state.partition.PartitionReader.Range;
 import io.ottla.state.partition.PartitionSummary;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
@@ -198,13 +198,13 @@ final class RemotePartitionReader implements PartitionReader {
     if (summary == null) {
       return new PartitionRead.NoSuchPartition();
     }
-    if (offset < summary.startOffset() || offset > summary.endOffset()) {
-      return new PartitionRead.OutOfRange(summary.startOffset(), summary.endOffset());
+    LogOffsets offsets = summary.offsets();
+    if (!offsets.isValidPosition(offset)) {
+      return new PartitionRead.OutOfRange(offsets);
     }
-    long lastStableOffset = summary.lastStableOffset();
+    long lastStableOffset = offsets.lastStableOffset();
     if (offset >= lastStableOffset) {
-      return new PartitionRead.Batches(
-          ByteBuffer.allocate(0), summary.startOffset(), lastStableOffset);
+      return new PartitionRead.Batches(ByteBuffer.allocate(0), offsets);
     }
     PartitionReader localReader =
         localReplica
@@ -212,15 +212,15 @@ final class RemotePartitionReader implements PartitionReader {
             .filter(
                 replica ->
                     replica
-                        .stableRange(topicId, partition)
-                        .filter(range -> range.endOffset() > offset)
+                        .offsets(topicId, partition)
+                        .filter(local -> local.lastStableOffset() > offset)
                         .isPresent())
             .orElse(null);
     PartitionRead read =
         localReader != null
             ? localReader.read(topicId, partition, offset, maxBytes)
             : client.read(new PartitionReadRequest(summary.id(), offset, maxBytes)).orThrow();
-    if (!(read instanceof PartitionRead.Batches(ByteBuffer bytes, _, _))) {
+    if (!(read instanceof PartitionRead.Batches(ByteBuffer bytes, _))) {
       // Retention has advanced past the cached start offset, so refresh the summary.
       var _ = readBarrier.await(System.nanoTime());
       return read;
@@ -239,20 +239,12 @@ final class RemotePartitionReader implements PartitionReader {
     }
     return new PartitionRead.Batches(
         target.allocate(lengthBytes).put(bytes.slice(bytes.position(), lengthBytes)).flip(),
-        summary.startOffset(),
-        Math.max(nextOffset, lastStableOffset));
+        offsets(topicId, partition).orElse(offsets));
   }
 
   @Override
-  public Optional<Range> range(UUID topicId, int partition) {
-    return summary(topicId, partition)
-        .map(summary -> new Range(summary.startOffset(), summary.endOffset()));
-  }
-
-  @Override
-  public Optional<Range> stableRange(UUID topicId, int partition) {
-    return summary(topicId, partition)
-        .map(summary -> new Range(summary.startOffset(), summary.lastStableOffset()));
+  public Optional<LogOffsets> offsets(UUID topicId, int partition) {
+    return summary(topicId, partition).map(PartitionSummary::offsets);
   }
 
   @Override
@@ -260,11 +252,7 @@ final class RemotePartitionReader implements PartitionReader {
     return summary(topicId, partition)
         .map(
             summary ->
-                new LogInfo(
-                    summary.startOffset(),
-                    summary.endOffset(),
-                    summary.sizeBytes(),
-                    Path.of(summary.directory())));
+                new LogInfo(summary.offsets(), summary.sizeBytes(), Path.of(summary.directory())));
   }
 
   @Override
@@ -276,13 +264,15 @@ final class RemotePartitionReader implements PartitionReader {
   public Optional<LeaderEpochCache.EpochEndOffset> endOfEpoch(
       UUID topicId, int partition, int leaderEpoch) {
     return summary(topicId, partition)
-        .map(summary -> summary.epochs().endOffsetFor(leaderEpoch, summary.endOffset()));
+        .map(
+            summary ->
+                summary.epochs().endOffsetFor(leaderEpoch, summary.offsets().logEndOffset()));
   }
 
   @Override
   public int epochBefore(UUID topicId, int partition, long offset) {
     return summary(topicId, partition)
-        .filter(summary -> offset > 0 && offset <= summary.endOffset())
+        .filter(summary -> offset > 0 && offset <= summary.offsets().logEndOffset())
         .map(summary -> summary.epochs().epochAt(offset - 1))
         .orElse(-1);
   }
@@ -312,7 +302,7 @@ final class RemotePartitionReader implements PartitionReader {
   }
 
   @Override
-  public Optional<Range> corruptRangeAt(UUID topicId, int partition, long offset) {
+  public Optional<CorruptOffsets> corruptRangeAt(UUID topicId, int partition, long offset) {
     try {
       return query(new CorruptRangeAt(new PartitionId(topicId, partition), offset));
     } catch (IOException e) {

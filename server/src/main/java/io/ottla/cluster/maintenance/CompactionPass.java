@@ -1,6 +1,7 @@
 package io.ottla.cluster.maintenance;
 
 import io.ottla.state.partition.DataCommand;
+import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionRead;
 import io.ottla.state.partition.PartitionReader;
@@ -89,10 +90,7 @@ final class CompactionPass {
   long run(long cleanOffset) throws IOException {
     // Treat the segment that contains the last stable offset as active, so it is not compacted.
     long lastStableOffset =
-        reader
-            .stableRange(id.topicId(), id.partition())
-            .map(PartitionReader.Range::endOffset)
-            .orElse(0L);
+        reader.offsets(id.topicId(), id.partition()).map(LogOffsets::lastStableOffset).orElse(0L);
     List<SegmentSummary> segments =
         reader.segments(id.topicId(), id.partition()).stream()
             .filter(segment -> segment.baseOffset() <= lastStableOffset)
@@ -193,9 +191,9 @@ final class CompactionPass {
 
   private long startOffset() throws IOException {
     return reader
-        .range(id.topicId(), id.partition())
+        .offsets(id.topicId(), id.partition())
         .orElseThrow(() -> new IOException("partition no longer exists"))
-        .startOffset();
+        .logStartOffset();
   }
 
   /** Visits the records in {@code [offset, nextOffset)} until the visitor returns false. */

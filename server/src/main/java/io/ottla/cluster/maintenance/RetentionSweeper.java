@@ -7,6 +7,7 @@ import io.ottla.platform.time.GuardedClock;
 import io.ottla.state.partition.CommandResult;
 import io.ottla.state.partition.DataCommand;
 import io.ottla.state.partition.LeaderReplica;
+import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.PartitionConfig;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionReader;
@@ -94,8 +95,8 @@ public final class RetentionSweeper {
 
   private static long recordsBefore(long offset, PartitionId id, PartitionReader reader) {
     return reader
-        .range(id.topicId(), id.partition())
-        .map(range -> Math.max(0, offset - range.startOffset()))
+        .offsets(id.topicId(), id.partition())
+        .map(offsets -> Math.max(0, offset - offsets.logStartOffset()))
         .orElse(0L);
   }
 
@@ -109,11 +110,11 @@ public final class RetentionSweeper {
   static OptionalLong newStartOffset(
       PartitionId id, PartitionConfig config, PartitionReader reader, LongUnaryOperator ageMs) {
     // Read the end offset before the segments, so that concurrently appended records are retained.
-    Optional<PartitionReader.Range> range = reader.range(id.topicId(), id.partition());
+    Optional<LogOffsets> offsets = reader.offsets(id.topicId(), id.partition());
     List<SegmentSummary> segments = reader.segments(id.topicId(), id.partition());
-    return config.retentionEnabled() && range.isPresent()
+    return config.retentionEnabled() && offsets.isPresent()
         ? new Retention(config.retentionMs(), config.retentionBytes())
-            .newStartOffset(segments, range.get().endOffset(), ageMs)
+            .newStartOffset(segments, offsets.get().logEndOffset(), ageMs)
         : OptionalLong.empty();
   }
 }

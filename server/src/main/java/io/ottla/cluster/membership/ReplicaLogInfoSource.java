@@ -1,5 +1,6 @@
 package io.ottla.cluster.membership;
 
+import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.PartitionReader.LogInfo;
 import java.nio.file.Path;
 import java.util.List;
@@ -15,26 +16,20 @@ public interface ReplicaLogInfoSource {
    * @param directory the partition directory, relative to the broker directory
    */
   record ReplicaLogInfo(
-      UUID topicId,
-      int partition,
-      long startOffset,
-      long endOffset,
-      long sizeBytes,
-      String directory) {
+      UUID topicId, int partition, LogOffsets offsets, long sizeBytes, String directory) {
     /** Creates an instance from the offset range and size of a partition's log. */
     public static ReplicaLogInfo of(UUID topicId, int partition, LogInfo logInfo) {
       return new ReplicaLogInfo(
           topicId,
           partition,
-          logInfo.startOffset(),
-          logInfo.endOffset(),
+          logInfo.offsets(),
           logInfo.sizeBytes(),
           logInfo.directory().toString());
     }
 
     /** Converts this back to the offset range and size of a log. */
     public LogInfo logInfo() {
-      return new LogInfo(startOffset, endOffset, sizeBytes, Path.of(directory));
+      return new LogInfo(offsets, sizeBytes, Path.of(directory));
     }
   }
 

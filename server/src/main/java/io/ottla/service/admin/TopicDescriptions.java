@@ -104,14 +104,14 @@ final class TopicDescriptions {
           ClusterLayout.directory(cluster.identity(), broker.id())
               + "/"
               + replica.directory().toString().replace('\\', '/');
-      startOffset = Math.max(startOffset, replica.startOffset());
-      endOffset = Math.max(endOffset, replica.endOffset());
+      startOffset = Math.max(startOffset, replica.offsets().logStartOffset());
+      endOffset = Math.max(endOffset, replica.offsets().logEndOffset());
       replicas.add(
           new ReplicaDescription(
               broker.id(),
               directory,
-              replica.startOffset(),
-              replica.endOffset(),
+              replica.offsets().logStartOffset(),
+              replica.offsets().logEndOffset(),
               replica.sizeBytes()));
     }
     return new PartitionDescription(

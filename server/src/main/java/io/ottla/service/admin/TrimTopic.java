@@ -10,9 +10,9 @@ import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.CommandResult;
 import io.ottla.state.partition.DataCommand;
+import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionReader;
-import io.ottla.state.partition.PartitionReader.Range;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -69,9 +69,11 @@ public final class TrimTopic {
     List<TrimmedPartition> trimmed = new ArrayList<>();
     for (int partition = firstPartition; partition < endPartition; partition++) {
       switch (trim(cluster, topic, partition, request.beforeOffset())) {
-        case ServiceResult.Ok<Range>(Range range) ->
-            trimmed.add(new TrimmedPartition(partition, range.startOffset(), range.endOffset()));
-        case ServiceResult.Rejected<Range>(ServiceError error) -> {
+        case ServiceResult.Ok<LogOffsets>(LogOffsets offsets) ->
+            trimmed.add(
+                new TrimmedPartition(
+                    partition, offsets.logStartOffset(), offsets.lastStableOffset()));
+        case ServiceResult.Rejected<LogOffsets>(ServiceError error) -> {
           return ServiceResult.rejected(error);
         }
       }
@@ -79,7 +81,7 @@ public final class TrimTopic {
     return ServiceResult.ok(trimmed);
   }
 
-  private static ServiceResult<Range> trim(
+  private static ServiceResult<LogOffsets> trim(
       Cluster cluster, Topic topic, int partition, OptionalLong beforeOffset) {
     if (!topic.hasPartition(partition)) {
       return ServiceResult.rejected(
@@ -92,11 +94,11 @@ public final class TrimTopic {
               .formatted(topic.name()));
     }
     DataGroup group = cluster.dataGroup(topic, partition);
-    Optional<Range> range = stableRange(group, topic, partition);
-    if (range.isEmpty()) {
+    Optional<LogOffsets> offsets = offsets(group, topic, partition);
+    if (offsets.isEmpty()) {
       return noLeader(topic, partition);
     }
-    long endOffset = range.get().endOffset();
+    long endOffset = offsets.get().lastStableOffset();
     long newStartOffset = beforeOffset.orElse(endOffset);
     if (newStartOffset > endOffset) {
       return ServiceResult.rejected(
@@ -123,7 +125,7 @@ public final class TrimTopic {
     }
   }
 
-  private static ServiceResult<Range> trim(
+  private static ServiceResult<LogOffsets> trim(
       Cluster cluster, DataGroup group, Topic topic, int partition, long newStartOffset) {
     var command = new DataCommand.AdvanceLogStartOffset(topic.id(), partition, newStartOffset);
     return switch (group.accumulator().submitAndAwait(List.of(command))) {
@@ -133,7 +135,7 @@ public final class TrimTopic {
           ServiceResult.rejected(
               ErrorCode.TOPIC_NOT_FOUND, "topic " + topic.name() + " was deleted concurrently");
       case CommandResult.Done _ ->
-          stableRange(group, topic, partition)
+          offsets(group, topic, partition)
               .map(ServiceResult::ok)
               .orElseGet(() -> noLeader(topic, partition));
       case CommandResult.NotAppended _ -> noLeader(topic, partition);
@@ -148,10 +150,10 @@ public final class TrimTopic {
     };
   }
 
-  private static Optional<Range> stableRange(DataGroup group, Topic topic, int partition) {
+  private static Optional<LogOffsets> offsets(DataGroup group, Topic topic, int partition) {
     return group
         .leaderReader()
-        .flatMap((PartitionReader reader) -> reader.stableRange(topic.id(), partition));
+        .flatMap((PartitionReader reader) -> reader.offsets(topic.id(), partition));
   }
 
   private static <T> ServiceResult<T> noLeader(Topic topic, int partition) {

@@ -6,8 +6,8 @@ import io.ottla.state.group.model.GroupHeader.GroupTopic;
 import io.ottla.state.group.model.TopicPartition;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.Topic;
+import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.PartitionReader;
-import io.ottla.state.partition.PartitionReader.Range;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -30,7 +30,7 @@ public final class GroupLags {
   private final Map<Integer, Optional<PartitionReader>> readers = new HashMap<>();
 
   /** Cached offset ranges by topic id, indexed by partition. Empty for an unavailable partition. */
-  private final Map<UUID, List<Optional<Range>>> rangesByTopic = new HashMap<>();
+  private final Map<UUID, List<Optional<LogOffsets>>> rangesByTopic = new HashMap<>();
 
   /** Creates a short-lived instance for the current snapshot of the cluster's metadata. */
   public GroupLags(ServingCluster cluster) {
@@ -94,7 +94,7 @@ public final class GroupLags {
   }
 
   private long lag(TopicPartition partition, long committed) {
-    List<Optional<Range>> topicRanges =
+    List<Optional<LogOffsets>> topicRanges =
         rangesByTopic.computeIfAbsent(
             partition.topicId(), id -> view.topic(id).map(this::lookUpRanges).orElse(List.of()));
     if (partition.partition() >= topicRanges.size()) {
@@ -102,12 +102,12 @@ public final class GroupLags {
     }
     return topicRanges
         .get(partition.partition())
-        .map(range -> Math.max(0, range.endOffset() - Math.max(committed, range.startOffset())))
+        .map(offsets -> offsets.lag(committed))
         .orElse(UNKNOWN);
   }
 
-  private List<Optional<Range>> lookUpRanges(Topic topic) {
-    List<Optional<Range>> ranges = new ArrayList<>();
+  private List<Optional<LogOffsets>> lookUpRanges(Topic topic) {
+    List<Optional<LogOffsets>> ranges = new ArrayList<>();
     for (int i = 0; i < topic.partitions(); i++) {
       int partition = i;
       ranges.add(
@@ -115,7 +115,7 @@ public final class GroupLags {
               .computeIfAbsent(
                   topic.groupOfPartition().get(i),
                   dataGroupId -> cluster.dataGroup(dataGroupId).anyReader())
-              .flatMap(reader -> reader.stableRange(topic.id(), partition)));
+              .flatMap(reader -> reader.offsets(topic.id(), partition)));
     }
     return ranges;
   }

@@ -6,9 +6,9 @@ import io.ottla.service.fetch.FetchBatches.FetchedPartition;
 import io.ottla.service.fetch.FetchBatches.PartitionFetch;
 import io.ottla.service.fetch.LeaderPartitions.PartitionLocation;
 import io.ottla.service.fetch.PartitionUnavailable.UnavailableReason;
+import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionRead;
-import io.ottla.state.partition.PartitionReader;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.RecordBatch;
@@ -71,13 +71,13 @@ final class BatchCollector {
           case PartitionRead.NoSuchPartition() -> {
             return notLeader();
           }
-          case PartitionRead.OutOfRange(long startOffset, long endOffset) -> {
-            return new FetchedPartition.OutOfRange(startOffset, endOffset);
+          case PartitionRead.OutOfRange(LogOffsets offsets) -> {
+            return new FetchedPartition.OutOfRange(offsets);
           }
           case PartitionRead.Batches batches -> {
             CollectedBatches collected = CollectedBatches.of(batches.bytes(), offset);
             if (collected.recordCount > 0
-                || collected.nextOffset >= batches.endOffset()
+                || collected.nextOffset >= request.partition().readLimit(batches.offsets())
                 || collected.isEmpty()
                 || System.nanoTime() - deadlineNanos > 0) {
               return addToResponse(local, collected, batches);
@@ -114,13 +114,12 @@ final class BatchCollector {
     }
     return local
         .reader()
-        .range(id.topicId(), id.partition())
+        .offsets(id.topicId(), id.partition())
         .<PartitionRead>map(
-            range ->
-                offset < range.startOffset() || offset > range.endOffset()
-                    ? new PartitionRead.OutOfRange(range.startOffset(), range.endOffset())
-                    : new PartitionRead.Batches(
-                        EMPTY_BUFFER, range.startOffset(), range.endOffset()))
+            offsets ->
+                offsets.isValidPosition(offset)
+                    ? new PartitionRead.Batches(EMPTY_BUFFER, offsets)
+                    : new PartitionRead.OutOfRange(offsets))
         .orElseGet(PartitionRead.NoSuchPartition::new);
   }
 
@@ -140,23 +139,11 @@ final class BatchCollector {
   private FetchedPartition addToResponse(
       PartitionLocation.Local local, CollectedBatches collected, PartitionRead.Batches read) {
     PartitionId id = local.id();
-    long stableOffset =
-        local
-            .reader()
-            .stableRange(id.topicId(), id.partition())
-            .map(PartitionReader.Range::endOffset)
-            .orElse(read.endOffset());
-    long endOffset =
-        local
-            .reader()
-            .range(id.topicId(), id.partition())
-            .map(PartitionReader.Range::endOffset)
-            .orElse(stableOffset);
+
     int bytes = collected.bytes.remaining();
     if (bytes > remainingBytes && !empty) {
       remainingBytes = 0;
-      return new FetchedPartition.Batches(
-          EMPTY_BUFFER, read.startOffset(), stableOffset, endOffset, false);
+      return new FetchedPartition.Batches(EMPTY_BUFFER, read.offsets(), false);
     }
     if (bytes > 0) {
       lease.retain();
@@ -164,8 +151,7 @@ final class BatchCollector {
       empty = false;
       traffic.add(id.topicId(), collected.recordCount, bytes);
     }
-    return new FetchedPartition.Batches(
-        collected.bytes, read.startOffset(), stableOffset, endOffset, collected.hasZstd);
+    return new FetchedPartition.Batches(collected.bytes, read.offsets(), collected.hasZstd);
   }
 
   /**

@@ -5,9 +5,9 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.metrics.TopicTraffic;
 import io.ottla.service.fetch.LeaderPartitions.PartitionLocation;
+import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionReader;
-import io.ottla.state.partition.PartitionReader.Range;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -67,17 +67,13 @@ public final class FetchBatches {
      * Complete batches with verified checksums.
      *
      * @param bytes may be empty; valid until the buffer lease is closed
-     * @param startOffset the log start offset
-     * @param stableOffset the last stable offset
-     * @param endOffset the log end offset (exclusive)
      * @param hasZstd whether any batch is compressed with zstd
      */
-    record Batches(
-        ByteBuffer bytes, long startOffset, long stableOffset, long endOffset, boolean hasZstd)
+    record Batches(ByteBuffer bytes, LogOffsets offsets, boolean hasZstd)
         implements FetchedPartition {}
 
     /** The fetch offset is below the log start offset or above the log end offset. */
-    record OutOfRange(long startOffset, long endOffset) implements FetchedPartition {}
+    record OutOfRange(LogOffsets offsets) implements FetchedPartition {}
 
     /** The broker cannot serve the partition. */
     record Unavailable(PartitionUnavailable cause) implements FetchedPartition {}
@@ -218,17 +214,11 @@ public final class FetchBatches {
   private static long availableBytes(
       PartitionLocation.Local local, PartitionFetch request, int minBytes) {
     PartitionReader reader = local.reader();
-    Optional<Range> range = reader.range(local.id().topicId(), local.id().partition());
-    if (range.isEmpty()
-        || request.offset() < range.get().startOffset()
-        || request.offset() > range.get().endOffset()) {
+    Optional<LogOffsets> offsets = reader.offsets(local.id().topicId(), local.id().partition());
+    if (offsets.isEmpty() || !offsets.get().isValidPosition(request.offset())) {
       return -1;
     }
-    if (request.offset()
-        >= reader
-            .stableRange(local.id().topicId(), local.id().partition())
-            .orElse(range.get())
-            .endOffset()) {
+    if (request.offset() >= request.partition().readLimit(offsets.get())) {
       return 0;
     }
     if (minBytes <= 1) {

@@ -1,6 +1,7 @@
 package io.ottla.service.fetch;
 
 import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
+import io.ottla.state.partition.LogOffsets;
 import io.ottla.storage.record.StoredRecord;
 import java.util.List;
 import java.util.UUID;
@@ -12,7 +13,7 @@ import java.util.UUID;
  * @param startOffset the offset at which the read started
  * @param nextOffset the offset for the next fetch. Do not derive it from the last record, since
  *     offsets may have gaps
- * @param endOffset the last stable offset of the partition (exclusive)
+ * @param offsets the partition's offsets
  * @param fromLeader false if no leader was ready, and the read was served by the most up-to-date
  *     replica with a trusted state
  */
@@ -23,14 +24,14 @@ public record FetchResult(
     List<RecordRun> runs,
     long startOffset,
     long nextOffset,
-    long endOffset,
+    LogOffsets offsets,
     boolean fromLeader) {
   /**
-   * Returns whether the requested offset is past the leader's end offset. Such an offset comes from
-   * another topic or from data that has been lost.
+   * Returns whether the requested offset is past the leader's log end offset. Such an offset comes
+   * from another topic or from data that has been lost.
    */
   public boolean isBeyondEnd() {
-    return fromLeader && startOffset > endOffset;
+    return fromLeader && startOffset > offsets.logEndOffset();
   }
 
   /** Returns the records of all runs in one list. */

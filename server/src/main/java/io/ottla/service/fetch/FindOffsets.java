@@ -5,10 +5,10 @@ import io.ottla.cluster.api.TopicResolver;
 import io.ottla.service.fetch.LeaderPartitions.PartitionLocation;
 import io.ottla.service.fetch.PartitionUnavailable.UnavailableReason;
 import io.ottla.state.partition.LeaderReplica;
+import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.OffsetLookup;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionReader;
-import io.ottla.state.partition.PartitionReader.Range;
 import io.ottla.state.producer.KafkaProducerStates.LastWrite;
 import io.ottla.state.transaction.OpenTransactions.FirstWrite;
 import io.ottla.storage.record.CorruptBatchException;
@@ -74,28 +74,29 @@ public final class FindOffsets {
         .locate(requested)) {
       case PartitionLocation.Unavailable(PartitionUnavailable unavailable) ->
           new OffsetResult.Unavailable(unavailable);
-      case PartitionLocation.Local local -> find(local, spec);
+      case PartitionLocation.Local local -> find(local, requested, spec);
     };
   }
 
-  private static OffsetResult find(PartitionLocation.Local local, OffsetSpec spec) {
+  private static OffsetResult find(
+      PartitionLocation.Local local, RequestedPartition requested, OffsetSpec spec) {
     PartitionReader reader = local.reader();
     UUID topicId = local.id().topicId();
     int partition = local.id().partition();
-    Optional<Range> range = reader.stableRange(topicId, partition);
-    if (range.isEmpty()) {
+    Optional<LogOffsets> offsets = reader.offsets(topicId, partition);
+    if (offsets.isEmpty()) {
       return notLeader();
     }
+    long readLimit = requested.readLimit(offsets.get());
     try {
       return switch (spec) {
         case OffsetSpec.Earliest() ->
-            new OffsetResult.Found(range.get().startOffset(), -1, local.epoch());
-        case OffsetSpec.Latest() ->
-            new OffsetResult.Found(range.get().endOffset(), -1, local.epoch());
+            new OffsetResult.Found(offsets.get().logStartOffset(), -1, local.epoch());
+        case OffsetSpec.Latest() -> new OffsetResult.Found(readLimit, -1, local.epoch());
         case OffsetSpec.MaxTimestamp() ->
-            toResult(reader.offsetOfMaxTimestamp(topicId, partition), range.get());
+            toResult(reader.offsetOfMaxTimestamp(topicId, partition), readLimit);
         case OffsetSpec.ForTimestamp(long timestampMs) ->
-            toResult(reader.offsetForTimestamp(topicId, partition, timestampMs), range.get());
+            toResult(reader.offsetForTimestamp(topicId, partition, timestampMs), readLimit);
       };
     } catch (CorruptBatchException e) {
       return new OffsetResult.Corrupt(e.getMessage());
@@ -151,10 +152,9 @@ public final class FindOffsets {
         .min();
   }
 
-  private static OffsetResult toResult(OffsetLookup lookup, Range readableRange) {
+  private static OffsetResult toResult(OffsetLookup lookup, long readLimit) {
     return switch (lookup) {
-      case OffsetLookup.Found found when found.offset() >= readableRange.endOffset() ->
-          new OffsetResult.NotFound();
+      case OffsetLookup.Found found when found.offset() >= readLimit -> new OffsetResult.NotFound();
       case OffsetLookup.Found(long offset, long timestampMs, int epoch) ->
           new OffsetResult.Found(offset, timestampMs, epoch);
       case OffsetLookup.NotFound(_) -> new OffsetResult.NotFound();

@@ -19,6 +19,7 @@ import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.service.fetch.reader.RecordCollector;
 import io.ottla.state.group.model.StartFrom;
 import io.ottla.state.metadata.Topic;
+import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionReader;
 import io.ottla.storage.record.CorruptBatchException;
@@ -26,6 +27,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -200,16 +202,16 @@ public final class PartitionTailer implements AutoCloseable {
     untilOffset.ifPresent(collector::stopBefore);
     List<RecordRun> runs = new ArrayList<>();
     long position = offset;
-    long endOffset = offset;
+    LogOffsets offsets = null;
     boolean hasMore = true;
     while (hasMore) {
       switch (readOnce(source, position, collector)) {
         case ReadAttempt.Records(RecordRead.Records records) -> {
           runs.addAll(records.runs());
-          endOffset = records.endOffset();
+          offsets = records.offsets();
           hasMore =
               records.nextOffset() > position
-                  && records.nextOffset() < endOffset
+                  && records.nextOffset() < offsets.lastStableOffset()
                   && !collector.isFull();
           position = records.nextOffset();
         }
@@ -224,7 +226,10 @@ public final class PartitionTailer implements AutoCloseable {
     nextOffset = OptionalLong.of(position);
     return Optional.of(
         ServiceResult.ok(
-            toResult(new RecordRead.Records(runs, position, endOffset), offset, source)));
+            toResult(
+                new RecordRead.Records(runs, position, Objects.requireNonNull(offsets)),
+                offset,
+                source)));
   }
 
   /** The result of one read. */
@@ -249,12 +254,13 @@ public final class PartitionTailer implements AutoCloseable {
                 Optional.of(ServiceResult.rejected(RecordCollector.memoryExhaustedError())));
         case RecordRead.Records records -> new ReadAttempt.Records(records);
         case RecordRead.OutOfRange range ->
-            offset < range.startOffset()
+            offset < range.offsets().logStartOffset()
                 ? new ReadAttempt.Failed(
                     Optional.of(
-                        ServiceResult.rejected(offsetOutOfRange(offset, range.startOffset()))))
+                        ServiceResult.rejected(
+                            offsetOutOfRange(offset, range.offsets().logStartOffset()))))
                 : new ReadAttempt.Records(
-                    new RecordRead.Records(List.of(), offset, range.endOffset()));
+                    new RecordRead.Records(List.of(), offset, range.offsets()));
         case RecordRead.NoSuchPartition() -> new ReadAttempt.Failed(Optional.empty());
       };
     } catch (CorruptBatchException e) {
@@ -275,7 +281,7 @@ public final class PartitionTailer implements AutoCloseable {
         records.runs(),
         offset,
         records.nextOffset(),
-        records.endOffset(),
+        records.offsets(),
         source.isLeader());
   }
 

@@ -1,5 +1,6 @@
 package io.ottla.service.fetch;
 
+import io.ottla.state.partition.LogOffsets;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
@@ -35,5 +36,10 @@ public record RequestedPartition(
    */
   public RequestedPartition withIsolationLevel(byte level) {
     return new RequestedPartition(topic, topicId, partition, leaderEpoch, level == 1);
+  }
+
+  /** Returns the exclusive limit of reads at the requested isolation level. */
+  long readLimit(LogOffsets offsets) {
+    return readCommitted ? offsets.lastStableOffset() : offsets.logEndOffset();
   }
 }

@@ -6,6 +6,7 @@ import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.state.group.model.StartFrom;
 import io.ottla.state.group.model.TopicPartition;
+import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.OffsetLookup;
 import io.ottla.state.partition.PartitionReader;
 import java.io.IOException;
@@ -25,13 +26,13 @@ public final class StartOffsets {
    */
   public static OptionalLong resolve(
       PartitionReader reader, UUID topicId, int partition, StartFrom from) {
-    Optional<PartitionReader.Range> range = reader.stableRange(topicId, partition);
-    if (range.isEmpty()) {
+    Optional<LogOffsets> offsets = reader.offsets(topicId, partition);
+    if (offsets.isEmpty()) {
       return OptionalLong.empty();
     }
     return switch (from) {
-      case StartFrom.Earliest() -> OptionalLong.of(range.get().startOffset());
-      case StartFrom.Latest() -> OptionalLong.of(range.get().endOffset());
+      case StartFrom.Earliest() -> OptionalLong.of(offsets.get().logStartOffset());
+      case StartFrom.Latest() -> OptionalLong.of(offsets.get().lastStableOffset());
       case StartFrom.At(long timestampMs) ->
           offsetForTimestamp(reader, topicId, partition, timestampMs);
     };
@@ -69,7 +70,7 @@ public final class StartOffsets {
     try {
       return switch (reader.offsetForTimestamp(topicId, partition, timestampMs)) {
         case OffsetLookup.Found(long offset, _, _) -> OptionalLong.of(offset);
-        case OffsetLookup.NotFound(long endOffset) -> OptionalLong.of(endOffset);
+        case OffsetLookup.NotFound(long logEndOffset) -> OptionalLong.of(logEndOffset);
         case OffsetLookup.NoSuchPartition() -> OptionalLong.empty();
       };
     } catch (IOException e) {

@@ -107,7 +107,10 @@ public final class SummarizeTopics {
               .get(topic.groupOfPartition().get(i) - 1)
               .flatMap(reader -> reader.logInfo(topic.id(), partition));
       allAvailable &= logInfo.isPresent();
-      events += logInfo.map(range -> range.endOffset() - range.startOffset()).orElse(0L);
+      events +=
+          logInfo
+              .map(info -> info.offsets().logEndOffset() - info.offsets().logStartOffset())
+              .orElse(0L);
       sizeBytes += logInfo.map(LogInfo::sizeBytes).orElse(0L);
     }
     Optional<TrafficSample> traffic =

@@ -185,7 +185,7 @@ public final class TransactionEvents {
       DataGroup group, PartitionId id, Duration maxConfirmationAge) {
     return group
         .leaderReader(System.nanoTime() - maxConfirmationAge.toNanos())
-        .flatMap(reader -> reader.range(id.topicId(), id.partition()))
+        .flatMap(reader -> reader.offsets(id.topicId(), id.partition()))
         .isPresent();
   }
 

@@ -103,8 +103,8 @@ public record QueuePartition(
                     .filter(
                         reader ->
                             reader
-                                .stableRange(key.topicId(), key.partition())
-                                .filter(range -> offset < range.endOffset())
+                                .offsets(key.topicId(), key.partition())
+                                .filter(offsets -> offset < offsets.lastStableOffset())
                                 .isPresent()))
         .or(group()::leaderReader)
         .orElseThrow(() -> new IOException("no leader"));

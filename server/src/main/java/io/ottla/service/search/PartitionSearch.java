@@ -1,8 +1,8 @@
 package io.ottla.service.search;
 
 import io.ottla.service.fetch.reader.RecordCollector;
+import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.OffsetLookup;
-import io.ottla.state.partition.PartitionReader.Range;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordScanner;
@@ -67,13 +67,14 @@ final class PartitionSearch {
       long nextOffset,
       boolean isDeferred)
       throws IOException {
-    Range range = source.range();
+    LogOffsets offsets = source.offsets();
     this.isDeferred = isDeferred;
     this.source = source;
     this.criteria = criteria;
     this.filter = new RecordFilter(criteria);
-    this.startOffset = Math.max(range.startOffset(), Math.min(fromOffset, range.endOffset()));
-    this.nextOffset = Math.min(nextOffset, range.endOffset());
+    this.startOffset =
+        Math.max(offsets.logStartOffset(), Math.min(fromOffset, offsets.lastStableOffset()));
+    this.nextOffset = Math.min(nextOffset, offsets.lastStableOffset());
     this.initialNextOffset = this.nextOffset;
     this.scannedFromOffset = this.nextOffset;
     this.newestTimestampMs = segmentMaxTimestampMs(source, this.nextOffset);
@@ -181,8 +182,8 @@ final class PartitionSearch {
    */
   List<CorruptOffsetRange> searchChunk(int maxEvents, long maxBytes) throws IOException {
     resolveStartOffset();
-    Range range = source.range();
-    startOffset = Math.max(startOffset, range.startOffset());
+    LogOffsets offsets = source.offsets();
+    startOffset = Math.max(startOffset, offsets.logStartOffset());
     if (isDone()) {
       return List.of();
     }

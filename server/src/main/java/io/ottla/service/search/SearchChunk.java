@@ -1,9 +1,9 @@
 package io.ottla.service.search;
 
+import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.OffsetLookup;
 import io.ottla.state.partition.PartitionRead;
 import io.ottla.state.partition.PartitionReader;
-import io.ottla.state.partition.PartitionReader.Range;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
@@ -32,10 +32,10 @@ record SearchChunk(
 
   /** The partition replica from which chunks are read. */
   record PartitionSource(PartitionReader reader, UUID topicId, int partition) {
-    /** Returns the currently readable offsets, up to the last stable offset. */
-    Range range() throws IOException {
+    /** Returns the partition's current offsets. */
+    LogOffsets offsets() throws IOException {
       return reader
-          .stableRange(topicId, partition)
+          .offsets(topicId, partition)
           .orElseThrow(() -> new IOException("partition not found on this replica"));
     }
 
@@ -89,7 +89,7 @@ record SearchChunk(
    */
   private static Iterable<RecordBatch> readBatches(PartitionSource source, long offset)
       throws IOException {
-    long readOffset = Math.max(offset, source.range().startOffset());
+    long readOffset = Math.max(offset, source.offsets().logStartOffset());
     return switch (source.reader.read(source.topicId, source.partition, readOffset, READ_BYTES)) {
       case PartitionRead.Batches read when read.bytes().hasRemaining() ->
           RecordBatches.iterate(read.bytes());

@@ -267,13 +267,11 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
             replica ->
                 new PartitionSummary(
                     replica.metadata().id(),
-                    replica.startOffset(),
-                    replica.endOffset(),
+                    replica.offsets(),
                     replica.compactableBelow(),
                     replica.sizeBytes(),
                     directories.relativePath(replica.directoryName()).toString(),
-                    replica.log().epochs(),
-                    replica.lastStableOffset()))
+                    replica.log().epochs()))
         .toList();
   }
 

@@ -65,8 +65,8 @@ public interface LeaderReplica {
   default <T> Optional<T> queryQueue(
       QueueKey key, QueueRules rules, long clockMs, Function<QueueState.View, T> query) {
     return reader()
-        .stableRange(key.topicId(), key.partition())
-        .flatMap(range -> queues().query(key, rules, clockMs, range.endOffset(), query));
+        .offsets(key.topicId(), key.partition())
+        .flatMap(offsets -> queues().query(key, rules, clockMs, offsets.lastStableOffset(), query));
   }
 
   /**

@@ -41,9 +41,8 @@ final class LocalPartitionReader implements PartitionReader, SegmentSource {
           ? log.readCommitted(offset, maxBytes, target)
           : log.read(offset, maxBytes, target)) {
         case ReadResult.Batches batches ->
-            new PartitionRead.Batches(batches.bytes(), replica.startOffset(), batches.endOffset());
-        case ReadResult.OutOfRange range ->
-            new PartitionRead.OutOfRange(range.startOffset(), range.endOffset());
+            new PartitionRead.Batches(batches.bytes(), replica.offsets());
+        case ReadResult.OutOfRange _ -> new PartitionRead.OutOfRange(replica.offsets());
       };
     } catch (IOException e) {
       if (replica.isDropped()) {
@@ -166,22 +165,19 @@ final class LocalPartitionReader implements PartitionReader, SegmentSource {
   }
 
   @Override
-  public Optional<Range> corruptRangeAt(UUID topicId, int partition, long offset) {
+  public Optional<CorruptOffsets> corruptRangeAt(UUID topicId, int partition, long offset) {
     PartitionReplica replica = stateMachine.find(topicId, partition);
     return replica == null
         ? Optional.empty()
         : replica.repair().knownCorruptRanges().stream()
             .filter(corrupt -> corrupt.startOffset() <= offset && offset < corrupt.nextOffset())
-            .map(corrupt -> new Range(corrupt.startOffset(), corrupt.nextOffset()))
-            .max(Comparator.comparingLong(Range::startOffset));
+            .map(corrupt -> new CorruptOffsets(corrupt.startOffset(), corrupt.nextOffset()))
+            .max(Comparator.comparingLong(CorruptOffsets::startOffset));
   }
 
   @Override
-  public Optional<Range> range(UUID topicId, int partition) {
-    PartitionReplica replica = stateMachine.find(topicId, partition);
-    return replica == null
-        ? Optional.empty()
-        : Optional.of(new Range(replica.startOffset(), replica.endOffset()));
+  public Optional<LogOffsets> offsets(UUID topicId, int partition) {
+    return stateMachine.partition(topicId, partition).map(PartitionReplica::offsets);
   }
 
   @Override
@@ -197,19 +193,9 @@ final class LocalPartitionReader implements PartitionReader, SegmentSource {
         ? Optional.empty()
         : Optional.of(
             new LogInfo(
-                replica.startOffset(),
-                replica.endOffset(),
+                replica.offsets(),
                 replica.sizeBytes(),
                 stateMachine.directories().relativePath(replica.directoryName())));
-  }
-
-  @Override
-  public Optional<Range> stableRange(UUID topicId, int partition) {
-    return readCommitted
-        ? stateMachine
-            .partition(topicId, partition)
-            .map(replica -> new Range(replica.startOffset(), replica.lastStableOffset()))
-        : range(topicId, partition);
   }
 
   @Override
@@ -218,6 +204,12 @@ final class LocalPartitionReader implements PartitionReader, SegmentSource {
     List<SegmentSummary> segments = segments(topicId, partition);
     return logInfo
         .filter(_ -> !segments.isEmpty())
-        .map(e -> new Layout(e.directory().toString(), e.startOffset(), e.endOffset(), segments));
+        .map(
+            e ->
+                new Layout(
+                    e.directory().toString(),
+                    e.offsets().logStartOffset(),
+                    e.offsets().logEndOffset(),
+                    segments));
   }
 }

@@ -18,10 +18,10 @@ public sealed interface OffsetLookup {
   /**
    * The partition has no record at or after the requested timestamp.
    *
-   * @param endOffset the log end offset
+   * @param logEndOffset the log end offset
    */
   @JsonTypeName("not_found")
-  record NotFound(long endOffset) implements OffsetLookup {}
+  record NotFound(long logEndOffset) implements OffsetLookup {}
 
   /** The partition has not been created on this replica yet, or has been deleted. */
   @JsonTypeName("no_such_partition")

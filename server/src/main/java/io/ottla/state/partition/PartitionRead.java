@@ -12,15 +12,14 @@ public sealed interface PartitionRead {
    *
    * @param bytes complete, CRC-verified record batches, or empty at the end of the partition. The
    *     first batch contains the requested offset, or the next offset that exists
-   * @param startOffset the log start offset
-   * @param endOffset the exclusive end of the offsets visible to this reader
+   * @param offsets the partition's offsets, taken after the read
    */
   @JsonTypeName("batches")
-  record Batches(ByteBuffer bytes, long startOffset, long endOffset) implements PartitionRead {}
+  record Batches(ByteBuffer bytes, LogOffsets offsets) implements PartitionRead {}
 
   /** The requested offset is below the log start offset or above the log end offset. */
   @JsonTypeName("out_of_range")
-  record OutOfRange(long startOffset, long endOffset) implements PartitionRead {}
+  record OutOfRange(LogOffsets offsets) implements PartitionRead {}
 
   /** The partition has not been created on this replica yet, or has been deleted. */
   @JsonTypeName("no_such_partition")

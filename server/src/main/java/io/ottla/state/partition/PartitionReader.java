@@ -87,18 +87,13 @@ public interface PartitionReader {
    * Returns the narrowest known corrupt range that contains the offset, if any. A read that fails
    * on corruption records such a range.
    */
-  Optional<Range> corruptRangeAt(UUID topicId, int partition, long offset);
-
-  /** Returns the log start and end offsets, or empty if the partition is unknown. */
-  Optional<Range> range(UUID topicId, int partition);
+  Optional<CorruptOffsets> corruptRangeAt(UUID topicId, int partition, long offset);
 
   /**
-   * Returns the readable offsets, which end at the last stable offset (LSO), or empty if the
-   * partition is unknown. A consumer's position may lie between the LSO and the log end offset.
+   * Returns the partition's offsets, which do not depend on the isolation level, or empty if the
+   * partition is unknown.
    */
-  default Optional<Range> stableRange(UUID topicId, int partition) {
-    return range(topicId, partition);
-  }
+  Optional<LogOffsets> offsets(UUID topicId, int partition);
 
   /**
    * Returns the offset below which compaction may remove records, or 0 if the partition is never
@@ -113,20 +108,18 @@ public interface PartitionReader {
   Optional<LogInfo> logInfo(UUID topicId, int partition);
 
   /**
-   * A range of offsets in a partition.
+   * A range of offsets whose batches are corrupt.
    *
    * @param startOffset the first offset, inclusive
    * @param endOffset the end offset, exclusive
    */
-  record Range(long startOffset, long endOffset) {}
+  record CorruptOffsets(long startOffset, long endOffset) {}
 
   /**
    * The offsets, size and location of a partition on one replica.
    *
-   * @param startOffset the log start offset
-   * @param endOffset the log end offset, exclusive
    * @param sizeBytes the total size of all segments
    * @param directory the partition directory, relative to the broker directory
    */
-  record LogInfo(long startOffset, long endOffset, long sizeBytes, Path directory) {}
+  record LogInfo(LogOffsets offsets, long sizeBytes, Path directory) {}
 }

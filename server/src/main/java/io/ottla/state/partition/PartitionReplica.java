@@ -138,6 +138,11 @@ public final class PartitionReplica {
     return log.lastStableOffset();
   }
 
+  /** Returns the log start offset, the last stable offset and the log end offset. */
+  public LogOffsets offsets() {
+    return LogOffsets.of(log);
+  }
+
   /**
    * Reads batches, including those past the last stable offset, treating the given transactions as
    * aborted and all other open ones as committed.

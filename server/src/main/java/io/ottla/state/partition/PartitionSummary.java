@@ -7,20 +7,11 @@ import io.ottla.storage.segment.LeaderEpochCache;
  *
  * @param compactableBelow see {@link PartitionReader#compactableBelow}
  * @param directory the partition directory, relative to the broker directory
- * @param stableOffset the reported last stable offset. It may exceed {@code endOffset}, because the
- *     two are not read atomically; use {@link #lastStableOffset}
  */
 public record PartitionSummary(
     PartitionId id,
-    long startOffset,
-    long endOffset,
+    LogOffsets offsets,
     long compactableBelow,
     long sizeBytes,
     String directory,
-    LeaderEpochCache epochs,
-    long stableOffset) {
-  /** Returns the last stable offset, capped at the end offset of this summary. */
-  public long lastStableOffset() {
-    return Math.min(stableOffset, endOffset);
-  }
-}
+    LeaderEpochCache epochs) {}

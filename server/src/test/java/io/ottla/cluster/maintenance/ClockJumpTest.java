@@ -12,7 +12,7 @@ import io.ottla.platform.time.GuardedClock.TimeSource;
 import io.ottla.service.produce.ProduceEvents;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
 import io.ottla.service.produce.RegisterProducer;
-import io.ottla.state.partition.PartitionReader;
+import io.ottla.state.partition.LogOffsets;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -93,12 +93,12 @@ class ClockJumpTest {
     }
   }
 
-  private static PartitionReader.Range range(TestDeployment deployment) {
+  private static LogOffsets offsets(TestDeployment deployment) {
     Cluster cluster = deployment.deployment().onlineClusters().getFirst();
     UUID topicId = cluster.view().topic("t").orElseThrow().id();
     return TestDeployment.awaitLeaderReplica(cluster.dataGroup(1))
         .reader()
-        .range(topicId, 0)
+        .offsets(topicId, 0)
         .orElseThrow();
   }
 
@@ -109,12 +109,14 @@ class ClockJumpTest {
     for (int i = 0; i < 3; i++) {
       sweeper.sweep();
     }
-    assertThat(range(deployment).startOffset()).isZero();
-    assertThat(range(deployment).endOffset()).isEqualTo(EVENTS);
+    assertThat(offsets(deployment).logStartOffset()).isZero();
+    assertThat(offsets(deployment).logEndOffset()).isEqualTo(EVENTS);
   }
 
   private static void awaitAllDeleted(TestDeployment deployment) {
-    await().atMost(Duration.ofSeconds(20)).until(() -> range(deployment).startOffset() == EVENTS);
+    await()
+        .atMost(Duration.ofSeconds(20))
+        .until(() -> offsets(deployment).logStartOffset() == EVENTS);
   }
 
   private void createClusterAndTopic(TestDeployment deployment) {

@@ -442,8 +442,8 @@ class SegmentCorruptionTest {
         .until(
             () ->
                 reader(deployment, broker)
-                    .flatMap(reader -> reader.range(topic(deployment).id(), 0))
-                    .filter(range -> range.endOffset() == acked.size())
+                    .flatMap(reader -> reader.offsets(topic(deployment).id(), 0))
+                    .filter(offsets -> offsets.logEndOffset() == acked.size())
                     .isPresent());
   }
 

@@ -12,6 +12,7 @@ import io.ottla.replication.StartupSimulator.RecoveredReplica;
 import io.ottla.replication.api.Entry;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.DataGroupStateMachine;
+import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.PartitionDirectories;
 import io.ottla.state.partition.PartitionListener;
 import io.ottla.state.partition.PartitionRead;
@@ -178,7 +179,7 @@ final class DurabilityVerifier {
       throws IOException {
     Map<Long, StoredRecord> records = readAll(reader, topic, partition, expected.isEmpty());
     long startOffset =
-        reader.range(topic.id(), partition).map(PartitionReader.Range::startOffset).orElse(0L);
+        reader.offsets(topic.id(), partition).map(LogOffsets::logStartOffset).orElse(0L);
     Map<String, Long> latestOffsets = new HashMap<>();
     records.forEach((offset, record) -> latestOffsets.put(text(record.key()), offset));
     for (Event event : expected) {
@@ -202,11 +203,11 @@ final class DurabilityVerifier {
   private static Map<Long, StoredRecord> readAll(
       PartitionReader reader, Topic topic, int partition, boolean mayBeMissing) throws IOException {
     Map<Long, StoredRecord> records = new TreeMap<>();
-    Optional<PartitionReader.Range> range = reader.range(topic.id(), partition);
+    Optional<LogOffsets> range = reader.offsets(topic.id(), partition);
     if (range.isEmpty() && mayBeMissing) {
       return records;
     }
-    long offset = range.map(PartitionReader.Range::startOffset).orElse(0L);
+    long offset = range.map(LogOffsets::logStartOffset).orElse(0L);
     while (true) {
       if (!(reader.read(topic.id(), partition, offset, 1 << 20)
           instanceof PartitionRead.Batches batches)) {

@@ -285,9 +285,9 @@ class RetrySafetyTest {
       var group = cluster(deployment).dataGroup(topic.groupOfPartition().get(partition));
       count +=
           TestDeployment.awaitLeaderReader(group)
-              .range(topic.id(), partition)
+              .offsets(topic.id(), partition)
               .orElseThrow()
-              .endOffset();
+              .logEndOffset();
     }
     return count;
   }

@@ -1,6 +1,7 @@
 package io.ottla.service.search;
 
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.OffsetLookup;
 import io.ottla.state.partition.PartitionRead;
 import io.ottla.state.partition.PartitionReader;
@@ -55,10 +56,8 @@ final class TestPartitionLogs implements PartitionReader, AutoCloseable {
       throws IOException {
     PartitionLog log = logs.get(partition);
     return switch (log.reader().read(offset, maxBytes, target)) {
-      case ReadResult.Batches read ->
-          new PartitionRead.Batches(read.bytes(), log.startOffset(), read.endOffset());
-      case ReadResult.OutOfRange range ->
-          new PartitionRead.OutOfRange(range.startOffset(), range.endOffset());
+      case ReadResult.Batches read -> new PartitionRead.Batches(read.bytes(), LogOffsets.of(log));
+      case ReadResult.OutOfRange _ -> new PartitionRead.OutOfRange(LogOffsets.of(log));
     };
   }
 
@@ -108,17 +107,16 @@ final class TestPartitionLogs implements PartitionReader, AutoCloseable {
   }
 
   @Override
-  public Optional<Range> corruptRangeAt(UUID topicId, int partition, long offset) {
+  public Optional<CorruptOffsets> corruptRangeAt(UUID topicId, int partition, long offset) {
     return logs.get(partition).repair().knownCorruptRanges().stream()
         .filter(damage -> damage.startOffset() <= offset && offset < damage.nextOffset())
-        .map(damage -> new Range(damage.startOffset(), damage.nextOffset()))
-        .max(Comparator.comparingLong(Range::startOffset));
+        .map(damage -> new CorruptOffsets(damage.startOffset(), damage.nextOffset()))
+        .max(Comparator.comparingLong(CorruptOffsets::startOffset));
   }
 
   @Override
-  public Optional<Range> range(UUID topicId, int partition) {
-    PartitionLog log = logs.get(partition);
-    return Optional.of(new Range(log.startOffset(), log.endOffset()));
+  public Optional<LogOffsets> offsets(UUID topicId, int partition) {
+    return Optional.of(LogOffsets.of(logs.get(partition)));
   }
 
   @Override

@@ -137,7 +137,7 @@ class DataGroupStateMachineTest {
 
     apply(new CreatePartition(TOPIC_ID, "liked", 0, CONFIG));
 
-    assertThat(logInfo(TOPIC_ID).endOffset()).isEqualTo(1);
+    assertThat(logInfo(TOPIC_ID).offsets().logEndOffset()).isEqualTo(1);
   }
 
   @Test
@@ -159,7 +159,7 @@ class DataGroupStateMachineTest {
     assertThat(deletedDir).doesNotExist();
     assertThat(stateMachine.reader().read(TOPIC_ID, 0, 0, 100))
         .isEqualTo(new PartitionRead.NoSuchPartition());
-    assertThat(logInfo(recreatedId).endOffset()).isZero();
+    assertThat(logInfo(recreatedId).offsets().logEndOffset()).isZero();
     assertThat(notifications).endsWith("0 dropped", "0 to 0");
   }
 
@@ -174,7 +174,7 @@ class DataGroupStateMachineTest {
     stateMachine = open(Optional.of(checkpoint));
 
     assertThat(stateMachine.partitions()).hasSize(1);
-    assertThat(logInfo(TOPIC_ID).endOffset()).isEqualTo(1);
+    assertThat(logInfo(TOPIC_ID).offsets().logEndOffset()).isEqualTo(1);
     assertThat(stateMachine.capture().state()).isEqualTo(checkpoint);
     assertThat(stateMachine.ownedDirectories()).containsExactly(logInfo(TOPIC_ID).directory());
   }
@@ -190,7 +190,7 @@ class DataGroupStateMachineTest {
 
     stateMachine = open(Optional.of(checkpoint));
 
-    assertThat(logInfo(TOPIC_ID).endOffset()).isEqualTo(1);
+    assertThat(logInfo(TOPIC_ID).offsets().logEndOffset()).isEqualTo(1);
     assertThat(metadata).hasBinaryContent(original);
     stateMachine.close();
     disk.deleteTree(brokerDir.resolve("topics/liked-0"));
@@ -221,14 +221,14 @@ class DataGroupStateMachineTest {
     }
 
     apply(new AdvanceLogStartOffset(TOPIC_ID, 0, 3));
-    assertThat(logInfo(TOPIC_ID).startOffset()).isEqualTo(3);
+    assertThat(logInfo(TOPIC_ID).offsets().logStartOffset()).isEqualTo(3);
     apply(new AdvanceLogStartOffset(TOPIC_ID, 0, 1), new AdvanceLogStartOffset(TOPIC_ID, 0, 99));
 
     PartitionReplica replica = stateMachine.partition(TOPIC_ID, 0).orElseThrow();
     assertThat(replica.config()).isEqualTo(small);
     assertThat(replica.startOffset()).isEqualTo(5);
     assertThat(stateMachine.reader().read(TOPIC_ID, 0, 4, 100))
-        .isEqualTo(new PartitionRead.OutOfRange(5, 5));
+        .isEqualTo(new PartitionRead.OutOfRange(new LogOffsets(5, 5, 5)));
   }
 
   @Test
@@ -334,7 +334,7 @@ class DataGroupStateMachineTest {
     otherGroup.restore(Optional.empty());
 
     assertThat(otherGroup.ownedDirectories()).isEmpty();
-    assertThat(logInfo(TOPIC_ID).endOffset()).isEqualTo(1);
+    assertThat(logInfo(TOPIC_ID).offsets().logEndOffset()).isEqualTo(1);
     otherGroup.close();
   }
 

@@ -135,7 +135,7 @@ class PartitionMetadataTest {
       open(group, directories, Optional.empty()).close();
     }
     DataGroupStateMachine stateMachine = open(1, directories, Optional.of(checkpoint));
-    assertThat(stateMachine.reader().logInfo(TOPIC_ID, 0).orElseThrow().endOffset())
+    assertThat(stateMachine.reader().offsets(TOPIC_ID, 0).orElseThrow().logEndOffset())
         .as(description)
         .isEqualTo(1);
     assertThat(stateMachine.reader().logInfo(TOPIC_ID, 0).orElseThrow().sizeBytes())

@@ -55,7 +55,7 @@ class UnknownDirectoriesTest {
     oldOwner = open(1, directories, Optional.of(checkpoint));
 
     assertHasSegment(oldOwner, OLD_ID, segment);
-    assertThat(newOwner.reader().logInfo(NEW_ID, 0).orElseThrow().endOffset()).isEqualTo(1);
+    assertThat(newOwner.reader().offsets(NEW_ID, 0).orElseThrow().logEndOffset()).isEqualTo(1);
     oldOwner.close();
     newOwner.close();
   }

@@ -71,9 +71,9 @@ final class FetchResponses {
           when batches.hasZstd() && call.version() < ZSTD_VERSION ->
           setError(data, Errors.UNSUPPORTED_COMPRESSION_TYPE);
       case FetchedPartition.Batches batches -> {
-        data.setHighWatermark(batches.endOffset())
-            .setLastStableOffset(batches.stableOffset())
-            .setLogStartOffset(batches.startOffset())
+        data.setHighWatermark(batches.offsets().logEndOffset())
+            .setLastStableOffset(batches.offsets().lastStableOffset())
+            .setLogStartOffset(batches.offsets().logStartOffset())
             .setAbortedTransactions(
                 call.body().isolationLevel() == READ_COMMITTED ? List.of() : null);
         Records.put(batches.bytes(), data);

@@ -17,9 +17,9 @@ import io.ottla.state.partition.CommandResult.Reason;
 import io.ottla.state.partition.CommandResult.SequenceExists;
 import io.ottla.state.partition.CommandResult.Unknown;
 import io.ottla.state.partition.LeaderReplica;
+import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.PartitionRead;
 import io.ottla.state.partition.PartitionReader;
-import io.ottla.state.partition.PartitionReader.Range;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import java.io.IOException;
@@ -192,8 +192,8 @@ final class ProduceResponses {
         .cluster()
         .dataGroup(dataGroup(batch))
         .localLeader()
-        .flatMap(leader -> leader.reader().range(batch.topic().id(), batch.partition()))
-        .map(Range::startOffset);
+        .flatMap(leader -> leader.reader().offsets(batch.topic().id(), batch.partition()))
+        .map(LogOffsets::logStartOffset);
   }
 
   /** Returns the original log append time of a duplicate batch, if that batch is still readable. */

@@ -101,8 +101,8 @@ final class BackupBoundary {
     Optional<PartitionReader> leader = group.leaderReader();
     Optional<BackedUpRange> offsets =
         leader
-            .flatMap(reader -> reader.range(topic.id(), partition))
-            .map(range -> new BackedUpRange(range.startOffset(), range.endOffset()));
+            .flatMap(reader -> reader.offsets(topic.id(), partition))
+            .map(log -> new BackedUpRange(log.logStartOffset(), log.logEndOffset()));
     return offsets.isPresent()
             || (leader.isPresent() && cluster.confirmOwnership(group, topic, partition))
         ? ServiceResult.ok(offsets.orElse(new BackedUpRange(0, 0)))

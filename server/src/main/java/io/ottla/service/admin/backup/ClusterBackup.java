@@ -10,6 +10,7 @@ import io.ottla.state.group.model.CommittedOffset;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.TopicPartition;
 import io.ottla.state.metadata.Topic;
+import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionRead;
 import io.ottla.state.partition.PartitionReader;
@@ -250,12 +251,12 @@ public final class ClusterBackup implements AutoCloseable {
       try {
         if (leader.isPresent()) {
           switch (readFromLeader(leader.get(), topic, partition, offset)) {
-            case PartitionRead.Batches(ByteBuffer bytes, long _, long _)
-                when bytes.hasRemaining() -> {
+            case PartitionRead.Batches(ByteBuffer bytes, _) when bytes.hasRemaining() -> {
               return Optional.of(bytes);
             }
             case PartitionRead.Batches _ -> failure = "the leader does not have this offset";
-            case PartitionRead.OutOfRange(long startOffset, long _) when startOffset > offset ->
+            case PartitionRead.OutOfRange(LogOffsets offsets)
+                when offsets.logStartOffset() > offset ->
                 throw new BackupFailedException(
                     location + ": retention deleted the events because a disk is full");
             case PartitionRead.OutOfRange _ -> failure = "the leader does not have this offset";
@@ -285,7 +286,7 @@ public final class ClusterBackup implements AutoCloseable {
     PartitionRead result =
         leader.read(topic.id(), partition, offset, BackupWriter.TARGET_FILE_BYTES);
     if (transactions.isEmpty()
-        || !(result instanceof PartitionRead.Batches(ByteBuffer bytes, long start, long end))) {
+        || !(result instanceof PartitionRead.Batches(ByteBuffer bytes, LogOffsets offsets))) {
       return result;
     }
     // Events that were acknowledged before the backup started may lie past the last stable offset.
@@ -300,8 +301,7 @@ public final class ClusterBackup implements AutoCloseable {
                         id, offset, BackupWriter.TARGET_FILE_BYTES, transactions))
                 .flatMap(batches -> batches)
                 .orElse(bytes),
-        start,
-        end);
+        offsets);
   }
 
   private ServiceResult<ClusterBackup> excludeTransactions(

@@ -21,8 +21,8 @@ import io.ottla.state.group.model.CommittedOffset;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.TopicPartition;
 import io.ottla.state.metadata.Topic;
+import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.PartitionReader;
-import io.ottla.state.partition.PartitionReader.Range;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -172,10 +172,10 @@ public final class DescribeOffsets {
               cluster.name(), topic.get().name(), positions.group().name())) {
         continue;
       }
-      Optional<Range> range =
+      Optional<LogOffsets> offsets =
           reader(bounds, partition)
-              .flatMap(reader -> reader.stableRange(partition.topicId(), partition.partition()));
-      if (range.isEmpty()) {
+              .flatMap(reader -> reader.offsets(partition.topicId(), partition.partition()));
+      if (offsets.isEmpty()) {
         ServiceError error =
             CoordinatorErrors.noLeader(
                 CoordinatorErrors.describePartition(partition, cluster.view()));
@@ -186,7 +186,8 @@ public final class DescribeOffsets {
           committed
               .map(c -> OptionalLong.of(bounds.validatedOffset(partition, c)))
               .orElse(OptionalLong.empty());
-      progress.add(progress(bounds, topic.get(), partition, range.get(), entry.getValue(), offset));
+      progress.add(
+          progress(bounds, topic.get(), partition, offsets.get(), entry.getValue(), offset));
     }
     progress.sort(
         Comparator.comparing(PartitionProgress::topic)
@@ -198,18 +199,18 @@ public final class DescribeOffsets {
       LeaderOffsets leaders,
       Topic topic,
       TopicPartition partition,
-      Range range,
+      LogOffsets offsets,
       OptionalLong position,
       OptionalLong committed) {
-    long lagStartOffset = Math.max(committed.orElse(0), range.startOffset());
+    long lagStartOffset = Math.max(committed.orElse(0), offsets.logStartOffset());
     return new PartitionProgress(
         topic.name(),
         partition.partition(),
         position,
         committed,
-        range.endOffset(),
-        Math.max(0, range.endOffset() - lagStartOffset),
-        lagStartOffset < range.endOffset()
+        offsets.lastStableOffset(),
+        offsets.lag(lagStartOffset),
+        lagStartOffset < offsets.lastStableOffset()
             ? ageMs(leaders, partition, lagStartOffset)
             : OptionalLong.of(0));
   }

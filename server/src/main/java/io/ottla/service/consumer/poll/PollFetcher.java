@@ -11,6 +11,7 @@ import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.service.fetch.reader.RecordCollector;
 import io.ottla.state.group.decision.LogBounds;
 import io.ottla.state.group.model.TopicPartition;
+import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.PartitionReader;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.segment.LeaderEpochCache;
@@ -166,11 +167,13 @@ final class PollFetcher {
           }
           yield records.nextOffset() > position;
         }
-        case RecordRead.OutOfRange range -> {
+        case RecordRead.OutOfRange(LogOffsets offsets) -> {
           // A position can be past the log end only after recovery to an older state. Reset it,
           // since waiting there would skip new events.
           long resetOffset =
-              position < range.startOffset() ? range.startOffset() : range.endOffset();
+              position < offsets.logStartOffset()
+                  ? offsets.logStartOffset()
+                  : offsets.lastStableOffset();
           skipTo(partition, resetOffset);
           yield true;
         }

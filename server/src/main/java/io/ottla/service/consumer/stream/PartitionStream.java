@@ -97,10 +97,11 @@ final class PartitionStream implements EventStream {
               List.of(),
               emptyChunk.ids(),
               List.of(),
-              Optional.of(new BeyondEnd(partition, result.startOffset(), result.endOffset())))
+              Optional.of(
+                  new BeyondEnd(partition, result.startOffset(), result.offsets().logEndOffset())))
           : emptyChunk;
     }
-    shouldLinger = result.nextOffset() >= result.endOffset();
+    shouldLinger = result.nextOffset() >= result.offsets().lastStableOffset();
     lastChunkNanos = System.nanoTime();
     linger.recordChunk(lastChunkNanos);
     return new Chunk(List.of(new PartitionRecords(partition, result.runs())), ids, List.of());

@@ -6,9 +6,9 @@ import com.github.benmanes.caffeine.cache.Caffeine;
 import com.github.benmanes.caffeine.cache.Scheduler;
 import io.ottla.platform.metrics.TopicTraffic;
 import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
+import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.PartitionRead;
 import io.ottla.state.partition.PartitionReader;
-import io.ottla.state.partition.PartitionReader.Range;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
@@ -76,14 +76,15 @@ public final class BatchReader {
   /** The state of one read. Not thread-safe. */
   private final class ReadProgress {
     private final CacheKey start;
-    private final long endOffset;
+
     private final RecordCollector collector;
     private final List<RecordRun> runs = new ArrayList<>();
+    private LogOffsets offsets;
     private long nextOffset;
 
-    private ReadProgress(CacheKey start, long endOffset, RecordCollector collector) {
+    private ReadProgress(CacheKey start, LogOffsets offsets, RecordCollector collector) {
       this.start = start;
-      this.endOffset = endOffset;
+      this.offsets = offsets;
       this.collector = collector;
       this.nextOffset = start.offset();
     }
@@ -108,18 +109,17 @@ public final class BatchReader {
      */
     void collectCached() {
       Optional<DecodedBatch> batch = cachedBatch(start.withOffset(nextOffset));
-      while (batch.isPresent() && batch.get().nextOffset() <= endOffset && !collector.isFull()) {
+      while (batch.isPresent()
+          && batch.get().nextOffset() <= offsets.lastStableOffset()
+          && !collector.isFull()) {
         collect(batch.get());
         batch = cachedBatch(start.withOffset(nextOffset));
       }
     }
 
-    /**
-     * Returns the records collected so far. The partition may have grown since its end offset was
-     * read, so the end offset is raised to the next offset if necessary.
-     */
+    /** Returns the records collected so far. */
     RecordRead toResult() {
-      return new RecordRead.Records(runs, nextOffset, Math.max(endOffset, nextOffset));
+      return new RecordRead.Records(runs, nextOffset, offsets);
     }
   }
 
@@ -153,25 +153,21 @@ public final class BatchReader {
   private RecordRead readThroughCache(
       PartitionReader reader, UUID topicId, int partition, long offset, RecordCollector collector)
       throws IOException {
-    Optional<Range> range = reader.stableRange(topicId, partition);
-    if (range.isEmpty()) {
+    LogOffsets offsets = reader.offsets(topicId, partition).orElse(null);
+    if (offsets == null) {
       return new RecordRead.NoSuchPartition();
     }
-    long endOffset = range.get().endOffset();
-    // An offset between the last stable offset and the log end offset is still in range.
-    if (offset < range.get().startOffset()
-        || (offset > endOffset
-            && offset > reader.range(topicId, partition).orElse(range.get()).endOffset())) {
-      return new RecordRead.OutOfRange(range.get().startOffset(), endOffset);
+    if (!offsets.isValidPosition(offset)) {
+      return new RecordRead.OutOfRange(offsets);
     }
     ReadProgress progress =
-        new ReadProgress(new CacheKey(topicId, partition, offset), endOffset, collector);
-    if (offset >= endOffset) {
+        new ReadProgress(new CacheKey(topicId, partition, offset), offsets, collector);
+    if (offset >= offsets.lastStableOffset()) {
       return progress.toResult();
     }
     boolean isCacheable = offset >= reader.compactableBelow(topicId, partition);
     DecodedBatch partialBatch = partialBatches.asMap().remove(progress.start);
-    if (partialBatch != null) {
+    if (partialBatch != null && partialBatch.nextOffset() <= offsets.lastStableOffset()) {
       progress.collect(partialBatch);
     } else if (isCacheable) {
       progress.collectCached();
@@ -179,7 +175,7 @@ public final class BatchReader {
     if (progress.nextOffset > offset || collector.isFull()) {
       return progress.toResult();
     }
-    boolean isTail = isCacheable && endOffset - offset <= MAX_TAIL_DISTANCE;
+    boolean isTail = isCacheable && offsets.lag(offset) <= MAX_TAIL_DISTANCE;
     return isTail ? readTail(reader, progress) : readUncached(reader, progress);
   }
 
@@ -248,6 +244,7 @@ public final class BatchReader {
     return switch (reader.read(
         start.topicId(), start.partition(), start.offset(), progress.collector.readSizeBytes())) {
       case PartitionRead.Batches read -> {
+        progress.offsets = read.offsets(); // The partition may have grown.
         int readBytes = read.bytes().remaining();
         for (RecordBatch batch : RecordBatches.iterate(read.bytes())) {
           if (progress.collector.isFull()) {
@@ -259,8 +256,7 @@ public final class BatchReader {
         }
         yield progress.toResult();
       }
-      case PartitionRead.OutOfRange range ->
-          new RecordRead.OutOfRange(range.startOffset(), range.endOffset());
+      case PartitionRead.OutOfRange range -> new RecordRead.OutOfRange(range.offsets());
       case PartitionRead.NoSuchPartition() -> new RecordRead.NoSuchPartition();
     };
   }
@@ -273,12 +269,13 @@ public final class BatchReader {
      * @param runs consecutive runs of records, up to the collector's limits. Empty at the end of
      *     the partition, or if compaction removed all records in the range
      * @param nextOffset the offset for the next read
-     * @param endOffset the exclusive end of the partition's readable range
+     * @param offsets the partition's offsets
      */
-    record Records(List<RecordRun> runs, long nextOffset, long endOffset) implements RecordRead {}
+    record Records(List<RecordRun> runs, long nextOffset, LogOffsets offsets)
+        implements RecordRead {}
 
     /** The offset is lower than the partition's start offset or higher than its end offset. */
-    record OutOfRange(long startOffset, long endOffset) implements RecordRead {}
+    record OutOfRange(LogOffsets offsets) implements RecordRead {}
 
     /** The replica does not have the partition, which was deleted or has not been created yet. */
     record NoSuchPartition() implements RecordRead {}

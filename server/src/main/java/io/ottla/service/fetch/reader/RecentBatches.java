@@ -53,11 +53,11 @@ public final class RecentBatches {
       }
     }
     PartitionRead result = reader.read(id.topicId(), id.partition(), offset, READ_BYTES);
-    if (result instanceof PartitionRead.OutOfRange range && offset < range.startOffset()) {
+    if (result instanceof PartitionRead.OutOfRange range
+        && offset < range.offsets().logStartOffset()) {
       return null;
     }
-    if (!(result instanceof PartitionRead.Batches(ByteBuffer bytes, _, _))
-        || !bytes.hasRemaining()) {
+    if (!(result instanceof PartitionRead.Batches(ByteBuffer bytes, _)) || !bytes.hasRemaining()) {
       throw new IOException("this replica does not have offset " + offset);
     }
     List<DecodedBatch> batches = new ArrayList<>();

@@ -61,10 +61,10 @@ public interface LogBounds {
   }
 
   /**
-   * The readable offsets {@code [startOffset, endOffset)}.
+   * The valid positions in a partition, both inclusive.
    *
-   * @param startOffset inclusive
-   * @param endOffset exclusive
+   * @param startOffset the log start offset
+   * @param endOffset the log end offset
    */
   record Bounds(long startOffset, long endOffset) {}
 }

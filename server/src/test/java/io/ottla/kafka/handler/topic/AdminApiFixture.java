@@ -167,7 +167,7 @@ final class AdminApiFixture implements AutoCloseable {
                   () -> reader.read(topic.id(), 0, 0, 1 << 20),
                   result ->
                       result instanceof PartitionRead.Batches batches
-                          && batches.endOffset() == endOffset);
+                          && batches.offsets().logEndOffset() == endOffset);
       replicas.add(((PartitionRead.Batches) read).bytes());
     }
     return replicas;

@@ -19,6 +19,7 @@ import io.ottla.service.produce.ProduceEvents.ProduceResult.EventResult.Committe
 import io.ottla.state.metadata.CleanupPolicy;
 import io.ottla.state.metadata.TimestampType;
 import io.ottla.state.metadata.Topic;
+import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.PartitionRead;
 import io.ottla.state.partition.PartitionReader;
 import io.ottla.storage.record.Compression;
@@ -164,13 +165,13 @@ final class BackupFixture implements AutoCloseable {
     Topic topic = cluster(cluster).view().topic(name).orElseThrow();
     for (int partition = 0; partition < topic.partitions(); partition++) {
       PartitionReader reader = reader(cluster, topic, partition);
-      PartitionReader.Range range = reader.range(topic.id(), partition).orElseThrow();
-      long offset = range.startOffset();
-      while (offset < range.endOffset()) {
+      LogOffsets range = reader.offsets(topic.id(), partition).orElseThrow();
+      long offset = range.logStartOffset();
+      while (offset < range.logEndOffset()) {
         var batches = (PartitionRead.Batches) reader.read(topic.id(), partition, offset, 100_000);
         for (RecordBatch batch : RecordBatches.iterate(batches.bytes())) {
           for (StoredRecord record : batch.records()) {
-            if (record.offset() >= range.startOffset()) {
+            if (record.offset() >= range.logStartOffset()) {
               events.put(
                   new EventPosition(partition, record.offset()),
                   text(record.key()) + "=" + text(record.value()));
@@ -189,9 +190,9 @@ final class BackupFixture implements AutoCloseable {
     return RecordBatch.wrap(batches.bytes()).logAppendTimeMs();
   }
 
-  PartitionReader.Range range(String cluster, String name, int partition) {
+  LogOffsets range(String cluster, String name, int partition) {
     Topic topic = cluster(cluster).view().topic(name).orElseThrow();
-    return reader(cluster, topic, partition).range(topic.id(), partition).orElseThrow();
+    return reader(cluster, topic, partition).offsets(topic.id(), partition).orElseThrow();
   }
 
   private PartitionReader reader(String cluster, Topic topic, int partition) {

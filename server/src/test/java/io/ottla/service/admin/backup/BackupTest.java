@@ -110,7 +110,7 @@ class BackupTest {
 
   private static List<Long> endOffsets(BackupFixture fixture, String topic, int partitions) {
     return IntStream.range(0, partitions)
-        .mapToObj(partition -> fixture.range("copy", topic, partition).endOffset())
+        .mapToObj(partition -> fixture.range("copy", topic, partition).logEndOffset())
         .toList();
   }
 
@@ -181,7 +181,7 @@ class BackupTest {
       value(fixture.restore(backup, "c2"));
 
       assertThat(fixture.range("c2", "t", 0)).isEqualTo(fixture.range("c1", "t", 0));
-      assertThat(fixture.range("c2", "t", 0).startOffset()).isEqualTo(7);
+      assertThat(fixture.range("c2", "t", 0).logStartOffset()).isEqualTo(7);
       assertThat(fixture.range("c2", "empty", 0)).isEqualTo(fixture.range("c1", "empty", 0));
       assertThat(fixture.readAll("c2", "t")).isEqualTo(fixture.readAll("c1", "t"));
       assertThat(fixture.committedOffset("c2", "g", "t", 0)).hasValue(20);
