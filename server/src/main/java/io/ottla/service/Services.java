@@ -377,10 +377,9 @@ public final class Services implements AutoCloseable {
 
   /** Returns a resolver restricted to the topics and clusters on which the action is permitted. */
   private TopicResolver directoryFor(Permissions permissions, Action action) {
-    AuthorizationContext authorization = new AuthorizationContext(permissions, action);
-    return authorization.isUnlimited()
+    return permissions.equals(Permissions.ALL)
         ? deployment
-        : new AuthorizedTopicResolver(deployment, authorization);
+        : new AuthorizedTopicResolver(deployment, new AuthorizationContext(permissions, action));
   }
 
   @Override

@@ -58,7 +58,9 @@ class PackageDependenciesTest {
           allow("replication.rpc", "platform.json security"),
           allow("state.group"),
           allow("state.queue"),
-          allow("state.metadata", "platform.json storage.record replication.api state.queue"),
+          allow(
+              "state.metadata",
+              "platform.json security.authorization storage.record replication.api state.queue"),
           allow(
               "http",
               "platform.concurrent platform.memory platform.metrics platform.result",

@@ -3,6 +3,7 @@ package io.ottla.cluster.api;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.security.authorization.Action;
+import io.ottla.security.authorization.Owner;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.Member;
@@ -22,6 +23,11 @@ public record AuthorizationContext(Permissions permissions, Action action) {
    */
   public static final AuthorizationContext UNLIMITED =
       new AuthorizationContext(Permissions.ALL, Action.ADMINISTER);
+
+  /** Returns the owner of the objects that the principal creates. */
+  public Owner owner() {
+    return permissions.owner();
+  }
 
   /** Returns whether the action is allowed on all resources. */
   public boolean isUnlimited() {

@@ -14,7 +14,6 @@ import io.ottla.security.authentication.PerOwnerLimiter;
 import io.ottla.security.authentication.Principal;
 import io.ottla.security.authentication.QuotaTracker;
 import io.ottla.security.authentication.RateLimits;
-import io.ottla.security.authorization.Permissions;
 import java.net.InetSocketAddress;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -180,7 +179,7 @@ public final class AuthenticationFilter implements AutoCloseable {
         Problem.of(
             403,
             "forbidden",
-            principal.permissions().equals(Permissions.NONE)
+            principal.permissions().isEmpty()
                 ? principal.name() + " is authenticated but has no permissions."
                 : principal.name()
                     + " does not have the required permission: "

@@ -1,5 +1,6 @@
 package io.ottla.security.authentication;
 
+import io.ottla.security.authorization.Owner;
 import io.ottla.security.authorization.Permissions;
 import java.util.regex.Pattern;
 
@@ -24,9 +25,13 @@ public record Principal(
       new Principal("anybody", Permissions.ALL, RateLimits.NONE, "", Authentication.NONE);
 
   /**
-   * Replaces control characters in the name, because some identity providers let users choose it.
+   * Assigns the permissions to this principal's {@link Owner}. Replaces control characters in the
+   * name, because some identity providers let users choose it.
    */
   public Principal {
+    if (authentication != Authentication.NONE) {
+      permissions = permissions.assignedTo(Owner.of(authentication.text(), name));
+    }
     name = CONTROL_CHARS.matcher(name).replaceAll("?");
   }
 }

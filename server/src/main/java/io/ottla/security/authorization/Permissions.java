@@ -15,8 +15,11 @@ import java.util.stream.Stream;
  *
  * @param role an optional role, which applies to all resources
  * @param grants permissions on specific topics and groups
+ * @param owner the identity whose producers, consumers and queues may be used. Permissions that are
+ *     not yet assigned to a principal, such as those in the configuration, have {@link
+ *     Owner#ANONYMOUS}
  */
-public record Permissions(Optional<Role> role, List<Grant> grants) {
+public record Permissions(Optional<Role> role, List<Grant> grants, Owner owner) {
   /** Allows every action. */
   public static final Permissions ALL = of(Role.ADMIN);
 
@@ -25,6 +28,11 @@ public record Permissions(Optional<Role> role, List<Grant> grants) {
 
   public Permissions {
     grants = List.copyOf(grants);
+  }
+
+  /** Creates permissions that are not yet assigned to a principal. */
+  public Permissions(Optional<Role> role, List<Grant> grants) {
+    this(role, grants, Owner.ANONYMOUS);
   }
 
   /** Returns permissions that consist of a role only. */
@@ -66,7 +74,19 @@ public record Permissions(Optional<Role> role, List<Grant> grants) {
     List<Grant> mergedGrants = new ArrayList<>(grants);
     mergedGrants.addAll(other.grants);
     return new Permissions(
-        Stream.concat(role.stream(), other.role.stream()).min(Role::compareTo), mergedGrants);
+        Stream.concat(role.stream(), other.role.stream()).min(Role::compareTo),
+        mergedGrants,
+        owner);
+  }
+
+  /** Returns the same role and grants for the given owner. */
+  public Permissions assignedTo(Owner newOwner) {
+    return new Permissions(role, grants, newOwner);
+  }
+
+  /** Returns whether there is neither a role nor a grant. */
+  public boolean isEmpty() {
+    return role.isEmpty() && grants.isEmpty();
   }
 
   /** Returns whether the action is allowed on at least one resource. */

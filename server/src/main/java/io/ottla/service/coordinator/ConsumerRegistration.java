@@ -7,6 +7,7 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.authorization.Owner;
 import io.ottla.service.coordinator.ConsumerLookup.ConsumerRef;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.metadata.Consumer;
@@ -72,7 +73,7 @@ public final class ConsumerRegistration {
     if (error.isPresent()) {
       return ServiceResult.rejected(error.get());
     }
-    return newConsumer(cluster, group)
+    return newConsumer(cluster, group, authorization.owner())
         .then(
             consumer ->
                 LeaderRetry.call(
@@ -83,7 +84,7 @@ public final class ConsumerRegistration {
   }
 
   private static ServiceResult<Consumer> newConsumer(
-      ServingCluster cluster, Optional<String> group) {
+      ServingCluster cluster, Optional<String> group, Owner owner) {
     ServiceResult<Consumer> notReady =
         ServiceResult.rejected(ErrorCode.NOT_READY, "the cluster is not ready");
     if (FORWARDED_CONSUMER_ID.isBound()) {
@@ -97,7 +98,7 @@ public final class ConsumerRegistration {
       return ServiceResult.rejected(CoordinatorErrors.noCoordinator(cluster, group.get()));
     }
     return cluster
-        .submit(new MetadataCommand.RegisterConsumer(group), TIMEOUT)
+        .submit(new MetadataCommand.RegisterConsumer(group, owner), TIMEOUT)
         .then(
             result ->
                 result instanceof MetadataResult.ConsumerRegistered(Consumer consumer)

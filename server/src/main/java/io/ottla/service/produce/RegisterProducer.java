@@ -35,9 +35,10 @@ public final class RegisterProducer {
             ServiceError.invalid("name", "name must have 1 to 249 printable characters"));
   }
 
-  private static ServiceResult<Producer> register(ServingCluster cluster, String name) {
+  private ServiceResult<Producer> register(ServingCluster cluster, String name) {
     return cluster
-        .submit(new MetadataCommand.RegisterProducer(name), TIMEOUT)
+        .submit(
+            new MetadataCommand.RegisterProducer(name, resolver.authorization().owner()), TIMEOUT)
         .then(
             result ->
                 result instanceof MetadataResult.ProducerRegistered(Producer producer)

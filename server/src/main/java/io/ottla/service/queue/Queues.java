@@ -163,7 +163,14 @@ public final class Queues {
       List<String> topics,
       QueueSettings settings,
       Optional<Webhook> webhook) {
-    Queue newQueue = new Queue(UUID.randomUUID(), name, List.of(), settings, webhook);
+    Queue newQueue =
+        new Queue(
+            UUID.randomUUID(),
+            name,
+            List.of(),
+            settings,
+            webhook,
+            resolver.authorization().owner());
     ServiceResult<Queue> alreadyExists =
         ServiceResult.rejected(ErrorCode.QUEUE_EXISTS, "queue " + name + " already exists");
     return resolver
@@ -184,7 +191,14 @@ public final class Queues {
   public ServiceResult<ServedQueue> createOrUpdate(
       ServingCluster cluster, String name, List<String> topics, UnaryOperator<Queue> update) {
     var defaults = QueueSettings.shareGroupDefaults();
-    Queue newQueue = new Queue(UUID.randomUUID(), name, List.of(), defaults, Optional.empty());
+    Queue newQueue =
+        new Queue(
+            UUID.randomUUID(),
+            name,
+            List.of(),
+            defaults,
+            Optional.empty(),
+            resolver.authorization().owner());
     var existingTopics =
         topics.stream().filter(topic -> cluster.view().topic(topic).isPresent()).toList();
     Optional<ServiceError> forbidden = authorize(cluster, name, topics);

@@ -3,6 +3,7 @@ package io.ottla.state.metadata;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.JsonTypeName;
+import io.ottla.security.authorization.Owner;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -105,7 +106,8 @@ public sealed interface MetadataCommand {
    * @param group the consumer group, or empty to use a dedicated group named {@code consumer-<id>}
    */
   @JsonTypeName("register_consumer")
-  record RegisterConsumer(@JsonProperty("group") Optional<String> group)
+  record RegisterConsumer(
+      @JsonProperty("group") Optional<String> group, @JsonProperty("owner") Owner owner)
       implements MetadataCommand {
     public RegisterConsumer {
       if (group.isPresent() && !Names.isLabel(group.get())) {
@@ -124,7 +126,8 @@ public sealed interface MetadataCommand {
    * @param name a label, which need not be unique
    */
   @JsonTypeName("register_producer")
-  record RegisterProducer(@JsonProperty("name") String name) implements MetadataCommand {
+  record RegisterProducer(@JsonProperty("name") String name, @JsonProperty("owner") Owner owner)
+      implements MetadataCommand {
     public RegisterProducer {
       if (!Names.isLabel(name)) {
         throw new IllegalArgumentException("invalid producer name");

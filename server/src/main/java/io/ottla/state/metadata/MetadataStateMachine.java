@@ -307,7 +307,8 @@ public final class MetadataStateMachine implements ReplicatedState {
       ClusterView view, ClusterIdentity identity, RegisterConsumer command, long nowMs) {
     ClusterView.Counters counters = view.counters().plusConsumer();
     long id = identity.idOf(counters.consumersRegistered());
-    Consumer consumer = new Consumer(id, command.group().orElse("consumer-" + id), nowMs);
+    Consumer consumer =
+        new Consumer(id, command.group().orElse("consumer-" + id), nowMs, command.owner());
     return new Transition(
         view.with(consumer).with(counters), new MetadataResult.ConsumerRegistered(consumer));
   }
@@ -316,7 +317,8 @@ public final class MetadataStateMachine implements ReplicatedState {
       ClusterView view, ClusterIdentity identity, RegisterProducer command, long nowMs) {
     ClusterView.Counters counters = view.counters().plusProducer();
     Producer producer =
-        new Producer(identity.idOf(counters.producersRegistered()), command.name(), nowMs);
+        new Producer(
+            identity.idOf(counters.producersRegistered()), command.name(), nowMs, command.owner());
     return new Transition(
         view.with(producer).with(counters), new MetadataResult.ProducerRegistered(producer));
   }

@@ -1,6 +1,7 @@
 package io.ottla.state.metadata;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import io.ottla.security.authorization.Owner;
 import io.ottla.state.queue.RetryPolicy;
 import java.util.List;
 import java.util.Optional;
@@ -12,13 +13,15 @@ import java.util.UUID;
  *
  * @param id the unique id; a queue that is recreated under the same name gets a new one
  * @param webhook present if the server delivers the events to an HTTP endpoint
+ * @param owner the principal that created it
  */
 public record Queue(
     @JsonProperty("id") UUID id,
     @JsonProperty("name") String name,
     @JsonProperty("sources") List<QueueSource> sources,
     @JsonProperty("settings") QueueSettings settings,
-    @JsonProperty("webhook") Optional<Webhook> webhook) {
+    @JsonProperty("webhook") Optional<Webhook> webhook,
+    @JsonProperty("owner") Owner owner) {
   public Queue {
     sources = List.copyOf(sources);
   }
@@ -94,14 +97,14 @@ public record Queue(
   }
 
   public Queue with(List<QueueSource> newSources) {
-    return new Queue(id, name, newSources, settings, webhook);
+    return new Queue(id, name, newSources, settings, webhook, owner);
   }
 
   public Queue with(QueueSettings newSettings) {
-    return new Queue(id, name, sources, newSettings, webhook);
+    return new Queue(id, name, sources, newSettings, webhook, owner);
   }
 
   public Queue with(Webhook newWebhook) {
-    return new Queue(id, name, sources, settings, Optional.of(newWebhook));
+    return new Queue(id, name, sources, settings, Optional.of(newWebhook), owner);
   }
 }

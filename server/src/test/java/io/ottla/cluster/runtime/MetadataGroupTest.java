@@ -7,6 +7,7 @@ import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.Entry;
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
+import io.ottla.security.authorization.Owner;
 import io.ottla.state.metadata.CleanupPolicy;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
@@ -79,8 +80,8 @@ class MetadataGroupTest {
   void doesNotRetryNonIdempotentCommandWithUnknownOutcome() {
     for (MetadataCommand command :
         List.of(
-            new MetadataCommand.RegisterConsumer(Optional.empty()),
-            new MetadataCommand.RegisterProducer("web-1"),
+            new MetadataCommand.RegisterConsumer(Optional.empty(), Owner.ANONYMOUS),
+            new MetadataCommand.RegisterProducer("web-1", Owner.ANONYMOUS),
             new MetadataCommand.AlterTopic(new UUID(1, 2), CONFIG, 3))) {
       UnknownOutcomeGroup group = new UnknownOutcomeGroup();
 

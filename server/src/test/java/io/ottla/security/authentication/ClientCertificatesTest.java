@@ -54,14 +54,19 @@ class ClientCertificatesTest {
         Pem.readCertificates(authority.issue("shop", List.of("shop.example.org", "10.0.0.9")));
 
     assertThat(
-            authenticator(Map.of("shop", PRODUCE)).authenticate(chain).orElseThrow().permissions())
-        .isEqualTo(PRODUCE);
+            authenticator(Map.of("shop", PRODUCE))
+                .authenticate(chain)
+                .orElseThrow()
+                .permissions()
+                .grants())
+        .isEqualTo(PRODUCE.grants());
     assertThat(
             authenticator(Map.of("CN = shop", PRODUCE))
                 .authenticate(chain)
                 .orElseThrow()
-                .permissions())
-        .isEqualTo(PRODUCE);
+                .permissions()
+                .grants())
+        .isEqualTo(PRODUCE.grants());
     assertThat(
             authenticator(Map.of("shop.example.org", PRODUCE, "10.0.0.9", DESCRIBE))
                 .authenticate(chain)
@@ -78,7 +83,7 @@ class ClientCertificatesTest {
     Principal principal = authenticator(Map.of("shop", PRODUCE)).authenticate(chain).orElseThrow();
 
     assertThat(principal.name()).isEqualTo("CN=stranger");
-    assertThat(principal.permissions()).isEqualTo(Permissions.NONE);
+    assertThat(principal.permissions().isEmpty()).isTrue();
   }
 
   @Test

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.platform.time.GuardedClock.TimeSource;
+import io.ottla.security.authorization.Owner;
 import io.ottla.service.consumer.ConsumerSettings;
 import io.ottla.service.consumer.Consumers;
 import io.ottla.service.consumer.DescribeConsumerGroups;
@@ -154,7 +155,8 @@ class ConsumerClockTest {
   }
 
   private static long registerConsumer(ServingCluster cluster) {
-    MetadataCommand command = new MetadataCommand.RegisterConsumer(Optional.empty());
+    MetadataCommand command =
+        new MetadataCommand.RegisterConsumer(Optional.empty(), Owner.ANONYMOUS);
     var registered = (MetadataResult.ConsumerRegistered) value(cluster.submit(command, TIMEOUT));
     return registered.consumer().id();
   }

@@ -11,6 +11,7 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.authorization.Owner;
 import io.ottla.service.consumer.ConsumerDescription;
 import io.ottla.service.consumer.ConsumerMembership;
 import io.ottla.service.consumer.ConsumerSettings;
@@ -247,7 +248,7 @@ class ConsumerLifecycleTest {
             value(
                 cluster()
                     .submit(
-                        new MetadataCommand.RegisterConsumer(Optional.empty()),
+                        new MetadataCommand.RegisterConsumer(Optional.empty(), Owner.ANONYMOUS),
                         Duration.ofSeconds(10)));
     long orphanId = registered.consumer().id();
     fixture.coordinators.deleteOrphanConsumers();

@@ -19,6 +19,7 @@ import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.authorization.Owner;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Clusters.StopMode;
 import io.ottla.service.admin.Readiness;
@@ -329,7 +330,7 @@ class RecoveredMetadataTest {
    */
   private void crashAndCorruptEntry(ConsumerFixture fixture, String text) throws IOException {
     // Append another entry, because a corrupt last entry would be treated as a torn write.
-    submit(fixture, new MetadataCommand.RegisterProducer(LAST_ENTRY_MARKER));
+    submit(fixture, new MetadataCommand.RegisterProducer(LAST_ENTRY_MARKER, Owner.ANONYMOUS));
     int brokers = cluster(fixture).brokers().size();
     for (int broker = 1; broker <= brokers; broker++) {
       int id = broker;

@@ -9,6 +9,7 @@ import io.ottla.cluster.append.ScriptedGroup;
 import io.ottla.platform.result.Appended;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.security.authorization.Owner;
 import io.ottla.service.produce.ProduceEvents.StreamRequest;
 import io.ottla.service.produce.ProduceStream.CommittedRange;
 import io.ottla.service.produce.ProduceStream.NumberedEvent;
@@ -52,7 +53,7 @@ class ProduceStreamTest {
           new TopicConfig(-1, -1, 1 << 20, Compression.LZ4, CleanupPolicy.DELETE, 1000));
   private final long producerId =
       ((MetadataResult.ProducerRegistered)
-              cluster.applyCommand(new MetadataCommand.RegisterProducer("web-1")))
+              cluster.applyCommand(new MetadataCommand.RegisterProducer("web-1", Owner.ANONYMOUS)))
           .producer()
           .id();
   private final ProduceEvents service = new ProduceEvents(cluster, InstantSource.system());

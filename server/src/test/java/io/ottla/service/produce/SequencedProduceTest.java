@@ -11,6 +11,7 @@ import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
+import io.ottla.security.authorization.Owner;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
 import io.ottla.service.produce.ProduceEvents.ProduceResult;
 import io.ottla.service.produce.ProduceEvents.ProduceResult.EventResult;
@@ -61,7 +62,7 @@ class SequencedProduceTest {
           new TopicConfig(-1, -1, 1 << 20, Compression.LZ4, CleanupPolicy.DELETE, 1000));
   private final long producerId =
       ((MetadataResult.ProducerRegistered)
-              cluster.applyCommand(new MetadataCommand.RegisterProducer("web-1")))
+              cluster.applyCommand(new MetadataCommand.RegisterProducer("web-1", Owner.ANONYMOUS)))
           .producer()
           .id();
   private final ProduceEvents service = new ProduceEvents(cluster, clock);

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.security.authorization.Owner;
 import io.ottla.storage.record.Compression;
 import io.ottla.testkit.Golden;
 import java.io.IOException;
@@ -31,10 +32,10 @@ class MetadataCodecTest {
         new MetadataCommand.CreateTopic(ID, "liked", 3, CONFIG, 2),
         new MetadataCommand.AlterTopic(ID, CONFIG, 4, 2),
         new MetadataCommand.DeleteTopic(ID),
-        new MetadataCommand.RegisterConsumer(Optional.empty()),
-        new MetadataCommand.RegisterConsumer(Optional.of("g1 \"ü\" \uD83D\uDE00")),
+        new MetadataCommand.RegisterConsumer(Optional.empty(), Owner.ANONYMOUS),
+        new MetadataCommand.RegisterConsumer(Optional.of("g1 \"ü\" \uD83D\uDE00"), Owner.ANONYMOUS),
         new MetadataCommand.UnregisterConsumer(1L << 40),
-        new MetadataCommand.RegisterProducer("web-1"),
+        new MetadataCommand.RegisterProducer("web-1", Owner.ANONYMOUS),
         new MetadataCommand.ExpireProducers(List.of(12L, 1L << 40)),
         new MetadataCommand.PutTopics(List.of(TOPIC)),
         new MetadataCommand.SkipIds(7, 9),
@@ -90,10 +91,11 @@ class MetadataCodecTest {
             "timestamp_type":"create_time"},"partitions":4,"first_group":2}\
             """,
             "{\"kind\":\"delete_topic\",\"id\":\"00000000-0000-0001-0000-000000000002\"}",
-            "{\"kind\":\"register_consumer\",\"group\":null}",
-            "{\"kind\":\"register_consumer\",\"group\":\"g1 \\\"ü\\\" \uD83D\uDE00\"}",
+            "{\"kind\":\"register_consumer\",\"group\":null,\"owner\":\"anonymous\"}",
+            "{\"kind\":\"register_consumer\",\"group\":\"g1 \\\"ü\\\""
+                + " \uD83D\uDE00\",\"owner\":\"anonymous\"}",
             "{\"kind\":\"forget_consumer\",\"id\":1099511627776}",
-            "{\"kind\":\"register_producer\",\"name\":\"web-1\"}",
+            "{\"kind\":\"register_producer\",\"name\":\"web-1\",\"owner\":\"anonymous\"}",
             "{\"kind\":\"expire_producers\",\"ids\":[12,1099511627776]}",
             """
             {"kind":"put_topics","topics":[{"id":"00000000-0000-0001-0000-000000000002","name":"liked",\
@@ -171,8 +173,8 @@ class MetadataCodecTest {
         "{\"kind\":\"forget_consumer\",\"id\":1,\"more\":2}",
         "{\"kind\":\"forget_consumer\",\"id\":1} {}",
         "{\"kind\":\"forget_consumer\",\"id\":1",
-        "{\"kind\":\"register_producer\",\"name\":\"\"}",
-        "{\"kind\":\"register_producer\",\"name\":null}",
+        "{\"kind\":\"register_producer\",\"name\":\"\",\"owner\":\"anonymous\"}",
+        "{\"kind\":\"register_producer\",\"name\":null,\"owner\":\"anonymous\"}",
         "{\"kind\":\"delete_topic\",\"id\":\"x\"}"
       })
   void malformedCommandThrowsIoException(String json) {

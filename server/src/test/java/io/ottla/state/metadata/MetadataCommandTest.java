@@ -3,6 +3,7 @@ package io.ottla.state.metadata;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import io.ottla.security.authorization.Owner;
 import io.ottla.storage.record.Compression;
 import java.util.List;
 import java.util.Optional;
@@ -34,9 +35,10 @@ class MetadataCommandTest {
   @ValueSource(strings = {"", "a\nb", "\u0000", "\u0085", "\uD83D", "\uDE00\uD83D"})
   void rejectsInvalidGroupOrProducerName(String label) {
     assertThatIllegalArgumentException()
-        .isThrownBy(() -> new MetadataCommand.RegisterConsumer(Optional.of(label)));
+        .isThrownBy(
+            () -> new MetadataCommand.RegisterConsumer(Optional.of(label), Owner.ANONYMOUS));
     assertThatIllegalArgumentException()
-        .isThrownBy(() -> new MetadataCommand.RegisterProducer(label));
+        .isThrownBy(() -> new MetadataCommand.RegisterProducer(label, Owner.ANONYMOUS));
   }
 
   @Test

@@ -3,6 +3,7 @@ package io.ottla.state.metadata;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.replication.api.Entry;
+import io.ottla.security.authorization.Owner;
 import io.ottla.state.metadata.Queue.QueueSettings;
 import io.ottla.state.metadata.Queue.QueueSource;
 import io.ottla.storage.record.Compression;
@@ -31,8 +32,8 @@ class MetadataFormatsTest {
             new MetadataCommand.CreateTopic(new UUID(0, 2), "deleted", 1, CONFIG),
             new MetadataCommand.DeleteTopic(new UUID(0, 2)),
             new MetadataCommand.BeginRestore(List.of(restored)),
-            new MetadataCommand.RegisterConsumer(Optional.of("g1")),
-            new MetadataCommand.RegisterProducer("web-1"),
+            new MetadataCommand.RegisterConsumer(Optional.of("g1"), Owner.ANONYMOUS),
+            new MetadataCommand.RegisterProducer("web-1", Owner.ANONYMOUS),
             new MetadataCommand.AllocateProducerIds(100));
     MetadataStateMachine metadata = new MetadataStateMachine(_ -> {});
     metadata.restore(Optional.empty());
@@ -51,7 +52,9 @@ class MetadataFormatsTest {
   void queueMatchesGoldenFileAndIgnoresStaleReplacement() throws IOException {
     var sources = List.of(new QueueSource(9, "liked", new UUID(0, 1), List.of(3L, 4L)));
     var webhook = Optional.of(new Webhook("https://shop.example", List.of("whsec_AA=="), 5));
-    var queue = new Queue(new UUID(0, 2), "q", sources, QueueSettings.defaults(7), webhook);
+    var queue =
+        new Queue(
+            new UUID(0, 2), "q", sources, QueueSettings.defaults(7), webhook, Owner.ANONYMOUS);
     var create = new MetadataCommand.ReplaceQueue("q", Optional.empty(), Optional.of(queue));
     var stale =
         new MetadataCommand.ReplaceQueue("q", Optional.of(queue.with(List.of())), Optional.empty());

@@ -3,6 +3,7 @@ package io.ottla.state.metadata;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.replication.api.Entry;
+import io.ottla.security.authorization.Owner;
 import io.ottla.storage.record.Compression;
 import io.ottla.testkit.Seeds;
 import java.io.IOException;
@@ -107,13 +108,14 @@ class MetadataStateMachineRandomTest {
         case 5 -> new MetadataCommand.DeleteTopic(existingId);
         case 6 ->
             new MetadataCommand.RegisterConsumer(
-                random.nextBoolean() ? Optional.empty() : Optional.of("g-" + name));
+                random.nextBoolean() ? Optional.empty() : Optional.of("g-" + name),
+                Owner.ANONYMOUS);
         case 7 -> new MetadataCommand.UnregisterConsumer(identity.idOf(1 + random.nextInt(30)));
         case 8 ->
             new MetadataCommand.ExpireProducers(
                 List.of(identity.idOf(1 + random.nextInt(30)), identity.idOf(random.nextInt(30))));
         case 10 -> new MetadataCommand.SkipIds(random.nextInt(40), random.nextInt(40));
-        default -> new MetadataCommand.RegisterProducer("p-" + name);
+        default -> new MetadataCommand.RegisterProducer("p-" + name, Owner.ANONYMOUS);
       };
     }
 
@@ -168,7 +170,7 @@ class MetadataStateMachineRandomTest {
           long id = identity.number() * 4294967296L + ++consumerCounter;
           groupOfConsumer.put(id, register.group().orElse("consumer-" + id));
           yield new MetadataResult.ConsumerRegistered(
-              new Consumer(id, groupOfConsumer.get(id), nowMs));
+              new Consumer(id, groupOfConsumer.get(id), nowMs, Owner.ANONYMOUS));
         }
         case MetadataCommand.UnregisterConsumer forget -> {
           groupOfConsumer.remove(forget.id());
@@ -181,7 +183,8 @@ class MetadataStateMachineRandomTest {
         case MetadataCommand.RegisterProducer register -> {
           long id = identity.number() * 4294967296L + ++producerCounter;
           nameOfProducer.put(id, register.name());
-          yield new MetadataResult.ProducerRegistered(new Producer(id, register.name(), nowMs));
+          yield new MetadataResult.ProducerRegistered(
+              new Producer(id, register.name(), nowMs, Owner.ANONYMOUS));
         }
         case MetadataCommand.AllocateProducerIds allocate -> {
           long firstId = identity.number() * 4294967296L + producerCounter + 1;

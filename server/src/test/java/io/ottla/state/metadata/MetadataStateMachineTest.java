@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.replication.api.Entry;
+import io.ottla.security.authorization.Owner;
 import io.ottla.storage.record.Compression;
 import io.ottla.testkit.TestScale;
 import java.io.IOException;
@@ -32,7 +33,7 @@ class MetadataStateMachineTest {
   @Test
   void rejectsCommandsBeforeInitialization() throws IOException {
     assertThat(apply(createCommand("t", 1))).isEqualTo(new MetadataResult.NotInitialized());
-    assertThat(apply(new MetadataCommand.RegisterConsumer(Optional.empty())))
+    assertThat(apply(new MetadataCommand.RegisterConsumer(Optional.empty(), Owner.ANONYMOUS)))
         .isEqualTo(new MetadataResult.NotInitialized());
     assertThat(metadata.view().topics()).isEmpty();
     assertThat(metadata.view().appliedIndex()).isEqualTo(2);
@@ -70,24 +71,27 @@ class MetadataStateMachineTest {
   void idsStartAtOneInFirstClusterAndAreNeverReused() throws IOException {
     initialize(0, 1);
 
-    assertThat(registerConsumer(Optional.empty())).isEqualTo(new Consumer(1, "consumer-1", 1002));
-    assertThat(registerConsumer(Optional.of("g"))).isEqualTo(new Consumer(2, "g", 1003));
+    assertThat(registerConsumer(Optional.empty()))
+        .isEqualTo(new Consumer(1, "consumer-1", 1002, Owner.ANONYMOUS));
+    assertThat(registerConsumer(Optional.of("g")))
+        .isEqualTo(new Consumer(2, "g", 1003, Owner.ANONYMOUS));
     apply(new MetadataCommand.UnregisterConsumer(2));
     assertThat(registerConsumer(Optional.empty()).id()).isEqualTo(3);
     assertThat(metadata.view().consumer(2)).isEmpty();
     assertThat(metadata.view().consumers()).extracting(Consumer::id).containsExactly(1L, 3L);
-    assertThat(apply(new MetadataCommand.RegisterProducer("web-1")))
-        .isEqualTo(new MetadataResult.ProducerRegistered(new Producer(1, "web-1", 1006)));
+    assertThat(apply(new MetadataCommand.RegisterProducer("web-1", Owner.ANONYMOUS)))
+        .isEqualTo(
+            new MetadataResult.ProducerRegistered(new Producer(1, "web-1", 1006, Owner.ANONYMOUS)));
   }
 
   @Test
   void kafkaAndHttpProducerIdsUseSameCounter() throws IOException {
     initialize(0, 1);
 
-    apply(new MetadataCommand.RegisterProducer("web-1"));
+    apply(new MetadataCommand.RegisterProducer("web-1", Owner.ANONYMOUS));
     assertThat(apply(new MetadataCommand.AllocateProducerIds(100)))
         .isEqualTo(new MetadataResult.ProducerIdsAllocated(2));
-    assertThat(apply(new MetadataCommand.RegisterProducer("web-2")))
+    assertThat(apply(new MetadataCommand.RegisterProducer("web-2", Owner.ANONYMOUS)))
         .isInstanceOfSatisfying(
             MetadataResult.ProducerRegistered.class,
             registered -> assertThat(registered.producer().id()).isEqualTo(102));
@@ -110,7 +114,7 @@ class MetadataStateMachineTest {
     initialize(5, 1);
 
     assertThat(registerConsumer(Optional.empty()))
-        .isEqualTo(new Consumer(5 * (1L << 32) + 1, "consumer-21474836481", 1002));
+        .isEqualTo(new Consumer(5 * (1L << 32) + 1, "consumer-21474836481", 1002, Owner.ANONYMOUS));
   }
 
   @Test
@@ -239,7 +243,7 @@ class MetadataStateMachineTest {
     int count = TestScale.of(10_000, 150_000);
 
     for (int i = 0; i < count; i++) {
-      apply(new MetadataCommand.RegisterConsumer(Optional.empty()));
+      apply(new MetadataCommand.RegisterConsumer(Optional.empty(), Owner.ANONYMOUS));
     }
     MetadataStateMachine restored = new MetadataStateMachine(view -> {});
     restored.restore(Optional.of(metadata.capture().state()));
@@ -257,7 +261,7 @@ class MetadataStateMachineTest {
   }
 
   private Consumer registerConsumer(Optional<String> group) throws IOException {
-    MetadataResult result = apply(new MetadataCommand.RegisterConsumer(group));
+    MetadataResult result = apply(new MetadataCommand.RegisterConsumer(group, Owner.ANONYMOUS));
     return ((MetadataResult.ConsumerRegistered) result).consumer();
   }
 

@@ -8,6 +8,7 @@ import io.ottla.kafka.request.ListenerBroker;
 import io.ottla.kafka.request.Response;
 import io.ottla.kafka.wire.Records;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.authorization.Owner;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.state.metadata.CleanupPolicy;
 import io.ottla.state.metadata.MetadataCommand;
@@ -520,7 +521,9 @@ class ProduceTest {
     ServiceResult<?> registered =
         broker
             .cluster()
-            .submit(new MetadataCommand.RegisterProducer("http"), Duration.ofSeconds(60));
+            .submit(
+                new MetadataCommand.RegisterProducer("http", Owner.ANONYMOUS),
+                Duration.ofSeconds(60));
     assertThat(registered).isInstanceOf(ServiceResult.Ok.class);
     assertThat(broker.cluster().view().producers())
         .as("id after the reserved block")

@@ -1,0 +1,86 @@
+package io.ottla.security.authorization;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.annotation.JsonCreator;
+import com.fasterxml.jackson.annotation.JsonValue;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.HexFormat;
+
+/**
+ * The identity to which producers, consumers and queues belong. It is derived from the name of a
+ * principal and not from its credentials, so it stays the same when a token or a certificate is
+ * reissued. Serialized as a JSON string. Immutable.
+ *
+ * @param id {@code token:NAME}, {@code certificate:SUBJECT}, {@code provider:SUBJECT} or {@code
+ *     anonymous}; 1 to {@link #MAX_CHARS} printable ASCII characters
+ */
+public record Owner(@JsonValue String id) implements Comparable<Owner> {
+  /** The maximum length of an id, in characters and in bytes. */
+  public static final int MAX_CHARS = 128;
+
+  /** The owner of everything that is created while authentication is disabled. */
+  public static final Owner ANONYMOUS = new Owner("anonymous");
+
+  private static final char HASH_SEPARATOR = '#';
+  private static final int HASH_BYTES = 16;
+
+  /**
+   * Validates the id.
+   *
+   * @throws IllegalArgumentException if it is empty, too long or not printable ASCII
+   */
+  @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
+  public Owner {
+    if (!isValid(id)) {
+      throw new IllegalArgumentException(
+          "an owner must have 1 to " + MAX_CHARS + " printable ASCII characters");
+    }
+  }
+
+  /**
+   * Returns the owner for a principal. A name that cannot be used verbatim is abbreviated and
+   * followed by its hash, so that different names have different owners.
+   *
+   * @param authentication the name of the authentication method, such as {@code token}
+   * @param name the principal's name, of any length
+   */
+  public static Owner of(String authentication, String name) {
+    String id = authentication + ":" + name;
+    if (isValid(id) && id.indexOf(HASH_SEPARATOR) < 0) {
+      return new Owner(id);
+    }
+    String suffix = HASH_SEPARATOR + hash(id);
+    String prefix = id.substring(0, Math.min(id.length(), MAX_CHARS - suffix.length()));
+    return new Owner(prefix.replaceAll("[^ -~]", "?") + suffix);
+  }
+
+  private static boolean isValid(String id) {
+    for (int i = 0; i < id.length(); i++) {
+      if (id.charAt(i) < ' ' || id.charAt(i) > '~') {
+        return false;
+      }
+    }
+    return !id.isEmpty() && id.length() <= MAX_CHARS;
+  }
+
+  private static String hash(String text) {
+    try {
+      byte[] digest = MessageDigest.getInstance("SHA-256").digest(text.getBytes(UTF_8));
+      return HexFormat.of().formatHex(digest, 0, HASH_BYTES);
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every Java platform provides SHA-256", e);
+    }
+  }
+
+  @Override
+  public int compareTo(Owner other) {
+    return id.compareTo(other.id);
+  }
+
+  @Override
+  public String toString() {
+    return id;
+  }
+}
