@@ -56,10 +56,12 @@ class PackageDependenciesTest {
           allow("storage.catalog"),
           allow("replication", "platform.concurrent platform.disk platform.metrics"),
           allow("replication.rpc", "platform.json security"),
-          allow("state.group"),
-          allow("state.queue"),
+          allow("state.limit", "platform.result"),
+          allow("state.group", "security.authorization state.limit"),
+          allow("state.queue", "state.limit"),
           allow(
               "state.metadata",
+              "state.limit",
               "platform.json security.authorization storage.record replication.api state.queue"),
           allow(
               "http",
@@ -83,7 +85,8 @@ class PackageDependenciesTest {
   /** The order within a layer. A package may not import one from a later element of its list. */
   private static final Map<String, List<String>> SUBPACKAGE_ORDER =
       Map.of(
-          "state", List.of("group queue", "metadata", "producer", "transaction", "partition"),
+          "state",
+              List.of("limit", "group queue", "metadata", "producer", "transaction", "partition"),
           "cluster",
               List.of(
                   "listener",

@@ -5,6 +5,7 @@ import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.state.group.decision.GroupMemoryLimit;
+import io.ottla.state.limit.LimitExceeded;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataResult;
@@ -181,4 +182,12 @@ public interface ServingCluster {
    * @return the error if they cannot be enabled now, or empty on success
    */
   Optional<ServiceError> enableTransactions();
+
+  /**
+   * Counts and logs a request that is rejected at a state limit, and returns the error for its
+   * client.
+   */
+  default ServiceError reject(LimitExceeded exceeded) {
+    return exceeded.toError();
+  }
 }

@@ -239,6 +239,7 @@ public record Problem(
           TOO_MANY_PRODUCERS,
           TOO_MANY_QUEUES,
           TOO_MANY_DELAYED,
+          TOO_MANY_TRANSACTIONS,
           BACKUP_RUNNING ->
           429;
       case DAMAGED_RECORD, CLUSTER_DAMAGED -> 500;

@@ -45,6 +45,7 @@ public final class ErrorCodes {
           TOO_MANY_CLUSTERS,
           TOO_MANY_QUEUES,
           TOO_MANY_DELAYED,
+          TOO_MANY_TRANSACTIONS,
           ASSIGNMENT_TOO_LARGE,
           TOPIC_COMPACTED ->
           Errors.POLICY_VIOLATION;

@@ -51,6 +51,7 @@ public enum ErrorCode {
   QUEUE_EXISTS(false),
   TOO_MANY_QUEUES(false),
   TOO_MANY_DELAYED(true),
+  TOO_MANY_TRANSACTIONS(true),
   NOT_ASSIGNED(false),
   POSITION_LOST(false),
   /** The transaction's input is already committed, so nothing is published. */

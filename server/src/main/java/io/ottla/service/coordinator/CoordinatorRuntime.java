@@ -440,6 +440,10 @@ public final class CoordinatorRuntime {
           onRejected(coordinator, rejected.detail());
           batch.complete(BatchOutcome.REJECTED);
         }
+        case CommandResult.OverLimit(var exceeded) -> {
+          onRejected(coordinator, exceeded.message());
+          batch.complete(BatchOutcome.REJECTED);
+        }
         case CommandResult.SequenceExists _,
             CommandResult.IdsChecked _,
             CommandResult.QueueOutcome _,

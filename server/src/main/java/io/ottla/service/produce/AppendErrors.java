@@ -33,6 +33,7 @@ record AppendErrors(ServingCluster cluster, Topic topic) {
               "a Duplicate result is expected only for client-built batches");
       case Unknown(String detail) ->
           retriable(ErrorCode.NOT_COMMITTED, prefix + detail).possiblyAppended();
+      case CommandResult.OverLimit(var exceeded) -> cluster.reject(exceeded).notAppended();
       case NotAppended notAppended -> notAppended(notAppended, prefix);
     };
   }

@@ -241,6 +241,8 @@ final class AppendSender {
           CommandResult.TransactionOutcome _,
           CommandResult.Done _ ->
           outcome;
+      case CommandResult.OverLimit _ ->
+          unknownOutcomes[index] == null ? outcome : unknownOutcomes[index];
       case Unknown unknown -> {
         unknownOutcomes[index] = unknown;
         yield unknown;
@@ -285,6 +287,7 @@ final class AppendSender {
           CommandResult.IdsChecked _,
           CommandResult.QueueOutcome _,
           CommandResult.TransactionOutcome _,
+          CommandResult.OverLimit _,
           CommandResult.Done _ ->
           false;
       case Unknown unknown ->

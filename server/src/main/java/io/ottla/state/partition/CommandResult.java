@@ -2,6 +2,7 @@ package io.ottla.state.partition;
 
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.JsonTypeName;
+import io.ottla.state.limit.LimitExceeded;
 import io.ottla.state.producer.IdWindow;
 import io.ottla.state.producer.SequenceProgress;
 import io.ottla.state.queue.QueueState.AckAndTakeResult;
@@ -128,6 +129,10 @@ public sealed interface CommandResult {
    */
   @JsonTypeName("not_appended")
   record NotAppended(Reason reason, String detail) implements CommandResult {}
+
+  /** The command had no effect, because it would have exceeded a limit on replicated state. */
+  @JsonTypeName("over_limit")
+  record OverLimit(LimitExceeded exceeded) implements CommandResult {}
 
   /** The outcome is unknown: the records may have been appended, or may be appended later. */
   @JsonTypeName("unknown")

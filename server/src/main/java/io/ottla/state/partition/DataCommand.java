@@ -1,5 +1,6 @@
 package io.ottla.state.partition;
 
+import io.ottla.state.limit.StateLimits;
 import io.ottla.state.producer.DedupToken;
 import io.ottla.state.producer.IdWindow;
 import io.ottla.state.queue.QueueCommand;
@@ -174,4 +175,7 @@ public sealed interface DataCommand {
       return new OfTransaction(ByteBuffer.wrap(TransactionCodec.write(command)));
     }
   }
+
+  /** Replaces the limits on the group's state. State that exceeds a new limit cannot grow. */
+  record SetLimits(StateLimits limits) implements DataCommand {}
 }

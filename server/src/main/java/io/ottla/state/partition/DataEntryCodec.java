@@ -1,5 +1,6 @@
 package io.ottla.state.partition;
 
+import io.ottla.state.limit.StateLimits;
 import io.ottla.state.partition.DataCommand.AdvanceLogStartOffset;
 import io.ottla.state.partition.DataCommand.AlterPartition;
 import io.ottla.state.partition.DataCommand.Append;
@@ -16,6 +17,7 @@ import io.ottla.state.partition.DataCommand.OfQueue;
 import io.ottla.state.partition.DataCommand.OfTransaction;
 import io.ottla.state.partition.DataCommand.RestoreIds;
 import io.ottla.state.partition.DataCommand.RestorePartition;
+import io.ottla.state.partition.DataCommand.SetLimits;
 import io.ottla.state.partition.DataCommand.SplitGroup;
 import io.ottla.state.producer.CorruptEntryException;
 import io.ottla.state.producer.DedupToken;
@@ -71,6 +73,7 @@ import java.util.UUID;
  *                             | count × (int child | int n | n × partitionId)
  * 16 drop split checkpoints   int groupCount
  * 17 transaction              TransactionCommand
+ * 18 set limits               StateLimits
  *
  * token: a type byte, followed by
  *  0 no token         nothing
@@ -131,6 +134,7 @@ public final class DataEntryCodec {
   private static final byte SPLIT = 15;
   private static final byte DROP_SPLIT_CHECKPOINTS = 16;
   private static final byte TRANSACTION = 17;
+  private static final byte SET_LIMITS = 18;
 
   private DataEntryCodec() {}
 
@@ -160,6 +164,7 @@ public final class DataEntryCodec {
                   .mapToInt(ids -> 2 * Integer.BYTES + ids.size() * PARTITION_ID_BYTES)
                   .sum();
       case DropSplitCheckpoints _ -> Integer.BYTES;
+      case SetLimits set -> set.limits().toBytes().length;
       case OfTransaction transaction -> transaction.payload().remaining();
     };
   }
@@ -226,6 +231,7 @@ public final class DataEntryCodec {
           case EvictSequences evict -> EVICT_SEQUENCES;
           case ExpireKafkaProducers expire -> EXPIRE_KAFKA_PRODUCERS;
           case SplitGroup _ -> SPLIT;
+          case SetLimits _ -> SET_LIMITS;
           case DropSplitCheckpoints _ -> DROP_SPLIT_CHECKPOINTS;
           case OfTransaction _ -> TRANSACTION;
         });
@@ -239,6 +245,7 @@ public final class DataEntryCodec {
       case EvictSequences evict -> out.putLong(evict.idleBeforeMs()).putInt(evict.keepCount());
       case ExpireKafkaProducers expire -> out.putLong(expire.idleBeforeMs());
       case SplitGroup split -> writeSplit(split, out);
+      case SetLimits set -> out.put(set.limits().toBytes());
       case DropSplitCheckpoints drop -> out.putInt(drop.groupCount());
       case OfTransaction transaction -> out.put(transaction.payload().duplicate());
     }
@@ -385,6 +392,7 @@ public final class DataEntryCodec {
           case EXPIRE_PRODUCERS -> readExpire(body);
           case EVICT_SEQUENCES -> readEvictSequences(body);
           case SPLIT -> readSplit(body);
+          case SET_LIMITS -> new SetLimits(readLimits(body));
           case TRANSACTION -> new OfTransaction(readRemaining(body));
           case DROP_SPLIT_CHECKPOINTS -> new DropSplitCheckpoints(body.getInt());
           case EXPIRE_KAFKA_PRODUCERS -> new ExpireKafkaProducers(body.getLong());
@@ -458,6 +466,11 @@ public final class DataEntryCodec {
       producerIds.add(body.getLong());
     }
     return new ExpireProducers(producerIds);
+  }
+
+  static StateLimits readLimits(ByteBuffer in) throws CorruptEntryException {
+    return StateLimits.readFrom(in)
+        .orElseThrow(() -> new CorruptEntryException("malformed state limits"));
   }
 
   private static SplitGroup readSplit(ByteBuffer body) {

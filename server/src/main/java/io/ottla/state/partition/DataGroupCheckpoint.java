@@ -40,6 +40,7 @@ import java.util.UUID;
  * 6 queues           QueueTable
  * 7 split            SplitCheckpoints
  * 8 transactions     see DataGroupTransactions
+ * 9 limits           StateLimits
  *
  * topicId            long msb | long lsb
  * }</pre>

@@ -1,6 +1,8 @@
 package io.ottla.state.partition;
 
 import io.ottla.state.group.model.GroupTable;
+import io.ottla.state.limit.StateKind;
+import io.ottla.state.limit.UsageReport;
 import java.io.IOException;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -44,7 +46,7 @@ record DataGroupConsumers(GroupTable table) implements StateComponent {
   }
 
   @Override
-  public long heapBytes() {
-    return table.heapBytes();
+  public void reportUsage(UsageReport report) {
+    report.add(StateKind.CONSUMER_GROUPS, "", table.heapBytes());
   }
 }

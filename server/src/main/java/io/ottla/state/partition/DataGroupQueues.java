@@ -1,5 +1,7 @@
 package io.ottla.state.partition;
 
+import io.ottla.state.limit.StateKind;
+import io.ottla.state.limit.UsageReport;
 import io.ottla.state.queue.QueueTable;
 import java.io.IOException;
 import java.util.Set;
@@ -40,7 +42,7 @@ record DataGroupQueues(QueueTable table) implements StateComponent {
   }
 
   @Override
-  public long heapBytes() {
-    return table.heapBytes();
+  public void reportUsage(UsageReport report) {
+    report.add(StateKind.QUEUE_STATE, "", table.heapBytes());
   }
 }

@@ -5,6 +5,10 @@ import io.ottla.replication.api.Entry;
 import io.ottla.replication.api.FileCheck;
 import io.ottla.replication.api.ReplicatedState;
 import io.ottla.state.group.model.GroupTable;
+import io.ottla.state.limit.StateKind;
+import io.ottla.state.limit.StateLimits;
+import io.ottla.state.limit.StateUsage;
+import io.ottla.state.limit.UsageReport;
 import io.ottla.state.partition.DataCommand.AdvanceLogStartOffset;
 import io.ottla.state.partition.DataCommand.AlterPartition;
 import io.ottla.state.partition.DataCommand.Append;
@@ -102,6 +106,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
   private final DataGroupConsumers groups = new DataGroupConsumers(new GroupTable());
   private final Map<PartitionId, PartitionReplica> partitions = new ConcurrentHashMap<>();
 
+  private final DataGroupLimits limits = new DataGroupLimits();
   private final DataGroupProducers producers;
   private final DataGroupTransactions transactions;
   private final EventIdTracker eventIds;
@@ -147,7 +152,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     this.eventIds = new EventIdTracker(this.memory);
     this.producers = new DataGroupProducers(partitions.values(), this.memory);
     this.transactions = new DataGroupTransactions(group, this, producers, this.memory);
-    this.components = List.of(groups, queues, transactions);
+    this.components = List.of(limits, groups, queues, transactions);
     this.appender = new PartitionAppender(this, producers, eventIds, listener);
     this.opener =
         new PartitionOpener(this, group, disk, directories, openFiles, this.memory, otherReplicas);
@@ -290,6 +295,18 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     return groups.table();
   }
 
+  @Override
+  public StateLimits limits() {
+    return limits.get();
+  }
+
+  @Override
+  public List<StateUsage> usage() {
+    UsageReport report = new UsageReport();
+    components.forEach(component -> component.reportUsage(report));
+    return report.summarize(StateKind.Scope.DATA_GROUP, limits());
+  }
+
   List<StateComponent> components() {
     return components;
   }
@@ -344,7 +361,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     for (StateComponent component : components) {
       component.restore(saved.componentSection(component.tag()));
     }
-    memory.setQueueBytes(queues.heapBytes());
+    memory.setQueueBytes(queues.table().heapBytes());
   }
 
   private boolean isInUse(String directoryName) {
@@ -365,7 +382,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     for (DataCommand command : commands) {
       results.add(apply(command, entry, results.size()));
     }
-    memory.setQueueBytes(queues.heapBytes());
+    memory.setQueueBytes(queues.table().heapBytes());
     return Collections.unmodifiableList(results);
   }
 
@@ -395,6 +412,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
       case ExpireProducers expire -> producers.expire(expire);
       case EvictSequences evict -> producers.evictSequences(evict);
       case ExpireKafkaProducers expire -> producers.expireKafkaProducers(expire);
+      case DataCommand.SetLimits set -> setLimits(set.limits());
       case SplitGroup split -> split(split, entry);
       case DropSplitCheckpoints drop ->
           drop.groupCount() == splitCheckpoints.groupCount()
@@ -438,6 +456,11 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
       partitions.put(id, opener.create(create, firstOffset, incarnation));
       listener.onAppend(create.topicId(), create.partition(), firstOffset);
     }
+    return CommandResult.DONE;
+  }
+
+  private CommandResult setLimits(StateLimits newLimits) {
+    limits.set(newLimits);
     return CommandResult.DONE;
   }
 

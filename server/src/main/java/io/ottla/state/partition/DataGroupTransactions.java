@@ -5,6 +5,8 @@ import static io.ottla.state.transaction.TransactionResult.DONE;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.ottla.replication.api.Entry;
+import io.ottla.state.limit.StateKind;
+import io.ottla.state.limit.UsageReport;
 import io.ottla.state.partition.DataCommand.OfQueue;
 import io.ottla.state.partition.DataCommand.OfTransaction;
 import io.ottla.state.producer.ProducerMemory;
@@ -420,7 +422,12 @@ public final class DataGroupTransactions implements StateComponent {
   }
 
   @Override
-  public long heapBytes() {
+  public void reportUsage(UsageReport report) {
+    report.add(StateKind.TRANSACTIONAL_IDS, "", table.heapBytes());
+    report.add(StateKind.OPEN_TRANSACTIONS, "", openTransactions.heapBytes());
+  }
+
+  private long heapBytes() {
     return table.heapBytes() + openTransactions.heapBytes() + abortedRanges * ABORTED_RANGE_BYTES;
   }
 

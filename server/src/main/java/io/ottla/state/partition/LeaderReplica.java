@@ -1,6 +1,8 @@
 package io.ottla.state.partition;
 
 import io.ottla.state.group.model.GroupTable;
+import io.ottla.state.limit.StateLimits;
+import io.ottla.state.limit.StateUsage;
 import io.ottla.state.partition.DataCommand.EvictSequences;
 import io.ottla.state.partition.DataCommand.ExpireKafkaProducers;
 import io.ottla.state.producer.IdWindow;
@@ -105,4 +107,10 @@ public interface LeaderReplica {
 
   /** Returns a partition, if the replica has it. */
   Optional<PartitionReplica> partition(UUID topicId, int partition);
+
+  /** Returns the replicated limits on the group's state. */
+  StateLimits limits();
+
+  /** Returns the current usage of each kind of state in the group. */
+  List<StateUsage> usage();
 }

@@ -1,5 +1,6 @@
 package io.ottla.state.partition;
 
+import io.ottla.state.limit.UsageReport;
 import java.io.IOException;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -11,14 +12,16 @@ import java.util.function.Supplier;
  * <p>There are no default methods, so a new component has to handle every event explicitly. See
  * decision 61.
  */
-sealed interface StateComponent permits DataGroupConsumers, DataGroupQueues, DataGroupTransactions {
+sealed interface StateComponent
+    permits DataGroupConsumers, DataGroupLimits, DataGroupQueues, DataGroupTransactions {
   /**
    * Identifies a component's section. {@link DataGroupCheckpoint} lists all ids that are in use.
    */
   enum Tag {
     GROUPS(2),
     QUEUES(6),
-    TRANSACTIONS(8);
+    TRANSACTIONS(8),
+    LIMITS(9);
 
     final byte id;
 
@@ -61,6 +64,6 @@ sealed interface StateComponent permits DataGroupConsumers, DataGroupQueues, Dat
   /** Discards the state of a partition's records below its new log start offset. */
   void trim(PartitionId partition, long startOffset);
 
-  /** Returns the estimated heap usage that counts against this component's memory limit. */
-  long heapBytes();
+  /** Adds the usage of each kind of state in this component to a report. Any thread may call it. */
+  void reportUsage(UsageReport report);
 }

@@ -458,6 +458,7 @@ class AccumulatorTest {
               assertThat(log).as("seed %d", seed).doesNotContainAnyElementsOf(attempt.values());
           case CommandResult.SequenceExists _,
               CommandResult.IdsChecked _,
+              CommandResult.OverLimit _,
               CommandResult.QueueOutcome _,
               CommandResult.TransactionOutcome _,
               CommandResult.Duplicate _ ->

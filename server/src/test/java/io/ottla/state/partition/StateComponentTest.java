@@ -7,6 +7,10 @@ import io.ottla.state.group.model.CommittedOffset;
 import io.ottla.state.group.model.GroupRecord;
 import io.ottla.state.group.model.GroupRecordJson;
 import io.ottla.state.group.model.TopicPartition;
+import io.ottla.state.limit.StateKind;
+import io.ottla.state.limit.StateLimits;
+import io.ottla.state.limit.StateUsage;
+import io.ottla.state.limit.UsageReport;
 import io.ottla.state.metadata.Names;
 import io.ottla.state.partition.StateComponent.Tag;
 import io.ottla.state.producer.DedupToken;
@@ -60,7 +64,7 @@ class StateComponentTest {
     return switch (tag) {
       case GROUPS -> Scope.DATA_GROUP;
       case QUEUES -> Scope.PARTITION;
-      case TRANSACTIONS -> Scope.INHERITED;
+      case TRANSACTIONS, LIMITS -> Scope.INHERITED;
     };
   }
 
@@ -71,6 +75,10 @@ class StateComponentTest {
           case GROUPS -> commitOffset(partition);
           case QUEUES -> leaseEvent(partition);
           case TRANSACTIONS -> openTransaction(partition);
+          case LIMITS ->
+              List.of(
+                  new DataCommand.SetLimits(
+                      replica.stateMachine.limits().with(limitedKind(partition), 1 << 20)));
         };
     for (DataCommand command : commands) {
       apply(command);
@@ -85,6 +93,7 @@ class StateComponentTest {
               .group("g")
               .flatMap(group -> group.offset(new TopicPartition(TOPIC, partition)))
               .isPresent();
+      case DataGroupLimits limits -> limits.get().byKind().containsKey(limitedKind(partition));
       case DataGroupQueues queues -> queues.table().keys().contains(queueKey(partition));
       case DataGroupTransactions transactions ->
           transactions.openTransactions().find(producerId(partition)).isPresent();
@@ -120,17 +129,17 @@ class StateComponentTest {
   }
 
   @ParameterizedTest
-  @EnumSource
+  @EnumSource(names = "LIMITS", mode = EnumSource.Mode.EXCLUDE)
   void checkpointRestoresStateAndHeapUsage(Tag tag) throws IOException {
-    assertThat(component(replica, tag).heapBytes()).isZero();
+    assertThat(usage(component(replica, tag))).isZero();
     populate(tag, 0);
-    long heapBytes = component(replica, tag).heapBytes();
+    long heapBytes = usage(component(replica, tag));
     byte[] checkpoint = replica.checkpoint();
 
     replica.restart();
 
     assertThat(partitionsWithState(replica, tag)).containsExactly(0);
-    assertThat(component(replica, tag).heapBytes()).isPositive().isEqualTo(heapBytes);
+    assertThat(usage(component(replica, tag))).isPositive().isEqualTo(heapBytes);
     assertThat(replica.checkpoint()).isEqualTo(checkpoint);
   }
 
@@ -203,13 +212,13 @@ class StateComponentTest {
   private void assertReleasesPartitionZero(Tag tag, DataCommand command) throws IOException {
     StateComponent component = component(replica, tag);
     populate(tag, 1);
-    long otherPartitionBytes = component.heapBytes();
+    long otherPartitionBytes = usage(component);
     populate(tag, 0);
-    long totalBytes = component.heapBytes();
+    long totalBytes = usage(component);
 
     apply(command);
 
-    assertThat(component.heapBytes())
+    assertThat(usage(component))
         .isEqualTo(scope(tag) == Scope.PARTITION ? otherPartitionBytes : totalBytes);
   }
 
@@ -251,6 +260,18 @@ class StateComponentTest {
 
   private static QueueKey queueKey(int partition) {
     return new QueueKey(TOPIC, partition, 7);
+  }
+
+  private static StateKind limitedKind(int partition) {
+    return StateKind.inScope(StateKind.Scope.DATA_GROUP).get(partition);
+  }
+
+  private static long usage(StateComponent component) {
+    UsageReport report = new UsageReport();
+    component.reportUsage(report);
+    return report.summarize(StateKind.Scope.DATA_GROUP, StateLimits.UNLIMITED).stream()
+        .mapToLong(StateUsage::used)
+        .sum();
   }
 
   private static long producerId(int partition) {

@@ -2,10 +2,12 @@ package io.ottla.kafka.handler.produce;
 
 import io.ottla.cluster.api.BrokerEndpoint;
 import io.ottla.kafka.request.Call;
+import io.ottla.kafka.request.ErrorCodes;
 import io.ottla.kafka.request.ListenerBroker;
 import io.ottla.kafka.request.OldestBatchTracker.PartitionName;
 import io.ottla.kafka.request.RejectedBatchTracker;
 import io.ottla.kafka.request.Response;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.service.produce.AppendBatches.Batch;
 import io.ottla.state.metadata.Topic;
@@ -149,6 +151,10 @@ final class ProduceResponses {
                 "unexpected result for a batch append: " + results.get(i));
         case NotAppended(Reason reason, String detail) ->
             setError(response, errorOf(reason, batch.topic(), queued.get(i)), detail);
+        case CommandResult.OverLimit(var exceeded) -> {
+          ServiceError error = broker.cluster().reject(exceeded);
+          setError(response, ErrorCodes.of(error.code()), error.detail());
+        }
         case Unknown(String detail) ->
             setError(
                 response,

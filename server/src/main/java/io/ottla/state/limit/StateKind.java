@@ -1,0 +1,260 @@
+package io.ottla.state.limit;
+
+import com.fasterxml.jackson.annotation.JsonValue;
+import io.ottla.platform.result.ErrorCode;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * The kinds of replicated state that clients can grow. Each has its own limit in each Raft group
+ * that stores it, and cannot borrow from another kind.
+ */
+public enum StateKind {
+  /** Partitions of all topics, including those being restored. */
+  PARTITIONS(
+      "partitions",
+      Scope.METADATA_GROUP,
+      Unit.COUNT,
+      HolderType.NONE,
+      ErrorCode.TOO_MANY_PARTITIONS,
+      "delete a topic"),
+
+  /** Registered HTTP producers. */
+  PRODUCERS(
+      "producers",
+      Scope.METADATA_GROUP,
+      Unit.COUNT,
+      HolderType.OWNER,
+      ErrorCode.TOO_MANY_PRODUCERS,
+      "reuse a producer, or delete unused ones"),
+
+  /** Registered HTTP consumers. */
+  CONSUMERS(
+      "consumers",
+      Scope.METADATA_GROUP,
+      Unit.COUNT,
+      HolderType.OWNER,
+      ErrorCode.TOO_MANY_CONSUMERS,
+      "delete unused consumers"),
+
+  /** Queues, including share groups and webhooks. */
+  QUEUES(
+      "queues",
+      Scope.METADATA_GROUP,
+      Unit.COUNT,
+      HolderType.OWNER,
+      ErrorCode.TOO_MANY_QUEUES,
+      "delete unused queues"),
+
+  /** The partitions that queues consume, counted once per queue. */
+  QUEUE_PARTITIONS(
+      "queue_partitions",
+      Scope.METADATA_GROUP,
+      Unit.COUNT,
+      HolderType.OWNER,
+      ErrorCode.TOO_MANY_QUEUES,
+      "delete unused queues"),
+
+  /** The sequence numbers of HTTP producers. */
+  HTTP_PRODUCER_STATE(
+      "http_producer_state",
+      Scope.DATA_GROUP,
+      Unit.BYTES,
+      HolderType.OWNER,
+      ErrorCode.TOO_MANY_PRODUCERS,
+      "reuse a producer, or delete unused ones"),
+
+  /** The sequence numbers of idempotent Kafka producers. */
+  KAFKA_PRODUCER_STATE(
+      "kafka_producer_state",
+      Scope.DATA_GROUP,
+      Unit.BYTES,
+      HolderType.OWNER,
+      ErrorCode.TOO_MANY_PRODUCERS,
+      "reuse a producer, or expire idle ones"),
+
+  /** The ids of recent events. The oldest are evicted at the limit. */
+  EVENT_IDS(
+      "event_ids",
+      Scope.DATA_GROUP,
+      Unit.BYTES,
+      HolderType.TOPIC,
+      ErrorCode.TOO_MANY_PRODUCERS,
+      "publish fewer events with ids"),
+
+  /** The members, assignments and committed offsets of consumer groups. */
+  CONSUMER_GROUPS(
+      "consumer_groups",
+      Scope.DATA_GROUP,
+      Unit.BYTES,
+      HolderType.OWNER,
+      ErrorCode.TOO_MANY_GROUPS,
+      "delete unused consumer groups"),
+
+  /** The leases, retries and dead letters of queues. */
+  QUEUE_STATE(
+      "queue_state",
+      Scope.DATA_GROUP,
+      Unit.BYTES,
+      HolderType.QUEUE,
+      ErrorCode.TOO_MANY_QUEUES,
+      "retry or discard dead letters, or delete the queue"),
+
+  /** The due times of scheduled events. */
+  SCHEDULED_EVENTS(
+      "scheduled_events",
+      Scope.DATA_GROUP,
+      Unit.BYTES,
+      HolderType.TOPIC,
+      ErrorCode.TOO_MANY_DELAYED,
+      "wait until scheduled events are due, or delete them from their topic"),
+
+  /** Transactional ids. The oldest finished ones are evicted at the limit. */
+  TRANSACTIONAL_IDS(
+      "transactional_ids",
+      Scope.DATA_GROUP,
+      Unit.BYTES,
+      HolderType.OWNER,
+      ErrorCode.TOO_MANY_TRANSACTIONS,
+      "end open transactions, or delete unused transactional ids"),
+
+  /** Fences against late requests of finished transactions. The oldest are evicted at the limit. */
+  TRANSACTION_FENCES(
+      "transaction_fences",
+      Scope.DATA_GROUP,
+      Unit.BYTES,
+      HolderType.OWNER,
+      ErrorCode.TOO_MANY_TRANSACTIONS,
+      "reuse transactional ids"),
+
+  /** The transactions that are open in the partitions of a data group. */
+  OPEN_TRANSACTIONS(
+      "open_transactions",
+      Scope.DATA_GROUP,
+      Unit.BYTES,
+      HolderType.OWNER,
+      ErrorCode.TOO_MANY_TRANSACTIONS,
+      "commit or abort open transactions"),
+
+  /** The offset commits of open transactions. */
+  PENDING_OFFSETS(
+      "pending_offsets",
+      Scope.DATA_GROUP,
+      Unit.BYTES,
+      HolderType.OWNER,
+      ErrorCode.TOO_MANY_TRANSACTIONS,
+      "commit or abort open transactions"),
+
+  /** Work that a transaction coordinator has yet to deliver to other data groups. */
+  TRANSACTION_OUTBOX(
+      "transaction_outbox",
+      Scope.DATA_GROUP,
+      Unit.BYTES,
+      HolderType.NONE,
+      ErrorCode.TOO_MANY_TRANSACTIONS,
+      "make sure that every data group has a leader and free disk space"),
+
+  /** The idempotency keys of recent transactions. The oldest are evicted at the limit. */
+  IDEMPOTENCY_KEYS(
+      "idempotency_keys",
+      Scope.DATA_GROUP,
+      Unit.BYTES,
+      HolderType.OWNER,
+      ErrorCode.TOO_MANY_TRANSACTIONS,
+      "commit fewer transactions with idempotency keys");
+
+  /** The type of Raft group that stores a kind. */
+  public enum Scope {
+    METADATA_GROUP,
+    DATA_GROUP
+  }
+
+  /** The unit of a kind's usage and limit. */
+  public enum Unit {
+    /** A number of objects. */
+    COUNT,
+    /** The estimated heap usage of one replica. */
+    BYTES
+  }
+
+  /** What usage is attributed to, and which string identifies such a holder. */
+  public enum HolderType {
+    /** The owner that created the state, identified by its id. */
+    OWNER,
+    /** A topic, identified by its UUID. */
+    TOPIC,
+    /** A queue's subscription to one topic, identified by its source id in decimal. */
+    QUEUE,
+    /** The limit is not shared fairly. A holder's name is only informative, and may be empty. */
+    NONE
+  }
+
+  private final String publicName;
+  private final Scope scope;
+  private final Unit unit;
+  private final HolderType holderType;
+  private final ErrorCode errorCode;
+  private final String remedy;
+
+  StateKind(
+      String publicName,
+      Scope scope,
+      Unit unit,
+      HolderType holderType,
+      ErrorCode errorCode,
+      String remedy) {
+    this.publicName = publicName;
+    this.scope = scope;
+    this.unit = unit;
+    this.holderType = holderType;
+    this.errorCode = errorCode;
+    this.remedy = remedy;
+  }
+
+  /** Returns the kinds that one type of Raft group stores, in declaration order. */
+  public static List<StateKind> inScope(Scope scope) {
+    return Stream.of(values()).filter(kind -> kind.scope == scope).toList();
+  }
+
+  /** Returns the kind with this {@link #publicName}, if there is one. */
+  public static Optional<StateKind> named(String publicName) {
+    return Stream.of(values()).filter(kind -> kind.publicName.equals(publicName)).findFirst();
+  }
+
+  /** Returns the name used in errors, metrics, the HTTP API and on disk. */
+  @JsonValue
+  public String publicName() {
+    return publicName;
+  }
+
+  public Scope scope() {
+    return scope;
+  }
+
+  public Unit unit() {
+    return unit;
+  }
+
+  public HolderType holderType() {
+    return holderType;
+  }
+
+  /** Returns the error for a request that is rejected at the limit. */
+  public ErrorCode errorCode() {
+    return errorCode;
+  }
+
+  /** Returns whether old state is evicted to make space, so that reaching the limit is normal. */
+  public boolean evicts() {
+    return switch (this) {
+      case EVENT_IDS, TRANSACTIONAL_IDS, TRANSACTION_FENCES, IDEMPOTENCY_KEYS -> true;
+      default -> false;
+    };
+  }
+
+  /** Returns how to free space, as an imperative clause. */
+  public String remedy() {
+    return remedy;
+  }
+}

@@ -1,0 +1,26 @@
+package io.ottla.state.limit;
+
+import com.fasterxml.jackson.annotation.JsonProperty;
+import java.util.List;
+
+/**
+ * The usage of one kind of state in one Raft group, in the kind's unit. Immutable.
+ *
+ * @param used may exceed the limit after the limit was lowered
+ * @param largestHolders at most {@value #MAX_HOLDERS}, the largest first
+ */
+public record StateUsage(
+    @JsonProperty("kind") StateKind kind,
+    @JsonProperty("used") long used,
+    @JsonProperty("limit") long limit,
+    @JsonProperty("largest_holders") List<Holder> largestHolders) {
+  /** The maximum number of holders that are listed. */
+  public static final int MAX_HOLDERS = 5;
+
+  /** The usage of one holder; see {@link StateKind.HolderType}. */
+  public record Holder(@JsonProperty("name") String name, @JsonProperty("used") long used) {}
+
+  public StateUsage {
+    largestHolders = List.copyOf(largestHolders);
+  }
+}
