@@ -23,7 +23,10 @@ public sealed interface QueueQuery<T> {
    * barrier, because the actual outcome is determined when the worker's Raft entry is applied.
    */
   default boolean isHint() {
-    return this instanceof DueEvents || this instanceof UntilDueMs || this instanceof AwaitsAck;
+    return this instanceof DueEvents
+        || this instanceof UntilDueMs
+        || this instanceof AwaitsAck
+        || this instanceof HasUntried;
   }
 
   /** Estimates how many workers could each receive an event now, up to the given limit. */
@@ -41,6 +44,15 @@ public sealed interface QueueQuery<T> {
     @Override
     public Long execute(QueueState.View state) {
       return state.timeUntilDueMs();
+    }
+  }
+
+  /** Checks whether an unordered queue has an event that is due for its first delivery. */
+  @JsonTypeName("has_untried")
+  record HasUntried() implements QueueQuery<Boolean> {
+    @Override
+    public Boolean execute(QueueState.View state) {
+      return state.hasUntried();
     }
   }
 

@@ -127,7 +127,12 @@ public record QueuePartition(
     var attempt = new AtomicReference<>(command);
     var retry =
         new AckAndTake(
-            rules, command.lease(), command.maxEvents(), isLeaseExclusive, command.acks());
+            rules,
+            command.lease(),
+            command.maxEvents(),
+            isLeaseExclusive,
+            command.prefersUntried(),
+            command.acks());
     return LeaderRetry.callAcrossCoordinators(
         cluster,
         () ->

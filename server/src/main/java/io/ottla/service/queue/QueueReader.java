@@ -104,7 +104,7 @@ public final class QueueReader {
         }
       }
       if (offset < range.end()) {
-        unreadAcks.add(new Ack(AckType.UNDO, range.lease(), offset, range.end()));
+        unreadAcks.add(new Ack(AckType.RETURN, range.lease(), offset, range.end()));
       }
     }
 

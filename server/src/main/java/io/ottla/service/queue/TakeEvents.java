@@ -54,13 +54,26 @@ public final class TakeEvents {
    * @param lease the id under which events are leased
    * @param acks the acknowledgements, by queue partition
    * @param limits the read limits; if {@code maxEvents} is 0, the request only acknowledges
+   * @param prefersUntried whether an unordered queue delivers an event without a counted delivery,
+   *     if any partition has one, instead of a retry
    */
   public record TakeRequest(
       long lease,
       LeaseScope scope,
       Map<QueueKey, List<Ack>> acks,
       ReadLimits limits,
-      WaitingClient client) {}
+      WaitingClient client,
+      boolean prefersUntried) {
+    /** Creates a request with no preference for untried events. */
+    public TakeRequest(
+        long lease,
+        LeaseScope scope,
+        Map<QueueKey, List<Ack>> acks,
+        ReadLimits limits,
+        WaitingClient client) {
+      this(lease, scope, acks, limits, client, false);
+    }
+  }
 
   /**
    * The result of a take.
@@ -171,10 +184,21 @@ public final class TakeEvents {
           startAtRandom
               ? random / RANDOM_PARTITION_ONE_IN
               : queue.partitions().indexOf(ackPartitions.getFirst());
-      Reservation reservation = waitQueues.reserve(queue, startIndex, maxEvents, true);
+      Reservation reservation =
+          waitQueues.reserve(preferredPartitions(), startIndex, maxEvents, true);
       return reservation != null || ackPartitions.isEmpty()
           ? reservation
           : new Reservation(ackPartitions.getFirst(), 0);
+    }
+
+    private ServedQueue preferredPartitions() {
+      if (!request.prefersUntried()) {
+        return queue;
+      }
+      var hasUntried = queue.batchedQuery(new QueueQuery.HasUntried());
+      ServedQueue withUntried =
+          queue.filtered(partition -> hasUntried.apply(partition).orElse(false));
+      return withUntried.partitions().isEmpty() ? queue : withUntried;
     }
 
     void awaitEvents() throws InterruptedException {
@@ -225,7 +249,13 @@ public final class TakeEvents {
 
     private void takeFromPartition(QueuePartition partition, List<Ack> acks, boolean reuseLease) {
       AckAndTake command =
-          new AckAndTake(partition.rules(), request.lease(), offsetsToLease, reuseLease, acks);
+          new AckAndTake(
+              partition.rules(),
+              request.lease(),
+              offsetsToLease,
+              reuseLease,
+              request.prefersUntried(),
+              acks);
       Optional<AckAndTakeResult> result =
           unwrapOrSaveError(partition.ackAndTake(command, request.scope() != LeaseScope.SESSION));
       if (result.isPresent()) {

@@ -150,7 +150,7 @@ final class WebhookSender {
       LOG.warn("webhook paused: name={} reason={}", partition.queue().name(), attempt.detail());
       ackType =
           webhooks.queues.alter(initialQueue, WebhookSender::withPaused) instanceof ServiceResult.Ok
-              ? AckType.UNDO
+              ? AckType.RETURN
               : ackType;
     }
     int backoffSeconds =

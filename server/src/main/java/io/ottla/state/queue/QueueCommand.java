@@ -30,9 +30,23 @@ public sealed interface QueueCommand {
    *
    * @param isRetry if true and the lease already holds events, those are redelivered instead of new
    *     ones
+   * @param prefersUntried whether an unordered queue delivers events without a counted delivery
+   *     before it retries others
    */
-  record AckAndTake(QueueRules rules, long lease, int maxEvents, boolean isRetry, List<Ack> acks)
-      implements QueueCommand {}
+  record AckAndTake(
+      QueueRules rules,
+      long lease,
+      int maxEvents,
+      boolean isRetry,
+      boolean prefersUntried,
+      List<Ack> acks)
+      implements QueueCommand {
+    /** Creates a command with no preference for untried events. */
+    public AckAndTake(
+        QueueRules rules, long lease, int maxEvents, boolean isRetry, List<Ack> acks) {
+      this(rules, lease, maxEvents, isRetry, false, acks);
+    }
+  }
 
   /**
    * The queue settings under which a command is applied. They are part of the journal entry, so
@@ -78,8 +92,9 @@ public sealed interface QueueCommand {
 
     /** Extends the lease. */
     RENEW,
-    /** The events never reached the worker, so the delivery attempt is not counted. */
-    UNDO,
+
+    /** Makes the events available again at once, and does not count the delivery. */
+    RETURN,
     /** The log no longer contains events at these offsets. */
     SKIP,
 
@@ -118,6 +133,7 @@ public sealed interface QueueCommand {
     out.writeLong(command.lease());
     out.writeInt(command.maxEvents());
     out.writeBoolean(command.isRetry());
+    out.writeBoolean(command.prefersUntried());
     out.writeInt(command.acks().size());
     for (Ack ack : command.acks()) {
       out.writeByte(AckType.BY_CODE.indexOf(ack.type()));
@@ -141,7 +157,8 @@ public sealed interface QueueCommand {
         int leaseMs = in.readInt();
         var retry = new RetryPolicy(in.readInt(), in.readInt(), in.readInt());
         var rules = new QueueRules(leaseMs, retry, in.readBoolean(), in.readInt());
-        yield new AckAndTake(rules, in.readLong(), in.readInt(), in.readBoolean(), readAcks(in));
+        yield new AckAndTake(
+            rules, in.readLong(), in.readInt(), in.readBoolean(), in.readBoolean(), readAcks(in));
       }
       default -> throw new IOException("unknown queue command kind: kind=" + copy[0]);
     };

@@ -206,7 +206,7 @@ public final class QueueState {
         }
         case RENEW ->
             leased.add(withLease(range, range.deliveries(), range.lease(), range.isLastAttempt()));
-        case UNDO -> requeue(range, range.deliveries() - 1, 0);
+        case RETURN -> requeue(range, range.deliveries() - 1, 0);
         case SKIP -> expired += range.count();
         case REDRIVE -> requeue(range, 0, nowMs);
         case DISCARD -> {}
@@ -294,7 +294,8 @@ public final class QueueState {
       boolean canContinue = delivered.isEmpty() && !(rules.ordered() && leased.lastDueMs() > nowMs);
       int maxUndelivered = undelivered.size() + MAX_COPIED_RANGES;
       while (canContinue && deliveredCount < command.maxEvents()) {
-        DeliveryRange range = nextCandidate();
+        DeliveryRange range =
+            command.prefersUntried() && hasUntried() ? undelivered.firstDue() : nextCandidate();
         if (range != null && range.dueMs() <= nowMs) {
           canContinue = deliver(range, command);
         } else if (canAdvance() && undelivered.size() < maxUndelivered) {
@@ -384,6 +385,13 @@ public final class QueueState {
               : DeliveryRange.unleased(nextOffset, undelayedEnd, 0, nowMs);
       undelivered.add(range);
       nextOffset = range.end();
+    }
+
+    /** Returns whether an unordered queue has an event that is due for its first delivery. */
+    public boolean hasUntried() {
+      return !rules.ordered()
+          && remainingCapacity() > 0
+          && (canAdvance() || undelivered.countDue(nowMs, 1) > 0);
     }
 
     /** Returns whether the lease holds any event. */

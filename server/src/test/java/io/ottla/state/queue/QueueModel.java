@@ -207,7 +207,7 @@ public final class QueueModel implements Runnable {
                     ? rules.leaseMs()
                     : ackType == AckType.RELEASE ? delayMs : 0);
         event.deliveries =
-            targetsDeadLetters ? 0 : event.deliveries - (ackType == AckType.UNDO ? 1 : 0);
+            targetsDeadLetters ? 0 : event.deliveries - (ackType == AckType.RETURN ? 1 : 0);
       }
     }
     long settled =

@@ -78,7 +78,7 @@ class QueueStateTest {
       delimiter = '~',
       textBlock =
           """
-          completeness ~ case UNDO -> requeue(range, range.deliveries() - 1, 0); ~ case UNDO -> {}
+          completeness ~ case RETURN -> requeue(range, range.deliveries() - 1, 0); ~ case RETURN -> {}
           exclusion    ~ nowMs + rules.leaseMs() ~ nowMs + rules.leaseMs() / 2
           finality     ~ accepted += range.count(); ~ requeue(range, range.deliveries(), 0);
           ownership    ~ if (range.lease() == ack.lease()) ~ if (true)

@@ -49,7 +49,8 @@ public final class QueueEventRoutes {
   private static final int MAX_BYTES = 4 << 20;
   private static final int MAX_REASON_CHARS = 200;
   private static final int MAX_ACKS = 2 * Lease.MAX_EVENTS;
-  private static final List<String> ACK_TYPES = List.of("reject", "release", "accept", "renew");
+  private static final List<String> ACK_TYPES =
+      List.of("reject", "release", "accept", "return", "renew");
   private static final KnownFields ACK_FIELDS = ackTypesAnd("cluster", "delay_ms", "reason");
   private static final KnownFields TAKE_FIELDS =
       ackTypesAnd("cluster", "delay_ms", "reason", "id", "max_events", "wait_ms");

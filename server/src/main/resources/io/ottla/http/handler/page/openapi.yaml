@@ -4387,6 +4387,7 @@ components:
         accept: {description: Leases of events that were processed successfully, $ref: '#/components/schemas/Leases'}
         release: {description: Leases of events to redeliver later, $ref: '#/components/schemas/Leases'}
         reject: {description: Leases of events to dead-letter, $ref: '#/components/schemas/Leases'}
+        return: {description: Leases of events to give back without using a delivery attempt, $ref: '#/components/schemas/Leases'}
         renew: {description: Leases to extend, $ref: '#/components/schemas/Leases'}
         delay_ms:
           description: |
@@ -4404,6 +4405,7 @@ components:
         accept: {description: Leases of events that were processed successfully, $ref: '#/components/schemas/Leases'}
         release: {description: Leases of events to redeliver later, $ref: '#/components/schemas/Leases'}
         reject: {description: Leases of events to dead-letter, $ref: '#/components/schemas/Leases'}
+        return: {description: Leases of events to give back without using a delivery attempt, $ref: '#/components/schemas/Leases'}
         renew: {description: Leases to extend, $ref: '#/components/schemas/Leases'}
         delay_ms:
           description: |
