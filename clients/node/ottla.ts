@@ -21,6 +21,8 @@ export interface NewEvent {
 
 /** An event read from a topic. A non-JSON value is in `value_base64`. The type of `value` is not checked at run time. */
 export interface StoredEvent<T = unknown> extends NewEvent {
+  /** An opaque identifier that every event has. It is the same on every read and after a restore, so it can be an idempotency key. */
+  uid: string;
   topic: string;
   partition: number;
   offset: number;

@@ -39,6 +39,8 @@ class Event:
     key: str | bytes | None
     value: Any
     headers: _Headers
+    #: An opaque identifier that every event has. It is the same on every read and after a restore, so it can be an idempotency key.
+    uid: str
 
 
 @dataclass(frozen=True)
@@ -427,7 +429,7 @@ def _decode(name: str, fields: Any) -> Any:
 def _parse_event(fields: Any) -> Event:
     headers = fields.get("headers") or {header["name"]: _decode("value", header) for header in fields.get("header_list", [])}
     return Event(fields["topic"], fields["partition"], fields["offset"], fields["timestamp"],
-                 headers.pop("ottla-id", None), _decode("key", fields), _decode("value", fields), headers)
+                 headers.pop("ottla-id", None), _decode("key", fields), _decode("value", fields), headers, fields["uid"])
 
 
 def _parse_response(response: HTTPResponse) -> Any:

@@ -55,7 +55,8 @@ var EventHeader;
 /**
  * An event whose `value` is raw JSON text.
  *
- * @typedef {{topic: string, partition: number, offset: number, timestamp: number, key: (?string|undefined), key_base64: (string|undefined),
+ * @typedef {{topic: string, partition: number, offset: number, uid: string, timestamp: number,
+ *   key: (?string|undefined), key_base64: (string|undefined),
  *   value: (string|undefined), value_text: (string|undefined), value_base64: (string|undefined), headers: (Object<string, string>|undefined),
  *   header_list: (!Array<EventHeader>|undefined)}}
  */

@@ -37,7 +37,7 @@ class ConsumeCommandTest {
   private static String eventJson(int partition, long offset, long timestamp, String value) {
     return String.format(
         Locale.ROOT,
-        "{\"topic\":\"liked\",\"partition\":%d,\"offset\":%d,\"timestamp\":%d,\"key\":\"k%d\","
+        "{\"topic\":\"liked\",\"partition\":%d,\"offset\":%d,\"uid\":\"u\",\"timestamp\":%d,\"key\":\"k%d\","
             + "\"value\":%s,\"headers\":{\"h\":\"x\"}}",
         partition,
         offset,
@@ -198,9 +198,9 @@ class ConsumeCommandTest {
     stubFetch(
         QUERY + "&partition=0&offset=0",
         2,
-        "{\"topic\":\"liked\",\"partition\":0,\"offset\":0,\"timestamp\":1,\"key\":null,"
+        "{\"topic\":\"liked\",\"partition\":0,\"offset\":0,\"uid\":\"u\",\"timestamp\":1,\"key\":null,"
             + "\"value\":null,\"headers\":{}}",
-        "{\"topic\":\"liked\",\"partition\":0,\"offset\":1,\"timestamp\":1,\"key\":\"\","
+        "{\"topic\":\"liked\",\"partition\":0,\"offset\":1,\"uid\":\"u\",\"timestamp\":1,\"key\":\"\","
             + "\"value_base64\":\"bnVsbA==\",\"headers\":{}}");
 
     assertThat(shell.run("consume", "liked", "-p0").out()).isEqualTo("null\nnull\n");
@@ -266,9 +266,9 @@ class ConsumeCommandTest {
     stubFetch(
         QUERY + "&partition=0&offset=0",
         2,
-        "{\"topic\":\"liked\",\"partition\":0,\"offset\":0,\"timestamp\":1,"
+        "{\"topic\":\"liked\",\"partition\":0,\"offset\":0,\"uid\":\"u\",\"timestamp\":1,"
             + "\"key_base64\":\"aw==\",\"value_base64\":\"cGxhaW4gdGV4dA==\",\"headers\":{}}",
-        "{\"topic\":\"liked\",\"partition\":0,\"offset\":1,\"timestamp\":1,"
+        "{\"topic\":\"liked\",\"partition\":0,\"offset\":1,\"uid\":\"u\",\"timestamp\":1,"
             + "\"key\":\"\\u00e9\\n\",\"value\":null,\"header_list\":"
             + "[{\"name\":\"a\",\"value\":\"1\"},{\"name\":\"a\",\"value_base64\":\"/w==\"}]}");
 

@@ -147,7 +147,7 @@ class GroupCommandsTest {
     shell.server.stub(
         query + "&partition=0" + from,
         200,
-        "{\"events\":[{\"topic\":\"liked\",\"partition\":0,\"offset\":1,\"timestamp\":5}],"
+        "{\"events\":[{\"topic\":\"liked\",\"partition\":0,\"offset\":1,\"timestamp\":5,\"uid\":\"u\"}],"
             + "\"next_offset\":2}");
     shell.server.stub(query + "&partition=1" + from, 200, "{\"events\":[],\"next_offset\":7}");
 

@@ -127,7 +127,7 @@ class ProduceCommandTest {
   void fromJsonAcceptsJsonOutputOfConsume() {
     String dump =
         """
-        {"topic":"old","partition":7,"offset":3,"timestamp":5,"key":null,"value":[1.0, 2],"headers":{}}
+        {"topic":"old","partition":7,"offset":3,"uid":"u","timestamp":5,"key":null,"value":[1.0, 2],"headers":{}}
         {"timestamp" : 6, "key_base64":"/w==", "value_base64":"bnVsbA==","header_list":[\
         {"name":"a","value":"1"},{"name":"a","value":null},{"name":"b","value_base64":"/w=="}]}
         {"key":"k","value":null,"headers":{"x":"y"}}

@@ -67,6 +67,7 @@ function Details({ event, cluster, topic }) {
     h(PropertyList, {
       items: [
         ['Time', `${time(event.timestamp)} (${event.timestamp})`],
+        ['UID', event.uid],
         ['Key', event.key_base64 !== undefined ? h('code', null, `bytes ${event.key_base64}`) : event.key === null || event.key === undefined ? h('i', null, 'none') : h('code', { dir: 'auto' }, event.key)],
         ...headers.map((header) => [`Header ${header.name}`, header.value === null ? h('i', null, 'none') : h('code', { dir: 'auto' }, header.value ?? `bytes ${header.value_base64}`)]),
         ...(isTombstone(event) ? [['Value', h(Tombstone)]] : []),

@@ -64,7 +64,7 @@ final class JsonInputParser implements InputParser {
 
     void readField(String name, JsonToken token) throws InvalidLineException {
       switch (name) {
-        case "topic", "offset" -> parser.skipChildren();
+        case "topic", "offset", "uid" -> parser.skipChildren();
         case "partition" -> partition = parser.getIntValue();
         case "timestamp" -> timestamp = parser.getLongValue();
         case "key" -> key = readString(token);

@@ -27,8 +27,8 @@ import picocli.CommandLine.Parameters;
       "Runs a command for each event of a queue, with the value on standard input.",
       "Exit code 0 acknowledges the event, 65 dead-letters it, and any other code causes"
           + " redelivery.",
-      "The environment variables OTTLA_TOPIC, OTTLA_PARTITION and OTTLA_OFFSET identify the"
-          + " event."
+      "OTTLA_UID identifies the event, and can serve as an idempotency key.",
+      "OTTLA_TOPIC, OTTLA_PARTITION and OTTLA_OFFSET give its position."
     })
 public final class WorkCommand extends ServerCommand {
   /** The exit code that dead-letters an event, taken from {@code sysexits.h}. */
@@ -86,6 +86,7 @@ public final class WorkCommand extends ServerCommand {
   private void handle(OttlaWorker worker, ConsumerRecord event) throws Exception {
     var builder =
         new ProcessBuilder(command).inheritIO().redirectInput(ProcessBuilder.Redirect.PIPE);
+    builder.environment().put("OTTLA_UID", event.uid());
     builder.environment().put("OTTLA_TOPIC", event.topic());
     builder.environment().put("OTTLA_PARTITION", Integer.toString(event.partition()));
     builder.environment().put("OTTLA_OFFSET", Long.toString(event.offset()));

@@ -55,7 +55,7 @@ public final class StartUpTraining {
       """;
   private static final String EVENTS =
       """
-      {"events":[{"topic":"t","partition":0,"offset":0,"timestamp":1764000000000,"key":"k",\
+      {"events":[{"topic":"t","partition":0,"offset":0,"uid":"u","timestamp":1764000000000,"key":"k",\
       "value":{"a":1},"headers":{"h":"v"}}],"next_offset":1}\
       """;
   private static final String[][] COMMANDS = {

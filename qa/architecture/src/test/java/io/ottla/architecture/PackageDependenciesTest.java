@@ -52,7 +52,8 @@ class PackageDependenciesTest {
           allow("storage.record", "platform.disk"),
           allow("storage.segment", "platform.disk storage.record"),
           allow("storage.log", "platform.disk storage.record storage.segment"),
-          allow("storage.archive", "platform.json storage.record"),
+          allow("storage.topic"),
+          allow("storage.archive", "platform.json storage.record storage.topic"),
           allow("storage.catalog"),
           allow("replication", "platform.concurrent platform.disk platform.metrics"),
           allow("replication.rpc", "platform.json security"),
@@ -61,7 +62,7 @@ class PackageDependenciesTest {
           allow("state.queue", "state.limit"),
           allow(
               "state.metadata",
-              "state.limit",
+              "state.limit storage.topic",
               "platform.json security.authorization storage.record replication.api state.queue"),
           allow(
               "http",

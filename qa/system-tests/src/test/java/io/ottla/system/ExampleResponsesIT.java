@@ -87,6 +87,7 @@ class ExampleResponsesIT {
   private static final List<Mask> MASKS =
       List.of(
           new Mask("[0-9]+(?=,\"in_sync\")", "<bytes>"),
+          new Mask("(?<=\"uid\":\")[\\w-]+", "<uid>"),
           new Mask("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}", "<uuid>"),
           new Mask("20\\d\\d-?\\d\\d-?\\d\\dT[\\d:.]+Z", "<time>"),
           new Mask("(?<=\":)\\d{13}\\b", "<milliseconds>"),

@@ -269,7 +269,7 @@ final class MetadataRecovery implements AutoCloseable {
       config = mergeRetention(config, partition.replica().config());
     }
     List<Integer> groups = groupAssignment(existing.groupOfPartition(), partitions);
-    return new Topic(existing.id(), existing.name(), groups, config, existing.createdAtMs());
+    return existing.altered(config, groups, clock.millis());
   }
 
   /**

@@ -8,14 +8,14 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonParser;
 
 /**
- * Parses the output lines of {@code GET /events}, to republish their events. The original topic and
- * offset are ignored, as are lines without an event. {@link Partitioning} determines whether the
- * original partition is kept. An error line is rejected, because it means that the dump is
- * incomplete. Not thread-safe.
+ * Parses the output lines of {@code GET /events}, to republish their events. The original topic,
+ * offset and uid are ignored, as are lines without an event. {@link Partitioning} determines
+ * whether the original partition is kept. An error line is rejected, because it means that the dump
+ * is incomplete. Not thread-safe.
  */
 public final class DumpLine implements LineParser {
   private static final KnownFields FIELDS =
-      EventParser.FIELDS.and(Set.of("topic", "offset", "cursor", "skipped"));
+      EventParser.FIELDS.and(Set.of("topic", "offset", "uid", "cursor", "skipped"));
 
   private final LineJson json = new LineJson();
   private final Partitioning partitioning;
@@ -66,7 +66,7 @@ public final class DumpLine implements LineParser {
 
   private boolean readMetadataField(String name, JsonParser parser) throws InvalidJsonException {
     switch (name) {
-      case "topic", "offset" -> {}
+      case "topic", "offset", "uid" -> {}
       case "cursor", "skipped" -> isPositionLine = true;
       case "error" ->
           throw InvalidJsonException.field(

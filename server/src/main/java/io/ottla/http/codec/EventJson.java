@@ -7,8 +7,10 @@ import io.ottla.http.problem.Problem;
 import io.ottla.platform.result.Appended;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.service.fetch.reader.EventUids;
 import io.ottla.service.produce.ProduceEvents.ProduceResult;
 import io.ottla.service.produce.ProduceEvents.ProduceResult.EventResult;
+import io.ottla.state.metadata.Topic;
 import io.ottla.storage.record.Header;
 import io.ottla.storage.record.StoredRecord;
 import java.nio.ByteBuffer;
@@ -34,48 +36,48 @@ public final class EventJson {
 
   private EventJson() {}
 
-  /** Writes a record as an event. */
-  public static void writeEvent(JsonBuffer out, String topic, int partition, StoredRecord event) {
-    writeEvent(out, eventPrefix(topic, partition), event, false);
-  }
+  /** The partition that events were read from. Reuse it for all its events. Not thread-safe. */
+  public static final class Source {
+    /** The JSON with which every event of the partition starts. */
+    private final byte[] prefix;
 
-  /**
-   * Returns the JSON prefix that is common to all events of a partition, for use with {@link
-   * #writeEvent(JsonBuffer, byte[], StoredRecord, boolean)}.
-   */
-  public static byte[] eventPrefix(String topic, int partition) {
-    JsonBuffer out = new JsonBuffer(64);
-    out.raw("{\"topic\":").string(topic);
-    out.raw(",\"partition\":").number(partition);
-    return out.raw(",\"offset\":").toByteArray();
+    private final EventUids uids;
+
+    public Source(Topic topic, int partition) {
+      JsonBuffer out = new JsonBuffer(64);
+      out.raw("{\"topic\":").string(topic.name());
+      out.raw(",\"partition\":").number(partition);
+      this.prefix = out.raw(",\"offset\":").toByteArray();
+      this.uids = new EventUids(topic, partition);
+    }
   }
 
   /**
    * Writes a record as an event.
    *
-   * @param prefix the bytes that {@link #eventPrefix} returned
    * @param allowText whether a value that is UTF-8, but not JSON, is written as {@code value_text}
    */
   public static void writeEvent(
-      JsonBuffer out, byte[] prefix, StoredRecord event, boolean allowText) {
-    write(out, prefix, event, false, allowText);
+      JsonBuffer out, Source source, StoredRecord event, boolean allowText) {
+    write(out, source, event, false, allowText);
   }
 
   /**
    * Writes a record as an event on one line. Line breaks between the value's tokens become spaces.
    */
   public static void writeEventLine(
-      JsonBuffer out, byte[] prefix, StoredRecord event, boolean allowText) {
-    write(out, prefix, event, true, allowText);
+      JsonBuffer out, Source source, StoredRecord event, boolean allowText) {
+    write(out, source, event, true, allowText);
   }
 
   private static void write(
-      JsonBuffer out, byte[] prefix, StoredRecord event, boolean oneLine, boolean allowText) {
-    out.raw(prefix, 0, prefix.length).number(event.offset());
+      JsonBuffer out, Source source, StoredRecord event, boolean oneLine, boolean allowText) {
+    out.raw(source.prefix, 0, source.prefix.length).number(event.offset());
     out.raw(TIMESTAMP, 0, TIMESTAMP.length).number(event.timestampMs());
     writeKey(out, event.key());
     writeValue(out, event.value(), oneLine, allowText);
     writeHeaders(out, event.headers());
+    out.raw(",\"uid\":\"").raw(source.uids.of(event)).raw('"');
     out.raw('}');
   }
 

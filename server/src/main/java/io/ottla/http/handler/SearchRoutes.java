@@ -51,11 +51,12 @@ public final class SearchRoutes {
 
   private static JsonBuffer toJson(SearchResult result) {
     JsonBuffer out = new JsonBuffer(INITIAL_BUFFER_BYTES);
-    out.raw("{\"topic\":").string(result.topic()).raw(",\"events\":[");
+    out.raw("{\"topic\":").string(result.topic().name()).raw(",\"events\":[");
     boolean needsComma = false;
     for (FoundEvent match : result.events()) {
       out.raw(needsComma ? "," : "");
-      EventJson.writeEvent(out, result.topic(), match.partition(), match.event());
+      EventJson.writeEvent(
+          out, new EventJson.Source(result.topic(), match.partition()), match.event(), false);
       needsComma = true;
     }
     out.raw("],\"scanned_events\":").number(result.searchedOffsets());

@@ -1,15 +1,14 @@
 package io.ottla.service.fetch;
 
 import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
+import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.LogOffsets;
 import io.ottla.storage.record.StoredRecord;
 import java.util.List;
-import java.util.UUID;
 
 /**
  * The records fetched from one partition.
  *
- * @param topicId the topic id, which changes if the topic is recreated
  * @param startOffset the offset at which the read started
  * @param nextOffset the offset for the next fetch. Do not derive it from the last record, since
  *     offsets may have gaps
@@ -18,8 +17,7 @@ import java.util.UUID;
  *     replica with a trusted state
  */
 public record FetchResult(
-    String topic,
-    UUID topicId,
+    Topic topic,
     int partition,
     List<RecordRun> runs,
     long startOffset,

@@ -275,8 +275,7 @@ public final class PartitionTailer implements AutoCloseable {
 
   private FetchResult toResult(RecordRead.Records records, long offset, ReadSource source) {
     return new FetchResult(
-        topic.name(),
-        topic.id(),
+        topic,
         request.partition(),
         records.runs(),
         offset,

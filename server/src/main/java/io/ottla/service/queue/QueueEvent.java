@@ -1,5 +1,6 @@
 package io.ottla.service.queue;
 
+import io.ottla.service.fetch.reader.EventUids;
 import io.ottla.state.queue.DeliveryRange;
 import io.ottla.storage.record.StoredRecord;
 
@@ -11,5 +12,10 @@ import io.ottla.storage.record.StoredRecord;
 public record QueueEvent(QueuePartition partition, StoredRecord record, DeliveryRange range) {
   public long offset() {
     return record.offset();
+  }
+
+  /** Returns the event's stable identity; see {@link EventUids}. */
+  public String uid() {
+    return new EventUids(partition.topic(), partition.key().partition()).of(record);
   }
 }

@@ -153,7 +153,7 @@ public final class SearchEvents {
     }
     long remaining = search.remainingOffsets();
     return new SearchResult(
-        topic.name(),
+        topic,
         search.events(),
         search.searchedOffsets(),
         remaining,

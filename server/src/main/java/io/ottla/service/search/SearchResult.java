@@ -1,5 +1,6 @@
 package io.ottla.service.search;
 
+import io.ottla.state.metadata.Topic;
 import java.util.List;
 import java.util.Optional;
 
@@ -16,7 +17,7 @@ import java.util.Optional;
  *     replica was searched instead
  */
 public record SearchResult(
-    String topic,
+    Topic topic,
     List<FoundEvent> events,
     long searchedOffsets,
     long remainingOffsets,

@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.ottla.service.queue.QueueEvent;
 import io.ottla.state.metadata.Webhook;
-import io.ottla.state.queue.QueueTable.QueueKey;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.nio.ByteBuffer;
@@ -30,8 +29,7 @@ record WebhookMessage(String id, String headers, byte[] body) {
   private static final int MAX_KEY_BYTES = 1024;
 
   static WebhookMessage of(QueueEvent event) {
-    QueueKey queueKey = event.partition().key();
-    String id = "msg_" + queueKey.topicId() + "_" + queueKey.partition() + "_" + event.offset();
+    String id = "msg_" + event.uid();
     String headers =
         "ottla-topic: "
             + event.partition().topic().name()

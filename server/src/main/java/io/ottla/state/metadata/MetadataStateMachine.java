@@ -118,7 +118,7 @@ public final class MetadataStateMachine implements ReplicatedState {
       case InitializeCluster initialize -> initialize(view, initialize.identity(), nowMs);
       case MetadataCommand.SplitCells split -> split(view, identity, split.identity());
       case CreateTopic create -> createTopic(view, identity, create, nowMs);
-      case AlterTopic alter -> alterTopic(view, identity, alter);
+      case AlterTopic alter -> alterTopic(view, identity, alter, nowMs);
       case DeleteTopic delete -> deleteTopic(view, delete);
       case RegisterConsumer register -> registerConsumer(view, identity, register, nowMs);
       case UnregisterConsumer unregister ->
@@ -190,9 +190,7 @@ public final class MetadataStateMachine implements ReplicatedState {
         groups.add(parent + parentCount * (slot % factor));
         assignedByParent[parent]++;
       }
-      updated =
-          updated.with(
-              new Topic(topic.id(), topic.name(), groups, topic.config(), topic.createdAtMs()));
+      updated = updated.with(topic.withGroups(groups));
     }
     return new Transition(updated, new MetadataResult.Initialized(newIdentity));
   }
@@ -268,7 +266,7 @@ public final class MetadataStateMachine implements ReplicatedState {
   }
 
   private static Transition alterTopic(
-      ClusterView view, ClusterIdentity identity, AlterTopic command) {
+      ClusterView view, ClusterIdentity identity, AlterTopic command, long nowMs) {
     Optional<Topic> existing = view.topic(command.id());
     if (existing.isEmpty()) {
       return new Transition(view, new MetadataResult.TopicUnknown());
@@ -285,8 +283,7 @@ public final class MetadataStateMachine implements ReplicatedState {
     groups.addAll(
         assignGroups(
             view, identity, command.firstGroup(), topic.partitions(), command.partitions()));
-    Topic altered =
-        new Topic(topic.id(), topic.name(), groups, command.config(), topic.createdAtMs());
+    Topic altered = topic.altered(command.config(), groups, nowMs);
     return new Transition(
         view.with(altered).with(view.counters().plusPartitions(addedPartitions)),
         new MetadataResult.TopicAltered(altered));

@@ -1,6 +1,9 @@
 package io.ottla.state.metadata;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import io.ottla.storage.topic.TopicExpansion;
+import io.ottla.storage.topic.TopicOrigin;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
@@ -11,23 +14,41 @@ import java.util.stream.IntStream;
  *
  * @param id the permanent id; a topic that is recreated under the same name gets a new one
  * @param groupOfPartition the data group that holds each partition, indexed by partition number
+ * @param origins the topics from which this one was restored, directly or through earlier restores,
+ *     oldest first. An event was first published to the first origin whose end offset exceeds the
+ *     event's offset, or else to this topic
+ * @param expansions the most recent increases of the partition count, oldest first; at most {@value
+ *     #MAX_EXPANSIONS}
  */
 public record Topic(
     @JsonProperty("id") UUID id,
     @JsonProperty("name") String name,
     @JsonProperty("group_of_partition") List<Integer> groupOfPartition,
     @JsonProperty("config") TopicConfig config,
-    @JsonProperty("created_at_ms") long createdAtMs) {
+    @JsonProperty("created_at_ms") long createdAtMs,
+    @JsonProperty("origins") List<TopicOrigin> origins,
+    @JsonProperty("expansions") List<TopicExpansion> expansions) {
   /** The maximum number of partitions per topic. */
   public static final int MAX_PARTITIONS = 1000;
 
   /** A placeholder for a data group number that requests automatic placement. */
   public static final int ANY_GROUP = 0;
 
+  /** The maximum number of expansions that a topic records. */
+  public static final int MAX_EXPANSIONS = 8;
+
+  /** Creates a topic that has been neither restored nor expanded. */
+  public Topic(
+      UUID id, String name, List<Integer> groupOfPartition, TopicConfig config, long createdAtMs) {
+    this(id, name, groupOfPartition, config, createdAtMs, List.of(), List.of());
+  }
+
   public Topic {
     Objects.requireNonNull(id, "id");
     config.requireValid();
     groupOfPartition = List.copyOf(groupOfPartition);
+    origins = List.copyOf(origins);
+    expansions = List.copyOf(expansions);
     Arguments.checkRange("partitions", groupOfPartition.size(), 1, MAX_PARTITIONS);
     if (!Names.isTopicName(name)) {
       throw new IllegalArgumentException("invalid topic name: " + name);
@@ -42,6 +63,28 @@ public record Topic(
     return IntStream.range(0, partitions)
         .mapToObj(p -> 1 + (firstGroup - 1 + p) % groupCount)
         .toList();
+  }
+
+  /** Returns a copy with the same partitions in other data groups. */
+  public Topic withGroups(List<Integer> groups) {
+    return new Topic(id, name, groups, config, createdAtMs, origins, expansions);
+  }
+
+  /**
+   * Returns a copy with a new configuration and possibly more partitions.
+   *
+   * @param groups the data group of each partition, including any new ones
+   * @param nowMs the time of the change, in milliseconds since the epoch
+   */
+  public Topic altered(TopicConfig newConfig, List<Integer> groups, long nowMs) {
+    List<TopicExpansion> updated = new ArrayList<>(expansions);
+    if (groups.size() > partitions()) {
+      updated.add(new TopicExpansion(partitions(), nowMs));
+    }
+    if (updated.size() > MAX_EXPANSIONS) {
+      updated.removeFirst();
+    }
+    return new Topic(id, name, groups, newConfig, createdAtMs, origins, updated);
   }
 
   /** Returns the number of partitions. */

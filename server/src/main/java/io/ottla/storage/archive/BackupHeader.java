@@ -4,6 +4,8 @@ import com.fasterxml.jackson.annotation.JacksonInject;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.OptBoolean;
+import io.ottla.storage.topic.TopicExpansion;
+import io.ottla.storage.topic.TopicOrigin;
 import java.util.List;
 import java.util.regex.Pattern;
 
@@ -90,6 +92,8 @@ public record BackupHeader(
    * A topic and its settings, which are named as in the HTTP API.
    *
    * @param partitions the offset ranges, indexed by partition number; never empty
+   * @param origins the topics to which the events were first published, oldest first
+   * @param expansions the most recent increases of the partition count, oldest first
    */
   public record BackedUpTopic(
       @JsonProperty("name") String name,
@@ -100,9 +104,13 @@ public record BackupHeader(
       @JsonProperty("cleanup_policy") String cleanupPolicy,
       @JsonProperty("max_record_bytes") int maxRecordBytes,
       @JsonProperty("timestamp_type") String timestampType,
-      @JsonProperty("partitions") List<BackedUpRange> partitions) {
+      @JsonProperty("partitions") List<BackedUpRange> partitions,
+      @JsonProperty("origins") List<TopicOrigin> origins,
+      @JsonProperty("expansions") List<TopicExpansion> expansions) {
     public BackedUpTopic {
       partitions = List.copyOf(partitions);
+      origins = List.copyOf(origins);
+      expansions = List.copyOf(expansions);
       requireValidName(name);
       if (partitions.isEmpty()) {
         throw new IllegalArgumentException("a topic must have at least one partition");

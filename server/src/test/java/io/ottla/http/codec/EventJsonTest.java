@@ -12,6 +12,8 @@ import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.service.produce.ProduceEvents.ProduceResult;
 import io.ottla.service.produce.ProduceEvents.ProduceResult.EventResult;
+import io.ottla.state.metadata.Topic;
+import io.ottla.state.metadata.TopicConfig;
 import io.ottla.storage.record.Header;
 import io.ottla.storage.record.StoredRecord;
 import java.nio.ByteBuffer;
@@ -20,6 +22,7 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.Random;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -31,6 +34,8 @@ import tools.jackson.databind.ObjectMapper;
 class EventJsonTest {
   private static final ObjectMapper MAPPER = new ObjectMapper();
   private static final int ITERATIONS = 200;
+  private static final Topic TOPIC =
+      new Topic(new UUID(0, 0xab), "liked", List.of(1, 2), TopicConfig.defaults(1), 0);
 
   @Test
   void writesEventInDocumentedFormat() {
@@ -39,7 +44,8 @@ class EventJsonTest {
     assertThat(toJson(event))
         .isEqualTo(
             "{\"topic\":\"liked\",\"partition\":1,\"offset\":17,\"timestamp\":1732,"
-                + "\"key\":\"u42\",\"value\":{\"post\":99},\"headers\":{}}");
+                + "\"key\":\"u42\",\"value\":{\"post\":99},\"headers\":{},"
+                + "\"uid\":\"00000000000000ab-1-17-8874cf5b\"}");
   }
 
   @ParameterizedTest
@@ -281,7 +287,7 @@ class EventJsonTest {
 
   private static String toJson(StoredRecord event) {
     JsonBuffer out = new JsonBuffer(0);
-    EventJson.writeEvent(out, "liked", 1, event);
+    EventJson.writeEvent(out, new EventJson.Source(TOPIC, 1), event, false);
     return out.toString();
   }
 

@@ -295,7 +295,7 @@ class ConsumeTest {
         new FetchRequest(
             Optional.empty(),
             topic,
-            Optional.of(result.topicId()),
+            Optional.of(result.topic().id()),
             0,
             Optional.of(0L),
             Optional.empty(),

@@ -100,7 +100,8 @@ class MetadataCodecTest {
             """
             {"kind":"put_topics","topics":[{"id":"00000000-0000-0001-0000-000000000002","name":"liked",\
             "group_of_partition":[1,2,1],"config":{"retention_hours":0.25,"retention_bytes":1048576,"segment_bytes":4096,\
-            "compression":"zstd","cleanup_policy":"compact","max_record_bytes":1000,"timestamp_type":"create_time"},"created_at_ms":17}]}\
+            "compression":"zstd","cleanup_policy":"compact","max_record_bytes":1000,"timestamp_type":"create_time"},"created_at_ms":17,\
+            "origins":[],"expansions":[]}]}\
             """,
             "{\"kind\":\"skip_ids\",\"consumers\":7,\"producers\":9}",
             "{\"kind\":\"allocate_producer_ids\",\"count\":100}",

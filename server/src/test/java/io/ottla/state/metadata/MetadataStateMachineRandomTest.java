@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.replication.api.Entry;
 import io.ottla.security.authorization.Owner;
 import io.ottla.storage.record.Compression;
+import io.ottla.storage.topic.TopicExpansion;
 import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -46,6 +47,7 @@ class MetadataStateMachineRandomTest {
     private final Map<String, List<Integer>> partitionGroups = new HashMap<>();
     private final Map<String, TopicConfig> configs = new HashMap<>();
     private final Map<String, Long> createdAt = new HashMap<>();
+    private final Map<String, List<TopicExpansion>> expansions = new HashMap<>();
     private final Map<Long, String> groupOfConsumer = new TreeMap<>();
     private final Map<Long, String> nameOfProducer = new TreeMap<>();
 
@@ -164,7 +166,7 @@ class MetadataStateMachineRandomTest {
         case MetadataCommand.InitializeCluster unreachable -> throw new AssertionError(unreachable);
         case MetadataCommand.SplitCells unreachable -> throw new AssertionError(unreachable);
         case MetadataCommand.CreateTopic create -> create(create, nowMs);
-        case MetadataCommand.AlterTopic alter -> alter(alter);
+        case MetadataCommand.AlterTopic alter -> alter(alter, nowMs);
         case MetadataCommand.DeleteTopic delete -> delete(delete);
         case MetadataCommand.RegisterConsumer register -> {
           long id = identity.number() * 4294967296L + ++consumerCounter;
@@ -232,6 +234,7 @@ class MetadataStateMachineRandomTest {
       topicIds.put(name, command.id());
       configs.put(name, command.config());
       createdAt.put(name, nowMs);
+      expansions.put(name, new ArrayList<>());
       partitionGroups.put(name, new ArrayList<>());
       addPartitions(name, command.partitions());
       return new MetadataResult.TopicCreated(topic(name));
@@ -271,13 +274,14 @@ class MetadataStateMachineRandomTest {
             topicIds.put(name, topic.id());
             configs.put(name, topic.config());
             createdAt.put(name, topic.createdAtMs());
+            expansions.put(name, new ArrayList<>());
             partitionGroups.put(name, new ArrayList<>(topic.groupOfPartition()));
             nextGroupIndex = (nextGroupIndex + topic.partitions()) % identity.brokers().size();
           });
       return new MetadataResult.TopicsRestored();
     }
 
-    private MetadataResult alter(MetadataCommand.AlterTopic command) {
+    private MetadataResult alter(MetadataCommand.AlterTopic command, long nowMs) {
       String name = nameOf(command.id());
       if (name == null) {
         return new MetadataResult.TopicUnknown();
@@ -286,6 +290,9 @@ class MetadataStateMachineRandomTest {
         return new MetadataResult.CannotReducePartitions(partitionGroups.get(name).size());
       }
       configs.put(name, command.config());
+      if (command.partitions() > partitionGroups.get(name).size()) {
+        expansions.get(name).add(new TopicExpansion(partitionGroups.get(name).size(), nowMs));
+      }
       addPartitions(name, command.partitions());
       return new MetadataResult.TopicAltered(topic(name));
     }
@@ -322,7 +329,9 @@ class MetadataStateMachineRandomTest {
           name,
           partitionGroups.get(name),
           configs.get(name),
-          createdAt.get(name));
+          createdAt.get(name),
+          List.of(),
+          expansions.get(name));
     }
 
     private void assertViewMatchesModel(ClusterView view, long index, String description) {

@@ -4,11 +4,13 @@ import io.ottla.storage.archive.BackupHeader.BackedUpRange;
 import io.ottla.storage.archive.BackupHeader.BackedUpTopic;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatchBuilder;
+import io.ottla.storage.topic.TopicOrigin;
 import io.ottla.testkit.Golden;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 /** Compares the backup format with a golden file. */
@@ -17,7 +19,18 @@ class BackupFormatsTest {
   void backupMatchesGoldenFile() throws IOException {
     var ranges = List.of(new BackedUpRange(0, 1), new BackedUpRange(5, 5));
     BackedUpTopic topic =
-        new BackedUpTopic("liked", 24, -1, 4096, "lz4", "delete", 1000, "create_time", ranges);
+        new BackedUpTopic(
+            "liked",
+            24,
+            -1,
+            4096,
+            "lz4",
+            "delete",
+            1000,
+            "create_time",
+            ranges,
+            List.of(new TopicOrigin(new UUID(0, 1), List.of(7L))),
+            List.of());
     var cluster = new BackupHeader.BackedUpCluster("c1", 0, 3, 2, 168, 7, 9);
     RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE);
     batch.append(1_000, null, ByteBuffer.wrap(new byte[] {'1'}), List.of());

@@ -38,7 +38,17 @@ final class RandomBackup {
       String name = "topic-" + t + "x".repeat(random.nextInt(2) * 200);
       topics.add(
           new BackedUpTopic(
-              name, -1, -1, 1024, "none", "delete", 1 << 20, "log_append_time", ranges));
+              name,
+              -1,
+              -1,
+              1024,
+              "none",
+              "delete",
+              1 << 20,
+              "log_append_time",
+              ranges,
+              List.of(),
+              List.of()));
     }
     header =
         new BackupHeader(

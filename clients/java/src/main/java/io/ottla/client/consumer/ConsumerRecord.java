@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param key the key; null if there is none
  * @param value the value, exactly as stored; null for a tombstone
  * @param headers the headers, in order
+ * @param uid an opaque identifier of at most 64 ASCII characters, assigned by the server. It is the
+ *     same on every read and after a restore, so it can serve as an event id or idempotency key
  */
 @SuppressWarnings("ArrayRecordComponent")
 public record ConsumerRecord(
@@ -26,7 +28,8 @@ public record ConsumerRecord(
     long timestamp,
     byte @Nullable [] key,
     byte @Nullable [] value,
-    List<Header> headers) {
+    List<Header> headers,
+    String uid) {
   /** Copies the list of headers. */
   public ConsumerRecord {
     headers = List.copyOf(headers);

@@ -98,7 +98,8 @@ final class PageParser {
             event.number("timestamp"),
             bytes(event, "key"),
             rawValue == null ? bytes(event, "value") : rawValue,
-            headers(event)),
+            headers(event),
+            event.text("uid")),
         Arrays.copyOfRange(body, from, (int) parser.currentLocation().getByteOffset()));
   }
 

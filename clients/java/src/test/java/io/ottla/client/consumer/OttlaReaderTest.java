@@ -39,9 +39,9 @@ class OttlaReaderTest {
   void readsPartitionFromOffsetOrLatest() {
     List<String> events =
         List.of(
-            "{\"topic\":\"liked\",\"partition\":2,\"timestamp\":1,\"offset\":7,\"value\":[1,\n\r"
+            "{\"topic\":\"liked\",\"partition\":2,\"uid\":\"u\",\"timestamp\":1,\"offset\":7,\"value\":[1,\n\r"
                 + "2]}",
-            "{\"topic\":\"liked\",\"partition\":2,\"timestamp\":1,\"offset\":8,\"value\":\"]\"}");
+            "{\"topic\":\"liked\",\"partition\":2,\"uid\":\"u\",\"timestamp\":1,\"offset\":8,\"value\":\"]\"}");
     server.stub(
         QUERY + "&partition=2&offset=7", 200, "{\"events\":" + events + ",\"next_offset\":9}");
     server.stub(

@@ -32,7 +32,14 @@ class RecordsTest {
     byte[] longValue = "é".repeat(300).getBytes(StandardCharsets.UTF_8);
     ConsumerRecord record =
         new ConsumerRecord(
-            "t", 1, 17, 5, new byte[] {(byte) 0xff, 0}, longValue, List.of(Header.of("a", "b")));
+            "t",
+            1,
+            17,
+            5,
+            new byte[] {(byte) 0xff, 0},
+            longValue,
+            List.of(Header.of("a", "b")),
+            "uid-17");
 
     assertThat(record)
         .hasToString(

@@ -116,6 +116,8 @@ public final class FakeGroup {
         partition,
         "offset",
         offset,
+        "uid",
+        "u",
         "timestamp",
         7,
         "value",

@@ -62,6 +62,7 @@ public final class FakeTopic {
     for (int i = from; i < to; i++) {
       response.append(i > from ? "," : "");
       response.append("{\"topic\":\"t\",\"partition\":0,\"offset\":").append(i);
+      response.append(",\"uid\":\"u").append(i).append("\"");
       response.append(",\"timestamp\":7,").append(events.get(i)).append('}');
     }
     response.append("],\"assignment\":[{\"topic\":\"t\",\"partition\":0}],\"skipped\":[{}]");

@@ -2,7 +2,7 @@ package io.ottla.http.handler.event;
 
 import io.ottla.http.codec.EventJson;
 import io.ottla.http.json.JsonBuffer;
-import io.ottla.service.consumer.poll.PollEvents.PollResult.NamedPartition;
+import io.ottla.service.consumer.poll.PollEvents.PollResult.PartitionRecords;
 import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
 import io.ottla.storage.record.StoredRecord;
 import java.util.List;
@@ -17,7 +17,7 @@ import java.util.List;
  * }</pre>
  */
 final class EventLines {
-  private static final int EVENT_OVERHEAD_BYTES = 128;
+  private static final int EVENT_OVERHEAD_BYTES = 176;
 
   private final byte[] bytes;
   private final int firstIndex;
@@ -35,7 +35,7 @@ final class EventLines {
    * @param asText see {@link EventJson#writeEventLine}; this variant is rarely requested and is
    *     never cached
    */
-  static EventLines of(RecordRun run, NamedPartition partition, boolean asText) {
+  static EventLines of(RecordRun run, PartitionRecords partition, boolean asText) {
     return asText || run.batch().isLarge()
         ? encode(run.records(), run.from(), partition, asText)
         : run.batch()
@@ -43,7 +43,7 @@ final class EventLines {
   }
 
   private static EventLines encode(
-      List<StoredRecord> records, int firstIndex, NamedPartition partition, boolean asText) {
+      List<StoredRecord> records, int firstIndex, PartitionRecords partition, boolean asText) {
     int sizeBytes = 0;
     for (StoredRecord record : records) {
       sizeBytes +=
@@ -52,10 +52,10 @@ final class EventLines {
               + (record.value() == null ? 0 : record.value().remaining());
     }
     JsonBuffer out = new JsonBuffer(sizeBytes);
-    byte[] prefix = EventJson.eventPrefix(partition.topic(), partition.partition());
+    var source = new EventJson.Source(partition.topic(), partition.partition());
     int[] ends = new int[records.size()];
     for (int i = 0; i < ends.length; i++) {
-      EventJson.writeEventLine(out, prefix, records.get(i), asText);
+      EventJson.writeEventLine(out, source, records.get(i), asText);
       ends[i] = out.lengthBytes();
       out.raw('\n');
     }

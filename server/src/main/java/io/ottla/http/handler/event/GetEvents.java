@@ -98,7 +98,7 @@ public final class GetEvents implements RequestHandler {
     FetchResult result = RequestHandler.orProblem(reader.fetch(query.fetchRequest()));
     Map<String, String> headers = new LinkedHashMap<>();
     headers.put("Ottla-Next-Offset", Long.toString(result.nextOffset()));
-    headers.put("Ottla-Topic-Id", result.topicId().toString());
+    headers.put("Ottla-Topic-Id", result.topic().id().toString());
     if (result.isBeyondEnd()) {
       headers.put("Ottla-Beyond-End", "true");
     }

@@ -46,7 +46,7 @@ final class NdjsonFormat implements StreamFormat {
     for (int i = 0; i < chunk.records().size(); i++) {
       PartitionRecords records = chunk.records().get(i);
       for (RecordRun run : records.runs()) {
-        EventLines lines = EventLines.of(run, records.partition(), asText);
+        EventLines lines = EventLines.of(run, records, asText);
         out.write(lines.bytes(), lines.start(run.from()), lines.end(run.to() - 1) + 1);
       }
       if (includeCursors) {

@@ -8,25 +8,26 @@ import io.ottla.service.consumer.poll.PollEvents.PollResult.PartitionRecords;
 import io.ottla.service.consumer.poll.PollEvents.PollResult.Skipped;
 import io.ottla.service.consumer.stream.EventStream.BeyondEnd;
 import io.ottla.service.fetch.FetchResult;
+import io.ottla.state.metadata.Topic;
 import io.ottla.storage.record.StoredRecord;
 import java.util.List;
 
 /** Encodes fetch and poll results as JSON documents. */
 final class ReadJson {
   private static final int RESPONSE_OVERHEAD_BYTES = 512;
-  private static final int EVENT_OVERHEAD_BYTES = 128;
+  private static final int EVENT_OVERHEAD_BYTES = 176;
 
   private ReadJson() {}
 
   static JsonBuffer encodeFetch(FetchResult result, boolean asText) {
     JsonBuffer out = new JsonBuffer(RESPONSE_OVERHEAD_BYTES + estimateSize(result.records()));
-    out.raw("{\"topic\":").string(result.topic());
+    out.raw("{\"topic\":").string(result.topic().name());
     out.raw(",\"partition\":").number(result.partition());
     out.raw(",\"events\":[");
     writeEvents(out, result.topic(), result.partition(), result.records(), false, asText);
     out.raw("],\"next_offset\":").number(result.nextOffset());
     out.raw(",\"end_offset\":").number(result.offsets().lastStableOffset());
-    out.raw(",\"topic_id\":").string(result.topicId().toString());
+    out.raw(",\"topic_id\":").string(result.topic().id().toString());
     out.raw(result.isBeyondEnd() ? ",\"beyond_end\":true" : "");
     return out.raw(result.fromLeader() ? "}" : ",\"leader\":false}");
   }
@@ -47,10 +48,10 @@ final class ReadJson {
     out.raw(",\"events\":[");
     boolean needsComma = false;
     for (PartitionRecords records : result.records()) {
-      NamedPartition partition = records.partition();
+
       needsComma =
           writeEvents(
-              out, partition.topic(), partition.partition(), records.records(), needsComma, asText);
+              out, records.topic(), records.partition(), records.records(), needsComma, asText);
     }
     out.raw("],\"cursor\":").string(result.cursor());
     if (!result.skipped().isEmpty()) {
@@ -61,18 +62,18 @@ final class ReadJson {
 
   private static boolean writeEvents(
       JsonBuffer out,
-      String topic,
+      Topic topic,
       int partition,
       List<StoredRecord> records,
       boolean leadingComma,
       boolean asText) {
     boolean needsComma = leadingComma;
-    byte[] prefix = EventJson.eventPrefix(topic, partition);
+    var source = new EventJson.Source(topic, partition);
     for (StoredRecord event : records) {
       if (needsComma) {
         out.raw(',');
       }
-      EventJson.writeEvent(out, prefix, event, asText);
+      EventJson.writeEvent(out, source, event, asText);
       needsComma = true;
     }
     return needsComma;

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.ottla.http.json.JsonBuffer;
 import io.ottla.service.consumer.poll.PollEvents.PollResult;
-import io.ottla.service.consumer.poll.PollEvents.PollResult.NamedPartition;
 import io.ottla.service.consumer.poll.PollEvents.PollResult.PartitionRecords;
 import io.ottla.service.consumer.poll.PollEvents.PollResult.Skipped;
 import io.ottla.service.fetch.FetchResult;
@@ -22,10 +21,9 @@ final class ReadLines {
   private ReadLines() {}
 
   static JsonBuffer encodeFetch(FetchResult result, boolean includeCursors, boolean asText) {
-    var partition = new NamedPartition(result.topic(), result.partition());
-    JsonBuffer out =
-        new JsonBuffer(RESPONSE_OVERHEAD_BYTES + cachedSizeBytes(result.runs(), partition, asText));
-    writeEvents(out, new PartitionRecords(partition, result.runs()), asText);
+    var records = new PartitionRecords(result.topic(), result.partition(), result.runs());
+    JsonBuffer out = new JsonBuffer(RESPONSE_OVERHEAD_BYTES + cachedSizeBytes(records, asText));
+    writeEvents(out, records, asText);
     if (includeCursors) {
       writeCursor(out, Long.toString(result.nextOffset()).getBytes(US_ASCII));
     }
@@ -35,7 +33,7 @@ final class ReadLines {
   static JsonBuffer encodePoll(PollResult result, boolean includeCursors, boolean asText) {
     int size = RESPONSE_OVERHEAD_BYTES + result.cursor().length();
     for (PartitionRecords records : result.records()) {
-      size += cachedSizeBytes(records.runs(), records.partition(), asText);
+      size += cachedSizeBytes(records, asText);
     }
     JsonBuffer out = new JsonBuffer(size);
     if (!result.skipped().isEmpty()) {
@@ -52,12 +50,11 @@ final class ReadLines {
    * Returns the size of the lines that are cached on their batches. Other lines are encoded only
    * when written, and are not counted.
    */
-  private static int cachedSizeBytes(
-      List<RecordRun> runs, NamedPartition partition, boolean asText) {
+  private static int cachedSizeBytes(PartitionRecords records, boolean asText) {
     int size = 0;
-    for (RecordRun run : runs) {
+    for (RecordRun run : records.runs()) {
       if (!asText && !run.batch().isLarge()) {
-        EventLines lines = EventLines.of(run, partition, false);
+        EventLines lines = EventLines.of(run, records, false);
         size += lines.end(run.to() - 1) + 1 - lines.start(run.from());
       }
     }
@@ -66,7 +63,7 @@ final class ReadLines {
 
   private static void writeEvents(JsonBuffer out, PartitionRecords records, boolean asText) {
     for (RecordRun run : records.runs()) {
-      EventLines lines = EventLines.of(run, records.partition(), asText);
+      EventLines lines = EventLines.of(run, records, asText);
       out.raw(lines.bytes(), lines.start(run.from()), lines.end(run.to() - 1) + 1);
     }
   }

@@ -71,7 +71,7 @@ final class SseFormat implements StreamFormat {
   private void writeRecords(
       PartitionRecords records, int index, EventIds ids, JsonBuffer buffer, StreamOutput out) {
     for (RecordRun run : records.runs()) {
-      EventLines lines = EventLines.of(run, records.partition(), this.asText);
+      EventLines lines = EventLines.of(run, records, this.asText);
       for (int i = run.from(); i < run.to(); i++) {
         long nextOffset = run.batch().records().get(i).offset() + 1;
         if (lastId.length <= LONG_ID_BYTES || nextOffset == records.nextOffset()) {

@@ -193,14 +193,14 @@ public final class QueueEventRoutes {
   private static void writeEvents(
       JsonBuffer out, List<QueueEvent> events, Consumer<QueueEvent> extraFields) {
     out.raw(",\"events\":[");
-    byte[] prefix = {};
+    EventJson.Source source = null;
     for (int i = 0; i < events.size(); i++) {
       QueueEvent event = events.get(i);
       QueuePartition partition = event.partition();
-      if (i == 0 || !partition.key().equals(events.get(i - 1).partition().key())) {
-        prefix = EventJson.eventPrefix(partition.topic().name(), partition.key().partition());
+      if (source == null || !partition.key().equals(events.get(i - 1).partition().key())) {
+        source = new EventJson.Source(partition.topic(), partition.key().partition());
       }
-      EventJson.writeEvent(out.raw(i > 0 ? "," : ""), prefix, event.record(), false);
+      EventJson.writeEvent(out.raw(i > 0 ? "," : ""), source, event.record(), false);
       out.truncateTo(out.lengthBytes() - 1);
       out.raw(",\"delivery\":").number(event.range().deliveries());
       extraFields.accept(event);

@@ -14,6 +14,7 @@ import io.ottla.state.partition.CommandResult;
 import io.ottla.state.partition.PartitionReader;
 import io.ottla.storage.archive.BackupHeader;
 import io.ottla.storage.archive.BackupHeader.BackedUpRange;
+import io.ottla.storage.topic.TopicOrigin;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -21,6 +22,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 
 /**
  * Determines the backup boundary: the offset range of each partition that a backup contains. The
@@ -120,7 +122,24 @@ final class BackupBoundary {
         config.cleanupPolicy().text(),
         config.maxRecordBytes(),
         config.timestampType().text(),
-        ranges);
+        ranges,
+        origins(topic, ranges),
+        topic.expansions());
+  }
+
+  /** Returns the origins that still have events in the backup, followed by the topic itself. */
+  private static List<TopicOrigin> origins(Topic topic, List<BackedUpRange> ranges) {
+    List<TopicOrigin> origins = new ArrayList<>();
+    for (TopicOrigin origin : topic.origins()) {
+      if (IntStream.range(0, ranges.size())
+          .anyMatch(
+              partition -> ranges.get(partition).startOffset() < origin.endOffset(partition))) {
+        origins.add(origin);
+      }
+    }
+    origins.add(
+        new TopicOrigin(topic.id(), ranges.stream().map(BackedUpRange::endOffset).toList()));
+    return origins;
   }
 
   private static BackupHeader.BackedUpCluster describe(Cluster cluster) {

@@ -123,7 +123,9 @@ record RestorePlan(List<Optional<Topic>> topics) {
             source.maxRecordBytes(),
             parseSetting(TimestampType.values(), TimestampType::text, source.timestampType()));
     Optional<TopicConfig.Violation> violation = config.findViolation();
-    if (violation.isPresent() || source.partitions().size() > Topic.MAX_PARTITIONS) {
+    if (violation.isPresent()
+        || source.partitions().size() > Topic.MAX_PARTITIONS
+        || !hasValidExpansions(source)) {
       throw rejection(
           ErrorCode.DAMAGED_BACKUP,
           "topic %s in the backup has invalid settings".formatted(source.name()),
@@ -137,7 +139,20 @@ record RestorePlan(List<Optional<Topic>> topics) {
             : recordedGroup;
     List<Integer> groups =
         Topic.assignRoundRobin(firstGroup, source.partitions().size(), dataGroups);
-    return new Topic(UUID.randomUUID(), name, groups, config, cluster.clock().millis());
+    return new Topic(
+        UUID.randomUUID(),
+        name,
+        groups,
+        config,
+        cluster.clock().millis(),
+        source.origins(),
+        source.expansions());
+  }
+
+  private static boolean hasValidExpansions(BackupHeader.BackedUpTopic source) {
+    return source.expansions().size() <= Topic.MAX_EXPANSIONS
+        && source.expansions().stream()
+            .allMatch(expansion -> expansion.previousPartitions() < source.partitions().size());
   }
 
   private static <T> T parseSetting(T[] values, Function<T, String> nameOf, String name)

@@ -14,6 +14,7 @@ import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
 import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.state.group.model.MemberClient;
 import io.ottla.state.group.model.StartFrom;
+import io.ottla.state.metadata.Topic;
 import io.ottla.storage.record.StoredRecord;
 import java.time.Duration;
 import java.util.List;
@@ -198,7 +199,7 @@ public final class PollEvents {
     public record NamedPartition(String topic, int partition) {}
 
     /** Records of one partition, in order. */
-    public record PartitionRecords(NamedPartition partition, List<RecordRun> runs) {
+    public record PartitionRecords(Topic topic, int partition, List<RecordRun> runs) {
       /** Returns the records of all runs in one list. */
       public List<StoredRecord> records() {
         return RecordRun.records(runs);

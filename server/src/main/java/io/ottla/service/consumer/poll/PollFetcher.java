@@ -11,6 +11,7 @@ import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.service.fetch.reader.RecordCollector;
 import io.ottla.state.group.decision.LogBounds;
 import io.ottla.state.group.model.TopicPartition;
+import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.PartitionReader;
 import io.ottla.storage.record.CorruptBatchException;
@@ -23,8 +24,10 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 
 /**
  * Reads a poll's partitions from their leaders, each from its current position, until the response
@@ -43,6 +46,10 @@ final class PollFetcher {
   private final Set<TopicPartition> updatedPartitions = new HashSet<>();
 
   private final RecordCollector collector;
+
+  /** The topics that were read, which may be deleted before the response is written. */
+  private final Map<UUID, Topic> topics = new HashMap<>();
+
   private final Map<TopicPartition, List<RecordRun>> runs = new LinkedHashMap<>();
   private final Map<TopicPartition, RemovedOffsets> skipped = new LinkedHashMap<>();
   private Optional<ServiceError> corruptionError = Optional.empty();
@@ -147,10 +154,11 @@ final class PollFetcher {
    * Reads the partition's next batches. Returns whether the position in the partition has changed.
    */
   private boolean readNextBatches(TopicPartition partition) {
+    Optional<Topic> topic = cluster.view().topic(partition.topicId());
     Optional<PartitionReader> leader =
         TopicsSnapshot.dataGroup(cluster, partition)
             .flatMap(group -> group.leaderReader(confirmedSinceNanos));
-    if (leader.isEmpty()) {
+    if (topic.isEmpty() || leader.isEmpty()) {
       return false;
     }
     validatePosition(partition, leader.get());
@@ -160,6 +168,7 @@ final class PollFetcher {
           leader.get(), partition.topicId(), partition.partition(), position, collector)) {
         case RecordRead.Records records -> {
           if (!records.runs().isEmpty()) {
+            topics.put(partition.topicId(), topic.get());
             runs.computeIfAbsent(partition, _ -> new ArrayList<>()).addAll(records.runs());
           }
           if (records.nextOffset() > position) {
@@ -239,6 +248,11 @@ final class PollFetcher {
 
   Map<TopicPartition, List<RecordRun>> runs() {
     return runs;
+  }
+
+  /** Returns the topic of a partition in {@link #runs}. */
+  Topic topicOf(TopicPartition partition) {
+    return Objects.requireNonNull(topics.get(partition.topicId()));
   }
 
   Map<TopicPartition, RemovedOffsets> skipped() {

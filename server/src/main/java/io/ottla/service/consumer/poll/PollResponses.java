@@ -34,7 +34,8 @@ public final class PollResponses {
         .forEach(
             (partition, runs) -> {
               if (delivered.accepted().contains(partition)) {
-                records.add(new PartitionRecords(toNamedPartition(plan, partition), runs));
+                records.add(
+                    new PartitionRecords(fetcher.topicOf(partition), partition.partition(), runs));
                 partitionOrder.add(partition);
               }
             });

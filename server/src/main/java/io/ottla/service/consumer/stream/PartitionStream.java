@@ -88,7 +88,7 @@ final class PartitionStream implements EventStream {
     long startOffset = result.runs().isEmpty() ? result.nextOffset() : result.startOffset();
     OffsetIds ids = new OffsetIds(startOffset);
     emptyChunk = new Chunk(List.of(), new FixedIds(ids.after(0, result.nextOffset())), List.of());
-    var partition = new PollResult.NamedPartition(result.topic(), result.partition());
+    var partition = new PollResult.NamedPartition(result.topic().name(), result.partition());
     if (result.runs().isEmpty()) {
       boolean shouldReport = result.isBeyondEnd() && !reportedBeyondEnd;
       reportedBeyondEnd = result.isBeyondEnd();
@@ -104,7 +104,10 @@ final class PartitionStream implements EventStream {
     shouldLinger = result.nextOffset() >= result.offsets().lastStableOffset();
     lastChunkNanos = System.nanoTime();
     linger.recordChunk(lastChunkNanos);
-    return new Chunk(List.of(new PartitionRecords(partition, result.runs())), ids, List.of());
+    return new Chunk(
+        List.of(new PartitionRecords(result.topic(), result.partition(), result.runs())),
+        ids,
+        List.of());
   }
 
   @Override

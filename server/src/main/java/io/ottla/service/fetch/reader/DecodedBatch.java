@@ -19,7 +19,7 @@ public final class DecodedBatch {
   private static final int BATCH_OVERHEAD_BYTES = 500;
 
   /** Estimated object overhead per record. */
-  private static final int RECORD_OVERHEAD_BYTES = 200;
+  private static final int RECORD_OVERHEAD_BYTES = 248;
 
   private static final long LARGE_BATCH_BYTES = 1024 * 1024;
 

@@ -1153,7 +1153,8 @@ paths:
                     topic: liked
                     partition: 2
                     events:
-                      - {topic: liked, partition: 2, offset: 0, timestamp: 1797613193783, key: u42, value: {post: 99}, headers: {}}
+                      - {topic: liked, partition: 2, offset: 0, timestamp: 1797613193783, key: u42, value: {post: 99}, headers: {},
+                         uid: 5f1c9be27a04d863-2-0-8c41f07e}
                     next_offset: 1
                     end_offset: 1
                     topic_id: cf092abb-8db2-408b-b857-3137efb4e2f2
@@ -1166,13 +1167,14 @@ paths:
                     assignment: [{topic: liked, partition: 0}, {topic: liked, partition: 1}, {topic: liked, partition: 2}]
                     revoking: []
                     events:
-                      - {topic: liked, partition: 0, offset: 0, timestamp: 1797613194167, key: u2, value: {any: json}, headers: {}}
+                      - {topic: liked, partition: 0, offset: 0, timestamp: 1797613194167, key: u2, value: {any: json}, headers: {},
+                         uid: 5f1c9be27a04d863-0-0-27d3b9a5}
                     cursor: AQEz4vni0Kg0Ac8JKruNskCLuFcxN--04vIEAAEBAQEAAgEAAwEATCYRTw
             application/x-ndjson:
               schema: {type: string, description: 'One `Line` per line. With `follow=true`, empty lines keep the connection alive.'}
               x-line-schema: {$ref: '#/components/schemas/Line'}
               example: |
-                {"topic":"liked","partition":2,"offset":0,"timestamp":1797613193783,"key":"u42","value":{"post":99},"headers":{}}
+                {"topic":"liked","partition":2,"offset":0,"timestamp":1797613193783,"key":"u42","value":{"post":99},"headers":{},"uid":"5f1c9be27a04d863-2-0-8c41f07e"}
             text/event-stream:
               schema:
                 type: string
@@ -1183,7 +1185,7 @@ paths:
               example: |
                 retry: 1000
                 id: AQEz4vni0Kg0Ac8JKruNskCLuFcxN--04vIEAAEBAQEAAgEAAwEATCYRTw
-                data: {"topic":"liked","partition":0,"offset":0,"timestamp":1797613194167,"key":"u2","value":{"any":"json"},"headers":{}}
+                data: {"topic":"liked","partition":0,"offset":0,"timestamp":1797613194167,"key":"u2","value":{"any":"json"},"headers":{},"uid":"5f1c9be27a04d863-0-0-27d3b9a5"}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -1298,7 +1300,8 @@ paths:
               example:
                 topic: liked
                 events:
-                  - {topic: liked, partition: 2, offset: 0, timestamp: 1797613193783, key: u42, value: {post: 99}, headers: {}}
+                  - {topic: liked, partition: 2, offset: 0, timestamp: 1797613193783, key: u42, value: {post: 99}, headers: {},
+                     uid: 5f1c9be27a04d863-2-0-8c41f07e}
                 scanned_events: 3
                 remaining_events: 0
         '400': {$ref: '#/components/responses/InvalidRequest'}
@@ -3861,8 +3864,9 @@ components:
 
     Event:
       type: object
-      required: [topic, partition, offset, timestamp]
+      required: [topic, partition, offset, timestamp, uid]
       properties:
+        uid: {description: 'An opaque identifier that is the same on every read, and after a restore', type: string, maxLength: 64}
         topic: {type: string}
         partition: {type: integer}
         offset: {type: integer, format: int64}
