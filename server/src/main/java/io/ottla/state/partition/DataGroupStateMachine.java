@@ -425,10 +425,10 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
    * Commits or aborts a transaction in one partition, and notifies readers because the last stable
    * offset may have advanced.
    */
-  void endTransaction(UUID topicId, int partition, EndTransaction end) {
+  void endTransaction(UUID topicId, int partition, EndTransaction end) throws IOException {
     PartitionReplica replica = find(topicId, partition);
     if (replica != null) {
-      replica.log().transactions().end(end.producerId(), end.commit(), replica.endOffset());
+      replica.log().endTransaction(end.producerId(), end.commit());
       listener.onAppend(topicId, partition, replica.endOffset());
     }
   }

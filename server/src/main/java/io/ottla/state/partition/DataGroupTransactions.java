@@ -59,7 +59,6 @@ import org.jspecify.annotations.Nullable;
  * applied them.
  */
 public final class DataGroupTransactions implements StateComponent {
-  private static final int ABORTED_RANGE_BYTES = 80;
   private static final CommandResult PREVIOUS_TRANSACTION_OPEN =
       new CommandResult.NotAppended(
           CommandResult.Reason.OVERLOADED,
@@ -81,7 +80,6 @@ public final class DataGroupTransactions implements StateComponent {
   private final DataGroupProducers producers;
   private volatile boolean isUsed;
   private volatile long pausedUntilMs;
-  private long abortedRanges;
   private long chargedBytes;
 
   /** The transaction section of a checkpoint. */
@@ -324,9 +322,9 @@ public final class DataGroupTransactions implements StateComponent {
   private void endTransaction(EndTransaction end, Entry entry) throws IOException {
     OpenTransaction transaction = openTransactions.find(end.producerId()).orElse(null);
     if (transaction != null && transaction.transactionNumber() == end.transactionNumber()) {
-      transaction
-          .writes()
-          .forEach(write -> stateMachine.endTransaction(write.topicId(), write.partition(), end));
+      for (FirstWrite write : transaction.writes()) {
+        stateMachine.endTransaction(write.topicId(), write.partition(), end);
+      }
       for (PendingOffsets offsets :
           end.commit() ? transaction.pendingOffsets() : List.<PendingOffsets>of()) {
         applyOrEnqueue(
@@ -380,11 +378,6 @@ public final class DataGroupTransactions implements StateComponent {
     if (!isUsed) {
       return () -> new byte[0];
     }
-    abortedRanges =
-        stateMachine.partitions().stream()
-            .mapToLong(replica -> replica.log().transactions().abortedCount())
-            .sum();
-    updateMemoryUsage();
     var snapshot =
         new Snapshot(
             outbox.snapshot(),
@@ -428,7 +421,7 @@ public final class DataGroupTransactions implements StateComponent {
   }
 
   private long heapBytes() {
-    return table.heapBytes() + openTransactions.heapBytes() + abortedRanges * ABORTED_RANGE_BYTES;
+    return table.heapBytes() + openTransactions.heapBytes();
   }
 
   private void updateMemoryUsage() {

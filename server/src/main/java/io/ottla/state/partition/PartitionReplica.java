@@ -8,6 +8,7 @@ import io.ottla.storage.log.PartitionLog;
 import io.ottla.storage.record.BatchPatch;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.segment.ReadResult;
+import io.ottla.storage.segment.ReadTarget;
 import io.ottla.storage.segment.SegmentSummary;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -152,10 +153,9 @@ public final class PartitionReplica {
   public Optional<ByteBuffer> readExcluding(
       List<TransactionRange> excluded, long offset, int maxBytes) throws IOException {
     Predicate<RecordBatch> isExcluded =
-        log.transactions()
-            .abortedBatchPredicate()
-            .or(batch -> excluded.stream().anyMatch(range -> range.contains(batch)));
-    return log.read(offset, maxBytes) instanceof ReadResult.Batches(ByteBuffer bytes, _)
+        batch -> excluded.stream().anyMatch(range -> range.contains(batch));
+    return log.reader().readWithoutAborted(offset, Long.MAX_VALUE, maxBytes, ReadTarget.HEAP)
+            instanceof ReadResult.Batches(ByteBuffer bytes, _)
         ? Optional.of(BatchPatch.stripRecords(bytes, isExcluded))
         : Optional.empty();
   }

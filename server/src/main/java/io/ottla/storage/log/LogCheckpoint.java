@@ -18,13 +18,13 @@ import java.util.List;
  * Immutable.
  *
  * <pre>{@code
- * byte version (2 or 3) | long startOffset | long endOffset
+ * byte version = 4 | long startOffset | long endOffset
  * int segmentCount, each:     long baseOffset | long sizeBytes | long lastAppendTimeMs
  *                             | long maxTimestampMs | long firstAppendTimeMs
  *                             | int compactions
  * int epochCount, each:       int epoch | long startOffset
- * version 3 only:
- * int transactionCount, each: long producerId | long firstOffset | long endOffset
+ * int openCount, each:        long producerId | long firstOffset
+ * int abortIndexCount, each:  long baseOffset | long sizeBytes | long firstOffset | long endOffset
  * }</pre>
  *
  * <p>The encoding has no checksum, because the enclosing checkpoint file has one.
@@ -33,20 +33,42 @@ import java.util.List;
  * @param endOffset the offset of the next record to be appended
  * @param segments at least one segment, in offset order; the last is the active segment
  * @param epochs the leader epochs of the log's records, in ascending order
- * @param transactions the open and aborted transactions; if there are none, version 2 is written
+ * @param openTransactions the transactions that have not ended
+ * @param abortIndexes the files that list the aborted transactions, in offset order
  */
 public record LogCheckpoint(
     long startOffset,
     long endOffset,
     List<SegmentSummary> segments,
     List<EpochStart> epochs,
-    List<TransactionRange> transactions) {
-  private static final int VERSION = 2;
-  private static final int VERSION_WITH_TRANSACTIONS = 3;
+    List<TransactionRange> openTransactions,
+    List<AbortIndexSummary> abortIndexes) {
+  private static final int VERSION = 4;
+
+  /**
+   * The size of an abort index, and the offsets {@code [firstOffset, endOffset)} that its
+   * transactions span.
+   *
+   * @param baseOffset the base offset of the segment that was active when they aborted
+   */
+  public record AbortIndexSummary(
+      long baseOffset, long sizeBytes, long firstOffset, long endOffset) {
+    static AbortIndexSummary emptyAt(long baseOffset) {
+      return new AbortIndexSummary(baseOffset, 0, Long.MAX_VALUE, 0);
+    }
+
+    String fileName() {
+      return SegmentNames.stem(baseOffset, 0) + SegmentNames.ABORT_INDEX_SUFFIX;
+    }
+
+    boolean overlaps(long fromOffset, long toOffset) {
+      return firstOffset < toOffset && fromOffset < endOffset;
+    }
+  }
 
   public LogCheckpoint(
       long startOffset, long endOffset, List<SegmentSummary> segments, List<EpochStart> epochs) {
-    this(startOffset, endOffset, segments, epochs, List.of());
+    this(startOffset, endOffset, segments, epochs, List.of(), List.of());
   }
 
   public LogCheckpoint {
@@ -109,21 +131,35 @@ public record LogCheckpoint(
                 SegmentNames.fileName(segments.getLast(), SegmentNames.LOG_SUFFIX)),
             Disk.OpenMode.CREATE)
         .close();
+    for (AbortIndexSummary index : abortIndexes) {
+      Path source = directory.resolve(index.fileName());
+      Path target = targetDirectory.resolve(index.fileName());
+      if (index.baseOffset() == segments.getLast().baseOffset()) {
+        // Still appended to, so it must not be shared. It is small, because its segment is empty.
+        disk.writeDurably(target, disk.readAll(source));
+      } else {
+        disk.link(source, target);
+      }
+    }
     return files();
   }
 
   List<LogFile> files() {
-    return segments.stream()
-        .map(
-            segment ->
-                new LogFile(
-                    Path.of(SegmentNames.fileName(segment, SegmentNames.LOG_SUFFIX)),
-                    segment.sizeBytes()))
-        .toList();
+    List<LogFile> files = new ArrayList<>();
+    for (SegmentSummary segment : segments) {
+      files.add(
+          new LogFile(
+              Path.of(SegmentNames.fileName(segment, SegmentNames.LOG_SUFFIX)),
+              segment.sizeBytes()));
+    }
+    for (AbortIndexSummary index : abortIndexes) {
+      files.add(new LogFile(Path.of(index.fileName()), index.sizeBytes()));
+    }
+    return files;
   }
 
   public void writeTo(DataOutput out) throws IOException {
-    out.writeByte(transactions.isEmpty() ? VERSION : VERSION_WITH_TRANSACTIONS);
+    out.writeByte(VERSION);
     out.writeLong(startOffset);
     out.writeLong(endOffset);
     out.writeInt(segments.size());
@@ -140,13 +176,17 @@ public record LogCheckpoint(
       out.writeInt(epoch.epoch());
       out.writeLong(epoch.startOffset());
     }
-    if (!transactions.isEmpty()) {
-      out.writeInt(transactions.size());
-    }
-    for (TransactionRange range : transactions) {
+    out.writeInt(openTransactions.size());
+    for (TransactionRange range : openTransactions) {
       out.writeLong(range.producerId());
       out.writeLong(range.firstOffset());
-      out.writeLong(range.endOffset());
+    }
+    out.writeInt(abortIndexes.size());
+    for (AbortIndexSummary index : abortIndexes) {
+      out.writeLong(index.baseOffset());
+      out.writeLong(index.sizeBytes());
+      out.writeLong(index.firstOffset());
+      out.writeLong(index.endOffset());
     }
   }
 
@@ -157,7 +197,7 @@ public record LogCheckpoint(
    */
   public static LogCheckpoint readFrom(DataInput in) throws IOException {
     int version = in.readUnsignedByte();
-    if (version != VERSION && version != VERSION_WITH_TRANSACTIONS) {
+    if (version != VERSION) {
       throw new IOException("unsupported log checkpoint version " + version);
     }
     long startOffset = in.readLong();
@@ -172,11 +212,16 @@ public record LogCheckpoint(
     for (int i = 0; i < epochCount; i++) {
       epochs.add(new EpochStart(in.readInt(), in.readLong()));
     }
-    List<TransactionRange> transactions = new ArrayList<>();
-    for (int remaining = version == VERSION ? 0 : in.readInt(); remaining > 0; remaining--) {
-      transactions.add(new TransactionRange(in.readLong(), in.readLong(), in.readLong()));
+    List<TransactionRange> open = new ArrayList<>();
+    for (int remaining = in.readInt(); remaining > 0; remaining--) {
+      open.add(new TransactionRange(in.readLong(), in.readLong(), TransactionRange.OPEN));
     }
-    return new LogCheckpoint(startOffset, endOffset, segments, epochs, transactions);
+    List<AbortIndexSummary> indexes = new ArrayList<>();
+    for (int remaining = in.readInt(); remaining > 0; remaining--) {
+      indexes.add(
+          new AbortIndexSummary(in.readLong(), in.readLong(), in.readLong(), in.readLong()));
+    }
+    return new LogCheckpoint(startOffset, endOffset, segments, epochs, open, indexes);
   }
 
   private static SegmentSummary readSegment(DataInput in) throws IOException {

@@ -3,7 +3,6 @@ package io.ottla.storage.log;
 import io.ottla.storage.record.BatchFormat;
 import io.ottla.storage.record.BatchPatch;
 import io.ottla.storage.record.CorruptBatchException;
-import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.segment.ReadResult;
 import io.ottla.storage.segment.ReadTarget;
 import io.ottla.storage.segment.Segment;
@@ -12,7 +11,7 @@ import io.ottla.storage.segment.SegmentSizes;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
-import java.util.function.Predicate;
+import java.util.Set;
 
 /** Reads the batches of a partition's log. Thread-safe. */
 public final class LogReader {
@@ -70,20 +69,44 @@ public final class LogReader {
    */
   public ReadResult readCommitted(long offset, int maxBytes, ReadTarget target) throws IOException {
     long lastStableOffset = log.lastStableOffset();
-    boolean hasAborted = log.transactions().abortedCount() > 0;
-    Predicate<RecordBatch> isAborted = log.transactions().abortedBatchPredicate();
     if (offset >= lastStableOffset && offset <= log.endOffset()) {
       return new ReadResult.Batches(EMPTY_BUFFER, lastStableOffset);
     }
-    ReadResult result = read(offset, maxBytes, target);
-    if (!(result instanceof ReadResult.Batches(ByteBuffer batches, long endOffset))) {
-      return result;
+    return readWithoutAborted(offset, lastStableOffset, maxBytes, target);
+  }
+
+  /**
+   * Like {@link #read}, but returns the batches of aborted transactions without their records.
+   * Those of open transactions are returned unchanged.
+   *
+   * @param limitOffset the offset at which to stop; the reported end offset does not exceed it
+   */
+  public ReadResult readWithoutAborted(
+      long offset, long limitOffset, int maxBytes, ReadTarget target) throws IOException {
+    while (true) {
+      List<AbortIndex> indexes = log.transactions().indexes();
+      ReadResult result = read(offset, maxBytes, target);
+      if (!(result instanceof ReadResult.Batches(ByteBuffer bytes, long endOffset))) {
+        return result;
+      }
+      ByteBuffer batches = endOffset <= limitOffset ? bytes : batchesBelow(bytes, limitOffset);
+      try {
+        return new ReadResult.Batches(
+            stripAborted(batches, indexes), Math.min(endOffset, limitOffset));
+      } catch (IOException e) {
+        if (Set.copyOf(log.transactions().indexes()).containsAll(indexes)) {
+          throw e;
+        }
+        // An index was concurrently removed together with its batches, so read again.
+      }
     }
-    ByteBuffer stableBatches =
-        endOffset == lastStableOffset ? batches : batchesBelow(batches, lastStableOffset);
-    return new ReadResult.Batches(
-        hasAborted ? BatchPatch.stripRecords(stableBatches, isAborted) : stableBatches,
-        lastStableOffset);
+  }
+
+  private ByteBuffer stripAborted(ByteBuffer batches, List<AbortIndex> indexes) throws IOException {
+    return indexes.isEmpty()
+        ? batches
+        : BatchPatch.stripRecords(
+            batches, LogTransactions.findAborted(indexes, batches, log.repair().source()));
   }
 
   /**

@@ -56,6 +56,7 @@ public final class LogRepair {
 
   private final Supplier<List<Segment>> liveSegments;
   private final Supplier<List<Segment>> segmentsOnDisk;
+  private final Supplier<List<AbortIndex>> abortIndexes;
   private final Supplier<BatchVerifier> batchVerifier;
   private final Map<BatchPosition, CompletableFuture<RepairProgress>> inFlightRepairs =
       new ConcurrentHashMap<>();
@@ -103,14 +104,17 @@ public final class LogRepair {
    *
    * @param liveSegments supplies the current segments of the log
    * @param segmentsOnDisk supplies the current segments, plus obsolete ones whose files still exist
+   * @param abortIndexes supplies the abort indexes whose files exist
    * @param batchVerifier supplies a verifier for the log's current epochs and start offset
    */
   LogRepair(
       Supplier<List<Segment>> liveSegments,
       Supplier<List<Segment>> segmentsOnDisk,
+      Supplier<List<AbortIndex>> abortIndexes,
       Supplier<BatchVerifier> batchVerifier) {
     this.liveSegments = liveSegments;
     this.segmentsOnDisk = segmentsOnDisk;
+    this.abortIndexes = abortIndexes;
     this.batchVerifier = batchVerifier;
   }
 
@@ -119,14 +123,23 @@ public final class LogRepair {
     source = newSource;
   }
 
+  RepairSource source() {
+    return source;
+  }
+
   /**
    * Returns the intact batch that starts at a position, or empty if this replica has none. Serves
-   * repair requests from other replicas.
+   * repair requests from other replicas. For a position in an abort index, returns its entries.
    */
   public Optional<ByteBuffer> batchAt(BatchPosition position) throws IOException {
     for (Segment segment : segmentsOnDisk.get()) {
       if (position.isIn(segment.summary())) {
         return new SegmentChecker(segment, batchVerifier).batchAt(position.positionBytes());
+      }
+    }
+    for (AbortIndex index : abortIndexes.get()) {
+      if (position.isInAbortIndexOf(index.summary().baseOffset())) {
+        return index.entriesAt(position.positionBytes());
       }
     }
     return Optional.empty();
@@ -181,7 +194,7 @@ public final class LogRepair {
   }
 
   /**
-   * Verifies batches in log order and repairs the corrupt ones.
+   * Verifies the batches in log order and then the abort indexes, and repairs the corrupt ones.
    *
    * @param from where to resume, or empty to start at the beginning of the log
    * @param maxBytes the read budget; once it is used up, the scrub stops at the end of an intact
@@ -207,6 +220,12 @@ public final class LogRepair {
       if (resumeAt.isPresent()) {
         return counters.toResult(resumeAt);
       }
+    }
+    for (AbortIndex index : abortIndexes.get()) {
+      ScrubResult result = index.scrub(source);
+      counters.bytesRead += result.bytesRead();
+      counters.corruptCount += result.corruptCount();
+      counters.repairedCount += result.repairedCount();
     }
     return counters.toResult(Optional.empty());
   }

@@ -16,7 +16,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -47,7 +46,7 @@ final class LogRestorer {
   /** Deletes all segment files from the directory, creating the directory if necessary. */
   void clear() throws IOException {
     disk.createDirectories(directory);
-    deleteSegmentsExcept(Set.of());
+    deleteFilesExcept(Set.of(), Set.of());
   }
 
   /**
@@ -61,7 +60,9 @@ final class LogRestorer {
       retainedStems.add(SegmentNames.stem(summary.baseOffset(), summary.compactions()));
     }
     disk.createDirectories(directory);
-    Map<String, Path> files = deleteSegmentsExcept(retainedStems);
+    Set<String> retainedAbortIndexes = new HashSet<>();
+    checkpoint.abortIndexes().forEach(index -> retainedAbortIndexes.add(index.fileName()));
+    Map<String, Path> files = deleteFilesExcept(retainedStems, retainedAbortIndexes);
     List<Segment> segments = new ArrayList<>();
     for (int i = 0; i < summaries.size(); i++) {
       boolean active = i == summaries.size() - 1;
@@ -77,12 +78,17 @@ final class LogRestorer {
     return missingRanges;
   }
 
-  private Map<String, Path> deleteSegmentsExcept(Set<String> retainedStems) throws IOException {
+  private Map<String, Path> deleteFilesExcept(
+      Set<String> retainedStems, Set<String> retainedAbortIndexes) throws IOException {
     Map<String, Path> remainingFiles = new HashMap<>();
     for (Path path : disk.list(directory)) {
-      Optional<String> stem = SegmentNames.stem(path);
-      if (stem.isEmpty() || retainedStems.contains(stem.get())) {
-        remainingFiles.put(path.getFileName().toString(), path);
+      String name = path.getFileName().toString();
+      boolean isRetained =
+          name.endsWith(SegmentNames.ABORT_INDEX_SUFFIX)
+              ? retainedAbortIndexes.contains(name)
+              : SegmentNames.stem(path).map(retainedStems::contains).orElse(true);
+      if (isRetained) {
+        remainingFiles.put(name, path);
       } else {
         disk.delete(path);
       }

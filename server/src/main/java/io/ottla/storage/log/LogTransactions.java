@@ -1,18 +1,31 @@
 package io.ottla.storage.log;
 
+import io.ottla.platform.disk.Disk;
+import io.ottla.storage.log.LogCheckpoint.AbortIndexSummary;
 import io.ottla.storage.record.RecordBatch;
+import io.ottla.storage.record.RecordBatches;
+import io.ottla.storage.segment.OpenFileCache;
+import io.ottla.storage.segment.Segment;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.NavigableSet;
+import java.util.Queue;
 import java.util.TreeMap;
-import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
  * Tracks the open and aborted transactions of one log. Unlike in Kafka, the log itself contains no
- * transaction markers. Modified by the log's writer; any thread may read it.
+ * transaction markers. Open transactions are kept on the heap, and aborted ones in an {@link
+ * AbortIndex} per segment. Modified by the log's writer; any thread may read it.
  *
  * <p>Invariant: a transaction is recorded as open before its first batch is appended, and as
  * aborted before it stops being open. The outcome of every record below the last stable offset is
@@ -23,16 +36,26 @@ public final class LogTransactions {
       Comparator.comparingLong(TransactionRange::producerId)
           .thenComparingLong(TransactionRange::firstOffset);
 
+  private final Disk disk;
+  private final Path directory;
+  private final OpenFileCache openFiles;
+
   /** Accessed only by the writer. */
   private final Map<Long, TransactionRange> openByProducerId = new TreeMap<>();
 
   private volatile long firstOpenOffset = TransactionRange.OPEN;
 
-  /**
-   * Ranges are added in place, but a removal replaces the set, because a reader may still hold
-   * batches that it has to filter.
-   */
-  private volatile NavigableSet<TransactionRange> aborted = new ConcurrentSkipListSet<>(ORDER);
+  /** In offset order. Replaced on each change, so that a reader can detect a removal. */
+  private volatile List<AbortIndex> indexes = List.of();
+
+  /** Removed indexes, whose files an older checkpoint still references. */
+  private final Queue<AbortIndex> obsoleteIndexes = new ConcurrentLinkedQueue<>();
+
+  LogTransactions(Disk disk, Path directory, OpenFileCache openFiles) {
+    this.disk = disk;
+    this.directory = directory;
+    this.openFiles = openFiles;
+  }
 
   /**
    * The offset range in which a producer's transactional batches belong to one transaction.
@@ -61,64 +84,135 @@ public final class LogTransactions {
         == null;
   }
 
-  /** Commits or aborts the producer's open transaction, if any, at the log end offset. */
-  public void end(long producerId, boolean commit, long endOffset) {
+  /**
+   * Commits or aborts the producer's open transaction, if any, at the log end offset.
+   *
+   * @param activeBaseOffset the base offset of the active segment
+   */
+  void end(long producerId, boolean commit, long activeBaseOffset, long endOffset)
+      throws IOException {
     TransactionRange ended = openByProducerId.remove(producerId);
-    if (ended != null && !commit) {
-      aborted.add(new TransactionRange(producerId, ended.firstOffset(), endOffset));
-    }
-    firstOpenOffset =
+    long nextOpenOffset =
         openByProducerId.values().stream()
             .mapToLong(TransactionRange::firstOffset)
             .min()
             .orElse(TransactionRange.OPEN);
+    if (ended != null && !commit) {
+      activeIndex(activeBaseOffset)
+          .append(
+              new TransactionRange(producerId, ended.firstOffset(), endOffset),
+              Math.min(nextOpenOffset, endOffset));
+    }
+    firstOpenOffset = nextOpenOffset;
+  }
+
+  private AbortIndex activeIndex(long baseOffset) throws IOException {
+    List<AbortIndex> current = indexes;
+    if (current.isEmpty() || current.getLast().summary().baseOffset() != baseOffset) {
+      AbortIndex created =
+          AbortIndex.open(disk, directory, openFiles, AbortIndexSummary.emptyAt(baseOffset));
+      indexes = Stream.concat(current.stream(), Stream.of(created)).toList();
+    }
+    return indexes.getLast();
+  }
+
+  /** Returns whether the producer has an open transaction in this log. Only for the writer. */
+  public boolean isOpen(long producerId) {
+    return openByProducerId.containsKey(producerId);
   }
 
   long firstOpenOffset() {
     return firstOpenOffset;
   }
 
+  List<TransactionRange> open() {
+    return List.copyOf(openByProducerId.values());
+  }
+
   /**
-   * Returns a predicate that matches the batches of aborted transactions. It is valid for batches
-   * that were below the last stable offset before this call, and are read after it.
+   * Returns the current indexes. They cover the batches that were below the last stable offset
+   * before this call, and are read after it.
    */
-  public Predicate<RecordBatch> abortedBatchPredicate() {
-    NavigableSet<TransactionRange> ranges = aborted;
+  List<AbortIndex> indexes() {
+    return indexes;
+  }
+
+  List<AbortIndex> obsoleteIndexes() {
+    return List.copyOf(obsoleteIndexes);
+  }
+
+  /**
+   * Returns a predicate that matches those of the given batches whose transaction aborted. Reads
+   * only the indexes that overlap a transactional batch.
+   *
+   * @param source supplies copies of corrupt index entries
+   */
+  static Predicate<RecordBatch> findAborted(
+      List<AbortIndex> indexes, ByteBuffer batches, RepairSource source) throws IOException {
+    long fromOffset = Long.MAX_VALUE;
+    long toOffset = 0;
+    for (RecordBatch batch : RecordBatches.iterate(batches)) {
+      if (batch.isTransactional()) {
+        fromOffset = Math.min(fromOffset, batch.baseOffset());
+        toOffset = batch.nextOffset();
+      }
+    }
+    NavigableSet<TransactionRange> ranges = new TreeSet<>(ORDER);
+    for (AbortIndex index : indexes) {
+      index.collect(fromOffset, toOffset, source, ranges);
+    }
     return batch -> {
       TransactionRange range =
-          batch.isTransactional()
-              ? ranges.floor(new TransactionRange(batch.producerId(), batch.baseOffset(), 0))
-              : null;
+          ranges.floor(new TransactionRange(batch.producerId(), batch.baseOffset(), 0));
       return range != null && range.contains(batch);
     };
   }
 
-  public int abortedCount() {
-    return aborted.size();
-  }
-
   /**
-   * Discards the aborted transactions that lie entirely within an offset range, once their batches
-   * have been removed from the log.
+   * Removes the indexes whose batches retention or compaction has removed. The index of the active
+   * segment stays, because its file name would otherwise be reused before the file is deleted.
    */
-  void removeAborted(long firstOffset, long endOffset) {
-    NavigableSet<TransactionRange> remaining = new ConcurrentSkipListSet<>(aborted);
-    remaining.removeIf(
-        range -> firstOffset <= range.firstOffset() && range.endOffset() <= endOffset);
-    aborted = remaining;
-  }
-
-  List<TransactionRange> ranges() {
-    return Stream.concat(openByProducerId.values().stream(), aborted.stream()).toList();
-  }
-
-  void restore(List<TransactionRange> ranges) {
-    for (TransactionRange range : ranges) {
-      if (range.endOffset() == TransactionRange.OPEN) {
-        begin(range.producerId(), range.firstOffset());
-      } else {
-        aborted.add(range);
+  void removeUnusedIndexes(List<Segment> segments) {
+    // Compaction drops all aborted batches, so only the other segments can contain any.
+    NavigableMap<Long, Segment> uncompacted = new TreeMap<>();
+    for (Segment segment : segments) {
+      if (segment.summary().compactions() == 0) {
+        uncompacted.put(segment.baseOffset(), segment);
       }
     }
+    List<AbortIndex> remaining = new ArrayList<>();
+    for (AbortIndex index : indexes) {
+      AbortIndexSummary summary = index.summary();
+      Map.Entry<Long, Segment> last = uncompacted.lowerEntry(summary.endOffset());
+      if (summary.baseOffset() == segments.getLast().baseOffset()
+          || (last != null && last.getValue().nextOffset() > summary.firstOffset())) {
+        remaining.add(index);
+      } else {
+        obsoleteIndexes.add(index);
+      }
+    }
+    indexes = List.copyOf(remaining);
+  }
+
+  void delete(List<AbortIndex> obsolete) throws IOException {
+    for (AbortIndex index : obsolete) {
+      index.close();
+      disk.delete(directory.resolve(index.summary().fileName()));
+      obsoleteIndexes.remove(index);
+    }
+  }
+
+  /** Returns the current indexes, and the obsolete ones whose files still exist. */
+  List<AbortIndex> indexesOnDisk() {
+    return Stream.concat(indexes.stream(), obsoleteIndexes.stream()).toList();
+  }
+
+  void restore(LogCheckpoint checkpoint) throws IOException {
+    checkpoint.openTransactions().forEach(range -> begin(range.producerId(), range.firstOffset()));
+    List<AbortIndex> restored = new ArrayList<>();
+    for (AbortIndexSummary summary : checkpoint.abortIndexes()) {
+      restored.add(AbortIndex.open(disk, directory, openFiles, summary));
+    }
+    indexes = List.copyOf(restored);
   }
 }

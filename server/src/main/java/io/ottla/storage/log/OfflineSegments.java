@@ -1,6 +1,7 @@
 package io.ottla.storage.log;
 
 import io.ottla.platform.disk.Disk;
+import io.ottla.storage.log.LogCheckpoint.AbortIndexSummary;
 import io.ottla.storage.log.LogRepair.ScrubResult;
 import io.ottla.storage.segment.BatchPosition;
 import io.ottla.storage.segment.BatchVerifier;
@@ -28,21 +29,30 @@ public final class OfflineSegments {
   private OfflineSegments() {}
 
   /**
-   * Verifies every batch of a segment file and repairs the corrupt ones. The file must have the
-   * size recorded in the checkpoint.
+   * Verifies every batch of a segment file, or every entry of an abort index, and repairs the
+   * corrupt ones. The file must have the size recorded in the checkpoint.
    *
    * @param checkpoint the checkpoint that references the file
    * @return the scrub result; all counts are zero if the checkpoint does not reference the file
    */
   public static ScrubResult verifyAndRepair(
       Disk disk, Path file, LogCheckpoint checkpoint, RepairSource source) throws IOException {
+    for (AbortIndexSummary summary : checkpoint.abortIndexes()) {
+      if (file.endsWith(summary.fileName())) {
+        try (AbortIndex index =
+            AbortIndex.open(disk, file.getParent(), new OpenFileCache(1), summary)) {
+          return index.scrub(source);
+        }
+      }
+    }
     Optional<Segment> segment =
         openSegment(disk, file.getParent(), checkpoint, file.getFileName().toString());
     if (segment.isEmpty()) {
       return new ScrubResult(Optional.empty(), 0, 0, 0);
     }
     List<Segment> segments = List.of(segment.get());
-    LogRepair repair = new LogRepair(() -> segments, () -> segments, () -> verifierFor(checkpoint));
+    LogRepair repair =
+        new LogRepair(() -> segments, () -> segments, List::of, () -> verifierFor(checkpoint));
     repair.setSource(source);
     try {
       return repair.scrub(Optional.empty(), Long.MAX_VALUE);
@@ -63,6 +73,16 @@ public final class OfflineSegments {
       Disk disk, Path directory, LogCheckpoint checkpoint, BatchPosition position) {
     Optional<Segment> opened = Optional.empty();
     try {
+      for (AbortIndexSummary summary : checkpoint.abortIndexes()) {
+        if (position.isInAbortIndexOf(summary.baseOffset())) {
+          try (AbortIndex index =
+              new AbortIndex(
+                  new OpenFileCache(1).newHandle(disk, directory.resolve(summary.fileName())),
+                  summary)) {
+            return index.entriesAt(position.positionBytes());
+          }
+        }
+      }
       if (disk.exists(directory.resolve(position.fileName()))) {
         opened = openSegment(disk, directory, checkpoint, position.fileName());
       }

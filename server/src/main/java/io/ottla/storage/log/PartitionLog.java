@@ -25,9 +25,9 @@ import java.util.Optional;
  *
  * <h2>On disk</h2>
  *
- * A directory of {@link Segment}s; other files in it are ignored. Nothing is durable until {@link
- * LogCapture#flush}. After a crash, the files are truncated to the last checkpoint, and later
- * journal entries are replayed.
+ * A directory of {@link Segment}s and {@link AbortIndex} files; other files in it are ignored.
+ * Nothing is durable until {@link LogCapture#flush}. After a crash, the files are truncated to the
+ * last checkpoint, and later journal entries are replayed.
  *
  * <h2>Invariants</h2>
  *
@@ -57,15 +57,14 @@ public final class PartitionLog implements AutoCloseable {
   private final Disk disk;
   private final Path directory;
   private final OpenFileCache openFiles;
-  private final LogRepair repair =
-      new LogRepair(() -> this.segments, this::segmentsOnDisk, this::batchVerifier);
-  private final LogTransactions transactions = new LogTransactions();
+  private final LogTransactions transactions;
+  private final LogRepair repair;
   private LogConfig config;
   private boolean failed;
 
   /**
-   * Incremented whenever a segment file is created. The directory needs an fsync while this exceeds
-   * {@link #flushedDirectoryVersion}.
+   * Incremented whenever a file is created. The directory needs an fsync while this exceeds {@link
+   * #flushedDirectoryVersion}.
    */
   private long directoryVersion;
 
@@ -99,6 +98,13 @@ public final class PartitionLog implements AutoCloseable {
     this.directory = directory;
     this.config = config;
     this.openFiles = openFiles;
+    this.transactions = new LogTransactions(disk, directory, openFiles);
+    this.repair =
+        new LogRepair(
+            () -> this.segments,
+            this::segmentsOnDisk,
+            transactions::indexesOnDisk,
+            this::batchVerifier);
     this.segments = List.copyOf(segments);
     this.epochs = new LeaderEpochCache(List.of());
   }
@@ -131,7 +137,7 @@ public final class PartitionLog implements AutoCloseable {
     log.epochs = new LeaderEpochCache(checkpoint.epochs());
     log.startOffset = checkpoint.startOffset();
     log.endOffset = checkpoint.endOffset();
-    log.transactions.restore(checkpoint.transactions());
+    log.transactions.restore(checkpoint);
     return log;
   }
 
@@ -163,6 +169,16 @@ public final class PartitionLog implements AutoCloseable {
     return baseOffset;
   }
 
+  /** Commits or aborts the producer's open transaction, if it has one in this log. */
+  public void endTransaction(long producerId, boolean commit) throws IOException {
+    ensureNotFailed();
+    int indexCount = transactions.indexes().size();
+    failed = true;
+    transactions.end(producerId, commit, activeSegmentBaseOffset(), endOffset);
+    failed = false;
+    directoryVersion += transactions.indexes().size() - indexCount;
+  }
+
   /**
    * Advances the log start offset, and removes the segments that lie entirely below it, including
    * the active one. Does nothing unless the new start offset is greater than the current one.
@@ -180,7 +196,6 @@ public final class PartitionLog implements AutoCloseable {
     }
     startOffset = newStartOffset;
     epochs = epochs.trimmedTo(newStartOffset);
-    transactions.removeAborted(0, newStartOffset);
     if (newStartOffset == endOffset) {
       rollIfNotEmpty();
     }
@@ -195,6 +210,7 @@ public final class PartitionLog implements AutoCloseable {
         obsoleteSegments.addAll(current.subList(0, firstRetained));
       }
       segments = List.copyOf(current.subList(firstRetained, current.size()));
+      transactions.removeUnusedIndexes(segments);
     }
   }
 
@@ -230,7 +246,7 @@ public final class PartitionLog implements AutoCloseable {
     updated.subList(fromIndex, toIndex).clear();
     updated.add(fromIndex, compacted.get());
     segments = List.copyOf(updated);
-    transactions.removeAborted(compaction.firstBaseOffset(), compaction.nextOffset());
+    transactions.removeUnusedIndexes(segments);
     synchronized (obsoleteSegments) {
       obsoleteSegments.addAll(sources);
     }
@@ -251,7 +267,7 @@ public final class PartitionLog implements AutoCloseable {
     directoryVersion++;
     try {
       SegmentRewriter rewriter =
-          new SegmentRewriter(target, compaction, repair, transactions.abortedBatchPredicate());
+          new SegmentRewriter(target, compaction, repair, transactions.indexes());
       if (!rewriter.rewrite(sources)) {
         target.delete();
         return Optional.empty();
@@ -403,8 +419,20 @@ public final class PartitionLog implements AutoCloseable {
     }
     LogCheckpoint checkpoint =
         new LogCheckpoint(
-            startOffset, endOffset, summaries, epochs.epochs(), transactions.ranges());
-    return new CapturedLog(this, disk, checkpoint, pendingFlushes, obsolete, directoryVersion);
+            startOffset,
+            endOffset,
+            summaries,
+            epochs.epochs(),
+            transactions.open(),
+            transactions.indexes().stream().map(AbortIndex::summary).toList());
+    return new CapturedLog(
+        this,
+        checkpoint,
+        pendingFlushes,
+        transactions.indexes(),
+        obsolete,
+        transactions.obsoleteIndexes(),
+        directoryVersion);
   }
 
   /** Closes all files without fsyncing or deleting anything. Subsequent reads fail. */
@@ -412,6 +440,9 @@ public final class PartitionLog implements AutoCloseable {
   public void close() throws IOException {
     synchronized (deletionLock) {
       closed = true;
+    }
+    for (AbortIndex index : transactions.indexesOnDisk()) {
+      index.close();
     }
     for (Segment segment : segments) {
       segment.close();
@@ -433,7 +464,7 @@ public final class PartitionLog implements AutoCloseable {
     flushedDirectoryVersion = version;
   }
 
-  void deleteSegments(List<Segment> obsolete) throws IOException {
+  void deleteFiles(List<Segment> obsolete, List<AbortIndex> obsoleteIndexes) throws IOException {
     synchronized (deletionLock) {
       if (closed) {
         return;
@@ -441,6 +472,7 @@ public final class PartitionLog implements AutoCloseable {
       for (Segment segment : obsolete) {
         segment.delete();
       }
+      transactions.delete(obsoleteIndexes);
     }
     synchronized (obsoleteSegments) {
       obsoleteSegments.removeAll(obsolete);
@@ -488,10 +520,11 @@ public final class PartitionLog implements AutoCloseable {
   /** The result of {@link PartitionLog#capture}. */
   private record CapturedLog(
       PartitionLog log,
-      Disk disk,
       LogCheckpoint checkpoint,
       List<Segment.PendingFlush> pendingFlushes,
+      List<AbortIndex> abortIndexes,
       List<Segment> obsoleteSegments,
+      List<AbortIndex> obsoleteIndexes,
       long directoryVersion)
       implements LogCapture {
     @Override
@@ -499,9 +532,12 @@ public final class PartitionLog implements AutoCloseable {
       for (Segment.PendingFlush pendingFlush : pendingFlushes) {
         pendingFlush.flush();
       }
+      for (AbortIndex index : abortIndexes) {
+        index.flush();
+      }
       if (log.needsDirectoryFlush(directoryVersion)) {
-        disk.forceDirectory(log.directory());
-        disk.forceDirectory(log.directory().toAbsolutePath().getParent());
+        log.disk.forceDirectory(log.directory());
+        log.disk.forceDirectory(log.directory().toAbsolutePath().getParent());
         log.markDirectoryFlushed(directoryVersion);
       }
     }
@@ -513,7 +549,7 @@ public final class PartitionLog implements AutoCloseable {
 
     @Override
     public void deleteObsoleteFiles() throws IOException {
-      log.deleteSegments(obsoleteSegments);
+      log.deleteFiles(obsoleteSegments, obsoleteIndexes);
     }
   }
 }

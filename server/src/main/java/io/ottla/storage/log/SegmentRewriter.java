@@ -53,7 +53,7 @@ final class SegmentRewriter {
   private final RetainedOffsets.Cursor retained;
   private final RecordBatchBuilder builder;
   private final LogRepair repair;
-  private final Predicate<RecordBatch> isAborted;
+  private final List<AbortIndex> abortIndexes;
   private final LeaderEpochCache epochs;
   private final long startOffset;
 
@@ -66,8 +66,8 @@ final class SegmentRewriter {
   private long batchAppendTimeMs = RecordBatch.NO_LOG_APPEND_TIME;
 
   SegmentRewriter(
-      Segment target, Compaction compaction, LogRepair repair, Predicate<RecordBatch> isAborted) {
-    this.isAborted = isAborted;
+      Segment target, Compaction compaction, LogRepair repair, List<AbortIndex> abortIndexes) {
+    this.abortIndexes = abortIndexes;
     BatchVerifier verifier = repair.currentVerifier();
     this.target = target;
     this.repair = repair;
@@ -108,21 +108,23 @@ final class SegmentRewriter {
               source,
               Long.MAX_VALUE,
               () -> source.read(readOffset, READ_BYTES, repair.currentVerifier(), ReadTarget.HEAP));
+      Predicate<RecordBatch> isAborted =
+          LogTransactions.findAborted(abortIndexes, batches, repair.source());
       for (RecordBatch batch : RecordBatches.iterate(batches)) {
-        rewriteBatch(batch, epochs.epochAt(offset));
+        rewriteBatch(batch, epochs.epochAt(offset), isAborted.test(batch));
         offset = batch.nextOffset();
       }
     }
   }
 
-  private void rewriteBatch(RecordBatch batch, int epoch) throws IOException {
+  private void rewriteBatch(RecordBatch batch, int epoch, boolean isAborted) throws IOException {
     long baseOffset = batch.baseOffset();
 
     if (epoch != batchEpoch) {
       finishBatch(baseOffset);
       batchEpoch = epoch;
     }
-    if (isAborted.test(batch)) {
+    if (isAborted) {
       return;
     }
     if (batch.sizeBytes() >= MIN_COPY_BYTES

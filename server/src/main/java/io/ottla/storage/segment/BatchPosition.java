@@ -5,10 +5,25 @@ package io.ottla.storage.segment;
  * segment files are byte-identical. Immutable.
  *
  * @param segmentBaseOffset the base offset of the segment
- * @param compactions the number of times that the segment has been compacted
+ * @param compactions the number of times that the segment has been compacted, or -1 for a position
+ *     in its abort index
  * @param positionBytes the start of the batch in the segment's {@code .log} file
  */
 public record BatchPosition(long segmentBaseOffset, int compactions, long positionBytes) {
+  private static final int ABORT_INDEX = -1;
+
+  /** Returns a position in a segment's abort index, which is repaired by the same requests. */
+  public static BatchPosition inAbortIndex(long segmentBaseOffset, long positionBytes) {
+    return new BatchPosition(segmentBaseOffset, ABORT_INDEX, positionBytes);
+  }
+
+  /**
+   * Returns whether this position refers to the abort index of the segment with this base offset.
+   */
+  public boolean isInAbortIndexOf(long baseOffset) {
+    return compactions == ABORT_INDEX && segmentBaseOffset == baseOffset;
+  }
+
   /** Returns the name of the segment's {@code .log} file. */
   public String fileName() {
     return SegmentNames.stem(segmentBaseOffset, compactions) + SegmentNames.LOG_SUFFIX;

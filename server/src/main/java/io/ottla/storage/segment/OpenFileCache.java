@@ -72,7 +72,7 @@ public final class OpenFileCache {
   }
 
   /** Returns a handle for an existing file, which is opened on first use. */
-  Handle newHandle(Disk disk, Path path) {
+  public Handle newHandle(Disk disk, Path path) {
     return new Handle(disk, path);
   }
 
@@ -104,7 +104,7 @@ public final class OpenFileCache {
   }
 
   /** A reference-counted handle to a file that is opened on demand. Thread-safe. */
-  final class Handle implements AutoCloseable {
+  public final class Handle implements AutoCloseable {
     private final Disk disk;
     private final Path path;
     private @Nullable DiskFile file;
@@ -116,7 +116,7 @@ public final class OpenFileCache {
       this.path = path;
     }
 
-    Path path() {
+    public Path path() {
       return path;
     }
 
@@ -126,7 +126,7 @@ public final class OpenFileCache {
      *
      * @throws ClosedChannelException if this handle is closed
      */
-    DiskFile acquire() throws IOException {
+    public DiskFile acquire() throws IOException {
       DiskFile acquired = acquireIfOpen();
       if (acquired != null) {
         return acquired;
@@ -153,7 +153,7 @@ public final class OpenFileCache {
       return acquired;
     }
 
-    void release() throws IOException {
+    public void release() throws IOException {
       DiskFile toClose = null;
       synchronized (OpenFileCache.this) {
         refCount--;

@@ -23,6 +23,7 @@ public final class SegmentNames {
   public static final String LOG_SUFFIX = ".log";
   public static final String OFFSET_INDEX_SUFFIX = ".index";
   public static final String TIME_INDEX_SUFFIX = ".timeindex";
+  public static final String ABORT_INDEX_SUFFIX = ".abortindex";
 
   private static final Pattern FILE_NAME_PATTERN =
       Pattern.compile("(\\d{20}(?:\\.\\d+)?)\\.(?:log|index|timeindex)(?:\\.tmp)?");

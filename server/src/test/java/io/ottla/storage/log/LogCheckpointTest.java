@@ -3,6 +3,8 @@ package io.ottla.storage.log;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.storage.log.LogCheckpoint.AbortIndexSummary;
+import io.ottla.storage.log.LogTransactions.TransactionRange;
 import io.ottla.storage.segment.LeaderEpochCache.EpochStart;
 import io.ottla.storage.segment.SegmentSummary;
 import java.io.ByteArrayInputStream;
@@ -22,13 +24,27 @@ class LogCheckpointTest {
       ("0000000000000002" + "0000000000000190" + "0000000000000007")
           + ("0000000000000008" + "0000000000000006");
   private static final String EPOCHS = "00000001" + "00000005" + "0000000000000003";
+  private static final String OPEN = "00000001" + "0000000000000009" + "0000000000000010";
+  private static final String ABORT_INDEXES =
+      "00000001"
+          + "0000000000000002"
+          + "0000000000000024"
+          + "0000000000000004"
+          + "0000000000000006";
   private static final List<EpochStart> EPOCH_LIST = List.of(new EpochStart(5, 3));
 
   @Test
-  void version2IncludesSegmentCompactionCount() throws IOException {
-    String hex = "02" + OFFSETS_AND_SEGMENT_COUNT + SEGMENT + "00000004" + EPOCHS;
+  void encodesSegmentsEpochsAndTransactions() throws IOException {
+    String hex =
+        "04" + OFFSETS_AND_SEGMENT_COUNT + SEGMENT + "00000004" + EPOCHS + OPEN + ABORT_INDEXES;
     LogCheckpoint checkpoint =
-        new LogCheckpoint(3, 20, List.of(new SegmentSummary(2, 4, 400, 7, 8, 6)), EPOCH_LIST);
+        new LogCheckpoint(
+            3,
+            20,
+            List.of(new SegmentSummary(2, 4, 400, 7, 8, 6)),
+            EPOCH_LIST,
+            List.of(new TransactionRange(9, 16, TransactionRange.OPEN)),
+            List.of(new AbortIndexSummary(2, 36, 4, 6)));
 
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     checkpoint.writeTo(new DataOutputStream(bytes));
