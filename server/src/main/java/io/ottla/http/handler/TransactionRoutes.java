@@ -33,6 +33,7 @@ import io.ottla.service.transaction.DescribeTransactions.BlockedPartition;
 import io.ottla.service.transaction.PublishAndCommit;
 import io.ottla.service.transaction.PublishAndCommit.CommittedTransaction;
 import io.ottla.service.transaction.PublishAndCommit.TransactionRequest;
+import io.ottla.state.metadata.Names;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -41,7 +42,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Routes that commit, list and abort transactions. Thread-safe. */
+/** Routes that commit, list and abort transactions, and delete transactional ids. Thread-safe. */
 public final class TransactionRoutes {
   private static final KnownFields FIELDS =
       KnownFields.of(
@@ -83,7 +84,8 @@ public final class TransactionRoutes {
             .onAnyNode()
             .requires(PRODUCE),
         Route.listing("/transaction", this::list).onAnyNode().requires(DESCRIBE),
-        Route.of("DELETE", "/transaction/{id}", this::abort).onAnyNode().requires(OPERATE));
+        Route.of("DELETE", "/transaction/{id}", this::abort).onAnyNode().requires(OPERATE),
+        Route.of("DELETE", "/transactional-id", this::deleteIds).onAnyNode().requires(OPERATE));
   }
 
   @JsonInclude(Include.NON_ABSENT)
@@ -221,6 +223,31 @@ public final class TransactionRoutes {
                 .cluster(request.fields(Set.of("cluster")).text("cluster")));
     orProblem(
         services.kafkaTransactions(request.permissions()).abort(cluster, request.pathParameter(0)));
+    return Reply.noContent();
+  }
+
+  private Reply deleteIds(Request request) throws InvalidJsonException, ProblemException {
+    Fields fields = request.fields(Set.of("cluster", "id", "prefix", "idle_ms"));
+    boolean isPrefix = fields.has("prefix");
+    if (isPrefix == fields.has("id")) {
+      throw fields.invalid("id", "or prefix is required, but not both");
+    }
+    String field = isPrefix ? "prefix" : "id";
+    String name = fields.requiredText(field);
+    if (!Names.isLabel(name)) {
+      throw fields.invalid(field, "must have 1 to 249 printable characters");
+    }
+    long minIdleMs = fields.longInteger("idle_ms", 0, Long.MAX_VALUE).orElse(0);
+    ServingCluster cluster =
+        orProblem(
+            services
+                .describeTransactions(request.permissions())
+                .resolver()
+                .cluster(fields.text("cluster")));
+    orProblem(
+        services
+            .kafkaTransactions(request.permissions())
+            .deleteIds(cluster, name, isPrefix, minIdleMs));
     return Reply.noContent();
   }
 }

@@ -7,9 +7,9 @@ import java.util.UUID;
 import org.apache.kafka.common.Uuid;
 
 /**
- * Identifies a producer's oldest unacknowledged batch. After a topic is deleted and recreated, the
- * producer may resume only from that batch (decision 0039). Not thread-safe; used by one
- * connection's reader thread.
+ * Identifies a producer's oldest unacknowledged batch. After a topic is deleted and recreated, or
+ * sequence state is evicted between transactions, the producer may resume only from that batch
+ * (decision 0039). Not thread-safe; used by one connection's reader thread.
  *
  * <h2>Invariants</h2>
  *
@@ -33,7 +33,7 @@ public final class OldestBatchTracker {
   /** A partition as identified in a request, by either topic name or topic id. */
   public record PartitionName(String topicName, Uuid topicId, int partition) {}
 
-  private record LowestSequence(UUID topicId, BatchSequence sequence) {
+  private record LowestSequence(UUID topicId, BatchSequence sequence, long transactionNumber) {
     boolean hasSameTopicAndProducer(UUID otherTopicId, BatchSequence other) {
       return topicId.equals(otherTopicId)
           && sequence.producerId() == other.producerId()
@@ -43,10 +43,17 @@ public final class OldestBatchTracker {
 
   /**
    * Records a batch, and returns whether it is definitely the producer's oldest unacknowledged one.
+   *
+   * @param transactionNumber the number of its transaction, or 0. Batches of other transactions are
+   *     no longer in flight, and are disregarded
    */
-  public boolean recordAndCheckOldest(PartitionName partition, UUID topicId, BatchSequence batch) {
+  public boolean recordAndCheckOldest(
+      PartitionName partition, UUID topicId, BatchSequence batch, long transactionNumber) {
     LowestSequence lowest = lowestSequences.get(partition);
-    boolean seenBefore = lowest != null && lowest.hasSameTopicAndProducer(topicId, batch);
+    boolean seenBefore =
+        lowest != null
+            && lowest.hasSameTopicAndProducer(topicId, batch)
+            && lowest.transactionNumber() == transactionNumber;
     if (lowest != null
         && seenBefore
         && BatchSequence.increment(lowest.sequence().first(), -batch.first())
@@ -56,7 +63,7 @@ public final class OldestBatchTracker {
     if (lowest == null && lowestSequences.size() == MAX_PARTITIONS) {
       lowestSequences.clear();
     }
-    lowestSequences.put(partition, new LowestSequence(topicId, batch));
+    lowestSequences.put(partition, new LowestSequence(topicId, batch, transactionNumber));
     return seenBefore;
   }
 

@@ -14,6 +14,7 @@ import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
+import io.ottla.security.authorization.Owner;
 import io.ottla.service.coordinator.CoordinatorBatch.BatchOutcome;
 import io.ottla.service.coordinator.CoordinatorBatch.EncodedRecords;
 import io.ottla.state.group.Coordinators;
@@ -504,9 +505,13 @@ public final class CoordinatorRuntime {
    */
   private CommandResult appendWithTransaction(
       ActiveCoordinator coordinator, CoordinatorBatch batch) {
+    // A part for the coordinator's own group never enters the outbox, so no owner is charged.
     var offsetsPart =
         new TransactionPart(
-            dataGroup.number(), TransactionPart.ANY_GROUP_COUNT, encodeAppend(batch.events()));
+            Owner.ANONYMOUS,
+            dataGroup.number(),
+            TransactionPart.ANY_GROUP_COUNT,
+            encodeAppend(batch.events()));
     CommitTransaction transaction =
         batch.transaction().merge(new CommitTransaction(Optional.empty(), List.of(offsetsPart)));
     return switch (dataGroup

@@ -12,6 +12,7 @@ import io.ottla.cluster.append.PendingAppend;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.authorization.Owner;
 import io.ottla.service.produce.ProduceEvents.ProduceMetrics;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.metadata.TopicConfig;
@@ -99,15 +100,17 @@ public final class AppendBatches {
   }
 
   /**
-   * Returns the batch's sequence if it may continue one from a deleted topic with the same name.
-   * This is the case if the producer predates the deletion and the partition has no state for it.
+   * Returns the batch's sequence if it may continue one for which the partition has no state. This
+   * is the case if the producer predates the deletion of a topic with the same name, or is
+   * transactional, because such state is evicted between transactions.
    */
-  public Optional<BatchSequence> sequenceFromDeletedTopic(ServingCluster cluster, Batch batch) {
+  public Optional<BatchSequence> sequenceToResume(ServingCluster cluster, Batch batch) {
     RecordBatch header = batch.header();
     long producerId = header.producerId();
     boolean mayContinue =
         BatchSequence.isPresentIn(header)
-            && cluster.view().mayHaveWrittenToDeletedTopic(producerId, batch.topic().name())
+            && (header.isTransactional()
+                || cluster.view().mayHaveWrittenToDeletedTopic(producerId, batch.topic().name()))
             && dataGroupOf(cluster, batch)
                 .localLeader()
                 .filter(
@@ -204,14 +207,15 @@ public final class AppendBatches {
     return cluster.dataGroup(batch.topic().groupOfPartition().get(batch.partition()));
   }
 
-  private static PartitionAppend toAppend(Batch batch, boolean hasDedupToken, long deadlineNanos) {
+  private PartitionAppend toAppend(Batch batch, boolean hasDedupToken, long deadlineNanos) {
+    Owner owner = batch.transaction() == 0 ? Owner.ANONYMOUS : resolver.authorization().owner();
     return new PartitionAppend(
         batch.topic().id(),
         batch.partition(),
         new PartitionAppend.PrebuiltBatch(batch.bytes()),
         hasDedupToken
             ? new Condition.Deduplicated(
-                new DedupToken.OfBatch(batch.isOldestInFlight(), batch.transaction()))
+                new DedupToken.OfBatch(batch.isOldestInFlight(), batch.transaction(), owner))
             : NO_CONDITION,
         deadlineNanos);
   }

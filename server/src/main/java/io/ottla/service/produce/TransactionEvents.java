@@ -8,6 +8,7 @@ import io.ottla.cluster.append.PartitionAppend;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.authorization.Owner;
 import io.ottla.service.produce.ProduceEvents.ProduceMetrics;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.Topic;
@@ -140,7 +141,7 @@ public final class TransactionEvents {
    * Builds one transaction part per data group. Fails if a topic was deleted, or if a data group
    * has no leader, is out of disk space or has not created a partition yet.
    */
-  public ServiceResult<List<TransactionPart>> buildParts() {
+  public ServiceResult<List<TransactionPart>> buildParts(Owner owner) {
     // Use one view, so that the partition mapping and the data group count are consistent.
     ClusterView view = cluster.view();
     Map<Integer, List<DataCommand>> byGroup = new LinkedHashMap<>();
@@ -172,7 +173,10 @@ public final class TransactionEvents {
             .map(
                 entry ->
                     new TransactionPart(
-                        entry.getKey(), dataGroupCount, DataEntryCodec.encode(entry.getValue())))
+                        owner,
+                        entry.getKey(),
+                        dataGroupCount,
+                        DataEntryCodec.encode(entry.getValue())))
             .toList());
   }
 

@@ -9,9 +9,10 @@ import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.state.metadata.Names;
 import io.ottla.state.partition.CommandResult.TransactionOutcome;
-import io.ottla.state.partition.DataGroupTransactions;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.transaction.OpenTransactions.OpenTransaction;
+import io.ottla.state.transaction.TransactionCommand.DeleteIds;
+import io.ottla.state.transaction.TransactionCommand.RequestConfirmation;
 import io.ottla.state.transaction.TransactionResult;
 import io.ottla.state.transaction.TransactionStep.AddParticipants;
 import io.ottla.state.transaction.TransactionStep.EndTxn;
@@ -19,9 +20,11 @@ import io.ottla.state.transaction.TransactionStep.ForceAbort;
 import io.ottla.state.transaction.TransactionStep.InitProducer;
 import io.ottla.state.transaction.TransactionalId;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 
 /**
  * Handles the transaction requests of Kafka producers on behalf of one principal. The state machine
@@ -46,24 +49,11 @@ public record KafkaTransactions(Permissions permissions, TransactionCoordinators
 
   private static ServiceResult<TransactionOutcome> initProducer(
       TransactionCoordinator coordinator, String transactionalId, InitProducer step) {
-    ServiceResult<TransactionOutcome> result =
-        coordinator
-            .state()
-            .then(state -> checkCapacity(coordinator, state, transactionalId))
-            .then(_ -> coordinator.submitStep(transactionalId, step));
+    ServiceResult<TransactionOutcome> result = coordinator.submitStep(transactionalId, step);
     if (result instanceof ServiceResult.Ok<TransactionOutcome>(TransactionOutcome applied)) {
       var _ = awaitDelivery(coordinator, applied);
     }
     return result;
-  }
-
-  private static ServiceResult<Done> checkCapacity(
-      TransactionCoordinator coordinator, DataGroupTransactions state, String transactionalId) {
-    if (state.hasMemory() || coordinator.find(transactionalId).isPresent()) {
-      return ServiceResult.ok(Done.DONE);
-    }
-    return ServiceResult.rejected(
-        ErrorCode.OVERLOADED, "not enough memory for another transactional id");
   }
 
   /** Adds data groups as participants of the producer's transaction. */
@@ -134,7 +124,37 @@ public record KafkaTransactions(Permissions permissions, TransactionCoordinators
         .then(
             coordinator ->
                 addParticipantIfNeeded(
-                    cluster, coordinator, transactionalId, producer, group, mayBegin));
+                    cluster, coordinator, transactionalId, producer, group, mayBegin))
+        .then(permit -> confirmIfNeeded(cluster, transactionalId, producer, group, permit));
+  }
+
+  /**
+   * Has the coordinator confirm the transaction to a participant that may have evicted its fence.
+   * Until the confirmation arrives, the participant rejects the write with a retriable error.
+   */
+  private ServiceResult<WritePermit> confirmIfNeeded(
+      ServingCluster cluster,
+      String transactionalId,
+      ProducerKey producer,
+      int group,
+      WritePermit permit) {
+    long number = permit.transactionNumber();
+    boolean isNeeded =
+        permit.result() == TransactionResult.DONE
+            && cluster
+                .dataGroup(group)
+                .localLeader()
+                .map(leader -> leader.transactions().openTransactions())
+                .filter(open -> open.needsConfirmation(producer.producerId(), number))
+                .isPresent();
+    if (!isNeeded) {
+      return ServiceResult.ok(permit);
+    }
+    TransactionCoordinator coordinator = coordinators.coordinatorFor(cluster, transactionalId);
+    ServiceResult<TransactionOutcome> result =
+        coordinator.submit(new RequestConfirmation(transactionalId, number, group));
+    coordinator.deliverOutbox(Set.of(group), System.nanoTime() + DELIVERY_TIMEOUT.toNanos());
+    return result.map(outcome -> new WritePermit(outcome.result(), number));
   }
 
   private static ServiceResult<WritePermit> addParticipantIfNeeded(
@@ -198,9 +218,54 @@ public record KafkaTransactions(Permissions permissions, TransactionCoordinators
     if (outcome.result() != TransactionResult.DONE) {
       return ServiceResult.rejected(
           ErrorCode.TRANSACTION_NOT_FOUND,
-          ServiceError.abbreviate(transactionalId) + " has no open transaction");
+          ServiceError.abbreviate(transactionalId)
+              + " has no open transaction; DELETE /transactional-id deletes a finished id");
     }
     return ServiceResult.ok(Done.DONE);
+  }
+
+  /**
+   * Deletes transactional ids that have no open transaction, at an operator's request. Fails with
+   * {@code TRANSACTION_NOT_FOUND} if none matches. If a coordinator is unavailable, the request
+   * fails after the others have deleted their ids.
+   *
+   * @param isPrefix whether to delete all ids that start with the name
+   * @param minIdleMs how long an id must have been unused; 0 for any
+   */
+  public ServiceResult<Done> deleteIds(
+      ServingCluster cluster, String name, boolean isPrefix, long minIdleMs) {
+    long beforeMs = minIdleMs == 0 ? Long.MAX_VALUE : cluster.clock().millis() - minIdleMs;
+    var command = new DeleteIds(name, isPrefix, beforeMs);
+    Optional<ServiceError> failure = Optional.empty();
+    boolean anyDeleted = false;
+    for (TransactionCoordinator coordinator : coordinatorsOf(cluster, command)) {
+      switch (LeaderRetry.call(cluster, () -> coordinator.submit(command))) {
+        case ServiceResult.Ok<TransactionOutcome>(TransactionOutcome outcome) ->
+            anyDeleted |= outcome.result() == TransactionResult.DONE;
+        case ServiceResult.Rejected<TransactionOutcome>(ServiceError error) ->
+            failure = Optional.of(error);
+      }
+    }
+    if (failure.isPresent()) {
+      return ServiceResult.rejected(failure.get());
+    }
+    return anyDeleted
+        ? ServiceResult.ok(Done.DONE)
+        : ServiceResult.rejected(
+            ErrorCode.TRANSACTION_NOT_FOUND,
+            "no finished transactional id matches; an open transaction must be aborted first");
+  }
+
+  private List<TransactionCoordinator> coordinatorsOf(ServingCluster cluster, DeleteIds command) {
+    if (!cluster.transactionsEnabled()) {
+      return List.of();
+    }
+    if (!command.isPrefix()) {
+      return List.of(coordinators.coordinatorFor(cluster, command.name()));
+    }
+    return IntStream.rangeClosed(1, cluster.coordinatorCount())
+        .mapToObj(group -> coordinators.coordinatorFor(cluster, cluster.dataGroup(group)))
+        .toList();
   }
 
   private ServiceResult<TransactionCoordinator> authorizedCoordinator(

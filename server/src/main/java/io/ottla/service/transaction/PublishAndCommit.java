@@ -26,6 +26,7 @@ import io.ottla.service.queue.QueuePartition;
 import io.ottla.service.queue.ServedQueue;
 import io.ottla.state.group.GroupReply;
 import io.ottla.state.group.decision.Decision;
+import io.ottla.state.limit.LimitExceeded;
 import io.ottla.state.partition.DataCommand.OfQueue;
 import io.ottla.state.partition.DataEntryCodec;
 import io.ottla.state.partition.DataGroupTransactions;
@@ -57,7 +58,6 @@ import java.util.stream.Stream;
  * group's leader.
  */
 public final class PublishAndCommit {
-  private static final long MAX_OUTBOX_BYTES = 4 << 20;
 
   /** An upper bound on the size of an offset commit record, excluding its metadata. */
   private static final int MAX_OFFSET_RECORD_BYTES = 1500;
@@ -201,14 +201,17 @@ public final class PublishAndCommit {
     return execute(queue.cluster(), request, strategy);
   }
 
-  private static ServiceResult<CoordinatorOutcome> decideWithLeases(
+  private ServiceResult<CoordinatorOutcome> decideWithLeases(
       TransactionCoordinator coordinator,
       CommitTransaction transaction,
       QueuePartition partition,
       ByteBuffer ackEntry) {
     var ackPart =
         new TransactionPart(
-            coordinator.group().number(), TransactionPart.ANY_GROUP_COUNT, ackEntry);
+            resolver.authorization().owner(),
+            coordinator.group().number(),
+            TransactionPart.ANY_GROUP_COUNT,
+            ackEntry);
     ServiceResult<CoordinatorOutcome> result =
         submit(
             coordinator,
@@ -292,7 +295,10 @@ public final class PublishAndCommit {
    * time, because a split may move partitions.
    */
   private ServiceResult<CommittedTransaction> attempt(PreparedTransaction prepared) {
-    return prepared.events().buildParts().then(parts -> commitParts(prepared, parts));
+    return prepared
+        .events()
+        .buildParts(resolver.authorization().owner())
+        .then(parts -> commitParts(prepared, parts));
   }
 
   private ServiceResult<CommittedTransaction> commitParts(
@@ -330,14 +336,7 @@ public final class PublishAndCommit {
       TransactionCoordinator coordinator,
       DataGroupTransactions state,
       CommitTransaction transaction) {
-    if (state.outbox().pendingBytes() > MAX_OUTBOX_BYTES) {
-      return ServiceResult.rejected(
-          ServiceError.of(
-                  ErrorCode.OVERLOADED,
-                  "too many transactional events are waiting to be appended to their"
-                      + " partitions")
-              .retrySoon());
-    }
+
     if (transaction
         .dedupToken()
         .filter(token -> !state.hasMemoryFor(token.producer()))
@@ -395,6 +394,12 @@ public final class PublishAndCommit {
               "consumer_id",
               "this consumer auto-commits its offsets outside the transaction: create it with"
                   + " auto_commit=false"));
+    }
+    // Apply enforces the limit, but a rejection there would fail the other requests of the batch.
+    Optional<LimitExceeded> exceeded = state.checkOutbox(transaction.parts());
+    if (exceeded.isPresent()) {
+      return ServiceResult.rejected(
+          plan.consumerRef().cluster().reject(exceeded.get()).retrySoon());
     }
     return plan.runtime()
         .decideWithTransaction(

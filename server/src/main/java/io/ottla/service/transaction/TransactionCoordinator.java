@@ -13,7 +13,7 @@ import io.ottla.state.partition.DataCommand.OfTransaction;
 import io.ottla.state.partition.DataGroupTransactions;
 import io.ottla.state.transaction.TransactionCommand;
 import io.ottla.state.transaction.TransactionCommand.ApplyStep;
-import io.ottla.state.transaction.TransactionCommand.ExpireIdle;
+import io.ottla.state.transaction.TransactionCommand.DeleteIds;
 import io.ottla.state.transaction.TransactionOutbox;
 import io.ottla.state.transaction.TransactionResult;
 import io.ottla.state.transaction.TransactionStep;
@@ -107,6 +107,8 @@ final class TransactionCoordinator {
   ServiceResult<TransactionOutcome> submit(TransactionCommand command) {
     return switch (group.submit(command)) {
       case TransactionOutcome outcome -> ServiceResult.ok(outcome);
+      case CommandResult.OverLimit(var exceeded) ->
+          ServiceResult.rejected(cluster.reject(exceeded).retrySoon());
       case CommandResult.NotAppended rejected
           when rejected.reason() == CommandResult.Reason.OVERLOADED ->
           ServiceResult.rejected(
@@ -216,7 +218,8 @@ final class TransactionCoordinator {
     if (nowNanos - lastExpirationNanos > EXPIRATION_INTERVAL.toNanos()
         && cluster.clock().ageMs(cutoffMs) >= ID_EXPIRATION.toMillis()) {
       lastExpirationNanos = nowNanos;
-      var _ = group.accumulator().submit(List.of(OfTransaction.of(new ExpireIdle(cutoffMs))));
+      var _ =
+          group.accumulator().submit(List.of(OfTransaction.of(new DeleteIds("", true, cutoffMs))));
     }
     return !stillOpen.isEmpty() || state.outbox().pendingBytes() > 0;
   }

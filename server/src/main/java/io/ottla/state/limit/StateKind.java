@@ -110,25 +110,25 @@ public enum StateKind {
       ErrorCode.TOO_MANY_DELAYED,
       "wait until scheduled events are due, or delete them from their topic"),
 
-  /** Transactional ids. The oldest finished ones are evicted at the limit. */
+  /** Transactional ids without an open transaction. The oldest are evicted at the limit. */
   TRANSACTIONAL_IDS(
       "transactional_ids",
       Scope.DATA_GROUP,
       Unit.BYTES,
       HolderType.OWNER,
       ErrorCode.TOO_MANY_TRANSACTIONS,
-      "end open transactions, or delete unused transactional ids"),
+      "reuse transactional ids, or delete unused ones"),
 
   /** Fences against late requests of finished transactions. The oldest are evicted at the limit. */
   TRANSACTION_FENCES(
       "transaction_fences",
       Scope.DATA_GROUP,
       Unit.BYTES,
-      HolderType.OWNER,
+      HolderType.NONE,
       ErrorCode.TOO_MANY_TRANSACTIONS,
       "reuse transactional ids"),
 
-  /** The transactions that are open in the partitions of a data group. */
+  /** The open transactions that a data group coordinates, or that have written to it. */
   OPEN_TRANSACTIONS(
       "open_transactions",
       Scope.DATA_GROUP,
@@ -151,7 +151,7 @@ public enum StateKind {
       "transaction_outbox",
       Scope.DATA_GROUP,
       Unit.BYTES,
-      HolderType.NONE,
+      HolderType.OWNER,
       ErrorCode.TOO_MANY_TRANSACTIONS,
       "make sure that every data group has a leader and free disk space"),
 

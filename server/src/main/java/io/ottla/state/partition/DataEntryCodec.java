@@ -1,5 +1,6 @@
 package io.ottla.state.partition;
 
+import io.ottla.security.authorization.Owner;
 import io.ottla.state.limit.StateLimits;
 import io.ottla.state.partition.DataCommand.AdvanceLogStartOffset;
 import io.ottla.state.partition.DataCommand.AlterPartition;
@@ -82,7 +83,7 @@ import java.util.UUID;
  *  3 Kafka batch      nothing; the producer and sequence are in the batch header
  *  4 oldest batch     as 3, for the producer's oldest unacknowledged batch
  *  5 event ids        IdDedupToken
- *  6 transactional    byte isOldest | long transactionNumber; otherwise as 3
+ *  6 transactional    byte isOldest | long transactionNumber | byte n | n × ASCII owner
  *
  * partitionId  long topicId msb | long topicId lsb | int partition
  * delays       int count | count × (int first | int end | long dueMs)
@@ -194,7 +195,8 @@ public final class DataEntryCodec {
   private static int tokenBytes(Optional<DedupToken> token) {
     return switch (token.orElse(null)) {
       case null -> 0;
-      case DedupToken.OfBatch batch -> batch.transactionNumber() == 0 ? 0 : 1 + Long.BYTES;
+      case DedupToken.OfBatch batch ->
+          batch.transactionNumber() == 0 ? 0 : 1 + Long.BYTES + 1 + batch.owner().id().length();
       case SequenceDedupToken _ -> SEQUENCE_TOKEN_BYTES;
       case IdDedupToken ids -> ids.sizeBytes();
     };
@@ -316,10 +318,14 @@ public final class DataEntryCodec {
       return;
     }
     switch (token.get()) {
-      case DedupToken.OfBatch(boolean isOldest, long transactionNumber)
+      case DedupToken.OfBatch(boolean isOldest, long transactionNumber, Owner owner)
           when transactionNumber != 0 ->
-          out.put(TRANSACTION_TOKEN).put((byte) (isOldest ? 1 : 0)).putLong(transactionNumber);
-      case DedupToken.OfBatch(boolean isOldest, _) ->
+          out.put(TRANSACTION_TOKEN)
+              .put((byte) (isOldest ? 1 : 0))
+              .putLong(transactionNumber)
+              .put((byte) owner.id().length())
+              .put(owner.id().getBytes(StandardCharsets.US_ASCII));
+      case DedupToken.OfBatch(boolean isOldest, _, _) ->
           out.put(isOldest ? OLDEST_BATCH_TOKEN : BATCH_TOKEN);
       case SequenceDedupToken sequenceToken -> writeToken(sequenceToken, out.put(SEQUENCE_TOKEN));
       case IdDedupToken ids -> ids.writeTo(out.put(ID_TOKEN));
@@ -501,7 +507,17 @@ public final class DataEntryCodec {
       case NO_TOKEN -> Optional.empty();
       case BATCH_TOKEN -> Optional.of(new DedupToken.OfBatch());
       case OLDEST_BATCH_TOKEN -> Optional.of(new DedupToken.OfBatch(true));
-      case TRANSACTION_TOKEN -> Optional.of(new DedupToken.OfBatch(in.get() == 1, in.getLong()));
+      case TRANSACTION_TOKEN -> {
+        boolean isOldest = in.get() == 1;
+        long transactionNumber = in.getLong();
+        byte[] owner = new byte[Byte.toUnsignedInt(in.get())];
+        in.get(owner);
+        yield Optional.of(
+            new DedupToken.OfBatch(
+                isOldest,
+                transactionNumber,
+                new Owner(new String(owner, StandardCharsets.US_ASCII))));
+      }
       case ID_TOKEN -> Optional.of(IdDedupToken.readFrom(in));
       case SEQUENCE_TOKEN -> {
         ProducerKey producer = new ProducerKey(in.getLong(), in.getShort());

@@ -37,6 +37,11 @@ import org.jspecify.annotations.Nullable;
  * wouldEvict} and {@code wouldExpire}.
  */
 final class DataGroupProducers {
+  private static final CommandResult SEQUENCE_UNKNOWN =
+      new CommandResult.NotAppended(
+          CommandResult.Reason.OVERLOADED,
+          "the producer's sequence state was evicted: retry from the oldest unacknowledged batch");
+
   private final Collection<PartitionReplica> partitions;
   private final ProducerMemory.Account memory;
   private ExpiredProducerIds expired = new ExpiredProducerIds();
@@ -84,15 +89,22 @@ final class DataGroupProducers {
           expired.http().contains(sequenceToken.producer().producerId())
               ? CommandResult.PRODUCER_EXPIRED
               : replica.producers().checkAppend(sequenceToken, nowMs);
-      case DedupToken.OfBatch(boolean isOldest, _) ->
+      case DedupToken.OfBatch batchToken ->
           BatchSequence.isPresentIn(batch)
-              ? checkAppend(replica, BatchSequence.of(batch), isOldest)
+              ? checkAppend(replica, BatchSequence.of(batch), batchToken)
               : CommandResult.INVALID_BATCH;
     };
   }
 
   private @Nullable CommandResult checkAppend(
-      PartitionReplica replica, BatchSequence sequence, boolean isOldest) {
+      PartitionReplica replica, BatchSequence sequence, DedupToken.OfBatch token) {
+    boolean isOldest = token.isOldest();
+    if (token.transactionNumber() != 0
+        && !replica.kafkaProducers().contains(sequence.producerId())
+        && !replica.log().transactions().isOpen(sequence.producerId())) {
+      // The first batch of a transaction cannot be a duplicate, so the sequence may resume there.
+      return isOldest || sequence.first() == 0 ? null : SEQUENCE_UNKNOWN;
+    }
     return switch (replica.kafkaProducers().checkSequence(sequence, isOldest, expired.kafka())) {
       case SequenceCheckResult.InOrder() -> null;
       case SequenceCheckResult.Duplicate(long baseOffset) ->
@@ -128,6 +140,21 @@ final class DataGroupProducers {
       case DedupToken.OfBatch _ ->
           replica.kafkaProducers().recordAppend(BatchSequence.of(batch), baseOffset, nowMs);
     }
+  }
+
+  /** Returns the number of partitions that have sequence state for a Kafka producer. */
+  int partitionCountOf(long producerId) {
+    return (int)
+        partitions.stream()
+            .filter(replica -> replica.kafkaProducers().contains(producerId))
+            .count();
+  }
+
+  /**
+   * Discards a Kafka producer's sequence state in all partitions, without marking it as expired.
+   */
+  void removeKafkaProducer(long producerId) {
+    partitions.forEach(replica -> replica.kafkaProducers().remove(producerId));
   }
 
   synchronized TransactionResult checkTransaction(SequenceDedupToken token) {

@@ -5,6 +5,8 @@ import static io.ottla.state.transaction.TransactionResult.DONE;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.ottla.replication.api.Entry;
+import io.ottla.security.authorization.Owner;
+import io.ottla.state.limit.LimitExceeded;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.UsageReport;
 import io.ottla.state.partition.DataCommand.OfQueue;
@@ -17,7 +19,6 @@ import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.state.transaction.OpenTransactions;
 import io.ottla.state.transaction.OpenTransactions.FirstWrite;
 import io.ottla.state.transaction.OpenTransactions.OpenTransaction;
-import io.ottla.state.transaction.OpenTransactions.OpenTransactionsSnapshot;
 import io.ottla.state.transaction.OpenTransactions.PendingOffsets;
 import io.ottla.state.transaction.TransactionCodec;
 import io.ottla.state.transaction.TransactionCommand;
@@ -25,10 +26,15 @@ import io.ottla.state.transaction.TransactionCommand.AcknowledgeParts;
 import io.ottla.state.transaction.TransactionCommand.ApplyParts;
 import io.ottla.state.transaction.TransactionCommand.ApplyStep;
 import io.ottla.state.transaction.TransactionCommand.CommitTransaction;
+import io.ottla.state.transaction.TransactionCommand.ConfirmOpen;
+import io.ottla.state.transaction.TransactionCommand.DeleteIds;
 import io.ottla.state.transaction.TransactionCommand.EndTransaction;
-import io.ottla.state.transaction.TransactionCommand.ExpireIdle;
 import io.ottla.state.transaction.TransactionCommand.PauseCommits;
+import io.ottla.state.transaction.TransactionCommand.RequestConfirmation;
 import io.ottla.state.transaction.TransactionCommand.StageOffsets;
+import io.ottla.state.transaction.TransactionFences;
+import io.ottla.state.transaction.TransactionFences.Fence;
+import io.ottla.state.transaction.TransactionFences.FencesSnapshot;
 import io.ottla.state.transaction.TransactionOutbox;
 import io.ottla.state.transaction.TransactionOutbox.OutboxEntry;
 import io.ottla.state.transaction.TransactionOutbox.OutboxSnapshot;
@@ -36,6 +42,7 @@ import io.ottla.state.transaction.TransactionOutbox.TransactionPart;
 import io.ottla.state.transaction.TransactionResult;
 import io.ottla.state.transaction.TransactionStep.EndTxn;
 import io.ottla.state.transaction.TransactionTable;
+import io.ottla.state.transaction.TransactionUsage;
 import io.ottla.state.transaction.TransactionalId;
 import io.ottla.storage.record.RecordBatch;
 import java.io.IOException;
@@ -56,20 +63,23 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Invariant: commands for a partition that a split has transferred are forwarded to the child
  * groups through the outbox. They are acknowledged to the coordinator only after the children have
- * applied them.
+ * applied them. They are therefore bounded by the coordinators' outboxes, and are never rejected.
  */
 public final class DataGroupTransactions implements StateComponent {
-  private static final CommandResult PREVIOUS_TRANSACTION_OPEN =
+  private static final CommandResult CANNOT_BEGIN_YET =
       new CommandResult.NotAppended(
           CommandResult.Reason.OVERLOADED,
-          "the producer's previous transaction is still completing");
+          "the producer's previous transaction is still completing, or this one awaits its"
+              + " coordinator's confirmation");
 
   private final int group;
   private final DataGroupStateMachine stateMachine;
   private final ProducerMemory.Account memory;
-  private final TransactionOutbox outbox = new TransactionOutbox();
-  private final TransactionTable table = new TransactionTable();
-  private final OpenTransactions openTransactions = new OpenTransactions();
+  private final TransactionUsage usage = new TransactionUsage();
+  private final TransactionOutbox outbox = new TransactionOutbox(usage);
+  private final TransactionFences fences = new TransactionFences();
+  private final OpenTransactions openTransactions = new OpenTransactions(usage, fences);
+  private final TransactionTable table;
 
   /**
    * Maps each child of this group to the cluster's data group count after the split that created
@@ -80,13 +90,13 @@ public final class DataGroupTransactions implements StateComponent {
   private final DataGroupProducers producers;
   private volatile boolean isUsed;
   private volatile long pausedUntilMs;
-  private long chargedBytes;
 
   /** The transaction section of a checkpoint. */
   record Snapshot(
       @JsonProperty("promises") OutboxSnapshot outbox,
       @JsonProperty("ids") List<TransactionalId> ids,
-      @JsonProperty("open") OpenTransactionsSnapshot openTransactions,
+      @JsonProperty("open") List<OpenTransaction> openTransactions,
+      @JsonProperty("fences") FencesSnapshot fences,
       @JsonProperty("children") SortedMap<Integer, Integer> groupCountByChild,
       @JsonProperty("pausedUntilMs") long pausedUntilMs,
       @JsonProperty("sequences") ByteBuffer sequences) {}
@@ -99,6 +109,7 @@ public final class DataGroupTransactions implements StateComponent {
     this.group = group;
     this.stateMachine = stateMachine;
     this.producers = producers;
+    this.table = new TransactionTable(usage, stateMachine::limits);
     this.memory = memory;
   }
 
@@ -124,14 +135,9 @@ public final class DataGroupTransactions implements StateComponent {
     return isUsed;
   }
 
-  /** Returns whether the memory budget allows new transaction state. */
-  public boolean hasMemory() {
-    return !memory.isFull();
-  }
-
   /** Returns whether the memory budget allows this HTTP producer to commit a transaction. */
   public boolean hasMemoryFor(ProducerKey producer) {
-    return hasMemory() || producers.hasTransactionSequences(producer);
+    return !memory.isFull() || producers.hasTransactionSequences(producer);
   }
 
   /**
@@ -143,12 +149,17 @@ public final class DataGroupTransactions implements StateComponent {
     return result == DONE && nowMs < pausedUntilMs ? BUSY : result;
   }
 
+  /** Returns the limit that a commit would currently exceed, if any. Has no side effects. */
+  public Optional<LimitExceeded> checkOutbox(List<TransactionPart> parts) {
+    return outbox.checkLimit(
+        parts.stream().filter(part -> part.group() != group).toList(), stateMachine.limits());
+  }
+
   CommandResult apply(OfTransaction command, Entry entry) throws IOException {
     isUsed = true;
     CommandResult result = CommandResult.DONE;
     switch (TransactionCodec.read(command.payload(), TransactionCommand.class)) {
-      case CommitTransaction commit ->
-          result = new CommandResult.TransactionOutcome(commit(commit, entry));
+      case CommitTransaction commit -> result = commit(commit, entry);
       case ApplyParts delivery -> result = applyParts(delivery, entry);
       case AcknowledgeParts ack -> outbox.acknowledge(ack.group(), ack.upTo());
       case PauseCommits pause ->
@@ -156,16 +167,15 @@ public final class DataGroupTransactions implements StateComponent {
       case ApplyStep step -> result = applyStep(step, entry);
       case StageOffsets stage -> result = stageOffsets(stage);
       case EndTransaction end -> endTransaction(end, entry);
-      case ExpireIdle expire -> {
-        table.expireIdle(expire.beforeMs());
-        openTransactions.expireFences(expire.beforeMs());
-      }
+      case RequestConfirmation request -> result = sendConfirmation(request, entry);
+      case ConfirmOpen(long producerId, long number) ->
+          discardSequences(fences.confirm(producerId, number, stateMachine.limits()));
+      case DeleteIds delete -> result = new CommandResult.TransactionOutcome(table.delete(delete));
     }
-    updateMemoryUsage();
     return result;
   }
 
-  private TransactionResult commit(CommitTransaction commit, Entry entry) throws IOException {
+  private CommandResult commit(CommitTransaction commit, Entry entry) throws IOException {
     TransactionResult result = checkCommit(commit.dedupToken(), entry.appendTimeMs());
     for (TransactionPart part : commit.parts()) {
       if (result == DONE
@@ -175,6 +185,10 @@ public final class DataGroupTransactions implements StateComponent {
       }
     }
     if (result == DONE) {
+      Optional<LimitExceeded> exceeded = checkOutbox(commit.parts());
+      if (exceeded.isPresent()) {
+        return new CommandResult.OverLimit(exceeded.get());
+      }
       commit
           .dedupToken()
           .ifPresent(token -> producers.recordTransaction(token, entry.appendTimeMs()));
@@ -182,7 +196,7 @@ public final class DataGroupTransactions implements StateComponent {
         applyOrEnqueue(part, entry);
       }
     }
-    return result;
+    return new CommandResult.TransactionOutcome(result);
   }
 
   /** Checks that all events that a transaction acknowledges are still held by their leases. */
@@ -226,19 +240,21 @@ public final class DataGroupTransactions implements StateComponent {
         unapplied.add(command);
       }
     }
-    forwardToChildren(unapplied, part.groupCount(), entry);
+    forwardToChildren(part.owner(), unapplied, part.groupCount(), entry);
   }
 
   /**
    * Enqueues commands for each child created since the cluster had {@code groupCount} data groups.
    * Commands for a deleted topic have no effect in any child.
    */
-  private void forwardToChildren(List<DataCommand> commands, int groupCount, Entry entry) {
+  private void forwardToChildren(
+      Owner owner, List<DataCommand> commands, int groupCount, Entry entry) {
     groupCountByChild.forEach(
         (child, groupCountAfterSplit) -> {
           if (groupCountAfterSplit > groupCount && !commands.isEmpty()) {
             outbox.enqueue(
-                new TransactionPart(child, groupCountAfterSplit, DataEntryCodec.encode(commands)),
+                new TransactionPart(
+                    owner, child, groupCountAfterSplit, DataEntryCodec.encode(commands)),
                 entry,
                 true);
           }
@@ -250,6 +266,10 @@ public final class DataGroupTransactions implements StateComponent {
     if (isCommit && entry.appendTimeMs() < pausedUntilMs) {
       return new CommandResult.TransactionOutcome(BUSY);
     }
+    Optional<LimitExceeded> exceeded = table.checkLimits(command);
+    if (exceeded.isPresent()) {
+      return new CommandResult.OverLimit(exceeded.get());
+    }
     TransactionalId before = table.find(command.transactionalId()).orElse(null);
     TransactionResult result = table.apply(command, entry.appendTimeMs());
     Optional<TransactionalId> after = table.find(command.transactionalId());
@@ -257,17 +277,41 @@ public final class DataGroupTransactions implements StateComponent {
         && before.hasOpenTransaction()
         && !after.orElseThrow().hasOpenTransaction()) {
       ByteBuffer end =
-          DataEntryCodec.encode(
-              List.of(
-                  OfTransaction.of(
-                      new EndTransaction(
-                          before.producer().producerId(), before.transactionNumber(), isCommit))));
+          encode(
+              new EndTransaction(
+                  before.producer().producerId(), before.transactionNumber(), isCommit));
       for (int participant : before.participantGroups()) {
         applyOrEnqueue(
-            new TransactionPart(participant, TransactionPart.ANY_GROUP_COUNT, end), entry);
+            new TransactionPart(before.owner(), participant, TransactionPart.ANY_GROUP_COUNT, end),
+            entry);
       }
     }
     return new CommandResult.TransactionOutcome(result, after);
+  }
+
+  private static ByteBuffer encode(TransactionCommand command) {
+    return DataEntryCodec.encode(List.of(OfTransaction.of(command)));
+  }
+
+  private CommandResult sendConfirmation(RequestConfirmation request, Entry entry)
+      throws IOException {
+    TransactionalId id = table.find(request.transactionalId()).orElse(null);
+    if (id == null
+        || id.transactionNumber() != request.transactionNumber()
+        || !id.allowsWrite(id.producer(), request.group())) {
+      return new CommandResult.TransactionOutcome(TransactionResult.FENCED);
+    }
+    ByteBuffer confirmation =
+        encode(new ConfirmOpen(id.producer().producerId(), id.transactionNumber()));
+    var part =
+        new TransactionPart(
+            id.owner(), request.group(), TransactionPart.ANY_GROUP_COUNT, confirmation);
+    Optional<LimitExceeded> exceeded = checkOutbox(List.of(part));
+    if (exceeded.isPresent()) {
+      return new CommandResult.OverLimit(exceeded.get());
+    }
+    applyOrEnqueue(part, entry);
+    return new CommandResult.TransactionOutcome(DONE);
   }
 
   /**
@@ -276,17 +320,20 @@ public final class DataGroupTransactions implements StateComponent {
    * @return null if the batch may be appended, otherwise the error
    */
   @Nullable CommandResult addToTransaction(
-      PartitionReplica replica, RecordBatch batch, long transactionNumber) {
+      PartitionReplica replica, RecordBatch batch, Owner owner, long transactionNumber) {
     isUsed = true;
     TransactionResult result = openTransactions.checkWrite(batch.producerId(), transactionNumber);
     if (result != DONE) {
-      return result == BUSY ? PREVIOUS_TRANSACTION_OPEN : CommandResult.PRODUCER_FENCED;
+      return result == BUSY ? CANNOT_BEGIN_YET : CommandResult.PRODUCER_FENCED;
     }
-    if (replica.log().transactions().begin(batch.producerId(), replica.endOffset())) {
-      openTransactions.put(
-          findOrCreate(
-                  new ProducerKey(batch.producerId(), batch.producerEpoch()), transactionNumber)
-              .with(new FirstWrite(replica.topicId(), replica.partition(), replica.endOffset())));
+    if (!replica.log().transactions().isOpen(batch.producerId())) {
+      var producer = new ProducerKey(batch.producerId(), batch.producerEpoch());
+      var write = new FirstWrite(replica.topicId(), replica.partition(), replica.endOffset());
+      CommandResult stored = store(findOrCreate(owner, producer, transactionNumber).with(write));
+      if (!stored.equals(CommandResult.DONE)) {
+        return stored;
+      }
+      replica.log().transactions().begin(batch.producerId(), replica.endOffset());
     }
     return null;
   }
@@ -297,17 +344,25 @@ public final class DataGroupTransactions implements StateComponent {
     if (result != DONE) {
       return new CommandResult.TransactionOutcome(result);
     }
-    openTransactions.put(
-        findOrCreate(command.producer(), command.transactionNumber()).with(command.offsets()));
-    return CommandResult.DONE;
+    return store(
+        findOrCreate(command.owner(), command.producer(), command.transactionNumber())
+            .with(command.offsets()));
   }
 
-  private OpenTransaction findOrCreate(ProducerKey producer, long transactionNumber) {
+  private CommandResult store(OpenTransaction transaction) {
+    return openTransactions
+        .tryPut(transaction, stateMachine.limits())
+        .<CommandResult>map(CommandResult.OverLimit::new)
+        .orElse(CommandResult.DONE);
+  }
+
+  private OpenTransaction findOrCreate(Owner owner, ProducerKey producer, long transactionNumber) {
     return openTransactions
         .find(producer.producerId())
         .orElseGet(
             () ->
                 new OpenTransaction(
+                    owner,
                     producer,
                     transactionNumber,
                     stateMachine.splitCheckpoints().groupCount(),
@@ -328,11 +383,32 @@ public final class DataGroupTransactions implements StateComponent {
       for (PendingOffsets offsets :
           end.commit() ? transaction.pendingOffsets() : List.<PendingOffsets>of()) {
         applyOrEnqueue(
-            new TransactionPart(group, TransactionPart.ANY_GROUP_COUNT, offsets.commands()), entry);
+            new TransactionPart(
+                transaction.owner(), group, TransactionPart.ANY_GROUP_COUNT, offsets.commands()),
+            entry);
       }
-      forwardToChildren(List.of(OfTransaction.of(end)), transaction.groupCount(), entry);
+      forwardToChildren(
+          transaction.owner(), List.of(OfTransaction.of(end)), transaction.groupCount(), entry);
+      openTransactions.remove(end.producerId());
     }
-    openTransactions.end(end.producerId(), end.transactionNumber(), entry.appendTimeMs());
+    var fence =
+        new Fence(
+            end.producerId(),
+            end.transactionNumber(),
+            producers.partitionCountOf(end.producerId()));
+    discardSequences(fences.end(fence, stateMachine.limits()));
+  }
+
+  /**
+   * Discards the sequence state of producers that are between transactions. It is not needed for
+   * deduplication, because all batches of an ended transaction are rejected.
+   */
+  private void discardSequences(List<Long> producerIds) {
+    for (long producerId : producerIds) {
+      if (openTransactions.find(producerId).isEmpty()) {
+        producers.removeKafkaProducer(producerId);
+      }
+    }
   }
 
   @Override
@@ -353,6 +429,7 @@ public final class DataGroupTransactions implements StateComponent {
             .map(
                 transaction ->
                     new OpenTransaction(
+                        transaction.owner(),
                         transaction.producer(),
                         transaction.transactionNumber(),
                         groupCount,
@@ -361,9 +438,10 @@ public final class DataGroupTransactions implements StateComponent {
             .toList();
     return TransactionCodec.write(
         new Snapshot(
-            new TransactionOutbox().snapshot(),
+            new OutboxSnapshot(List.of(), new TreeMap<>()),
             List.of(),
-            new OpenTransactionsSnapshot(inherited, new TreeMap<>()),
+            inherited,
+            new TransactionFences().snapshot(),
             new TreeMap<>(),
             pausedUntilMs,
             ByteBuffer.allocate(0)));
@@ -382,7 +460,8 @@ public final class DataGroupTransactions implements StateComponent {
         new Snapshot(
             outbox.snapshot(),
             table.all(),
-            openTransactions.snapshot(),
+            openTransactions.all(),
+            fences.snapshot(),
             new TreeMap<>(groupCountByChild),
             pausedUntilMs,
             producers.saveTransactionSequences());
@@ -397,10 +476,10 @@ public final class DataGroupTransactions implements StateComponent {
       outbox.restore(snapshot.outbox());
       table.restore(snapshot.ids());
       openTransactions.restore(snapshot.openTransactions());
+      fences.restore(snapshot.fences());
       groupCountByChild.putAll(snapshot.groupCountByChild());
       pausedUntilMs = snapshot.pausedUntilMs();
       producers.restoreTransactionSequences(snapshot.sequences());
-      updateMemoryUsage();
     }
   }
 
@@ -416,17 +495,8 @@ public final class DataGroupTransactions implements StateComponent {
 
   @Override
   public void reportUsage(UsageReport report) {
-    report.add(StateKind.TRANSACTIONAL_IDS, "", table.heapBytes());
-    report.add(StateKind.OPEN_TRANSACTIONS, "", openTransactions.heapBytes());
-  }
-
-  private long heapBytes() {
-    return table.heapBytes() + openTransactions.heapBytes();
-  }
-
-  private void updateMemoryUsage() {
-    long bytes = heapBytes();
-    memory.add(bytes - chargedBytes);
-    chargedBytes = bytes;
+    table.reportUsage(report);
+    usage.reportTo(report);
+    report.add(StateKind.TRANSACTION_FENCES, "", fences.heapBytes());
   }
 }

@@ -56,9 +56,10 @@ final class PartitionAppender {
     CommandResult error =
         producers.checkAppend(replica, append.dedupToken(), batch, entry.appendTimeMs());
     if (error == null
-        && append.dedupToken().orElse(null) instanceof DedupToken.OfBatch(_, long transactionNumber)
+        && append.dedupToken().orElse(null)
+            instanceof DedupToken.OfBatch(_, long transactionNumber, var owner)
         && transactionNumber != 0) {
-      error = state.transactions().addToTransaction(replica, batch, transactionNumber);
+      error = state.transactions().addToTransaction(replica, batch, owner, transactionNumber);
     }
     if (error != null) {
       return error;

@@ -1,5 +1,7 @@
 package io.ottla.state.producer;
 
+import io.ottla.security.authorization.Owner;
+
 /** Identifies a batch, so that a retry can be detected as a duplicate. Immutable. */
 public sealed interface DedupToken permits SequenceDedupToken, IdDedupToken, DedupToken.OfBatch {
   /**
@@ -9,10 +11,11 @@ public sealed interface DedupToken permits SequenceDedupToken, IdDedupToken, Ded
    * @param isOldest whether this is the producer's oldest unacknowledged batch for the partition.
    *     If so, a producer that is new to the partition may start at any sequence number
    * @param transactionNumber the number of the batch's transaction, or 0 if it is not transactional
+   * @param owner the owner to which that transaction is charged; anonymous if there is none
    */
-  record OfBatch(boolean isOldest, long transactionNumber) implements DedupToken {
+  record OfBatch(boolean isOldest, long transactionNumber, Owner owner) implements DedupToken {
     public OfBatch(boolean isOldest) {
-      this(isOldest, 0);
+      this(isOldest, 0, Owner.ANONYMOUS);
     }
 
     /** Creates the default token, which requires a new producer to start at sequence 0. */

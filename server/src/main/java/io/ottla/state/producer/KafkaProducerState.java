@@ -26,9 +26,10 @@ import java.io.IOException;
  * producer. Here that would lose records, because a connection's batches are pipelined: if the
  * first batch were rejected, the second would be accepted as the start of the sequence.
  *
- * <p>The one exception is a producer that continues after its topic was deleted and recreated. It
- * starts with its oldest unacknowledged batch; see {@link DedupToken.OfBatch}. The invariant then
- * holds from that batch onwards, and earlier sequence numbers are never reported as duplicates.
+ * <p>The exception is a producer that continues after its topic was deleted and recreated, or after
+ * its state was evicted between two transactions. It starts with its oldest unacknowledged batch;
+ * see {@link DedupToken.OfBatch}. The invariant then holds from that batch onwards, and earlier
+ * sequence numbers are never reported as duplicates.
  */
 final class KafkaProducerState {
   /**

@@ -105,6 +105,11 @@ public final class KafkaProducerStates {
     return producer == null ? 0 : producer.sizeBytes();
   }
 
+  /** Removes a producer, if it is tracked. */
+  public void remove(long producerId) {
+    adjustSize(-sizeBytes(producers.remove(producerId)));
+  }
+
   /** Removes the producers whose last append was before the given time, and returns their ids. */
   public List<Long> expireIdle(long idleBeforeMs) {
     List<Long> expired = new ArrayList<>();

@@ -1,7 +1,10 @@
 package io.ottla.state.transaction;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import io.ottla.security.authorization.Owner;
 import io.ottla.state.group.model.TopicPartition;
+import io.ottla.state.limit.LimitExceeded;
+import io.ottla.state.limit.StateLimits;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -16,27 +19,37 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the open Kafka transactions that have written to a data group, and fences those that have
- * ended. Modified by the apply thread; any thread may read it.
+ * Tracks the open Kafka transactions that have written to a data group. Modified by the apply
+ * thread; any thread may read it.
  *
  * <p>Invariant: a producer has at most one open transaction in this group, and no write is accepted
  * for a transaction after its end has been applied. A group is registered as a participant before
  * the first write, so it always receives that end.
  */
 public final class OpenTransactions {
-  private static final int FENCE_BYTES = 100;
+  private static final int TRANSACTION_BYTES = 400;
+  private static final int WRITE_BYTES = 200;
+  private static final int PENDING_COMMIT_BYTES = 800;
+  private static final int PENDING_PARTITION_BYTES = 100;
 
   private final SortedMap<Long, OpenTransaction> open = new TreeMap<>();
-  private final SortedMap<Long, Fence> fences = new TreeMap<>();
-  private long pendingOffsetBytes;
+  private final TransactionUsage usage;
+  private final TransactionFences fences;
+
+  public OpenTransactions(TransactionUsage usage, TransactionFences fences) {
+    this.usage = usage;
+    this.fences = fences;
+  }
 
   /**
    * The state of an open transaction in this data group.
    *
+   * @param owner the owner of the first write, to which the transaction is charged
    * @param groupCount the cluster's data group count after this group's latest split, as of the
    *     first write. Children created by later splits inherit the transaction
    */
   public record OpenTransaction(
+      @JsonProperty("owner") Owner owner,
       @JsonProperty("producer") ProducerKey producer,
       @JsonProperty("number") long transactionNumber,
       @JsonProperty("groups") int groupCount,
@@ -44,6 +57,7 @@ public final class OpenTransactions {
       @JsonProperty("held") List<PendingOffsets> pendingOffsets) {
     public OpenTransaction with(FirstWrite write) {
       return new OpenTransaction(
+          owner,
           producer,
           transactionNumber,
           groupCount,
@@ -53,6 +67,7 @@ public final class OpenTransactions {
 
     public OpenTransaction with(PendingOffsets offsets) {
       return new OpenTransaction(
+          owner,
           producer,
           transactionNumber,
           groupCount,
@@ -79,35 +94,29 @@ public final class OpenTransactions {
       @JsonProperty("group") String group,
       @JsonProperty("partitions") SortedSet<TopicPartition> partitions,
       @JsonProperty("commands") ByteBuffer commands) {
+    private long heapBytes() {
+      return PENDING_COMMIT_BYTES
+          + commands.remaining()
+          + (long) PENDING_PARTITION_BYTES * partitions.size();
+    }
+
     private boolean supersedes(PendingOffsets older) {
       return group.equals(older.group) && partitions.containsAll(older.partitions);
     }
   }
 
   /**
-   * Rejects late writes for a producer's completed transactions.
-   *
-   * @param transactionNumber the highest transaction number that has ended in this group
-   * @param endedAtMs the append time of the entry that ended it
-   */
-  public record Fence(
-      @JsonProperty("number") long transactionNumber, @JsonProperty("sinceMs") long endedAtMs) {}
-
-  /** The open transactions and fences as stored in a checkpoint. */
-  public record OpenTransactionsSnapshot(
-      @JsonProperty("open") List<OpenTransaction> open,
-      @JsonProperty("fences") SortedMap<Long, Fence> fences) {}
-
-  /**
    * Checks whether a write for the given transaction may be applied.
    *
    * @return {@code FENCED} if the transaction has ended, {@code BUSY} if the end of the producer's
-   *     previous transaction has not arrived yet, otherwise {@code DONE}
+   *     previous transaction or a required confirmation has not arrived yet, otherwise {@code DONE}
    */
   public synchronized TransactionResult checkWrite(long producerId, long transactionNumber) {
-    Fence fence = fences.get(producerId);
-    if (fence != null && transactionNumber <= fence.transactionNumber()) {
+    if (fences.isFenced(producerId, transactionNumber)) {
       return TransactionResult.FENCED;
+    }
+    if (needsConfirmation(producerId, transactionNumber)) {
+      return TransactionResult.BUSY;
     }
     return find(producerId)
             .filter(transaction -> transaction.transactionNumber() != transactionNumber)
@@ -116,41 +125,67 @@ public final class OpenTransactions {
         : TransactionResult.DONE;
   }
 
+  /**
+   * Returns whether the transaction cannot write until its coordinator confirms that it is open.
+   */
+  public synchronized boolean needsConfirmation(long producerId, long transactionNumber) {
+    return !open.containsKey(producerId) && fences.mayHaveEvicted(producerId, transactionNumber);
+  }
+
   /** Returns the producer's open transaction, if any. */
   public synchronized Optional<OpenTransaction> find(long producerId) {
     return Optional.ofNullable(open.get(producerId));
   }
 
-  /** Adds or replaces the producer's open transaction. */
-  public synchronized void put(OpenTransaction transaction) {
-    pendingOffsetBytes +=
-        pendingOffsetBytes(transaction)
-            - pendingOffsetBytes(open.put(transaction.producer().producerId(), transaction));
+  /**
+   * Adds or replaces the producer's open transaction, unless that would exceed a limit.
+   *
+   * @return the limit that would be exceeded, or empty on success
+   */
+  public synchronized Optional<LimitExceeded> tryPut(
+      OpenTransaction transaction, StateLimits limits) {
+    OpenTransaction before = open.get(transaction.producer().producerId());
+    String owner = transaction.owner().id();
+    long openGrowth = openBytes(transaction) - openBytes(before);
+    long pendingGrowth = pendingOffsetBytes(transaction) - pendingOffsetBytes(before);
+    Optional<LimitExceeded> exceeded =
+        usage
+            .open()
+            .check(limits, owner, openGrowth)
+            .or(() -> usage.pendingOffsets().check(limits, owner, pendingGrowth));
+    if (exceeded.isEmpty()) {
+      put(transaction);
+    }
+    return exceeded;
   }
 
-  /**
-   * Fences the given transaction, and removes it if it is open. An open transaction with a
-   * different number is not removed.
-   */
-  public synchronized void end(long producerId, long transactionNumber, long nowMs) {
-    fences.merge(
-        producerId,
-        new Fence(transactionNumber, nowMs),
-        (existing, updated) ->
-            existing.transactionNumber() > transactionNumber ? existing : updated);
-    if (find(producerId)
-        .filter(transaction -> transaction.transactionNumber() == transactionNumber)
-        .isPresent()) {
-      pendingOffsetBytes -= pendingOffsetBytes(open.remove(producerId));
+  private void put(OpenTransaction transaction) {
+    charge(open.put(transaction.producer().producerId(), transaction), -1);
+    charge(transaction, 1);
+  }
+
+  /** Removes the producer's open transaction, which the caller must then fence. */
+  public synchronized void remove(long producerId) {
+    charge(open.remove(producerId), -1);
+  }
+
+  private void charge(@Nullable OpenTransaction transaction, int sign) {
+    if (transaction != null) {
+      usage.open().add(transaction.owner().id(), sign * openBytes(transaction));
+      usage.pendingOffsets().add(transaction.owner().id(), sign * pendingOffsetBytes(transaction));
     }
+  }
+
+  private static long openBytes(@Nullable OpenTransaction transaction) {
+    return transaction == null
+        ? 0
+        : TRANSACTION_BYTES + (long) WRITE_BYTES * transaction.writes().size();
   }
 
   private static long pendingOffsetBytes(@Nullable OpenTransaction transaction) {
     return transaction == null
         ? 0
-        : transaction.pendingOffsets().stream()
-            .mapToLong(offsets -> offsets.commands().remaining())
-            .sum();
+        : transaction.pendingOffsets().stream().mapToLong(PendingOffsets::heapBytes).sum();
   }
 
   public synchronized List<OpenTransaction> all() {
@@ -169,21 +204,8 @@ public final class OpenTransactions {
         .collect(Collectors.toSet());
   }
 
-  /** Removes the fences of transactions that ended before {@code beforeMs}. */
-  public synchronized void expireFences(long beforeMs) {
-    fences.values().removeIf(fence -> fence.endedAtMs() < beforeMs);
-  }
-
-  public synchronized long heapBytes() {
-    return pendingOffsetBytes + (long) fences.size() * FENCE_BYTES;
-  }
-
-  public synchronized OpenTransactionsSnapshot snapshot() {
-    return new OpenTransactionsSnapshot(all(), new TreeMap<>(fences));
-  }
-
-  public synchronized void restore(OpenTransactionsSnapshot snapshot) {
-    snapshot.open().forEach(this::put);
-    fences.putAll(snapshot.fences());
+  /** Loads the output of {@link #all} into this instance, which must be empty. */
+  public synchronized void restore(List<OpenTransaction> snapshot) {
+    snapshot.forEach(this::put);
   }
 }

@@ -3,6 +3,7 @@ package io.ottla.state.transaction;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.JsonTypeName;
+import io.ottla.security.authorization.Owner;
 import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.transaction.OpenTransactions.PendingOffsets;
@@ -87,6 +88,7 @@ public sealed interface TransactionCommand {
   /** Stores a consumer group's offset commits as pending until the given transaction ends. */
   @JsonTypeName("HoldOffsets")
   record StageOffsets(
+      @JsonProperty("owner") Owner owner,
       @JsonProperty("producer") ProducerKey producer,
       @JsonProperty("number") long transactionNumber,
       @JsonProperty("offsets") PendingOffsets offsets)
@@ -104,9 +106,39 @@ public sealed interface TransactionCommand {
       implements TransactionCommand {}
 
   /**
-   * Removes the transactional ids and fences that were last used before the given entry append
-   * time.
+   * Makes the coordinator send {@link ConfirmOpen} to a participant group, if the transaction is
+   * still open; see {@link TransactionFences}.
    */
-  @JsonTypeName("ForgetIdle")
-  record ExpireIdle(@JsonProperty("beforeMs") long beforeMs) implements TransactionCommand {}
+  @JsonTypeName("RequestConfirmation")
+  record RequestConfirmation(
+      @JsonProperty("name") String transactionalId,
+      @JsonProperty("number") long transactionNumber,
+      @JsonProperty("group") int group)
+      implements TransactionCommand {}
+
+  /** Lets a transaction write to a participant group. Delivered only through the outbox. */
+  @JsonTypeName("ConfirmOpen")
+  record ConfirmOpen(
+      @JsonProperty("producer_id") long producerId, @JsonProperty("number") long transactionNumber)
+      implements TransactionCommand {}
+
+  /**
+   * Deletes the matching transactional ids that have no open transaction. The result is {@link
+   * TransactionResult#UNKNOWN_ID} if there are none.
+   *
+   * @param isPrefix whether to match all ids that start with the name
+   * @param beforeMs matches only ids that were last used before this entry append time
+   */
+  @JsonTypeName("DeleteIds")
+  record DeleteIds(
+      @JsonProperty("name") String name,
+      @JsonProperty("is_prefix") boolean isPrefix,
+      @JsonProperty("before_ms") long beforeMs)
+      implements TransactionCommand {
+    boolean matches(TransactionalId id) {
+      return !id.hasOpenTransaction()
+          && id.phaseStartMs() < beforeMs
+          && (isPrefix ? id.name().startsWith(name) : id.name().equals(name));
+    }
+  }
 }

@@ -2,6 +2,11 @@ package io.ottla.state.transaction;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.ottla.replication.api.Entry;
+import io.ottla.security.authorization.Owner;
+import io.ottla.state.limit.LimitExceeded;
+import io.ottla.state.limit.StateKind;
+import io.ottla.state.limit.StateLimits;
+import io.ottla.state.limit.UsageCounter;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -10,6 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -27,19 +33,26 @@ public final class TransactionOutbox {
   private final SortedMap<Integer, NavigableMap<PartSequence, OutboxEntry>> pendingByGroup =
       new TreeMap<>();
   private final SortedMap<Integer, PartSequence> lastAppliedByCoordinator = new TreeMap<>();
+  private final UsageCounter usage;
   private PartSequence lastSequence = PartSequence.NONE;
   private long pendingBytes;
   private int forwardedCount;
 
+  public TransactionOutbox(TransactionUsage usage) {
+    this.usage = usage.outbox();
+  }
+
   /**
    * The commands of a transaction that apply to one data group.
    *
+   * @param owner the owner to which the part is charged while it is in an outbox
    * @param group the destination data group
    * @param groupCount the number of data groups in the cluster when the destination was chosen. A
    *     later split may have moved its partitions to a child group
    * @param commands the commands, encoded as the payload of a journal entry
    */
   public record TransactionPart(
+      @JsonProperty("owner") Owner owner,
       @JsonProperty("group") int group,
       @JsonProperty("groups") int groupCount,
       @JsonProperty("commands") ByteBuffer commands) {
@@ -95,6 +108,25 @@ public final class TransactionOutbox {
       @JsonProperty("owed") List<OutboxEntry> pending,
       @JsonProperty("keptByHome") SortedMap<Integer, PartSequence> lastAppliedByCoordinator) {}
 
+  /** Returns the limit that enqueueing all the parts would exceed, if any. Has no side effects. */
+  public Optional<LimitExceeded> checkLimit(List<TransactionPart> parts, StateLimits limits) {
+    SortedMap<String, Long> growthByOwner = new TreeMap<>();
+    parts.forEach(
+        part -> growthByOwner.merge(part.owner().id(), (long) part.sizeBytes(), Long::sum));
+    long used = usage.used();
+    for (Map.Entry<String, Long> growth : growthByOwner.entrySet()) {
+      String owner = growth.getKey();
+      Optional<LimitExceeded> exceeded =
+          limits.check(
+              StateKind.TRANSACTION_OUTBOX, owner, usage.heldBy(owner), used, growth.getValue());
+      if (exceeded.isPresent()) {
+        return exceeded;
+      }
+      used += growth.getValue();
+    }
+    return Optional.empty();
+  }
+
   /**
    * Enqueues a part for delivery to its destination group.
    *
@@ -120,6 +152,7 @@ public final class TransactionOutbox {
 
   private void updateTotals(OutboxEntry entry, int sign) {
     pendingBytes += (long) sign * entry.part().sizeBytes();
+    usage.add(entry.part().owner().id(), (long) sign * entry.part().sizeBytes());
     forwardedCount += entry.forwarded() ? sign : 0;
   }
 

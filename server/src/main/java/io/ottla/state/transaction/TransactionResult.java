@@ -16,7 +16,7 @@ public enum TransactionResult {
    * The transactional id now belongs to another producer or epoch, or the transaction has ended.
    */
   FENCED,
-  /** The transactional id was never used, or has expired. */
+  /** The transactional id was never used, or has expired or been evicted or deleted. */
   UNKNOWN_ID,
   /** No transaction is open. */
   NOT_OPEN,

@@ -3,6 +3,7 @@ package io.ottla.state.transaction;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.JsonTypeName;
+import io.ottla.security.authorization.Owner;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import java.util.Optional;
 import java.util.SortedSet;
@@ -21,6 +22,7 @@ public sealed interface TransactionStep {
    */
   @JsonTypeName("Enter")
   record InitProducer(
+      @JsonProperty("owner") Owner owner,
       @JsonProperty("had") Optional<ProducerKey> expectedProducer,
       @JsonProperty("timeoutMs") int timeoutMs)
       implements TransactionStep {}

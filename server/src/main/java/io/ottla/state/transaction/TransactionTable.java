@@ -7,8 +7,14 @@ import static io.ottla.state.transaction.TransactionResult.NEEDS_PRODUCER_ID;
 import static io.ottla.state.transaction.TransactionResult.NOT_OPEN;
 import static io.ottla.state.transaction.TransactionResult.UNKNOWN_ID;
 
+import io.ottla.security.authorization.Owner;
+import io.ottla.state.limit.LimitExceeded;
+import io.ottla.state.limit.StateKind;
+import io.ottla.state.limit.StateLimits;
+import io.ottla.state.limit.UsageReport;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.transaction.TransactionCommand.ApplyStep;
+import io.ottla.state.transaction.TransactionCommand.DeleteIds;
 import io.ottla.state.transaction.TransactionStep.AddParticipants;
 import io.ottla.state.transaction.TransactionStep.EndTxn;
 import io.ottla.state.transaction.TransactionStep.ForceAbort;
@@ -22,22 +28,64 @@ import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Supplier;
 
 /**
  * The transactional ids that a data group coordinates. Implements the state transitions of the
  * Kafka transaction coordinator (KIP-98, KIP-360, KIP-588, KIP-890). Modified by the apply thread;
  * any thread may read it.
+ *
+ * <p>Invariant: only {@link AddParticipants} can exceed a limit. It reserves the outbox space for
+ * the transaction's outcome, and an id without an open transaction evicts other such ids.
  */
 public final class TransactionTable {
   private static final short MAX_EPOCH = Short.MAX_VALUE - 1;
-  private static final int HEAP_BYTES_PER_ID = 600;
+
+  /** An upper bound on the size of the outbox entry that ends a transaction in one participant. */
+  private static final int OUTCOME_BYTES = 700;
 
   private final SortedMap<String, TransactionalId> ids = new TreeMap<>();
   private final Map<String, TransactionalId> idsWithOpenTransaction = new HashMap<>();
+  private final FinishedIds finished = new FinishedIds();
+  private final TransactionUsage usage;
+  private final Supplier<StateLimits> limits;
 
   /**
-   * Applies a state transition. If it ends a transaction, the caller must deliver the outcome to
-   * all participant groups.
+   * Creates an empty table.
+   *
+   * @param limits supplies the group's current replicated limits
+   */
+  public TransactionTable(TransactionUsage usage, Supplier<StateLimits> limits) {
+    this.usage = usage;
+    this.limits = limits;
+  }
+
+  /** Returns the limit that applying the command would exceed, if any. Has no side effects. */
+  public synchronized Optional<LimitExceeded> checkLimits(ApplyStep command) {
+    TransactionalId id = ids.get(command.transactionalId());
+    if (id == null
+        || !(command.step() instanceof AddParticipants add)
+        || !add.producer().equals(id.producer())
+        || !(id.hasOpenTransaction() || add.mayBegin())) {
+      return Optional.empty();
+    }
+    TransactionalId grown = id.withParticipants(add.groups(), 0);
+    String owner = id.owner().id();
+    long openGrowth = grown.heapBytes() - (id.hasOpenTransaction() ? id.heapBytes() : 0);
+    long outboxGrowth = reservedBytes(grown) - reservedBytes(id);
+    return usage
+        .open()
+        .check(limits.get(), owner, openGrowth)
+        .or(() -> usage.outbox().check(limits.get(), owner, outboxGrowth));
+  }
+
+  private static long reservedBytes(TransactionalId id) {
+    return id.hasOpenTransaction() ? (long) OUTCOME_BYTES * id.participantGroups().size() : 0;
+  }
+
+  /**
+   * Applies a state transition that has passed {@link #checkLimits}. If it ends a transaction, the
+   * caller must deliver the outcome to all participant groups.
    *
    * @param nowMs the append time of the journal entry being applied
    */
@@ -53,6 +101,7 @@ public final class TransactionTable {
           : put(
               new TransactionalId(
                   command.transactionalId(),
+                  init.owner(),
                   initialKey(newProducerId),
                   init.expectedProducer(),
                   init.timeoutMs(),
@@ -62,12 +111,15 @@ public final class TransactionTable {
                   nowMs));
     }
     return switch (command.step()) {
-      case InitProducer(var expected, _)
+      case InitProducer(_, var expected, _)
           when expected.isPresent() && !expected.get().equals(id.producer()) ->
           expected.equals(id.previousProducer()) ? DUPLICATE : FENCED;
-      case InitProducer(var expected, int timeoutMs) ->
+      case InitProducer(Owner owner, var expected, int timeoutMs) ->
           bumpEpoch(
-              id.withPhase(TransactionPhase.EMPTY, nowMs), expected, timeoutMs, newProducerId);
+              id.withPhase(TransactionPhase.EMPTY, nowMs).withOwner(owner),
+              expected,
+              timeoutMs,
+              newProducerId);
       case AddParticipants add when !add.producer().equals(id.producer()) -> FENCED;
       case AddParticipants add ->
           id.hasOpenTransaction() || add.mayBegin()
@@ -130,9 +182,43 @@ public final class TransactionTable {
   }
 
   private TransactionResult put(TransactionalId id) {
-    ids.put(id.name(), id);
-    idsWithOpenTransaction.compute(id.name(), (_, _) -> id.hasOpenTransaction() ? id : null);
+    find(id.name()).ifPresent(this::remove);
+    if (!id.hasOpenTransaction()) {
+      evictDownTo(limits.get().of(StateKind.TRANSACTIONAL_IDS) - id.heapBytes());
+    }
+    add(id);
     return DONE;
+  }
+
+  private void evictDownTo(long maxBytes) {
+    while (finished.usage().used() > Math.max(0, maxBytes)) {
+      remove(finished.nextToEvict().orElseThrow());
+    }
+  }
+
+  private void add(TransactionalId id) {
+    ids.put(id.name(), id);
+    if (id.hasOpenTransaction()) {
+      idsWithOpenTransaction.put(id.name(), id);
+      chargeOpen(id, 1);
+    } else {
+      finished.add(id);
+    }
+  }
+
+  private void remove(TransactionalId id) {
+    ids.remove(id.name());
+    if (id.hasOpenTransaction()) {
+      idsWithOpenTransaction.remove(id.name());
+      chargeOpen(id, -1);
+    } else {
+      finished.remove(id);
+    }
+  }
+
+  private void chargeOpen(TransactionalId id, int sign) {
+    usage.open().add(id.owner().id(), sign * id.heapBytes());
+    usage.outbox().add(id.owner().id(), sign * reservedBytes(id));
   }
 
   public synchronized Optional<TransactionalId> find(String name) {
@@ -148,19 +234,19 @@ public final class TransactionTable {
     return List.copyOf(idsWithOpenTransaction.values());
   }
 
-  /**
-   * Removes the ids without an open transaction whose current phase began before {@code beforeMs}.
-   */
-  public synchronized void expireIdle(long beforeMs) {
-    ids.values().removeIf(id -> !id.hasOpenTransaction() && id.phaseStartMs() < beforeMs);
+  /** Deletes the matching ids. Returns {@code UNKNOWN_ID} if there are none. */
+  public synchronized TransactionResult delete(DeleteIds command) {
+    List<TransactionalId> matching = ids.values().stream().filter(command::matches).toList();
+    matching.forEach(this::remove);
+    return matching.isEmpty() ? UNKNOWN_ID : DONE;
   }
 
-  /** Returns the estimated heap usage of this table. */
-  public synchronized long heapBytes() {
-    return (long) ids.size() * HEAP_BYTES_PER_ID;
+  /** Adds the usage of the ids without an open transaction to a report. */
+  public void reportUsage(UsageReport report) {
+    finished.usage().reportTo(report);
   }
 
   public synchronized void restore(List<TransactionalId> snapshot) {
-    snapshot.forEach(this::put);
+    snapshot.forEach(this::add);
   }
 }

@@ -1,6 +1,7 @@
 package io.ottla.state.transaction;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import io.ottla.security.authorization.Owner;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import java.util.Optional;
 import java.util.Set;
@@ -10,6 +11,7 @@ import java.util.TreeSet;
 /**
  * The state of a {@code transactional.id} on its transaction coordinator. Immutable.
  *
+ * @param owner the owner that last initialized the id, to which its state is charged
  * @param previousProducer the producer id and epoch that the same client held before the last
  *     transition; used to recognize a retry of that transition
  * @param transactionNumber the number of the open or most recent transaction. Increases
@@ -19,6 +21,7 @@ import java.util.TreeSet;
  */
 public record TransactionalId(
     @JsonProperty("name") String name,
+    @JsonProperty("owner") Owner owner,
     @JsonProperty("producer") ProducerKey producer,
     @JsonProperty("former") Optional<ProducerKey> previousProducer,
     @JsonProperty("timeoutMs") int timeoutMs,
@@ -26,6 +29,14 @@ public record TransactionalId(
     @JsonProperty("phase") TransactionPhase phase,
     @JsonProperty("groups") SortedSet<Integer> participantGroups,
     @JsonProperty("sinceMs") long phaseStartMs) {
+  /** The heap usage of the record and of its entries in the table and in the eviction order. */
+  private static final int OVERHEAD_BYTES = 700;
+
+  /** The name and the pattern of its series each take up to two bytes per character. */
+  private static final int BYTES_PER_CHAR = 4;
+
+  private static final int PARTICIPANT_BYTES = 40;
+
   public enum TransactionPhase {
     @JsonProperty("EMPTY")
     EMPTY,
@@ -46,9 +57,30 @@ public record TransactionalId(
     return hasOpenTransaction() && producer.equals(writer) && participantGroups.contains(group);
   }
 
+  long heapBytes() {
+    return OVERHEAD_BYTES
+        + owner.id().length()
+        + (long) BYTES_PER_CHAR * name.length()
+        + (long) PARTICIPANT_BYTES * participantGroups.size();
+  }
+
+  TransactionalId withOwner(Owner newOwner) {
+    return new TransactionalId(
+        name,
+        newOwner,
+        producer,
+        previousProducer,
+        timeoutMs,
+        transactionNumber,
+        phase,
+        participantGroups,
+        phaseStartMs);
+  }
+
   TransactionalId withPhase(TransactionPhase newPhase, long nowMs) {
     return new TransactionalId(
         name,
+        owner,
         producer,
         previousProducer,
         timeoutMs,
@@ -62,6 +94,7 @@ public record TransactionalId(
       ProducerKey newProducer, Optional<ProducerKey> previous, int newTimeoutMs) {
     return new TransactionalId(
         name,
+        owner,
         newProducer,
         previous,
         newTimeoutMs,
@@ -81,6 +114,7 @@ public record TransactionalId(
     participants.addAll(hasOpenTransaction() ? participantGroups : Set.of());
     return new TransactionalId(
         name,
+        owner,
         producer,
         Optional.empty(),
         timeoutMs,

@@ -73,15 +73,11 @@ public final class LogTransactions {
     }
   }
 
-  /**
-   * Begins a transaction at the log end offset. Returns false if the producer already has an open
-   * transaction.
-   */
-  public boolean begin(long producerId, long endOffset) {
+  /** Begins a transaction at the log end offset, unless the producer already has an open one. */
+  public void begin(long producerId, long endOffset) {
     firstOpenOffset = Math.min(firstOpenOffset, endOffset);
-    return openByProducerId.putIfAbsent(
-            producerId, new TransactionRange(producerId, endOffset, TransactionRange.OPEN))
-        == null;
+    openByProducerId.putIfAbsent(
+        producerId, new TransactionRange(producerId, endOffset, TransactionRange.OPEN));
   }
 
   /**

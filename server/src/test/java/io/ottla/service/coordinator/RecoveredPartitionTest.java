@@ -11,6 +11,7 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.runtime.OfflineRecovery;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.security.authorization.Owner;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Clusters.StopMode;
 import io.ottla.service.consumer.poll.PollEvents.PollResult;
@@ -179,7 +180,7 @@ class RecoveredPartitionTest {
         coordinatorGroup,
         new ApplyStep(
             transactionalId,
-            new InitProducer(Optional.empty(), 3_600_000),
+            new InitProducer(Owner.ANONYMOUS, Optional.empty(), 3_600_000),
             OptionalLong.of(producerId)));
     var joined =
         (CommandResult.TransactionOutcome)
@@ -192,7 +193,8 @@ class RecoveredPartitionTest {
     var offsets = new PendingOffsets("g", new TreeSet<>(), DataEntryCodec.encode(List.of()));
     submitUntilApplied(
         cluster.dataGroup(participant),
-        new StageOffsets(producer, joined.id().orElseThrow().transactionNumber(), offsets));
+        new StageOffsets(
+            Owner.ANONYMOUS, producer, joined.id().orElseThrow().transactionNumber(), offsets));
   }
 
   private static CommandResult submitUntilApplied(DataGroup group, TransactionCommand command) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.replication.api.Entry;
+import io.ottla.security.authorization.Owner;
 import io.ottla.state.group.model.TopicPartition;
 import io.ottla.state.partition.DataCommand.AdvanceLogStartOffset;
 import io.ottla.state.partition.DataCommand.AlterPartition;
@@ -34,11 +35,12 @@ import io.ottla.state.queue.QueueTable.Delay;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.state.queue.RetryPolicy;
 import io.ottla.state.transaction.OpenTransactions.PendingOffsets;
+import io.ottla.state.transaction.TransactionCommand;
 import io.ottla.state.transaction.TransactionCommand.AcknowledgeParts;
 import io.ottla.state.transaction.TransactionCommand.ApplyParts;
 import io.ottla.state.transaction.TransactionCommand.ApplyStep;
 import io.ottla.state.transaction.TransactionCommand.CommitTransaction;
-import io.ottla.state.transaction.TransactionCommand.ExpireIdle;
+import io.ottla.state.transaction.TransactionCommand.DeleteIds;
 import io.ottla.state.transaction.TransactionCommand.PauseCommits;
 import io.ottla.state.transaction.TransactionCommand.StageOffsets;
 import io.ottla.state.transaction.TransactionOutbox.OutboxEntry;
@@ -165,22 +167,23 @@ class DataGroupFormatsTest {
     PartSequence partSequence = new PartSequence(1, 2, 3);
     return List.of(
         new CreatePartition(ORDERS, "orders", 0, WITH_RETENTION),
-        step(new InitProducer(Optional.empty(), 60_000)),
+        step(new InitProducer(Owner.ANONYMOUS, Optional.empty(), 60_000)),
         step(new AddParticipants(producer, new TreeSet<>(List.of(1, 2)), true)),
         new Append(
             ORDERS,
             0,
             KafkaBatches.transactional(8, 0, 0, "aborted"),
-            Optional.of(new DedupToken.OfBatch(false, 3000))),
+            Optional.of(new DedupToken.OfBatch(false, 3000, Owner.ANONYMOUS))),
         new Append(
             ORDERS,
             0,
             KafkaBatches.transactional(9, 0, 0, "open"),
-            Optional.of(new DedupToken.OfBatch(false, 7))),
+            Optional.of(new DedupToken.OfBatch(false, 7, Owner.ANONYMOUS))),
         step(new EndTxn(producer, false, true)),
         step(new ForceAbort(1, true)),
         OfTransaction.of(
             new StageOffsets(
+                Owner.ANONYMOUS,
                 new ProducerKey(9, (short) 0),
                 7,
                 new PendingOffsets(
@@ -188,15 +191,21 @@ class DataGroupFormatsTest {
         OfTransaction.of(
             new CommitTransaction(
                 dedupToken(3, 0).map(SequenceDedupToken.class::cast),
-                List.of(new TransactionPart(2, 3, append)))),
+                List.of(new TransactionPart(Owner.ANONYMOUS, 2, 3, append)))),
         OfTransaction.of(
             new ApplyParts(
                 2,
                 List.of(
-                    new OutboxEntry(partSequence, 5, false, new TransactionPart(1, 3, append))))),
+                    new OutboxEntry(
+                        partSequence,
+                        5,
+                        false,
+                        new TransactionPart(Owner.ANONYMOUS, 1, 3, append))))),
         OfTransaction.of(new AcknowledgeParts(2, partSequence)),
         OfTransaction.of(new PauseCommits(20_000)),
-        OfTransaction.of(new ExpireIdle(1)));
+        OfTransaction.of(new TransactionCommand.RequestConfirmation("t", 1, 2)),
+        OfTransaction.of(new TransactionCommand.ConfirmOpen(8, 1)),
+        OfTransaction.of(new DeleteIds("", true, 1)));
   }
 
   private static DataCommand step(TransactionStep step) {

@@ -4,6 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.replication.api.Entry;
+import io.ottla.security.authorization.Owner;
+import io.ottla.state.limit.StateKind;
+import io.ottla.state.limit.StateLimits;
 import io.ottla.state.partition.DataCommand.OfTransaction;
 import io.ottla.state.producer.DedupToken;
 import io.ottla.state.producer.SequenceDedupToken;
@@ -23,6 +26,7 @@ import io.ottla.state.transaction.TransactionStep.AddParticipants;
 import io.ottla.state.transaction.TransactionStep.EndTxn;
 import io.ottla.state.transaction.TransactionStep.InitProducer;
 import io.ottla.state.transaction.TransactionTable;
+import io.ottla.state.transaction.TransactionUsage;
 import io.ottla.state.transaction.TransactionalId;
 import io.ottla.state.transaction.TransactionalId.TransactionPhase;
 import io.ottla.storage.log.Compaction;
@@ -98,7 +102,7 @@ class DataGroupTransactionsTest {
 
     Producer(String name) throws IOException {
       this.name = name;
-      applyStep(new InitProducer(Optional.empty(), 1000));
+      applyStep(new InitProducer(Owner.ANONYMOUS, Optional.empty(), 1000));
     }
 
     TransactionResult applyStep(TransactionStep step) throws IOException {
@@ -111,6 +115,19 @@ class DataGroupTransactionsTest {
 
     void write(int group, int partition, boolean delayed) throws IOException {
       applyStep(new AddParticipants(id.producer(), new TreeSet<>(Set.of(group)), true));
+      if (groups
+          .get(group)
+          .reference
+          .stateMachine
+          .transactions()
+          .openTransactions()
+          .needsConfirmation(id.producer().producerId(), id.transactionNumber())) {
+        var request =
+            new TransactionCommand.RequestConfirmation(name, id.transactionNumber(), group);
+        network.add(() -> groups.get(1).applyTransaction(request));
+        network.getLast().deliver();
+        sendOutbox(1, delayed);
+      }
       written.add(name + valueCount++);
       var append =
           new DataCommand.Append(
@@ -121,7 +138,7 @@ class DataGroupTransactionsTest {
                   id.producer().epoch(),
                   sequences.merge(partition, 1, Integer::sum) - 1,
                   written.getLast()),
-              Optional.of(new DedupToken.OfBatch(false, id.transactionNumber())));
+              Optional.of(new DedupToken.OfBatch(false, id.transactionNumber(), Owner.ANONYMOUS)));
       network.add(() -> groups.get(group).apply(append));
       mustAbort |= delayed || !(groups.get(group).apply(append) instanceof CommandResult.Appended);
     }
@@ -133,7 +150,7 @@ class DataGroupTransactionsTest {
               applyStep(
                   commit || random.nextBoolean()
                       ? endTxn
-                      : new InitProducer(Optional.empty(), 1000)))
+                      : new InitProducer(Owner.ANONYMOUS, Optional.empty(), 1000)))
           .isEqualTo(TransactionResult.DONE);
       network.add(
           () ->
@@ -174,6 +191,20 @@ class DataGroupTransactionsTest {
 
   @Test
   void readersSeeExactlyTheCommittedRecords() throws IOException {
+    runRandomTransactions();
+  }
+
+  @Test
+  void lateWritesAreRejectedAlthoughFencesAreEvicted() throws IOException {
+    for (ReplicaPair group : groups.values()) {
+      group.apply(
+          new DataCommand.SetLimits(StateLimits.UNLIMITED.with(StateKind.TRANSACTION_FENCES, 0)));
+    }
+
+    runRandomTransactions();
+  }
+
+  private void runRandomTransactions() throws IOException {
     List<Producer> producers = List.of(new Producer("a"), new Producer("b"), new Producer("c"));
     for (int step = TestScale.of(2000, 10_000); step > 0; step--) {
       int group = 1 + random.nextInt(3);
@@ -253,12 +284,14 @@ class DataGroupTransactionsTest {
 
   @Test
   void assignsNewProducerIdWhenEpochIsExhausted() {
-    TransactionTable table = new TransactionTable();
+    TransactionTable table =
+        new TransactionTable(new TransactionUsage(), () -> StateLimits.UNLIMITED);
     var lastEpoch = new ProducerKey(7, (short) 32_766);
     table.restore(
         List.of(
             new TransactionalId(
                 "t",
+                Owner.ANONYMOUS,
                 lastEpoch,
                 Optional.empty(),
                 1000,
@@ -290,6 +323,7 @@ class DataGroupTransactionsTest {
               committed.add(value);
               parts.add(
                   new TransactionPart(
+                      Owner.ANONYMOUS,
                       group,
                       3,
                       DataEntryCodec.encode(
@@ -347,6 +381,8 @@ class DataGroupTransactionsTest {
       ReplicaPair group = groups.get(groupId);
       assertThat(group.reference.stateMachine.transactions().openTransactions().all()).isEmpty();
       assertThat(outbox(groupId).pendingBytes()).isZero();
+      assertThat(group.crashing.stateMachine.usage())
+          .isEqualTo(group.reference.stateMachine.usage());
       assertThat(group.crashing.checkpoint()).isEqualTo(group.reference.checkpoint());
     }
     assertThat(allValues.stream().sorted()).containsExactlyElementsOf(new TreeSet<>(committed));

@@ -3,6 +3,7 @@ package io.ottla.state.partition;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.replication.api.Entry;
+import io.ottla.security.authorization.Owner;
 import io.ottla.state.group.model.CommittedOffset;
 import io.ottla.state.group.model.GroupRecord;
 import io.ottla.state.group.model.GroupRecordJson;
@@ -250,12 +251,15 @@ class StateComponentTest {
     var initProducer =
         new ApplyStep(
             "t" + partition,
-            new InitProducer(Optional.empty(), 60_000),
+            new InitProducer(Owner.ANONYMOUS, Optional.empty(), 60_000),
             OptionalLong.of(producerId(partition)));
     return List.of(
         DataCommand.OfTransaction.of(initProducer),
         new DataCommand.Append(
-            TOPIC, partition, batch, Optional.of(new DedupToken.OfBatch(false, 1))));
+            TOPIC,
+            partition,
+            batch,
+            Optional.of(new DedupToken.OfBatch(false, 1, Owner.ANONYMOUS))));
   }
 
   private static QueueKey queueKey(int partition) {

@@ -318,7 +318,7 @@ final class Advices {
     private ClearFences() {}
 
     @Advice.OnMethodEnter
-    static void enter(@Advice.FieldValue("fences") Map<?, ?> fences) {
+    static void enter(@Advice.FieldValue("byProducerId") Map<?, ?> fences) {
       fences.clear();
       Mutations.markFired();
     }

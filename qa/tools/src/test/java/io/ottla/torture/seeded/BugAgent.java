@@ -202,8 +202,8 @@ public final class BugAgent {
       case FENCE_IGNORED ->
           advise(
               inst,
-              "io.ottla.state.transaction.OpenTransactions",
-              named("checkWrite"),
+              "io.ottla.state.transaction.TransactionFences",
+              named("isFenced"),
               Advices.ClearFences.class);
       case APPEND_GATE_REMOVED ->
           advise(

@@ -58,7 +58,8 @@ public final class GroupErrors {
       case INVALID_REQUEST -> Errors.INVALID_GROUP_ID;
       case FORBIDDEN -> Errors.GROUP_AUTHORIZATION_FAILED;
       case NO_LEADER, COORDINATOR_CHANGED, CLUSTER_NOT_FOUND -> Errors.NOT_COORDINATOR;
-      case NOT_READY, NOT_COMMITTED, OVERLOADED -> Errors.COORDINATOR_LOAD_IN_PROGRESS;
+      case NOT_READY, NOT_COMMITTED, OVERLOADED, TOO_MANY_TRANSACTIONS ->
+          Errors.COORDINATOR_LOAD_IN_PROGRESS;
       default -> ErrorCodes.of(code);
     };
   }

@@ -55,6 +55,7 @@ final class InitProducerId implements Handler<InitProducerIdRequestData> {
     }
     var command =
         new InitProducer(
+            call.permissions().owner(),
             Optional.of(new ProducerKey(request.producerId(), request.producerEpoch()))
                 .filter(previous -> previous.producerId() >= 0),
             request.transactionTimeoutMs());

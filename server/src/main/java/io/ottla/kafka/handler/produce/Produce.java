@@ -84,8 +84,8 @@ final class Produce implements Handler<ProduceRequestData> {
 
   /**
    * Adds a valid batch to the response, and returns the batch to queue. A producer whose sequence
-   * continues from a deleted topic gets a retriable error until its oldest unacknowledged batch has
-   * been identified.
+   * continues from a deleted topic or from evicted state gets a retriable error until its oldest
+   * unacknowledged batch has been identified.
    */
   private static Batch prepareBatch(
       Call<?> call, OldestBatchTracker.PartitionName name, Batch batch, ProduceResponses response) {
@@ -93,14 +93,16 @@ final class Produce implements Handler<ProduceRequestData> {
     Optional<BatchSequence> sequence =
         call.services()
             .appendBatches(call.permissions())
-            .sequenceFromDeletedTopic(call.broker().cluster(), batch);
+            .sequenceToResume(call.broker().cluster(), batch);
     if (sequence.isEmpty()) {
       client.oldestBatches().reset(name);
       response.addQueued(name, Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
       return batch;
     }
     response.addQueued(name, Errors.NOT_LEADER_OR_FOLLOWER);
-    return client.oldestBatches().recordAndCheckOldest(name, batch.topic().id(), sequence.get())
+    return client
+            .oldestBatches()
+            .recordAndCheckOldest(name, batch.topic().id(), sequence.get(), batch.transaction())
         ? batch.asOldestInFlight()
         : batch;
   }

@@ -159,9 +159,14 @@ public final class GroupOffsets {
     }
     var pendingOffsets =
         new PendingOffsets(commit.group(), new TreeSet<>(commit.offsets().keySet()), entry);
-    if (!dataGroup
-        .submit(new StageOffsets(producer, transactionNumber, pendingOffsets))
-        .equals(CommandResult.DONE)) {
+    CommandResult result =
+        dataGroup.submit(
+            new StageOffsets(
+                resolver.authorization().owner(), producer, transactionNumber, pendingOffsets));
+    if (result instanceof CommandResult.OverLimit(var exceeded)) {
+      return ServiceResult.rejected(cluster.reject(exceeded));
+    }
+    if (!result.equals(CommandResult.DONE)) {
       return ServiceResult.rejected(
           ErrorCode.NOT_READY, "the transactional offsets could not be stored yet");
     }

@@ -1813,11 +1813,11 @@ paths:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [key_required, offset_beyond_end, partition_out_of_range]
         '429':
-          description: '`rate_limited`, `too_many_delayed`, `too_many_groups`, `too_many_producers`'
+          description: '`rate_limited`, `too_many_delayed`, `too_many_groups`, `too_many_producers`, `too_many_transactions`'
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [rate_limited, too_many_delayed, too_many_groups, too_many_producers]
+              x-codes: [rate_limited, too_many_delayed, too_many_groups, too_many_producers, too_many_transactions]
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         '507': {$ref: '#/components/responses/DiskFull'}
@@ -1857,6 +1857,44 @@ paths:
       summary: Abort an open transaction, and fence its producer
       responses:
         '204': {description: The transaction was aborted}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404':
+          description: '`cluster_not_found`, `transaction_not_found`'
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [cluster_not_found, transaction_not_found]
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
+  /transactional-id:
+    delete:
+      operationId: deleteTransactionalIds
+      tags: [Transactions]
+      summary: Delete transactional ids that have no open transaction
+      description: >-
+        Requires either `id` or `prefix`. A producer that still uses a deleted id fails, and has to be restarted. After a `503`, some of the
+        ids may have been deleted.
+      parameters:
+        - name: id
+          in: query
+          description: The `transactional.id` to delete
+          schema: {type: string}
+          example: billing-1
+        - name: prefix
+          in: query
+          description: Deletes all ids that start with this text, which must not be empty
+          schema: {type: string}
+        - name: idle_ms
+          in: query
+          description: Deletes only ids that have been unused for this long
+          schema: {type: integer, format: int64, minimum: 0, default: 0}
+        - $ref: '#/components/parameters/Cluster'
+      responses:
+        '204': {description: At least one id was deleted}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
