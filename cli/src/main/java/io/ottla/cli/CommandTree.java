@@ -19,6 +19,7 @@ import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.token.CertsCommand;
 import io.ottla.cli.token.TokenCommands;
 import io.ottla.cli.topic.TopicCommands;
+import io.ottla.cli.transaction.TransactionCommands;
 import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
@@ -38,6 +39,7 @@ final class CommandTree {
           "consume",
           "offset",
           "group",
+          "transaction",
           "queue",
           "work",
           "webhook",
@@ -94,6 +96,10 @@ final class CommandTree {
       case "group" ->
           commandGroup(
               "Describes and deletes consumer groups.", GroupCommands.subcommands(console));
+      case "transaction" ->
+          commandGroup(
+              "Lists and aborts transactions, and deletes their ids.",
+              TransactionCommands.subcommands(console));
       case "queue" ->
           commandGroup(
               "Creates, describes, updates and deletes queues.",

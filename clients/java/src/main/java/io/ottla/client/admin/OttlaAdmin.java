@@ -301,6 +301,43 @@ public final class OttlaAdmin implements AutoCloseable {
   }
 
   /**
+   * {@return the open transactions of Kafka producers, oldest first}
+   *
+   * @param cluster the cluster name; null for the transactions of all clusters
+   */
+  public List<TransactionListing> listTransactions(@Nullable String cluster) {
+    return send(Request.get("transaction").query("cluster", cluster))
+        .objects("transactions", TransactionListing::of);
+  }
+
+  /**
+   * Aborts an open transaction, and fences its producer.
+   *
+   * @param cluster the cluster name; may be null if there is only one
+   * @param transactionalId the producer's {@code transactional.id}
+   */
+  public void abortTransaction(@Nullable String cluster, String transactionalId) {
+    send(Request.delete("transaction", transactionalId).query("cluster", cluster));
+  }
+
+  /**
+   * Deletes transactional ids that have no open transaction. Fails if none matches.
+   *
+   * @param cluster the cluster name; may be null if there is only one
+   * @param name a {@code transactional.id}, or a prefix
+   * @param isPrefix whether to delete all ids that start with the name
+   * @param minIdle how long an id must have been unused; zero for any
+   */
+  public void deleteTransactionalIds(
+      @Nullable String cluster, String name, boolean isPrefix, Duration minIdle) {
+    send(
+        Request.delete("transactional-id")
+            .query("cluster", cluster)
+            .query(isPrefix ? "prefix" : "id", name)
+            .query("idle_ms", minIdle.toMillis()));
+  }
+
+  /**
    * {@return the offsets and lag of a consumer group in a topic, by partition}
    *
    * @param cluster the cluster name; may be null if unambiguous

@@ -1,0 +1,112 @@
+package io.ottla.cli.transaction;
+
+import io.ottla.cli.terminal.AdminCommand;
+import io.ottla.cli.terminal.ClusterOption;
+import io.ottla.cli.terminal.Confirmation;
+import io.ottla.cli.terminal.Console;
+import io.ottla.cli.terminal.ExitCode;
+import io.ottla.cli.terminal.Table;
+import io.ottla.client.admin.OttlaAdmin;
+import io.ottla.client.admin.TransactionListing;
+import java.time.Duration;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The subcommands of {@code ./ottla transaction}. */
+public final class TransactionCommands {
+  private TransactionCommands() {}
+
+  /** Creates the subcommands, bound to the given console. */
+  public static List<Object> subcommands(Console console) {
+    return List.of(
+        new TransactionList(console),
+        new TransactionAbort(console),
+        new TransactionDeleteId(console));
+  }
+
+  @Command(name = "list", description = "Lists the open transactions of Kafka producers.")
+  static final class TransactionList extends AdminCommand {
+    @Mixin private ClusterOption cluster;
+
+    TransactionList(Console console) {
+      super(console);
+    }
+
+    @Override
+    protected int run(OttlaAdmin admin) {
+      List<TransactionListing> transactions = admin.listTransactions(cluster.name());
+      if (json()) {
+        console().printLine(jsonList("transactions", transactions, TransactionListing::json));
+        return ExitCode.OK;
+      }
+      Table table = new Table("TRANSACTIONAL ID", "CLUSTER", "SINCE", "PARTITIONS");
+      for (TransactionListing transaction : transactions) {
+        table.addRow(
+            transaction.transactionalId(),
+            transaction.cluster(),
+            transaction.since(),
+            String.join(" ", transaction.partitions()));
+      }
+      table.print(console());
+      return ExitCode.OK;
+    }
+  }
+
+  @Command(name = "abort", description = "Aborts an open transaction and fences its producer.")
+  static final class TransactionAbort extends AdminCommand {
+    @Parameters(paramLabel = "ID", description = "Transactional id.")
+    private String id;
+
+    @Mixin private ClusterOption cluster;
+
+    @Mixin private Confirmation confirmation;
+
+    TransactionAbort(Console console) {
+      super(console);
+    }
+
+    @Override
+    protected int run(OttlaAdmin admin) {
+      confirm(confirmation, () -> "abort the transaction of " + id + " and fence its producer?");
+      admin.abortTransaction(cluster.name(), id);
+      return reportSuccess("aborted the transaction of " + id);
+    }
+  }
+
+  @Command(
+      name = "delete-id",
+      description = "Deletes transactional ids that have no open transaction.")
+  static final class TransactionDeleteId extends AdminCommand {
+    @Parameters(paramLabel = "ID", description = "Transactional id.")
+    private String id;
+
+    @Option(names = "--prefix", description = "Delete all ids that start with ID.")
+    private boolean isPrefix;
+
+    @Option(
+        names = "--idle-ms",
+        paramLabel = "MS",
+        description = "Delete only ids that have been unused for this long.")
+    private long idleMs;
+
+    @Mixin private ClusterOption cluster;
+
+    @Mixin private Confirmation confirmation;
+
+    TransactionDeleteId(Console console) {
+      super(console);
+    }
+
+    @Override
+    protected int run(OttlaAdmin admin) {
+      String ids =
+          (isPrefix ? "finished transactional ids that start with " : "transactional id ") + id;
+      confirm(confirmation, () -> "delete " + ids + "?");
+      admin.deleteTransactionalIds(cluster.name(), id, isPrefix, Duration.ofMillis(idleMs));
+      return reportSuccess("deleted " + ids);
+    }
+  }
+}
