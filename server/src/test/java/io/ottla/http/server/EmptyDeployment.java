@@ -21,12 +21,12 @@ import java.util.Optional;
  * Provides all routes for a deployment without clusters, so requests are parsed but find no
  * resources.
  */
-final class EmptyDeployment implements AutoCloseable {
+public final class EmptyDeployment implements AutoCloseable {
   private final Deployment deployment;
   private final Services services;
   private final Tokens tokens;
 
-  EmptyDeployment(Path directory) throws IOException {
+  public EmptyDeployment(Path directory) throws IOException {
     BrokerSettings settings =
         new BrokerSettings(
             ReplicationSettings.forTests(), 100, 50, Duration.ofMillis(50), Duration.ofMillis(50));
@@ -46,7 +46,7 @@ final class EmptyDeployment implements AutoCloseable {
             InstantSource.system());
   }
 
-  List<Route> routes() {
+  public List<Route> routes() {
     return Routes.of(
             services, new ServerCounts(), new AuditEntries(), Optional.of(tokens), List.of(), "")
         .routes();

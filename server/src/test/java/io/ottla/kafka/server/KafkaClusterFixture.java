@@ -9,6 +9,8 @@ import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.service.Services;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Topics;
+import io.ottla.service.webhook.EndpointPolicy;
+import io.ottla.service.webhook.WebhookClient;
 import io.ottla.storage.record.Compression;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -45,7 +47,11 @@ final class KafkaClusterFixture implements AutoCloseable {
                     50,
                     Duration.ofMillis(50),
                     Duration.ofMillis(50))));
-    services = Services.of(deployment, InstantSource.system());
+    services =
+        Services.of(
+            deployment,
+            InstantSource.system(),
+            new WebhookClient(new EndpointPolicy(true, List.of())));
     unwrap(
         services
             .clusters()

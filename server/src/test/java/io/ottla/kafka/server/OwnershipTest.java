@@ -1,0 +1,271 @@
+package io.ottla.kafka.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.DeleteGroupsRequestData;
+import org.apache.kafka.common.message.InitProducerIdRequestData;
+import org.apache.kafka.common.message.LeaveGroupRequestData;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * Tests what the owner of a producer, consumer or queue may do, and a peer with the same topics may
+ * not, on both protocols.
+ */
+class OwnershipTest {
+  private static final String GRANTS = " consume:orders@team-* consume:extra@team-*";
+
+  @TempDir private static Path directory;
+  private static SecuredServerFixture server;
+
+  @BeforeAll
+  static void start() throws Exception {
+    server =
+        new SecuredServerFixture(
+            directory,
+            Map.of(
+                "root",
+                "admin",
+                "ada",
+                "produce:*@ada-*" + GRANTS,
+                "bob",
+                "produce:*@bob-*" + GRANTS,
+                "reader",
+                "consume:*"));
+    server.ok("root", "POST /topic {'name':'extra','partitions':1}");
+    server.ok("root", "POST /topic {'name':'private','partitions':1}");
+  }
+
+  @AfterAll
+  static void stop() throws IOException {
+    server.close();
+  }
+
+  @Test
+  void peerCannotUseUpSequencesOfRegisteredProducer() throws Exception {
+    long id = server.ok("ada", "POST /producer {'name':'outbox'}").get("producer_id").asLong();
+    String transaction =
+        "POST /transaction {'events':[{'topic':'%s'}],'producer_id':%d,'sequence':1}";
+
+    assertForbidden("bob", transaction.formatted("extra", id));
+
+    server.ok("ada", transaction.formatted("orders", id));
+    assertThat(server.ok("ada", "GET /producer").at("/producers/0/owner").asString())
+        .isEqualTo("token:ada");
+    assertThat(server.ok("bob", "GET /producer").get("producers")).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"{'topics':['orders']}", "{'topics':['orders'],'group':'team-readers'}"})
+  void onlyOwnerAndOperatorsUseConsumer(String settings) throws Exception {
+    JsonNode consumer = server.ok("ada", "POST /consumer " + settings);
+    String path = "/consumer/" + consumer.get("consumer_id");
+
+    for (String peer : List.of("bob", "reader")) {
+      assertForbidden(peer, "POST " + path + "/seek {'to':'latest'}");
+      assertForbidden(peer, "DELETE " + path);
+    }
+
+    server.ok("ada", "POST " + path + "/seek {'to':'latest'}");
+    server.ok("ada", "GET /group/" + consumer.get("group").asString());
+    assertThat(server.ok("ada", "GET " + path).get("owner").asString()).isEqualTo("token:ada");
+    server.ok("root", "DELETE " + path);
+  }
+
+  @Test
+  void peerCannotWriteWithIdOfIdempotentProducer() {
+    long id =
+        server.initProducerId("ada", new InitProducerIdRequestData().setTransactionalId(null));
+    SampleRequests producer = producer("", id);
+    assertThat(server.kafkaError("ada", 12, producer.produce(false, 0))).isEqualTo(Errors.NONE);
+
+    assertThat(server.kafkaError("bob", 12, producer.produce(false, 1)))
+        .isEqualTo(Errors.CLUSTER_AUTHORIZATION_FAILED);
+
+    assertThat(server.kafkaError("ada", 12, producer.produce(false, 1))).isEqualTo(Errors.NONE);
+  }
+
+  @Test
+  void peerCannotWriteIntoOpenTransaction() {
+    long id = server.initProducerId("ada", producer("ada-1", -1).initTransactions());
+    var _ = server.initProducerId("bob", producer("bob-1", -1).initTransactions());
+    assertThat(server.kafkaError("ada", 12, producer("ada-1", id).produce(true, 0)))
+        .isEqualTo(Errors.NONE);
+
+    assertThat(server.kafkaError("bob", 12, producer("bob-1", id).produce(true, 1)))
+        .isEqualTo(Errors.INVALID_PRODUCER_ID_MAPPING);
+    assertThat(server.kafkaError("bob", 12, producer("", id).produce(false, 1)))
+        .isEqualTo(Errors.CLUSTER_AUTHORIZATION_FAILED);
+
+    assertThat(server.kafkaError("ada", 12, producer("ada-1", id).produce(true, 1)))
+        .isEqualTo(Errors.NONE);
+  }
+
+  @Test
+  void creatingQueueRequiresGrantThatNamesIt() throws Exception {
+    String create = "POST /queue {'name':'team-http','topics':['orders']}";
+    var join = queue("team-kafka", "orders").joinShareGroup();
+
+    assertForbidden("reader", create);
+    assertForbidden("reader", 1, join);
+    assertForbidden("ada", "POST /queue {'name':'team-http','topics':['orders','private']}");
+
+    assertThat(server.ok("ada", create).get("owner").asString()).isEqualTo("token:ada");
+    assertThat(server.kafkaError("ada", 1, join)).isEqualTo(Errors.NONE);
+    assertThat(server.ok("ada", "GET /queue/team-kafka").get("owner").asString())
+        .isEqualTo("token:ada");
+    assertThat(server.kafkaError("reader", 1, join)).isEqualTo(Errors.NONE);
+  }
+
+  @Test
+  void onlyOwnerChangesQueueOverKafka() throws Exception {
+    SampleRequests extra = queue("team-shared", "extra");
+    assertThat(server.kafkaError("ada", 1, queue("team-shared", "orders").joinShareGroup()))
+        .isEqualTo(Errors.NONE);
+
+    assertOnlyOwnerMay(1, extra.joinShareGroup());
+    assertThat(server.ok("ada", "GET /queue/team-shared").get("topics")).hasSize(2);
+    assertOnlyOwnerMay(1, extra.alterShareGroup().setValidateOnly(true));
+    assertOnlyOwnerMay(1, extra.alterShareGroup());
+
+    var leave = extra.joinShareGroup().setMemberEpoch(-1);
+    assertThat(server.kafkaError("bob", 1, leave)).isEqualTo(Errors.NONE);
+    assertThat(server.kafkaError("ada", 0, extra.deleteShareOffsets()))
+        .isEqualTo(Errors.NON_EMPTY_GROUP);
+    assertThat(server.kafkaError("ada", 1, leave)).isEqualTo(Errors.NONE);
+
+    assertOnlyOwnerMay(0, new AlterShareGroupOffsetsRequestData().setGroupId("team-shared"));
+    assertOnlyOwnerMay(0, extra.deleteShareOffsets());
+    assertOnlyOwnerMay(2, new DeleteGroupsRequestData().setGroupsNames(List.of("team-shared")));
+  }
+
+  @Test
+  void onlyOwnerChangesQueueOverHttp() throws Exception {
+    server.ok("ada", "POST /queue {'name':'team-jobs','topics':['orders']}");
+    assertForbidden("ada", "PATCH /queue/team-jobs {'topics':['private']}");
+
+    for (String request :
+        List.of(
+            "PATCH /queue/team-jobs {'paused':true}",
+            "PATCH /queue/team-jobs {'topics':['extra']}",
+            "POST /queue/team-jobs/redrive",
+            "DELETE /queue/team-jobs/dead",
+            "DELETE /queue/team-jobs")) {
+      assertForbidden("bob", request);
+      assertForbidden("reader", request);
+      server.ok("ada", request);
+    }
+
+    assertThat(server.ok("root", "GET /audit?outcome=changed").toString())
+        .contains("/queue/team-jobs/redrive");
+  }
+
+  @Test
+  void changingTopicsKeepsProgressInRemainingTopics() throws Exception {
+    server.ok("ada", "POST /queue {'name':'team-topics','topics':['orders'],'from':'latest'}");
+    server.ok("ada", "POST /events {'topic':'orders','value':1}");
+
+    server.ok("ada", "PATCH /queue/team-topics {'topics':['extra','orders']}");
+    server.ok("ada", "POST /events {'topic':'extra','value':2}");
+    assertThat(server.http("root", "PATCH /queue/team-topics {'topics':['missing']}").statusCode())
+        .isEqualTo(404);
+    assertThat(server.http("ada", "PATCH /queue/team-topics {'topics':[]}").statusCode())
+        .isEqualTo(400);
+    assertThat(server.ok("ada", "GET /queue/team-topics").get("new").asInt()).isEqualTo(2);
+    server.ok("ada", "PATCH /queue/team-topics {'topics':['extra']}");
+
+    assertThat(server.ok("ada", "GET /queue/team-topics").get("new").asInt()).isEqualTo(1);
+    assertThat(server.ok("ada", "POST /queue/team-topics/take").at("/events/0/value").asInt())
+        .isEqualTo(2);
+  }
+
+  @Test
+  void onlyOperatorsTransferQueuesAndChangeWebhooks() throws Exception {
+    server.ok("ada", "POST /queue {'name':'team-moved','topics':['orders']}");
+    server.ok(
+        "root", "POST /webhook {'name':'team-hook','topics':['extra'],'url':'http://127.0.0.1:1'}");
+
+    assertForbidden("ada", "PATCH /queue/team-moved {'owner':'token:bob'}");
+    assertThat(server.http("root", "PATCH /queue/team-moved {'owner':'bob'}").statusCode())
+        .isEqualTo(400);
+    server.ok("root", "PATCH /queue/team-moved {'owner':'token:bob'}");
+    server.ok("root", "PATCH /queue/team-hook {'owner':'token:bob'}");
+
+    assertForbidden("ada", "DELETE /queue/team-moved");
+    server.ok("bob", "DELETE /queue/team-moved");
+    assertForbidden("bob", "DELETE /queue/team-hook");
+  }
+
+  @Test
+  void takeIdsOfDifferentOwnersDoNotCollide() throws Exception {
+    server.ok(
+        "root",
+        "POST /queue {'name':'team-takes','topics':['extra'],'from':'latest','lease_ms':3600000}");
+    server.ok("ada", "POST /events {'topic':'extra','value':1}");
+    String take = "POST /queue/team-takes/take {'id':'1','wait_ms':0}";
+
+    assertThat(server.ok("ada", take).get("events")).hasSize(1);
+    assertThat(server.ok("bob", take).get("events")).isEmpty();
+    assertThat(server.ok("ada", take).get("events")).hasSize(1);
+  }
+
+  @Test
+  void replacingStaticMemberRequiresPermissionForItsTopics() {
+    var join =
+        new ConsumerGroupHeartbeatRequestData()
+            .setGroupId("team-static")
+            .setMemberId("first")
+            .setInstanceId("instance")
+            .setRebalanceTimeoutMs(60_000)
+            .setSubscribedTopicNames(List.of("private"))
+            .setTopicPartitions(List.of());
+    assertThat(server.kafkaError("reader", 1, join)).isEqualTo(Errors.NONE);
+    var identity = new LeaveGroupRequestData.MemberIdentity().setGroupInstanceId("instance");
+
+    assertForbidden(
+        "bob",
+        5,
+        new LeaveGroupRequestData().setGroupId("team-static").setMembers(List.of(identity)));
+    assertForbidden(
+        "bob", 1, join.setMemberId("second").setSubscribedTopicNames(List.of("orders")));
+  }
+
+  private static SampleRequests producer(String transactionalId, long producerId) {
+    return new SampleRequests("private", "", "", transactionalId, producerId);
+  }
+
+  private static SampleRequests queue(String name, String topic) {
+    return new SampleRequests(topic, name, "m", "", -1);
+  }
+
+  private static void assertOnlyOwnerMay(int version, ApiMessage request) {
+    assertForbidden("bob", version, request);
+    assertForbidden("reader", version, request);
+    assertThat(server.kafkaError("ada", version, request)).as("%s", request).isEqualTo(Errors.NONE);
+  }
+
+  private static void assertForbidden(String caller, int version, ApiMessage request) {
+    assertThat(server.kafkaError(caller, version, request))
+        .as("%s: %s", caller, request)
+        .isEqualTo(Errors.GROUP_AUTHORIZATION_FAILED);
+  }
+
+  private static void assertForbidden(String caller, String request) throws Exception {
+    assertThat(server.http(caller, request).statusCode())
+        .as("%s: %s", caller, request)
+        .isEqualTo(403);
+  }
+}
