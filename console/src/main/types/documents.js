@@ -121,12 +121,12 @@ var GroupDocument;
 /** @typedef {{id: string, name: string, role: ?string, grants: !Array<string>, expires_at: ?string}} */
 var TokenDocument;
 
-/** @typedef {{producer_id: number, name: string, cluster: string, created_at: string}} */
+/** @typedef {{producer_id: number, name: string, owner: string, cluster: string, created_at: string}} */
 var ProducerDocument;
 
 /**
  * @typedef {{member_id: string, consumer_id: ?number, group: string, cluster: string, protocol: string, client_id: ?string,
- *   address: ?string, active: boolean, last_seen_at: string, topics: !Array<string>, num_partitions: number}}
+ *   address: ?string, active: boolean, last_seen_at: string, topics: !Array<string>, num_partitions: number, owner: ?string}}
  */
 var ConsumerSummary;
 
@@ -154,7 +154,7 @@ var ProblemDocument;
  *   moves: !Array<!ReassignmentDocument>,
  *   topics: !Array<!TopicSummary>, groups: !Array<!GroupSummary>, tokens: !Array<!TokenDocument>,
  *   consumers: !Array<!ConsumerSummary>, producers: !Array<!ProducerDocument>, entries: !Array<!AuditEntry>, name: ?string,
- *   authentication: string, rights: !Array<string>, token: string, warnings: (!Array<string>|undefined)}}
+ *   authentication: string, owner: string, rights: !Array<string>, token: string, warnings: (!Array<string>|undefined)}}
  */
 var Lists;
 

@@ -47,6 +47,7 @@ function Consumers() {
     { name: 'state', value: (consumer) => (consumer.active ? 'active' : 'inactive'), show: (consumer) => h(Badge, consumer.active ? { tone: 'good', text: 'active' } : { tone: 'idle', text: 'inactive' }) },
     { name: 'seen', isMinor: true, title: 'last seen', value: (consumer) => Date.parse(consumer.last_seen_at), show: (consumer) => time(Date.parse(consumer.last_seen_at)) },
     { name: 'client', isMinor: true, value: (consumer) => `${consumer.protocol === 'ottla' ? 'HTTP' : 'Kafka'} ${consumer.address ?? ''}` },
+    { name: 'owner', isMinor: true, value: (consumer) => consumer.owner ?? '' },
     { name: 'partitions', isMinor: true, isNumber: true, value: (consumer) => consumer.num_partitions },
     { name: 'topics', isMinor: true, value: (consumer) => consumer.topics.join(', ') },
   ];
@@ -69,6 +70,7 @@ function Producers() {
     { name: 'id', value: (producer) => producer.producer_id },
     { name: 'name', value: (producer) => producer.name },
     { name: 'cluster', value: (producer) => producer.cluster },
+    { name: 'owner', isMinor: true, value: (producer) => producer.owner },
     { name: 'registered', isMinor: true, value: (producer) => producer.created_at, show: (producer) => time(Date.parse(producer.created_at)) },
   ];
   return h(AdminOnly, { live }, ({ producers }) =>

@@ -7,6 +7,7 @@ const READ_ONLY = 'ottla-read-only';
 let permissions = [];
 let isUnrestricted = true;
 let name = '';
+let owner = '';
 
 /**
  * Loads the user's permissions. Until then, or after a failure other than 401, all actions are offered; the server still enforces access.
@@ -17,10 +18,12 @@ export async function loadPermissions() {
     isUnrestricted = principal.authentication === 'none';
     permissions = principal.rights;
     name = principal.name ?? '';
+    owner = principal.owner;
   } catch (problem) {
     isUnrestricted = problem.status !== 401;
     permissions = [];
     name = '';
+    owner = '';
   }
 }
 
@@ -42,6 +45,11 @@ export function setReadOnly(isOn) {
 /** Returns whether the user may create, change and delete topics, clusters and groups. */
 export function canOperate() {
   return !isReadOnly() && (isUnrestricted || permissions.includes('admin') || permissions.includes('operator'));
+}
+
+/** Returns whether the user may change a queue, and redrive or discard its dead letters. */
+export function canManageQueue(queue) {
+  return canOperate() || (!isReadOnly() && !queue.webhook && queue.owner === owner);
 }
 
 /** Returns whether the user may manage tokens. */

@@ -5,7 +5,7 @@ import { eventRef } from './event.js';
 import { age, number, pluralize } from './format.js';
 import { parseEvents } from './json.js';
 import { useAction, useLive } from './live.js';
-import { canOperate } from './permissions.js';
+import { canManageQueue } from './permissions.js';
 import { h, useState } from './preact.js';
 import { link } from './route.js';
 import { clusterColumn, Rows, Table } from './table.js';
@@ -30,7 +30,7 @@ const oldestMs = (queue) => queue.oldest_at && Math.max(0, Date.now() - Date.par
 function PauseButton({ queue, reload }) {
   const [run, state] = useAction(() => sendJson('PATCH', pathOf('queue', queue.name), { cluster: queue.cluster, paused: !queue.paused }).then(reload));
   const verb = queue.paused ? 'Resume' : 'Pause';
-  return canOperate() && [h('button', { type: 'button', 'aria-label': `${verb} ${queue.name}`, onClick: run }, verb), state.problem && h(ErrorNotice, { problem: state.problem })];
+  return canManageQueue(queue) && [h('button', { type: 'button', 'aria-label': `${verb} ${queue.name}`, onClick: run }, verb), state.problem && h(ErrorNotice, { problem: state.problem })];
 }
 
 /** The view of all queues. */
@@ -41,6 +41,7 @@ export function Queues() {
     { name: 'status', value: (queue) => queueStatus(queue).text, show: (queue) => h(Badge, queueStatus(queue)) },
     ...COUNTS.map(([name, title]) => ({ name, title, isNumber: true, isMinor: name !== 'new', value: (queue) => queue[name], show: (queue) => number(queue[name]) })),
     { name: 'oldest', isNumber: true, isMinor: true, value: oldestMs, show: (queue) => age(oldestMs(queue)) },
+    { name: 'owner', isMinor: true, value: (queue) => queue.owner },
     { name: 'topics', isMinor: true, value: (queue) => queue.topics.join(', ') },
     { name: 'actions', isMinor: true, value: (queue) => queue.paused, show: (queue) => h(PauseButton, { queue, reload: live.reload }) },
   ];
@@ -64,12 +65,12 @@ export function Queue({ cluster, name }) {
     { title: `Queue ${name}`, actions: live.value && [h(Badge, queueStatus(live.value)), h(PauseButton, { queue: live.value, reload: live.reload })] },
     h(Loaded, { live }, (queue) => [
       h(Stats, { stats: COUNTS.map(([count, title]) => [title, number(queue[count])]) }),
-      h(DeadLetters, { cluster, name, count: queue.dead, onChange: live.reload }),
+      h(DeadLetters, { cluster, name, count: queue.dead, canManage: canManageQueue(queue), onChange: live.reload }),
     ]),
   );
 }
 
-function DeadLetters({ cluster, name, count, onChange }) {
+function DeadLetters({ cluster, name, count, canManage, onChange }) {
   const [toDiscard, setToDiscard] = useState(null);
   const live = useLive(async (signal) => {
     const response = await send('GET', pathOf('queue', name, 'dead'), { query: { cluster, max_events: MAX_DEAD_LETTERS }, signal });
@@ -81,7 +82,7 @@ function DeadLetters({ cluster, name, count, onChange }) {
     live.reload();
     onChange();
   });
-  const button = (text, onClick) => canOperate() && h('button', { type: 'button', onClick }, text);
+  const button = (text, onClick) => canManage && h('button', { type: 'button', onClick }, text);
   const nameOf = (event) => `${event.topic} ${event.partition} / ${event.offset}`;
   const columns = [
     { name: 'event', value: nameOf, show: (event) => h('a', { href: link(['topic', cluster, event.topic], { event: eventRef(event) }) }, nameOf(event)) },

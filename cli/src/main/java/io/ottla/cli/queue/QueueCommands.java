@@ -51,6 +51,7 @@ public final class QueueCommands {
             "DEAD",
             "LEASE MS",
             "MAX DELIVERIES",
+            "OWNER",
             "TOPICS");
     for (QueueDescription queue : queues) {
       table.addRow(
@@ -63,6 +64,7 @@ public final class QueueCommands {
           queue.dead(),
           queue.leaseMs(),
           queue.maxDeliveries(),
+          queue.owner(),
           String.join(" ", queue.topics()));
     }
     return table;
@@ -189,13 +191,30 @@ public final class QueueCommands {
     @Option(names = "--paused", negatable = true, description = "Pause delivery to workers.")
     private @Nullable Boolean paused;
 
+    @Option(
+        names = "--topics",
+        split = ",",
+        paramLabel = "TOPIC",
+        completionCandidates = Completions.Topics.class,
+        description =
+            "Replace the source topics. The queue discards its unfinished events and dead letters"
+                + " of topics that are not listed.")
+    private @Nullable List<String> topics;
+
+    @Option(
+        names = "--owner",
+        paramLabel = "OWNER",
+        description = "Transfer the queue, for example to token:shop. Requires the operator role.")
+    private @Nullable String owner;
+
     QueueAlter(Console console) {
       super(console);
     }
 
     @Override
     protected int run(OttlaAdmin admin) {
-      Settings changes = options.settings().with("paused", paused);
+      Settings changes =
+          options.settings().with("paused", paused).with("topics", topics).with("owner", owner);
       if (changes.isEmpty()) {
         throw CommandFailure.usage("specify at least one setting to change for queue " + name);
       }

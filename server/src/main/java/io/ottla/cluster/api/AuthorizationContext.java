@@ -7,6 +7,8 @@ import io.ottla.security.authorization.Owner;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.Member;
+import io.ottla.state.metadata.ClusterView;
+import io.ottla.state.metadata.Consumer;
 import java.util.List;
 import java.util.Optional;
 
@@ -23,6 +25,8 @@ public record AuthorizationContext(Permissions permissions, Action action) {
    */
   public static final AuthorizationContext UNLIMITED =
       new AuthorizationContext(Permissions.ALL, Action.ADMINISTER);
+
+  private static final int MAX_ID_DIGITS = 18;
 
   /** Returns the owner of the objects that the principal creates. */
   public Owner owner() {
@@ -45,11 +49,33 @@ public record AuthorizationContext(Permissions permissions, Action action) {
   }
 
   /**
-   * Returns whether the action is allowed on the group. The implicit group of a standalone consumer
-   * needs no group permission, because its topics are authorized separately.
+   * Returns whether the action is allowed on an object of the given owner. Besides the owner and
+   * operators, a principal that may describe all resources may describe it.
    */
-  public boolean allowsGroup(String cluster, String group) {
-    return permissions.allows(action, Optional.of(cluster), Optional.empty(), explicitGroup(group));
+  public boolean allowsObjectOf(Owner objectOwner) {
+    return permissions.actsFor(objectOwner) || (action == Action.DESCRIBE && isUnlimited());
+  }
+
+  /**
+   * Returns whether the action is allowed on the group. The implicit group of a standalone consumer
+   * is not subject to group patterns: it belongs to the consumer's owner, according to the cached
+   * metadata.
+   */
+  public boolean allowsGroup(ServingCluster cluster, String group) {
+    if (!Group.isImplicit(group)) {
+      return permissions.allows(
+          action, Optional.of(cluster.name()), Optional.empty(), Optional.of(group));
+    }
+    Owner groupOwner =
+        standaloneConsumer(cluster.view(), group).map(Consumer::owner).orElse(Owner.ANONYMOUS);
+    return allowsCluster(cluster.name()) && allowsObjectOf(groupOwner);
+  }
+
+  private static Optional<Consumer> standaloneConsumer(ClusterView view, String implicitGroup) {
+    String digits = implicitGroup.substring(Group.IMPLICIT_PREFIX.length());
+    return digits.isEmpty() || digits.length() > MAX_ID_DIGITS
+        ? Optional.empty()
+        : view.consumer(Long.parseLong(digits));
   }
 
   /**
@@ -73,8 +99,18 @@ public record AuthorizationContext(Permissions permissions, Action action) {
         : Optional.of(forbidden("in cluster " + cluster));
   }
 
-  /** Returns a {@code FORBIDDEN} error if the action is denied on the group. */
-  public Optional<ServiceError> checkGroup(String cluster, String group) {
+  /**
+   * Returns a {@code FORBIDDEN} error if the action is denied on the group. Blocks on a read
+   * barrier if the owner of an implicit group is needed but not cached, and returns {@code
+   * NOT_READY} if that fails.
+   */
+  public Optional<ServiceError> checkGroup(ServingCluster cluster, String group) {
+    if (Group.isImplicit(group)
+        && !allowsGroup(cluster, group)
+        && !cluster.canResolve(view -> standaloneConsumer(view, group).isPresent())) {
+      return Optional.of(
+          ServiceError.of(ErrorCode.NOT_READY, "the cluster is not ready").retrySoon());
+    }
     return allowsGroup(cluster, group)
         ? Optional.empty()
         : Optional.of(forbidden("in group " + ServiceError.abbreviate(group)).inField("group"));

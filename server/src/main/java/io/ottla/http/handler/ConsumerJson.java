@@ -27,7 +27,8 @@ record ConsumerJson(
     int generation,
     List<NamedPartition> assignment,
     List<NamedPartition> revoking,
-    Instant createdAt) {
+    Instant createdAt,
+    String owner) {
 
   static ConsumerJson of(ConsumerDescription consumer) {
     ConsumerMembership membership = consumer.membership();
@@ -44,7 +45,8 @@ record ConsumerJson(
         membership.generation(),
         membership.assignment(),
         membership.revoking(),
-        Instant.ofEpochMilli(consumer.createdAtMs()));
+        Instant.ofEpochMilli(consumer.createdAtMs()),
+        consumer.owner().id());
   }
 
   private static Object startPosition(StartFrom from) {

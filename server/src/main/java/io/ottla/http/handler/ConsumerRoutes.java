@@ -10,6 +10,7 @@ import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
+import io.ottla.security.authorization.Owner;
 import io.ottla.service.Services;
 import io.ottla.service.consumer.ConsumerDescription;
 import io.ottla.service.consumer.ConsumerSettings;
@@ -95,7 +96,8 @@ public final class ConsumerRoutes {
       boolean active,
       Instant lastSeenAt,
       List<String> topics,
-      int numPartitions) {
+      int numPartitions,
+      Optional<String> owner) {
     static ConsumerSummaryJson of(ConsumerSummary consumer) {
       return new ConsumerSummaryJson(
           consumer.memberId(),
@@ -108,7 +110,8 @@ public final class ConsumerRoutes {
           consumer.active(),
           Instant.ofEpochMilli(consumer.lastSeenMs()),
           consumer.topics(),
-          consumer.partitions());
+          consumer.partitions(),
+          consumer.owner().map(Owner::id));
     }
   }
 

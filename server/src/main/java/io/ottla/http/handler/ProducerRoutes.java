@@ -50,14 +50,16 @@ public final class ProducerRoutes {
   record ProducerListJson(List<ProducerEntryJson> producers) {}
 
   /** An entry in the producer list. */
-  record ProducerEntryJson(long producerId, String name, String cluster, Instant createdAt) {
+  record ProducerEntryJson(
+      long producerId, String name, String cluster, Instant createdAt, String owner) {
     static ProducerEntryJson of(RegisteredProducer registration) {
       Producer producer = registration.producer();
       return new ProducerEntryJson(
           producer.id(),
           producer.name(),
           registration.cluster(),
-          Instant.ofEpochMilli(producer.createdAtMs()));
+          Instant.ofEpochMilli(producer.createdAtMs()),
+          producer.owner().id());
     }
   }
 

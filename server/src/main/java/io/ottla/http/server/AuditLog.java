@@ -20,8 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs every mutating request that requires operator or administrator permissions, and every
- * request that fails authentication or authorization.
+ * Logs every mutating request that manages a queue or requires operator or administrator
+ * permissions, and every request that fails authentication or authorization.
  *
  * <p>Bodies are logged only for such mutations, and only if they cannot contain secrets. Other
  * bodies, which may contain events, and response bodies are never logged. Recent entries are also
@@ -36,7 +36,8 @@ public final class AuditLog {
   /** The statuses of authentication and authorization failures. */
   private static final Set<Integer> DENIED_STATUSES = Set.of(401, 403);
 
-  private static final Set<Action> AUDITED_ACTIONS = Set.of(Action.OPERATE, Action.ADMINISTER);
+  private static final Set<Action> AUDITED_ACTIONS =
+      Set.of(Action.MANAGE_QUEUE, Action.OPERATE, Action.ADMINISTER);
 
   private final AuditEntries entries = new AuditEntries();
 

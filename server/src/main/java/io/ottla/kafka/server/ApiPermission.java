@@ -58,14 +58,12 @@ record ApiPermission(Optional<Action> action, Errors error) {
           requires(Action.DESCRIBE, Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
       case PRODUCE -> requires(Action.PRODUCE, Errors.TOPIC_AUTHORIZATION_FAILED);
       case INIT_PRODUCER_ID -> requires(Action.PRODUCE, Errors.CLUSTER_AUTHORIZATION_FAILED);
+      // For a consumer group or a topic, the handlers of these APIs require the operator role.
       case DELETE_GROUPS, ALTER_SHARE_GROUP_OFFSETS, DELETE_SHARE_GROUP_OFFSETS ->
-          requires(Action.OPERATE, Errors.GROUP_AUTHORIZATION_FAILED);
-      case CREATE_TOPICS,
-          DELETE_TOPICS,
-          CREATE_PARTITIONS,
-          DELETE_RECORDS,
-          ALTER_CONFIGS,
-          INCREMENTAL_ALTER_CONFIGS ->
+          requires(Action.MANAGE_QUEUE, Errors.GROUP_AUTHORIZATION_FAILED);
+      case INCREMENTAL_ALTER_CONFIGS ->
+          requires(Action.MANAGE_QUEUE, Errors.TOPIC_AUTHORIZATION_FAILED);
+      case CREATE_TOPICS, DELETE_TOPICS, CREATE_PARTITIONS, DELETE_RECORDS, ALTER_CONFIGS ->
           requires(Action.OPERATE, Errors.TOPIC_AUTHORIZATION_FAILED);
       default -> throw new IllegalArgumentException("no permission is defined for " + key);
     };

@@ -12,25 +12,28 @@ public enum Action {
   CONSUME,
   /** Appending events to a topic. */
   PRODUCE,
+  /**
+   * Creating, changing and deleting queues. A consume grant is necessary but not sufficient: the
+   * queue service also checks ownership.
+   */
+  MANAGE_QUEUE,
   /** Creating, changing and deleting clusters, topics and consumer groups; controlling brokers. */
   OPERATE,
   /** Managing tokens. */
   ADMINISTER;
 
-  /**
-   * Returns whether this action can appear in a {@link Grant}. The other actions require a role.
-   */
+  /** Returns whether this action can appear in a {@link Grant}. */
   public boolean isGrantable() {
     return compareTo(PRODUCE) <= 0;
   }
 
   /** Returns whether permission for this action implies permission for the other. */
   boolean implies(Action other) {
-    return this == other || other == DESCRIBE;
+    return this == other || other == DESCRIBE || (this == CONSUME && other == MANAGE_QUEUE);
   }
 
-  /** Returns the lowercase name that is used in grants and messages. */
+  /** Returns the lowercase name of the required permission, as used in grants and messages. */
   public String text() {
-    return name().toLowerCase(Locale.ROOT);
+    return (this == MANAGE_QUEUE ? CONSUME : this).name().toLowerCase(Locale.ROOT);
   }
 }

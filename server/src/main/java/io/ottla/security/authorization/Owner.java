@@ -7,6 +7,8 @@ import com.fasterxml.jackson.annotation.JsonValue;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
+import java.util.Optional;
+import java.util.regex.Pattern;
 
 /**
  * The identity to which producers, consumers and queues belong. It is derived from the name of a
@@ -23,6 +25,8 @@ public record Owner(@JsonValue String id) implements Comparable<Owner> {
   /** The owner of everything that is created while authentication is disabled. */
   public static final Owner ANONYMOUS = new Owner("anonymous");
 
+  private static final Pattern SYNTAX =
+      Pattern.compile("anonymous|(token|certificate|provider):.+");
   private static final char HASH_SEPARATOR = '#';
   private static final int HASH_BYTES = 16;
 
@@ -54,6 +58,18 @@ public record Owner(@JsonValue String id) implements Comparable<Owner> {
     String suffix = HASH_SEPARATOR + hash(id);
     String prefix = id.substring(0, Math.min(id.length(), MAX_CHARS - suffix.length()));
     return new Owner(prefix.replaceAll("[^ -~]", "?") + suffix);
+  }
+
+  /** Parses an id that a user supplied. Returns empty if no principal can have it. */
+  public static Optional<Owner> parse(String id) {
+    return isValid(id) && SYNTAX.matcher(id).matches()
+        ? Optional.of(new Owner(id))
+        : Optional.empty();
+  }
+
+  /** Returns 64 bits of the id's SHA-256 hash, which are the same in every process. */
+  public long fingerprint() {
+    return HexFormat.fromHexDigitsToLong(hash(id), 0, 2 * Long.BYTES);
   }
 
   private static boolean isValid(String id) {

@@ -130,6 +130,25 @@ public record Permissions(Optional<Role> role, List<Grant> grants, Owner owner) 
                         && grant.group().matches(id));
   }
 
+  /** Returns whether objects of the given owner may be used: by that owner, and by operators. */
+  public boolean actsFor(Owner objectOwner) {
+    return owner.equals(objectOwner) || roleAllows(Action.OPERATE);
+  }
+
+  /**
+   * Returns whether a queue with this name may be created, which requires a role, or a consume
+   * grant with a matching group pattern other than {@code *}.
+   */
+  public boolean allowsNewQueue(String cluster, String name) {
+    return roleAllows(Action.OPERATE)
+        || grants.stream()
+            .filter(grant -> !grant.group().equals(NamePattern.ANY))
+            .anyMatch(
+                grant ->
+                    grant.covers(
+                        Action.CONSUME, Optional.of(cluster), Optional.empty(), Optional.of(name)));
+  }
+
   private boolean roleAllows(Action action) {
     return role.isPresent() && role.get().allows(action);
   }

@@ -1,5 +1,6 @@
 package io.ottla.service.consumer;
 
+import io.ottla.security.authorization.Owner;
 import java.util.Optional;
 
 /**
@@ -14,4 +15,5 @@ public record ConsumerDescription(
     long createdAtMs,
     Optional<ConsumerSettings> settings,
     boolean active,
-    ConsumerMembership membership) {}
+    ConsumerMembership membership,
+    Owner owner) {}

@@ -1,7 +1,9 @@
 package io.ottla.service.consumer;
 
+import io.ottla.security.authorization.Owner;
 import io.ottla.state.group.model.MemberClient;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
@@ -16,6 +18,7 @@ import java.util.OptionalLong;
  *     a coordinator change, it may be too late by up to the session timeout
  * @param topics the names of the subscribed topics
  * @param partitions the number of assigned partitions
+ * @param owner empty unless this is an HTTP consumer
  */
 public record ConsumerSummary(
     String memberId,
@@ -27,4 +30,5 @@ public record ConsumerSummary(
     boolean active,
     long lastSeenMs,
     List<String> topics,
-    int partitions) {}
+    int partitions,
+    Optional<Owner> owner) {}

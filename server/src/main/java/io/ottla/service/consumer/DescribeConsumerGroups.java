@@ -113,7 +113,7 @@ public final class DescribeConsumerGroups {
       }
       groupTable.get().groups().stream()
           .filter(filter::includes)
-          .filter(group -> resolver.authorization().allowsGroup(cluster.name(), group.name()))
+          .filter(group -> resolver.authorization().allowsGroup(cluster, group.name()))
           .forEach(matches::add);
     }
     matches.sort(Comparator.comparing(Group::name));
@@ -131,7 +131,7 @@ public final class DescribeConsumerGroups {
 
   private ServiceResult<GroupDescription> describe(ServingCluster cluster, String name) {
     AuthorizationContext authorization = resolver.authorization();
-    Optional<ServiceError> authorizationError = authorization.checkGroup(cluster.name(), name);
+    Optional<ServiceError> authorizationError = authorization.checkGroup(cluster, name);
     if (authorizationError.isPresent()) {
       return ServiceResult.rejected(authorizationError.get());
     }

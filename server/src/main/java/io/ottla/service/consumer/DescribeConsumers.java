@@ -8,6 +8,7 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.authorization.Owner;
 import io.ottla.service.coordinator.ConsumerLookup;
 import io.ottla.service.coordinator.ConsumerLookup.ConsumerRef;
 import io.ottla.service.coordinator.CoordinatorErrors;
@@ -18,12 +19,14 @@ import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.GroupTable;
 import io.ottla.state.group.model.Member;
 import io.ottla.state.group.model.MemberClient;
+import io.ottla.state.metadata.Consumer;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 
@@ -95,7 +98,7 @@ public final class DescribeConsumers {
     Map<MemberKey, Member> members = new HashMap<>();
     for (Group group : groupTable.get().groups()) {
       if (groupFilter.orElse(group.name()).equals(group.name())
-          && resolver.authorization().allowsGroup(cluster.name(), group.name())) {
+          && resolver.authorization().allowsGroup(cluster, group.name())) {
         group
             .members()
             .forEach((id, member) -> members.put(new MemberKey(group.name(), id), member));
@@ -138,7 +141,18 @@ public final class DescribeConsumers {
                     authorization.allowsTopicInGroup(
                         activity.cluster(), topic, activity.key().group()))
             .toList(),
-        member.owned().size());
+        member.owned().size(),
+        ownerOf(member));
+  }
+
+  private Optional<Owner> ownerOf(Member member) {
+    OptionalLong id = DescribeConsumerGroups.consumerId(member);
+    return id.isEmpty()
+        ? Optional.empty()
+        : resolver
+            .clusterForClientId(id.getAsLong())
+            .flatMap(cluster -> cluster.view().consumer(id.getAsLong()))
+            .map(Consumer::owner);
   }
 
   /** Describes a consumer from the state of its group coordinator. */
@@ -170,6 +184,7 @@ public final class DescribeConsumers {
         resolved.consumer().createdAtMs(),
         member.map(current -> ConsumerSettings.fromSubscription(current.subscription())),
         member.map(Member::active).orElse(false),
-        ConsumerMembership.of(resolved, membership));
+        ConsumerMembership.of(resolved, membership),
+        resolved.consumer().owner());
   }
 }

@@ -7,6 +7,7 @@ import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.authorization.Action;
 import io.ottla.state.metadata.Consumer;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.LeaderReplica;
@@ -42,9 +43,9 @@ public final class ConsumerLookup {
   }
 
   /**
-   * Looks up a consumer, and checks that the principal may access its group and all its subscribed
-   * topics. A miss fails with {@code NOT_READY} instead of {@code CONSUMER_NOT_FOUND} if the local
-   * metadata may be stale.
+   * Looks up a consumer, and checks that the principal may access it, its group and all its
+   * subscribed topics. A miss fails with {@code NOT_READY} instead of {@code CONSUMER_NOT_FOUND} if
+   * the local metadata may be stale.
    */
   public ServiceResult<ConsumerRef> find(long consumerId) {
     Optional<ServingCluster> cluster = resolver.clusterForClientId(consumerId);
@@ -62,11 +63,31 @@ public final class ConsumerLookup {
     if (consumer.isPresent()) {
       ConsumerRef consumerRef =
           new ConsumerRef(cluster.get(), consumer.get(), resolver.authorization());
+      if (!passesOwnerCheck(consumerRef)) {
+        return ServiceResult.rejected(forbidden(consumerRef));
+      }
       return consumerRef.authorization().isUnlimited()
           ? ServiceResult.ok(consumerRef)
           : LeaderRetry.call(consumerRef.cluster(), () -> authorize(consumerRef));
     }
     return ServiceResult.rejected(isViewCurrent ? notFound(consumerId) : notReady(cluster.get()));
+  }
+
+  /** Only its owner and operators may use a consumer. Describing it depends on its group alone. */
+  private static boolean passesOwnerCheck(ConsumerRef consumerRef) {
+    AuthorizationContext authorization = consumerRef.authorization();
+    return authorization.action() == Action.DESCRIBE
+        || authorization.allowsObjectOf(consumerRef.consumer().owner());
+  }
+
+  /** Consumer ids are easy to guess, so the error names neither the group nor the topics. */
+  private static ServiceError forbidden(ConsumerRef consumerRef) {
+    boolean isOwner = consumerRef.authorization().owner().equals(consumerRef.consumer().owner());
+    String detail =
+        isOwner
+            ? "missing permission for the group or a topic of consumer %s"
+            : "consumer %s belongs to another owner; create your own consumer";
+    return ServiceError.of(ErrorCode.FORBIDDEN, detail.formatted(consumerRef.memberId()));
   }
 
   /**
@@ -76,10 +97,8 @@ public final class ConsumerLookup {
   private static ServiceResult<ConsumerRef> authorize(ConsumerRef consumerRef) {
     ServingCluster cluster = consumerRef.cluster();
     String group = consumerRef.consumer().group();
-    Optional<ServiceError> forbidden =
-        consumerRef.authorization().checkGroup(cluster.name(), group);
-    if (forbidden.isPresent()) {
-      return ServiceResult.rejected(forbidden.get());
+    if (!consumerRef.authorization().allowsGroup(cluster, group)) {
+      return ServiceResult.rejected(forbidden(consumerRef));
     }
     Optional<LeaderReplica> leader = GroupCoordinators.dataGroupOf(cluster, group).localLeader();
     if (leader.isEmpty()) {
@@ -92,7 +111,7 @@ public final class ConsumerLookup {
         .flatMap(groupState -> groupState.member(consumerRef.memberId()))
         .map(member -> member.subscription().topics())
         .flatMap(topics -> consumerRef.authorization().checkTopics(cluster.name(), topics, group))
-        .<ServiceResult<ConsumerRef>>map(ServiceResult::rejected)
+        .map(_ -> ServiceResult.<ConsumerRef>rejected(forbidden(consumerRef)))
         .orElseGet(() -> ServiceResult.ok(consumerRef));
   }
 

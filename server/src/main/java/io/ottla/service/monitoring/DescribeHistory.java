@@ -92,7 +92,7 @@ public final class DescribeHistory {
         .then(
             servingCluster -> {
               Optional<ServiceError> forbidden =
-                  resolver.authorization().checkGroup(servingCluster.name(), group);
+                  resolver.authorization().checkGroup(servingCluster, group);
               return forbidden.isPresent()
                   ? ServiceResult.rejected(forbidden.get())
                   : LeaderRetry.call(servingCluster, () -> lagHistory(servingCluster, group));

@@ -4,8 +4,11 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.authorization.Action;
+import io.ottla.security.authorization.Permissions;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataResult;
+import io.ottla.state.metadata.OwnedProducerIds;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Map;
@@ -55,7 +58,13 @@ public final class AllocateProducerId {
    * reserved.
    */
   public ServiceResult<Long> allocate(String cluster) {
-    return resolver.cluster(Optional.of(cluster)).then(this::allocateNext);
+    return resolver.cluster(Optional.of(cluster)).then(this::allocateNext).map(this::bindToOwner);
+  }
+
+  /** Operators may use any id, so they get plain ones, which no other principal may use. */
+  private long bindToOwner(long id) {
+    Permissions permissions = resolver.authorization().permissions();
+    return permissions.allows(Action.OPERATE) ? id : OwnedProducerIds.bind(id, permissions.owner());
   }
 
   private ServiceResult<Long> allocateNext(ServingCluster cluster) {

@@ -12,8 +12,11 @@ import io.ottla.cluster.append.PendingAppend;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Owner;
+import io.ottla.security.authorization.Permissions;
 import io.ottla.service.produce.ProduceEvents.ProduceMetrics;
+import io.ottla.state.metadata.OwnedProducerIds;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.partition.CommandResult;
@@ -146,6 +149,17 @@ public final class AppendBatches {
         .orElse(notFound)
         // The topic may have been recreated concurrently.
         .then(topic -> topic.id().equals(id) ? ServiceResult.ok(topic) : notFound);
+  }
+
+  /**
+   * Returns whether the principal may send non-transactional batches with this producer id, which
+   * is negative if the producer is not idempotent.
+   */
+  public boolean allowsProducerId(long producerId) {
+    Permissions permissions = resolver.authorization().permissions();
+    return producerId < 0
+        || permissions.allows(Action.OPERATE)
+        || OwnedProducerIds.belongsTo(producerId, permissions.owner());
   }
 
   private static ServiceResult<Topic> requireWritable(TopicRef topicRef) {

@@ -9,7 +9,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/** Lists the registered producers. Thread-safe. */
+/** Lists the registered producers that a principal may see. Thread-safe. */
 public final class DescribeProducers {
   private final TopicResolver resolver;
 
@@ -37,12 +37,13 @@ public final class DescribeProducers {
         : ServiceResult.ok(listNewest(resolver.clusters(), name, limit));
   }
 
-  private static List<RegisteredProducer> listNewest(
+  private List<RegisteredProducer> listNewest(
       List<ServingCluster> clusters, Optional<String> name, int limit) {
     List<RegisteredProducer> producers = new ArrayList<>();
     for (ServingCluster cluster : clusters) {
       for (Producer producer : cluster.view().producers()) {
-        if (name.isEmpty() || name.get().equals(producer.name())) {
+        if (resolver.authorization().allowsObjectOf(producer.owner())
+            && (name.isEmpty() || name.get().equals(producer.name()))) {
           producers.add(new RegisteredProducer(cluster.name(), producer));
         }
       }

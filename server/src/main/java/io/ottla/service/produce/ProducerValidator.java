@@ -6,6 +6,7 @@ import io.ottla.cluster.append.PartitionAppend;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.state.metadata.ClusterView;
+import io.ottla.state.metadata.Producer;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.producer.SequenceDedupToken;
 import java.util.List;
@@ -21,8 +22,8 @@ final class ProducerValidator {
   private ProducerValidator() {}
 
   /**
-   * Returns an error if a producer is given but is unknown or has expired. The error indicates
-   * whether an earlier attempt may have appended the events.
+   * Returns an error if a producer is given but is unknown, has expired or has another owner. The
+   * error indicates whether an earlier attempt may have appended the events.
    */
   static Optional<ServiceError> validate(
       TopicResolver resolver, ServingCluster cluster, Optional<ProducerSequence> producer) {
@@ -35,7 +36,7 @@ final class ProducerValidator {
       TopicResolver resolver, ServingCluster cluster, long producerId) {
     ClusterView view = cluster.view();
     if (view.producer(producerId).isPresent()) {
-      return Optional.empty();
+      return checkOwner(resolver, view.producer(producerId).get());
     }
     boolean isForeignId =
         resolver
@@ -54,7 +55,7 @@ final class ProducerValidator {
     // Check again after the read barrier, since the first view may have been stale.
     ClusterView currentView = cluster.view();
     if (currentView.producer(producerId).isPresent()) {
-      return Optional.empty();
+      return checkOwner(resolver, currentView.producer(producerId).get());
     }
     return Optional.of(
         currentView.wasEverRegistered(producerId)
@@ -94,6 +95,19 @@ final class ProducerValidator {
         .localLeader()
         .map(leader -> leader.hasCapacityFor(topic.id(), partition, dedupToken.producer()))
         .orElse(true);
+  }
+
+  private static Optional<ServiceError> checkOwner(TopicResolver resolver, Producer producer) {
+    return resolver.authorization().allowsObjectOf(producer.owner())
+        ? Optional.empty()
+        : Optional.of(
+            ServiceError.of(
+                    ErrorCode.FORBIDDEN,
+                    "producer "
+                        + producer.id()
+                        + " belongs to another owner; register your own producer")
+                .inField("producer_id")
+                .notAppended());
   }
 
   private static ServiceError unknownProducer(ServingCluster cluster, long producerId) {

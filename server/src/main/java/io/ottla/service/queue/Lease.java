@@ -2,6 +2,7 @@ package io.ottla.service.queue;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.ottla.security.authorization.Owner;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
@@ -39,9 +40,13 @@ public record Lease(long partitionHash, long id, NavigableMap<Long, Long> ranges
     return ThreadLocalRandom.current().nextLong() | 1;
   }
 
-  /** Derives a lease id from the identity of a request, so that every retry gets the same lease. */
-  public static long idForRequest(String requestIdentity) {
-    return UUID.nameUUIDFromBytes(requestIdentity.getBytes(UTF_8)).getLeastSignificantBits();
+  /**
+   * Derives a lease id from the identity of a request, so that every retry gets the same lease.
+   * Requests of different owners get different leases.
+   */
+  public static long idForRequest(Owner owner, String requestIdentity) {
+    return UUID.nameUUIDFromBytes((owner.id() + "\n" + requestIdentity).getBytes(UTF_8))
+        .getLeastSignificantBits();
   }
 
   /** Returns the hash that identifies a queue partition in a lease token. */

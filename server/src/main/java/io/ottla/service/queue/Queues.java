@@ -35,8 +35,8 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
- * Looks up, creates, alters and deletes queues on behalf of one principal. For authorization, a
- * queue is treated as a consumer group.
+ * Looks up, creates, alters and deletes queues on behalf of one principal. {@link
+ * QueueAuthorization} has the access rules. Thread-safe.
  */
 public final class Queues {
   public static final int MAX_TOPICS = 100;
@@ -66,7 +66,7 @@ public final class Queues {
   /** Lists the queues that the principal may access, from this node's cached metadata. */
   public List<ServedQueue> listCached(ServingCluster cluster) {
     return cluster.view().queues().stream()
-        .filter(queue -> resolver.authorization().allowsGroup(cluster.name(), queue.name()))
+        .filter(queue -> access(cluster).checkAccess(queue).isEmpty())
         .map(queue -> authorizedView(cluster, queue))
         .toList();
   }
@@ -109,13 +109,10 @@ public final class Queues {
     Optional<ServedQueue> maybeQueue =
         cluster.view().queue(name).map(queue -> authorizedView(cluster, queue));
     Optional<ServiceError> forbidden =
-        authorize(
-            cluster,
-            name,
-            maybeQueue
-                .filter(candidate -> candidate.partitions().isEmpty())
-                .map(candidate -> candidate.queue().topics())
-                .orElse(List.of()));
+        resolver
+            .authorization()
+            .checkGroup(cluster, name)
+            .or(() -> maybeQueue.map(ServedQueue::queue).flatMap(access(cluster)::checkAccess));
     if (forbidden.isPresent()) {
       return ServiceResult.rejected(forbidden.get());
     }
@@ -131,8 +128,27 @@ public final class Queues {
       ServingCluster cluster, String name, List<String> topics) {
     AuthorizationContext authorization = resolver.authorization();
     return authorization
-        .checkGroup(cluster.name(), name)
+        .checkGroup(cluster, name)
         .or(() -> authorization.checkTopics(cluster.name(), topics, name));
+  }
+
+  private QueueAuthorization access(ServingCluster cluster) {
+    return new QueueAuthorization(resolver.authorization(), cluster);
+  }
+
+  /**
+   * Returns the error that creating or changing the named queue would get for lack of permission.
+   */
+  public Optional<ServiceError> checkManage(ServingCluster cluster, String name) {
+    Optional<Queue> queue = cluster.view().queue(name);
+    return resolver
+        .authorization()
+        .checkGroup(cluster, name)
+        .or(
+            () ->
+                queue.isEmpty()
+                    ? access(cluster).checkCreate(name)
+                    : access(cluster).checkManage(queue.get()));
   }
 
   private ServedQueue authorizedView(ServingCluster cluster, Queue queue) {
@@ -174,7 +190,7 @@ public final class Queues {
     ServiceResult<Queue> alreadyExists =
         ServiceResult.rejected(ErrorCode.QUEUE_EXISTS, "queue " + name + " already exists");
     return resolver
-        .topic(clusterName, topics.getFirst())
+        .topicForGroup(clusterName, topics.getFirst(), Optional.of(name))
         .then(
             firstTopic ->
                 applyUpdate(
@@ -205,6 +221,14 @@ public final class Queues {
     if (forbidden.isPresent()) {
       return ServiceResult.rejected(forbidden.get());
     }
+    // With stale metadata, joining a queue would look like a change, and be denied.
+    if (!cluster.canResolve(
+        view ->
+            view.queue(name)
+                .filter(queue -> queue.topics().containsAll(existingTopics))
+                .isPresent())) {
+      return ServiceResult.rejected(ErrorCode.NOT_READY, "the cluster is not ready");
+    }
     return applyUpdate(
         cluster,
         name,
@@ -220,11 +244,33 @@ public final class Queues {
    * definition.
    */
   public ServiceResult<ServedQueue> alter(ServedQueue served, UnaryOperator<Queue> update) {
+    return alterAndSubscribe(served, List.of(), update);
+  }
+
+  /**
+   * Updates a queue and replaces its topics, atomically. An added topic starts at the queue's start
+   * position, and the delivery state of a removed topic is discarded.
+   */
+  public ServiceResult<ServedQueue> alter(
+      ServedQueue served, List<String> topics, UnaryOperator<Queue> update) {
+    return alterAndSubscribe(
+        served,
+        topics,
+        current ->
+            update.apply(
+                current.with(
+                    current.sources().stream()
+                        .filter(source -> topics.contains(source.topic()))
+                        .toList())));
+  }
+
+  private ServiceResult<ServedQueue> alterAndSubscribe(
+      ServedQueue served, List<String> topics, UnaryOperator<Queue> update) {
     Queue queue = served.queue();
     return applyUpdate(
         served.cluster(),
         queue.name(),
-        List.of(),
+        topics,
         before ->
             before
                 .filter(current -> current.id().equals(queue.id()))
@@ -236,6 +282,10 @@ public final class Queues {
   /** Deletes a queue and all its delivery state. Its topics are not affected. */
   public ServiceResult<Done> delete(ServedQueue served) {
     Optional<Queue> current = served.refresh().map(ServedQueue::queue);
+    Optional<ServiceError> forbidden = current.flatMap(access(served.cluster())::checkManage);
+    if (forbidden.isPresent()) {
+      return ServiceResult.rejected(forbidden.get());
+    }
     return current.isEmpty()
         ? ServiceResult.ok(Done.DONE)
         : compareAndSet(served.cluster(), current, Optional.empty()).then(_ -> delete(served));
@@ -248,7 +298,9 @@ public final class Queues {
       Function<Optional<Queue>, ServiceResult<Queue>> update) {
     Optional<Queue> before = cluster.view().queue(name);
     Optional<ServiceError> error =
-        before.isEmpty() ? validateNewQueue(cluster, name) : Optional.empty();
+        before.isEmpty()
+            ? access(cluster).checkCreate(name).or(() -> validateNewQueue(cluster, name))
+            : Optional.empty();
     ServiceResult<Queue> updated =
         error.isEmpty() ? update.apply(before) : ServiceResult.rejected(error.get());
     for (String topic : topics) {
@@ -266,6 +318,13 @@ public final class Queues {
       Optional<Queue> before,
       Queue after,
       Supplier<ServiceResult<ServedQueue>> retry) {
+    Optional<ServiceError> forbidden =
+        before
+            .flatMap(access(cluster)::checkAccess)
+            .or(() -> access(cluster).checkChange(before, after));
+    if (forbidden.isPresent()) {
+      return ServiceResult.rejected(forbidden.get());
+    }
     return compareAndSet(cluster, before, Optional.of(after))
         .then(
             isReplaced ->

@@ -4,6 +4,7 @@ import com.github.benmanes.caffeine.cache.Caffeine;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.authorization.Owner;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -22,7 +23,8 @@ public final class ShareMembers {
   /** A share group member, as of its last heartbeat. */
   public record ShareMember(String id, String clientId, String host, List<String> topics) {}
 
-  private record ShareMemberKey(UUID cluster, String queue, String id) {}
+  /** Clients choose their member ids, so each owner has its own. */
+  private record ShareMemberKey(UUID cluster, String queue, Owner owner, String id) {}
 
   private final Map<ShareMemberKey, ShareMember> members =
       Caffeine.newBuilder()
@@ -33,13 +35,14 @@ public final class ShareMembers {
           .build()
           .asMap();
 
-  public Optional<ShareMember> find(ServingCluster cluster, String queue, String id) {
-    return Optional.ofNullable(members.get(new ShareMemberKey(cluster.id(), queue, id)));
+  public Optional<ShareMember> find(ServingCluster cluster, String queue, Owner owner, String id) {
+    return Optional.ofNullable(members.get(new ShareMemberKey(cluster.id(), queue, owner, id)));
   }
 
   /** Records a member's heartbeat, or removes the member if {@code member} is null. */
-  public void put(ServingCluster cluster, String queue, String id, @Nullable ShareMember member) {
-    members.compute(new ShareMemberKey(cluster.id(), queue, id), (_, _) -> member);
+  public void put(
+      ServingCluster cluster, String queue, Owner owner, String id, @Nullable ShareMember member) {
+    members.compute(new ShareMemberKey(cluster.id(), queue, owner, id), (_, _) -> member);
   }
 
   public List<ShareMember> membersOf(ServedQueue queue) {

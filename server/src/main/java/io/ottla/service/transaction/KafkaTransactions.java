@@ -157,7 +157,7 @@ public record KafkaTransactions(Permissions permissions, TransactionCoordinators
     return result.map(outcome -> new WritePermit(outcome.result(), number));
   }
 
-  private static ServiceResult<WritePermit> addParticipantIfNeeded(
+  private ServiceResult<WritePermit> addParticipantIfNeeded(
       ServingCluster cluster,
       TransactionCoordinator coordinator,
       String transactionalId,
@@ -170,10 +170,29 @@ public record KafkaTransactions(Permissions permissions, TransactionCoordinators
             .localLeader()
             .flatMap(
                 leader -> leader.transactions().openTransactions().find(producer.producerId()));
-    if (open.isPresent() && open.get().producer().equals(producer)) {
+    // The group knows only producer ids, whereas the permission is for the transactional id.
+    VerifiedProducers verified = coordinators.verifiedProducers();
+    if (open.isPresent()
+        && open.get().producer().equals(producer)
+        && verified.contains(cluster.id(), producer.producerId(), transactionalId)) {
       return ServiceResult.ok(
           new WritePermit(TransactionResult.DONE, open.get().transactionNumber()));
     }
+    ServiceResult<WritePermit> result =
+        requestPermit(coordinator, transactionalId, producer, group, mayBegin);
+    if (result instanceof ServiceResult.Ok<WritePermit>(WritePermit permit)
+        && permit.result() == TransactionResult.DONE) {
+      verified.add(cluster.id(), producer.producerId(), transactionalId);
+    }
+    return result;
+  }
+
+  private ServiceResult<WritePermit> requestPermit(
+      TransactionCoordinator coordinator,
+      String transactionalId,
+      ProducerKey producer,
+      int group,
+      boolean mayBegin) {
     Optional<TransactionalId> id = coordinator.find(transactionalId);
     if (id.isPresent() && id.get().allowsWrite(producer, group)) {
       return ServiceResult.ok(

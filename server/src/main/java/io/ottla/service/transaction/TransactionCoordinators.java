@@ -27,6 +27,7 @@ public final class TransactionCoordinators implements AutoCloseable {
   private final TransactionCounts counts = new TransactionCounts();
   private final Map<CoordinatorKey, TransactionCoordinator> coordinators =
       new ConcurrentHashMap<>();
+  private final VerifiedProducers verifiedProducers = new VerifiedProducers();
   private final RecurringTask timer;
 
   /**
@@ -53,6 +54,10 @@ public final class TransactionCoordinators implements AutoCloseable {
 
   public TransactionCounts counts() {
     return counts;
+  }
+
+  VerifiedProducers verifiedProducers() {
+    return verifiedProducers;
   }
 
   TransactionCoordinator coordinatorFor(ServingCluster cluster, DataGroup group) {

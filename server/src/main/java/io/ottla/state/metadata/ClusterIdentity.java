@@ -155,7 +155,9 @@ public record ClusterIdentity(
    * result is outside the valid counter range.
    */
   public long counterOf(long id) {
-    return id - idOf(0);
+    return OwnedProducerIds.isBound(id)
+        ? OwnedProducerIds.serial(id) - OwnedProducerIds.serial(idOf(0))
+        : id - idOf(0);
   }
 
   /**

@@ -146,7 +146,7 @@ public final class ClusterView {
   public boolean mayHaveWrittenToDeletedTopic(long producerId, String name) {
     DeletedTopic deleted = topics.deleted.get(name);
     return deleted != null
-        && producerId <= identity.orElseThrow().idOf(deleted.producersRegistered());
+        && identity.orElseThrow().counterOf(producerId) <= deleted.producersRegistered();
   }
 
   /** Returns all topics, including internal ones, sorted by name. */

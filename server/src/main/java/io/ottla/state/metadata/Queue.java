@@ -13,7 +13,7 @@ import java.util.UUID;
  *
  * @param id the unique id; a queue that is recreated under the same name gets a new one
  * @param webhook present if the server delivers the events to an HTTP endpoint
- * @param owner the principal that created it
+ * @param owner the principal that created it, unless an operator has transferred it
  */
 public record Queue(
     @JsonProperty("id") UUID id,
@@ -102,6 +102,10 @@ public record Queue(
 
   public Queue with(QueueSettings newSettings) {
     return new Queue(id, name, sources, newSettings, webhook, owner);
+  }
+
+  public Queue with(Owner newOwner) {
+    return new Queue(id, name, sources, settings, webhook, newOwner);
   }
 
   public Queue with(Webhook newWebhook) {

@@ -1,5 +1,6 @@
 package io.ottla.state.producer;
 
+import io.ottla.state.metadata.OwnedProducerIds;
 import java.util.Collection;
 
 /**
@@ -7,8 +8,8 @@ import java.util.Collection;
  * thread.
  *
  * @param http expired HTTP producers, whose appends are rejected permanently
- * @param kafka expired Kafka producers, which receive an error and can then resume with the same id
- *     and a new epoch
+ * @param kafka the {@linkplain OwnedProducerIds#serial serial numbers} of expired Kafka producers,
+ *     which receive an error and can then resume with the same id and a new epoch
  */
 public record ExpiredProducerIds(ProducerIdSet http, ProducerIdSet kafka) {
   /**
@@ -25,7 +26,7 @@ public record ExpiredProducerIds(ProducerIdSet http, ProducerIdSet kafka) {
 
   /** Marks Kafka producers as expired. */
   public void addKafka(Collection<Long> ids) {
-    ids.forEach(kafka::add);
+    ids.forEach(id -> kafka.add(OwnedProducerIds.serial(id)));
     kafka.mergeLowestRanges(MAX_RANGES);
   }
 

@@ -1,5 +1,6 @@
 package io.ottla.state.producer;
 
+import io.ottla.state.metadata.OwnedProducerIds;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -79,7 +80,8 @@ public final class KafkaProducerStates {
       return producer.checkSequence(batch);
     }
     SequenceCheckResult result = KafkaProducerState.checkFirstBatch(batch);
-    if (result instanceof SequenceCheckResult.Gap && expired.contains(batch.producerId())) {
+    if (result instanceof SequenceCheckResult.Gap
+        && expired.contains(OwnedProducerIds.serial(batch.producerId()))) {
       return new SequenceCheckResult.Expired(); // The batch may be a duplicate.
     }
     return isOldest ? new SequenceCheckResult.InOrder() : result;

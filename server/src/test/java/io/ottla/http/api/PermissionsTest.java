@@ -45,8 +45,8 @@ class PermissionsTest {
   /**
    * One request per line, followed by a bar and the principals that are allowed to send it: o
    * (operator), d (describe only), r (reader), w (writer), s (grants on another topic only) and n
-   * (no token). The administrator, a, may send every request. Consumer 1 is in the group {@code
-   * billing}.
+   * (no token). The administrator, a, may send every request. Consumer 1 belongs to r, and is in
+   * the group {@code billing}.
    */
   private static final String MATRIX =
       """
@@ -98,17 +98,17 @@ class PermissionsTest {
       GET /group?view=summary | odrws
       GET /group/billing | odr
       DELETE /group/none | o
-      POST /queue {} | o
+      POST /queue {} | ors
       GET /queue | odrws
       GET /queue/billing | odr
-      PATCH /queue/billing | o
-      DELETE /queue/billing | o
+      PATCH /queue/billing | or
+      DELETE /queue/billing | or
       POST /queue/billing/take | or
       POST /queue/else/take | o
       POST /queue/billing/ack | or
       GET /queue/billing/dead | or
-      DELETE /queue/billing/dead | o
-      POST /queue/billing/redrive | o
+      DELETE /queue/billing/dead | or
+      POST /queue/billing/redrive | or
       POST /webhook {} | o
       GET /webhook | odrws
       GET /webhook/billing | odr
@@ -177,7 +177,7 @@ class PermissionsTest {
     assertThat(status("a", "POST /cluster {\"name\":\"c1\",\"num_brokers\":1}")).isEqualTo(201);
     assertThat(status("a", "POST /topic {\"name\":\"orders\",\"partitions\":1}")).isEqualTo(201);
     assertThat(status("a", "POST /topic {\"name\":\"other\",\"partitions\":1}")).isEqualTo(201);
-    assertThat(status("a", "POST /consumer {\"topics\":[\"orders\"],\"group\":\"billing\"}"))
+    assertThat(status("r", "POST /consumer {\"topics\":[\"orders\"],\"group\":\"billing\"}"))
         .isEqualTo(201);
   }
 

@@ -427,7 +427,8 @@ class ResponseJsonTest {
           true,
           CREATED_MS,
           List.of("liked"),
-          2);
+          2,
+          Optional.of(Owner.ANONYMOUS));
 
   private static final ConsumerSummary KAFKA_CONSUMER =
       new ConsumerSummary(
@@ -440,18 +441,22 @@ class ResponseJsonTest {
           false,
           CREATED_MS,
           List.of(),
-          0);
+          0,
+          Optional.empty());
 
   private static String consumerFrom(StartFrom from) throws Exception {
     var settings = new ConsumerSettings(List.of("liked", "seen"), from, 10_000, false);
     var consumer =
-        new ConsumerDescription("c1", CREATED_MS, Optional.of(settings), true, MEMBERSHIP);
+        new ConsumerDescription(
+            "c1", CREATED_MS, Optional.of(settings), true, MEMBERSHIP, Owner.ANONYMOUS);
     return json(ConsumerJson.of(consumer));
   }
 
   @Test
   void serializesConsumers() throws Exception {
-    var inactive = new ConsumerDescription("c1", CREATED_MS, Optional.empty(), false, MEMBERSHIP);
+    var inactive =
+        new ConsumerDescription(
+            "c1", CREATED_MS, Optional.empty(), false, MEMBERSHIP, Owner.ANONYMOUS);
 
     assertThat(consumerFrom(new StartFrom.Earliest()))
         .isEqualTo(
@@ -459,7 +464,7 @@ class ResponseJsonTest {
             {"consumer_id":7,"group":"g \\"ü\\" \\\\ 😀","cluster":"c1","topics":["liked","seen"],\
             "from":"earliest","session_timeout_ms":10000,"auto_commit":false,"active":true,"generation":3,\
             "assignment":[{"topic":"liked","partition":0},{"topic":"liked","partition":1}],\
-            "revoking":[{"topic":"liked","partition":1}],"created_at":"2025-10-09T08:53:20Z"}
+            "revoking":[{"topic":"liked","partition":1}],"created_at":"2025-10-09T08:53:20Z","owner":"anonymous"}
             """);
     assertThat(consumerFrom(new StartFrom.Latest())).contains(",\"from\":\"latest\",");
     assertThat(consumerFrom(new StartFrom.At(CREATED_MS)))
@@ -470,7 +475,7 @@ class ResponseJsonTest {
             {"consumer_id":7,"group":"g \\"ü\\" \\\\ 😀","cluster":"c1","topics":[],"from":null,\
             "session_timeout_ms":null,"auto_commit":null,"active":false,"generation":3,\
             "assignment":[{"topic":"liked","partition":0},{"topic":"liked","partition":1}],\
-            "revoking":[{"topic":"liked","partition":1}],"created_at":"2025-10-09T08:53:20Z"}
+            "revoking":[{"topic":"liked","partition":1}],"created_at":"2025-10-09T08:53:20Z","owner":"anonymous"}
             """);
     assertThat(
             json(
@@ -482,9 +487,9 @@ class ResponseJsonTest {
             """
             {"consumers":[{"member_id":"7","consumer_id":7,"group":"g","cluster":"c1","protocol":"ottla",\
             "client_id":null,"address":null,"active":true,"last_seen_at":"2025-10-09T08:53:20Z",\
-            "topics":["liked"],"num_partitions":2},{"member_id":"m-8","consumer_id":null,"group":"g",\
+            "topics":["liked"],"num_partitions":2,"owner":"anonymous"},{"member_id":"m-8","consumer_id":null,"group":"g",\
             "cluster":"c1","protocol":"classic","client_id":"shop","address":"10.0.0.7","active":false,\
-            "last_seen_at":"2025-10-09T08:53:20Z","topics":[],"num_partitions":0}]}
+            "last_seen_at":"2025-10-09T08:53:20Z","topics":[],"num_partitions":0,"owner":null}]}
             """);
     assertThat(json(MEMBERSHIP))
         .isEqualTo(
@@ -541,7 +546,7 @@ class ResponseJsonTest {
         .isEqualTo(
             """
             {"producers":[{"producer_id":12,"name":"web-1","cluster":"c1",\
-            "created_at":"2025-10-09T08:53:20Z"}]}
+            "created_at":"2025-10-09T08:53:20Z","owner":"anonymous"}]}
             """);
     assertThat(json(new ProducerRoutes.ProducerJson(12, "web-1")))
         .isEqualTo(

@@ -57,6 +57,7 @@ class ForeignObjectsTest {
       GET /cluster/c1/check
       GET /cluster/c1/backup
       POST /restore
+      PATCH /cluster/c1 {}
       DELETE /cluster/c1
       POST /cluster/c1/brokers/1/stop
       POST /cluster/c1/brokers/1/start
@@ -74,10 +75,11 @@ class ForeignObjectsTest {
       POST /transaction {'consumer_id':$standalone,'cursor':'$cursor'}
       POST /transaction {'queue':'victim-queue','accept':'$lease'}
       DELETE /transaction/victim-transaction
+      DELETE /transactional-id?prefix=victim
       GET /events?topic=victim-topic&partition=0&offset=0
       GET /events?wait_ms=0&consumer_id=$standalone
       GET /events?wait_ms=0&consumer_id=$member
-      GET /events?wait_ms=0&cursor=$cursor
+      GET /events?wait_ms=0&topic=orders&cursor=$cursor
       POST /offset {'consumer_id':$standalone,'cursor':'$cursor'}
       POST /offset {'group':'victim-group','topic':'orders','to':'latest'}
       GET /offset?consumer_id=$standalone

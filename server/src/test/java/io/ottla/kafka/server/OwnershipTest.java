@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData;
@@ -13,6 +14,7 @@ import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.LeaveGroupRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -106,7 +108,7 @@ class OwnershipTest {
         .isEqualTo(Errors.NONE);
 
     assertThat(server.kafkaError("bob", 12, producer("bob-1", id).produce(true, 1)))
-        .isEqualTo(Errors.INVALID_PRODUCER_ID_MAPPING);
+        .isEqualTo(Errors.INVALID_PRODUCER_EPOCH);
     assertThat(server.kafkaError("bob", 12, producer("", id).produce(false, 1)))
         .isEqualTo(Errors.CLUSTER_AUTHORIZATION_FAILED);
 
@@ -207,6 +209,22 @@ class OwnershipTest {
     assertForbidden("ada", "DELETE /queue/team-moved");
     server.ok("bob", "DELETE /queue/team-moved");
     assertForbidden("bob", "DELETE /queue/team-hook");
+  }
+
+  @Test
+  void webhookAttemptsAreVisibleOnlyWithAllItsTopics() throws Exception {
+    server.ok(
+        "root",
+        "POST /webhook"
+            + " {'name':'team-mixed','topics':['extra','private'],'url':'http://127.0.0.1:1'}");
+    server.ok("root", "POST /events {'topic':'extra','value':1}");
+    String describe = "GET /webhook/team-mixed";
+
+    Awaitility.await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> !server.ok("reader", describe).get("recent_attempts").isEmpty());
+
+    assertThat(server.ok("bob", describe).get("recent_attempts")).isEmpty();
   }
 
   @Test

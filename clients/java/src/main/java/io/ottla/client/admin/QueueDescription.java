@@ -8,6 +8,7 @@ import java.util.List;
  *
  * @param name the queue name, unique within its cluster
  * @param cluster the cluster name
+ * @param owner the owner, such as {@code token:shop}
  * @param topics the topics that the queue reads
  * @param state {@code paused}, {@code failing} or {@code open}
  * @param leaseMs how long an event is leased to a worker, in milliseconds
@@ -21,6 +22,7 @@ import java.util.List;
 public record QueueDescription(
     String name,
     String cluster,
+    String owner,
     List<String> topics,
     String state,
     long leaseMs,
@@ -34,6 +36,7 @@ public record QueueDescription(
     return new QueueDescription(
         fields.text("name"),
         fields.text("cluster"),
+        fields.text("owner"),
         fields.texts("topics"),
         fields.flag("paused") ? "paused" : fields.flag("failing") ? "failing" : "open",
         fields.number("lease_ms"),

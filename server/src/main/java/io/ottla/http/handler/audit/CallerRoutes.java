@@ -47,7 +47,7 @@ public final class CallerRoutes {
    * @param rights the role and grants, in configuration syntax; empty if the principal has no
    *     permissions
    */
-  record CallerJson(String name, String authentication, List<String> rights) {}
+  record CallerJson(String name, String authentication, List<String> rights, String owner) {}
 
   /** {@code GET /caller}: returns the authenticated principal and its permissions. */
   private Reply describe(Request request) throws InvalidJsonException {
@@ -58,7 +58,8 @@ public final class CallerRoutes {
         new CallerJson(
             principal.name(),
             principal.authentication().text(),
-            formatPermissions(principal.permissions())));
+            formatPermissions(principal.permissions()),
+            principal.permissions().owner().id()));
   }
 
   private static List<String> formatPermissions(Permissions permissions) {

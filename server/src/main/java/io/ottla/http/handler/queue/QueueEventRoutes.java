@@ -2,7 +2,7 @@ package io.ottla.http.handler.queue;
 
 import static io.ottla.http.routing.RequestHandler.orProblem;
 import static io.ottla.security.authorization.Action.CONSUME;
-import static io.ottla.security.authorization.Action.OPERATE;
+import static io.ottla.security.authorization.Action.MANAGE_QUEUE;
 
 import io.ottla.cluster.append.Event;
 import io.ottla.http.codec.EventJson;
@@ -76,9 +76,9 @@ public final class QueueEventRoutes {
             .requires(CONSUME),
         Route.of("GET", "/queue/{name}/dead", this::listDeadLetters).requires(CONSUME),
         Route.of("POST", "/queue/{name}/redrive", r -> settleDeadLetters(r, AckType.REDRIVE))
-            .requires(OPERATE),
+            .requires(MANAGE_QUEUE),
         Route.of("DELETE", "/queue/{name}/dead", r -> settleDeadLetters(r, AckType.DISCARD))
-            .requires(OPERATE));
+            .requires(MANAGE_QUEUE));
   }
 
   /** An acknowledgement, with the lease string exactly as the worker sent it. */
@@ -109,7 +109,10 @@ public final class QueueEventRoutes {
         acks.computeIfAbsent(key, _ -> new ArrayList<>()).add(item.ack);
       }
     }
-    long leaseId = identity.isEmpty() ? Lease.randomId() : Lease.idForRequest(identity.toString());
+    long leaseId =
+        identity.isEmpty()
+            ? Lease.randomId()
+            : Lease.idForRequest(request.permissions().owner(), identity.toString());
     LeaseScope scope = identity.isEmpty() ? LeaseScope.ATTEMPT : LeaseScope.REQUEST;
     TakeResult result =
         services
@@ -253,7 +256,7 @@ public final class QueueEventRoutes {
       throw fields.invalid("events", "cannot be null; omit it to select all dead letters");
     }
     List<Fields> events = fields.objects("events", Set.of("topic", "partition", "offset"));
-    ServedQueue queue = QueueRoutes.findQueue(services, request, fields, OPERATE);
+    ServedQueue queue = QueueRoutes.findQueue(services, request, fields, MANAGE_QUEUE);
     Map<QueueKey, List<Ack>> acksByPartition = new HashMap<>();
     for (Fields event : events) {
       int partitionId = event.partition().orElseThrow(() -> event.missing("partition"));

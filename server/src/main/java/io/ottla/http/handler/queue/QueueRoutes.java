@@ -2,7 +2,7 @@ package io.ottla.http.handler.queue;
 
 import static io.ottla.http.routing.RequestHandler.orProblem;
 import static io.ottla.security.authorization.Action.DESCRIBE;
-import static io.ottla.security.authorization.Action.OPERATE;
+import static io.ottla.security.authorization.Action.MANAGE_QUEUE;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonPropertyOrder;
@@ -14,6 +14,7 @@ import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.security.authorization.Action;
+import io.ottla.security.authorization.Owner;
 import io.ottla.service.Services;
 import io.ottla.service.queue.Queues;
 import io.ottla.service.queue.ServedQueue;
@@ -44,11 +45,11 @@ public final class QueueRoutes {
 
   public List<Route> routes() {
     return List.of(
-        Route.of("POST", "/queue", this::create).requires(OPERATE),
+        Route.of("POST", "/queue", this::create).requires(MANAGE_QUEUE),
         Route.listing("/queue", this::list).requires(DESCRIBE),
         Route.listing("/queue/{name}", this::describe).requires(DESCRIBE),
-        Route.of("PATCH", "/queue/{name}", this::alter).requires(OPERATE),
-        Route.of("DELETE", "/queue/{name}", this::delete).requires(OPERATE));
+        Route.of("PATCH", "/queue/{name}", this::alter).requires(MANAGE_QUEUE),
+        Route.of("DELETE", "/queue/{name}", this::delete).requires(MANAGE_QUEUE));
   }
 
   record QueueListJson(List<QueueJson> queues) {}
@@ -65,6 +66,7 @@ public final class QueueRoutes {
       boolean ordered,
       boolean paused,
       boolean webhook,
+      String owner,
       @JsonUnwrapped CountsJson sums,
       Map<String, CountsJson> byTopic) {
     static QueueJson of(ServedQueue servedQueue) throws ProblemException {
@@ -85,6 +87,7 @@ public final class QueueRoutes {
           settings.ordered(),
           settings.paused(),
           queue.webhook().isPresent(),
+          queue.owner().id(),
           CountsJson.of(servedQueue),
           byTopic);
     }
@@ -121,7 +124,7 @@ public final class QueueRoutes {
         201,
         QueueJson.of(
             create(
-                services.queues(request.permissions(), OPERATE),
+                services.queues(request.permissions(), MANAGE_QUEUE),
                 fields,
                 defaults,
                 Optional.empty())));
@@ -131,10 +134,7 @@ public final class QueueRoutes {
       Queues queues, Fields fields, QueueSettings defaults, Optional<Webhook> webhook)
       throws InvalidJsonException, ProblemException {
     String name = fields.requiredText("name");
-    List<String> topics = fields.texts("topics");
-    if (topics.isEmpty() || topics.size() > Queues.MAX_TOPICS) {
-      throw fields.invalid("topics", "must list 1 to " + Queues.MAX_TOPICS + " topics");
-    }
+    List<String> topics = parseTopics(fields);
     QueueSettings settings = parseSettingsUpdate(fields).apply(defaults);
     return orProblem(queues.create(fields.text("cluster"), name, topics, settings, webhook));
   }
@@ -176,6 +176,23 @@ public final class QueueRoutes {
     return fields;
   }
 
+  private static List<String> parseTopics(Fields fields) throws InvalidJsonException {
+    List<String> topics = fields.texts("topics");
+    if (topics.isEmpty() || topics.size() > Queues.MAX_TOPICS) {
+      throw fields.invalid("topics", "must list 1 to " + Queues.MAX_TOPICS + " topics");
+    }
+    return topics;
+  }
+
+  private static Optional<Owner> parseOwner(Fields fields) throws InvalidJsonException {
+    Optional<String> text = fields.text("owner");
+    Optional<Owner> owner = text.flatMap(Owner::parse);
+    if (text.isPresent() && owner.isEmpty()) {
+      throw fields.invalid("owner", "must be an owner as shown by GET /caller, such as token:shop");
+    }
+    return owner;
+  }
+
   private static long fromMs(StartFrom from) {
     return switch (from) {
       case StartFrom.Earliest _ -> QueueSettings.EARLIEST;
@@ -200,20 +217,30 @@ public final class QueueRoutes {
   }
 
   private Reply alter(Request request) throws InvalidJsonException, ProblemException {
-    Fields fields = request.fields(withRetryFields("cluster", "lease_ms", "ordered", "paused"));
+    Fields fields =
+        request.fields(
+            withRetryFields("cluster", "lease_ms", "ordered", "paused", "topics", "owner"));
     UnaryOperator<QueueSettings> update = parseSettingsUpdate(fields);
-    ServedQueue queue = findQueue(services, request, fields, OPERATE);
+    ServedQueue queue = findQueue(services, request, fields, MANAGE_QUEUE);
     if (fields.has("lease_ms") && queue.queue().webhook().isPresent()) {
       throw fields.invalid("lease_ms", "cannot be changed for a webhook");
     }
-    Queues queues = services.queues(request.permissions(), OPERATE);
-    var result = queues.alter(queue, current -> current.with(update.apply(current.settings())));
+    Queues queues = services.queues(request.permissions(), MANAGE_QUEUE);
+    Optional<Owner> owner = parseOwner(fields);
+    UnaryOperator<Queue> change =
+        current ->
+            current.with(update.apply(current.settings())).with(owner.orElse(current.owner()));
+    var result =
+        fields.has("topics")
+            ? queues.alter(queue, parseTopics(fields), change)
+            : queues.alter(queue, change);
     return Reply.json(200, QueueJson.of(orProblem(result)));
   }
 
   private Reply delete(Request request) throws InvalidJsonException, ProblemException {
-    ServedQueue queue = findQueue(services, request, request.fields(Set.of("cluster")), OPERATE);
-    orProblem(services.queues(request.permissions(), OPERATE).delete(queue));
+    ServedQueue queue =
+        findQueue(services, request, request.fields(Set.of("cluster")), MANAGE_QUEUE);
+    orProblem(services.queues(request.permissions(), MANAGE_QUEUE).delete(queue));
     return Reply.noContent();
   }
 

@@ -57,7 +57,8 @@ public final class WebhookRoutes {
    * JSON representation of a webhook. The secret and the URL, which may also be confidential, are
    * visible only to operators.
    *
-   * @param recentAttempts the most recent delivery attempts
+   * @param recentAttempts the most recent delivery attempts; empty unless the principal may see all
+   *     of the webhook's topics
    */
   @JsonPropertyOrder("queue")
   record WebhookJson(
@@ -70,12 +71,13 @@ public final class WebhookRoutes {
   private WebhookJson toJson(Request request, ServedQueue queue) throws ProblemException {
     Optional<Webhook> visibleWebhook =
         queue.queue().webhook().filter(_ -> request.permissions().allows(OPERATE));
+    boolean seesAllTopics = queue.partitions().size() == queue.unfiltered().partitions().size();
     return new WebhookJson(
         QueueJson.of(queue),
         visibleWebhook.map(Webhook::url),
         visibleWebhook.map(webhook -> webhook.secrets().getFirst()),
         services.webhooks().state(queue),
-        services.webhooks().recentAttempts(queue));
+        seesAllTopics ? services.webhooks().recentAttempts(queue) : List.of());
   }
 
   private Reply create(Request request) throws InvalidJsonException, ProblemException {

@@ -72,7 +72,7 @@ final class FindCoordinator implements Handler<FindCoordinatorRequestData> {
     ServingCluster cluster = call.broker().cluster();
     AuthorizationContext authorization =
         new AuthorizationContext(call.client().principal().permissions(), Action.DESCRIBE);
-    if (!authorization.allowsGroup(cluster.name(), group)) {
+    if (!authorization.allowsGroup(cluster, group)) {
       return errorResult(
           group, Errors.GROUP_AUTHORIZATION_FAILED, "not authorized to access this group");
     }

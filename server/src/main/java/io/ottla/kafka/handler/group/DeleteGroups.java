@@ -40,7 +40,7 @@ final class DeleteGroups implements Handler<DeleteGroupsRequestData> {
 
   private static Errors delete(Call<DeleteGroupsRequestData> call, String groupId) {
     ServingCluster cluster = call.broker().cluster();
-    Queues queues = call.services().queues(call.permissions(), Action.OPERATE);
+    Queues queues = call.services().queues(call.permissions(), Action.MANAGE_QUEUE);
     ServiceResult<Done> result =
         cluster.view().queue(groupId).isPresent()
             ? queues

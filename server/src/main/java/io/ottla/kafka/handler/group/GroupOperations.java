@@ -10,9 +10,11 @@ import io.ottla.security.authorization.Action;
  * Stateless.
  */
 public final class GroupOperations {
+  /** The bit for permission to delete the group. */
+  public static final int DELETE = 1 << 6;
+
   private static final int OMITTED = Integer.MIN_VALUE;
   private static final int READ = 1 << 3;
-  private static final int DELETE = 1 << 6;
   private static final int DESCRIBE = 1 << 8;
 
   private GroupOperations() {}
@@ -33,6 +35,6 @@ public final class GroupOperations {
       ListenerBroker broker, Client client, String group, Action action, int operation) {
     AuthorizationContext authorization =
         new AuthorizationContext(client.principal().permissions(), action);
-    return authorization.allowsGroup(broker.cluster().name(), group) ? operation : 0;
+    return authorization.allowsGroup(broker.cluster(), group) ? operation : 0;
   }
 }

@@ -71,7 +71,7 @@ final class TxnOffsetCommit implements Handler<TxnOffsetCommitRequestData> {
     var body = call.body();
     ServingCluster cluster = call.broker().cluster();
     if (!new AuthorizationContext(call.permissions(), Action.CONSUME)
-        .allowsGroup(cluster.name(), body.groupId())) {
+        .allowsGroup(cluster, body.groupId())) {
       return _ -> Errors.GROUP_AUTHORIZATION_FAILED;
     }
     ProducerKey producer = new ProducerKey(body.producerId(), body.producerEpoch());

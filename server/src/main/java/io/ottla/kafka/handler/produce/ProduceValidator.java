@@ -136,7 +136,11 @@ final class ProduceValidator {
           "batches must be transactional if and only if the request has a transactional id");
     }
     if (transactionalId == null) {
-      return new ProduceValidation.Valid(batch);
+      return appendService.allowsProducerId(header.producerId())
+          ? new ProduceValidation.Valid(batch)
+          : new ProduceValidation.Rejected(
+              Errors.CLUSTER_AUTHORIZATION_FAILED,
+              "the producer id was not issued to this principal");
     }
     ServiceResult<WritePermit> permitResult =
         writePermits.computeIfAbsent(

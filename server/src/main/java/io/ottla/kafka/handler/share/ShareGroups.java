@@ -14,6 +14,7 @@ import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Action;
+import io.ottla.security.authorization.Owner;
 import io.ottla.service.queue.Queues;
 import io.ottla.service.queue.ServedQueue;
 import io.ottla.service.queue.ShareMembers;
@@ -134,19 +135,20 @@ public final class ShareGroups {
     ServingCluster cluster = call.broker().cluster();
     ShareMembers members = call.services().shareMembers();
     String group = call.body().groupId();
+    Owner owner = call.permissions().owner();
     String memberId = call.body().memberId();
     if (call.body().memberEpoch() < 0) {
       return queues
           .find(cluster, group)
           .then(
               _ -> {
-                members.put(cluster, group, memberId, null);
+                members.put(cluster, group, owner, memberId, null);
                 return ServiceResult.ok(List.of());
               });
     }
     List<String> topicNames =
         Optional.ofNullable(call.body().subscribedTopicNames())
-            .or(() -> members.find(cluster, group, memberId).map(ShareMember::topics))
+            .or(() -> members.find(cluster, group, owner, memberId).map(ShareMember::topics))
             .orElse(null);
     if (topicNames == null) {
       return ServiceResult.rejected(
@@ -165,6 +167,7 @@ public final class ShareGroups {
               members.put(
                   cluster,
                   group,
+                  owner,
                   memberId,
                   new ShareMember(memberId, call.client().id(), host, topicNames));
               return ServiceResult.ok(topics);
@@ -207,12 +210,17 @@ public final class ShareGroups {
       group.members().add(description);
     }
     boolean includeOperations = call.body().includeAuthorizedOperations();
+    int operations =
+        GroupOperations.of(call.broker(), call.client(), group.groupId(), includeOperations);
+    if (includeOperations
+        && findQueue(call, group.groupId(), Action.MANAGE_QUEUE) instanceof ServiceResult.Ok) {
+      operations |= GroupOperations.DELETE;
+    }
     group
         .setGroupState(group.members().isEmpty() ? "Empty" : "Stable")
         .setAssignorName("simple")
         .setGroupEpoch(EPOCH)
         .setAssignmentEpoch(EPOCH)
-        .setAuthorizedOperations(
-            GroupOperations.of(call.broker(), call.client(), group.groupId(), includeOperations));
+        .setAuthorizedOperations(operations);
   }
 }

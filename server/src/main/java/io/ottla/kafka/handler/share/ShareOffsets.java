@@ -96,7 +96,7 @@ final class ShareOffsets {
     List<String> topicNames =
         call.body().topics().stream().map(topic -> topic.topicName()).toList();
     var lookup =
-        queuesIfCoordinator(call, group, Action.OPERATE)
+        queuesIfCoordinator(call, group, Action.MANAGE_QUEUE)
             .then(queues -> addTopicsIfNoMembers(call, queues, group, topicNames))
             .then(ServedQueue::awaitReady);
     Optional<ServedQueue> queue =
@@ -146,7 +146,7 @@ final class ShareOffsets {
             current.with(
                 current.sources().stream().filter(s -> !topicNames.contains(s.topic())).toList());
     var result =
-        queuesIfCoordinator(call, group, Action.OPERATE)
+        queuesIfCoordinator(call, group, Action.MANAGE_QUEUE)
             .then(queues -> alterIfNoMembers(call, queues, group, removeTopics));
     if (valueOrSetError(result, response::setErrorCode, response::setErrorMessage).isPresent()) {
       for (String name : topicNames) {

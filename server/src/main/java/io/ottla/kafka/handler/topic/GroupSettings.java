@@ -82,9 +82,12 @@ final class GroupSettings {
       return ServiceResult.rejected(
           ServiceError.invalid("settings", ServiceError.abbreviate(e.getMessage())));
     }
-    Queues queues = call.services().queues(call.permissions(), Action.OPERATE);
+    Queues queues = call.services().queues(call.permissions(), Action.MANAGE_QUEUE);
     return validateOnly
-        ? ServiceResult.ok(Done.DONE)
+        ? queues
+            .checkManage(call.broker().cluster(), resource.resourceName())
+            .map(ServiceResult::<Done>rejected)
+            .orElse(ServiceResult.ok(Done.DONE))
         : queues.createOrUpdate(
             call.broker().cluster(),
             resource.resourceName(),

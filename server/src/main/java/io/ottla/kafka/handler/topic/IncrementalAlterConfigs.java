@@ -6,6 +6,7 @@ import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.admin.ClusterDescription;
 import io.ottla.state.metadata.TopicConfig;
@@ -18,6 +19,7 @@ import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterC
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterableConfig;
 import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData.AlterConfigsResourceResponse;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.IncrementalAlterConfigsResponse;
 
 /**
@@ -40,8 +42,7 @@ final class IncrementalAlterConfigs implements Handler<IncrementalAlterConfigsRe
     for (AlterConfigsResource resource : call.body().resources()) {
       ResourceOutcome outcome =
           resource.resourceType() == GroupSettings.GROUP
-              ? SettingChanges.toOutcome(
-                  GroupSettings.alter(call, resource, call.body().validateOnly()))
+              ? alterGroup(call, resource)
               : SettingChanges.alter(
                   call,
                   resource.resourceType(),
@@ -58,6 +59,15 @@ final class IncrementalAlterConfigs implements Handler<IncrementalAlterConfigsRe
                   .setErrorMessage(outcome.message()));
     }
     return new Response.Ready(new IncrementalAlterConfigsResponse(response));
+  }
+
+  private static ResourceOutcome alterGroup(
+      Call<IncrementalAlterConfigsRequestData> call, AlterConfigsResource resource) {
+    ServiceResult<?> result = GroupSettings.alter(call, resource, call.body().validateOnly());
+    return result instanceof ServiceResult.Rejected<?>(ServiceError error)
+            && error.code() == ErrorCode.FORBIDDEN
+        ? new ResourceOutcome(Errors.GROUP_AUTHORIZATION_FAILED, error.detail())
+        : SettingChanges.toOutcome(result);
   }
 
   private static ServiceResult<TopicConfig> applyChanges(

@@ -73,7 +73,7 @@ public final class CoordinatedGroups {
     AuthorizationContext authorization = describeResolver.authorization();
     return groupsByName.values().stream()
         .filter(group -> !group.isAbsent())
-        .filter(group -> authorization.allowsGroup(cluster.name(), group.persisted().name()))
+        .filter(group -> authorization.allowsGroup(cluster, group.persisted().name()))
         .filter(group -> !group.persisted().isImplicit() || group.persisted().hasActiveMembers())
         .toList();
   }
@@ -95,8 +95,7 @@ public final class CoordinatedGroups {
    * state.
    */
   public ServiceResult<CoordinatedGroup> describe(ServingCluster cluster, String name) {
-    Optional<ServiceError> forbidden =
-        describeResolver.authorization().checkGroup(cluster.name(), name);
+    Optional<ServiceError> forbidden = describeResolver.authorization().checkGroup(cluster, name);
     if (forbidden.isPresent()) {
       return ServiceResult.rejected(forbidden.get());
     }
@@ -129,8 +128,7 @@ public final class CoordinatedGroups {
 
   /** Deletes a group and its committed offsets. Fails if the group has active members. */
   public ServiceResult<Done> delete(ServingCluster cluster, String name) {
-    Optional<ServiceError> forbidden =
-        operateResolver.authorization().checkGroup(cluster.name(), name);
+    Optional<ServiceError> forbidden = operateResolver.authorization().checkGroup(cluster, name);
     return forbidden.isPresent()
         ? ServiceResult.rejected(forbidden.get())
         : deleteGroup.delete(Optional.of(cluster.name()), name);

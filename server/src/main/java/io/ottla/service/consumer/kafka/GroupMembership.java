@@ -1,21 +1,26 @@
 package io.ottla.service.consumer.kafka;
 
+import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.PartitionWaiters.Waiter;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
+import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.coordinator.ConsumerRegistration;
+import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.service.coordinator.CoordinatorRuntime;
 import io.ottla.service.coordinator.CoordinatorRuntime.DecisionContext;
 import io.ottla.service.coordinator.CoordinatorRuntime.GrantedValue;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.state.group.ConsumerHeartbeatResult;
+import io.ottla.state.group.ConsumerMetadata;
 import io.ottla.state.group.ConsumerRequest;
 import io.ottla.state.group.ConsumerRequest.ResolvedPattern;
 import io.ottla.state.group.GroupReply.MemberKey;
 import io.ottla.state.group.classic.ClassicRequest;
+import io.ottla.state.group.classic.ClassicRequest.RequestingMember;
 import io.ottla.state.group.classic.KafkaGroupReply;
 import io.ottla.state.group.classic.KafkaGroupReply.Acknowledged;
 import io.ottla.state.group.classic.KafkaGroupReply.JoinResult;
@@ -25,13 +30,17 @@ import io.ottla.state.group.classic.KafkaGroupReply.Ticket;
 import io.ottla.state.group.classic.KafkaGroupReply.Waiting;
 import io.ottla.state.group.decision.Decision;
 import io.ottla.state.group.model.Group;
+import io.ottla.state.group.model.Member;
+import io.ottla.state.partition.LeaderReplica;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * Handles the group membership requests of Kafka clients. A join blocks until the other members
@@ -64,7 +73,9 @@ public final class GroupMembership {
       ServingCluster cluster, ClassicRequest.Join request) throws InterruptedException {
     List<String> topics =
         request.protocols().stream().flatMap(protocol -> protocol.topics().stream()).toList();
-    Optional<ServiceError> error = validateSubscription(cluster, request.group(), topics);
+    Optional<ServiceError> error =
+        validateSubscription(cluster, request.group(), topics)
+            .or(() -> authorizeMembers(cluster, request.group(), List.of(request.member())));
     return error.isPresent()
         ? ServiceResult.rejected(error.get())
         : decideAndAwait(
@@ -105,8 +116,10 @@ public final class GroupMembership {
   /** Handles ConsumerGroupHeartbeat (KIP-848), which members also use to join the group. */
   public ServiceResult<KafkaGroupReply<ConsumerHeartbeatResult>> heartbeat(
       ServingCluster cluster, ConsumerRequest request) {
+    var requester = new RequestingMember(request.memberId(), request.metadata().instanceId());
     Optional<ServiceError> error =
-        validateSubscription(cluster, request.group(), request.topics().orElse(List.of()));
+        validateSubscription(cluster, request.group(), request.topics().orElse(List.of()))
+            .or(() -> authorizeMembers(cluster, request.group(), List.of(requester)));
     if (error.isPresent()) {
       return ServiceResult.rejected(error.get());
     }
@@ -177,13 +190,66 @@ public final class GroupMembership {
   private Optional<ServiceError> validateSubscription(
       ServingCluster cluster, String group, List<String> topics) {
     return ConsumerRegistration.validateGroupName(Optional.of(group))
-        .or(() -> resolver.authorization().checkGroup(cluster.name(), group))
+        .or(() -> resolver.authorization().checkGroup(cluster, group))
         .or(() -> resolver.authorization().checkTopics(cluster.name(), topics, group))
         .or(() -> ConsumerRegistration.checkNotQueue(cluster, group));
   }
 
   private Optional<ServiceError> authorizeGroup(ServingCluster cluster, ClassicRequest request) {
-    return resolver.authorization().checkGroup(cluster.name(), request.group());
+    List<RequestingMember> requesters =
+        switch (request) {
+          case ClassicRequest.Join join -> List.of(join.member());
+          case ClassicRequest.Sync sync -> List.of(sync.member());
+          case ClassicRequest.Heartbeat heartbeat -> List.of(heartbeat.member());
+          case ClassicRequest.Commit commit -> List.of(commit.member());
+          case ClassicRequest.Leave leave -> leave.members();
+        };
+    return resolver
+        .authorization()
+        .checkGroup(cluster, request.group())
+        .or(() -> authorizeMembers(cluster, request.group(), requesters));
+  }
+
+  /**
+   * Checks that the principal may consume the topics of the existing members that a request names.
+   * Member ids and instance ids are not secret, because group descriptions include them.
+   */
+  private Optional<ServiceError> authorizeMembers(
+      ServingCluster cluster, String name, List<RequestingMember> requesters) {
+    AuthorizationContext authorization = resolver.authorization();
+    if (authorization.isUnlimited()) {
+      return Optional.empty();
+    }
+    Optional<LeaderReplica> leader = GroupCoordinators.dataGroupOf(cluster, name).localLeader();
+    if (leader.isEmpty()) {
+      return Optional.of(CoordinatorErrors.noCoordinator(cluster, name));
+    }
+    Group group = leader.get().groups().group(name).orElse(Group.empty(name));
+    Predicate<Member> isDenied =
+        member ->
+            authorization
+                .checkTopics(cluster.name(), member.subscription().topics(), name)
+                .isPresent();
+    Set<String> instanceIds =
+        requesters.stream()
+            .flatMap(requester -> requester.instanceId().stream())
+            .collect(Collectors.toSet());
+    boolean namesDeniedMember =
+        requesters.stream()
+            .flatMap(requester -> group.member(requester.memberId()).stream())
+            .anyMatch(isDenied);
+    boolean namesDeniedInstance =
+        !instanceIds.isEmpty()
+            && group.members().values().stream()
+                .filter(isDenied)
+                .flatMap(member -> ConsumerMetadata.of(member).instanceId().stream())
+                .anyMatch(instanceIds::contains);
+    return namesDeniedMember || namesDeniedInstance
+        ? Optional.of(
+            ServiceError.of(
+                    ErrorCode.FORBIDDEN, "missing permission: consume the topics of this member")
+                .inField("group"))
+        : Optional.empty();
   }
 
   /** Runs an operation on the coordinator, and blocks while its result depends on other members. */

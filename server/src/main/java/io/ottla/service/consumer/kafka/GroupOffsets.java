@@ -276,7 +276,7 @@ public final class GroupOffsets {
 
   private Optional<ServiceError> validateGroup(ServingCluster cluster, String group) {
     return ConsumerRegistration.validateGroupName(Optional.of(group))
-        .or(() -> resolver.authorization().checkGroup(cluster.name(), group))
+        .or(() -> resolver.authorization().checkGroup(cluster, group))
         .or(() -> ConsumerRegistration.checkNotQueue(cluster, group));
   }
 
@@ -304,8 +304,7 @@ public final class GroupOffsets {
    */
   public ServiceResult<SortedMap<NamedTopicPartition, CommittedOffset>> fetch(
       ServingCluster cluster, String group) {
-    Optional<ServiceError> forbidden =
-        describeResolver.authorization().checkGroup(cluster.name(), group);
+    Optional<ServiceError> forbidden = describeResolver.authorization().checkGroup(cluster, group);
     if (forbidden.isPresent()) {
       return ServiceResult.rejected(forbidden.get());
     }
@@ -353,7 +352,7 @@ public final class GroupOffsets {
    */
   public ServiceResult<KafkaGroupReply<List<Optional<ErrorCode>>>> deleteOffsets(
       ServingCluster cluster, String group, List<NamedTopicPartition> partitions) {
-    Optional<ServiceError> forbidden = resolver.authorization().checkGroup(cluster.name(), group);
+    Optional<ServiceError> forbidden = resolver.authorization().checkGroup(cluster, group);
     if (forbidden.isPresent()) {
       return ServiceResult.rejected(forbidden.get());
     }

@@ -121,7 +121,7 @@ public final class DescribeOffsets {
 
   private ServiceResult<OffsetsResult> progress(
       ServingCluster cluster, String name, Function<Group, Set<TopicPartition>> partitionSelector) {
-    Optional<ServiceError> forbidden = resolver.authorization().checkGroup(cluster.name(), name);
+    Optional<ServiceError> forbidden = resolver.authorization().checkGroup(cluster, name);
     return forbidden.isPresent()
         ? ServiceResult.rejected(forbidden.get())
         : LeaderRetry.call(

@@ -739,6 +739,7 @@ paths:
       operationId: listProducers
       tags: [Publishing]
       summary: List the most recently registered producers
+      description: Includes the producers of other owners only if the caller may describe all topics and groups.
       parameters:
         - name: cluster
           in: query
@@ -764,12 +765,13 @@ paths:
                     type: array
                     items:
                       type: object
-                      required: [producer_id, name, cluster, created_at]
+                      required: [producer_id, name, cluster, created_at, owner]
                       properties:
                         producer_id: {type: integer, format: int64}
                         name: {type: string}
                         cluster: {type: string}
                         created_at: {type: string, format: date-time}
+                        owner: {$ref: '#/components/schemas/Owner'}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -1913,6 +1915,7 @@ paths:
       operationId: createQueue
       tags: [Queues]
       summary: Create a queue
+      description: Requires the operator role, or a grant that names the queue, such as `consume:liked@senders`. The caller becomes its owner.
       requestBody:
         required: true
         content:
@@ -1980,6 +1983,7 @@ paths:
       operationId: updateQueue
       tags: [Queues]
       summary: Change, pause or resume a queue
+      description: Requires the operator role or ownership of the queue.
       requestBody:
         content:
           application/json:
@@ -1994,7 +1998,9 @@ paths:
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
-        '404': {$ref: '#/components/responses/QueueNotFound'}
+        '404': {$ref: '#/components/responses/QueueOrTopicNotFound'}
+        '422': {$ref: '#/components/responses/TopicCompacted'}
+        '429': {$ref: '#/components/responses/TooManyQueues'}
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
@@ -2002,6 +2008,7 @@ paths:
       operationId: deleteQueue
       tags: [Queues]
       summary: Delete a queue, but not its topics
+      description: Requires the operator role or ownership of the queue.
       responses:
         '204': {description: The queue was deleted}
         '400': {$ref: '#/components/responses/InvalidRequest'}
@@ -2734,9 +2741,10 @@ paths:
             application/json:
               schema:
                 type: object
-                required: [name, authentication, rights]
+                required: [name, authentication, rights, owner]
                 properties:
                   name: {description: The name of the token or certificate; `anybody` if authentication is disabled, type: string}
+                  owner: {$ref: '#/components/schemas/Owner'}
                   authentication:
                     description: |
                       - `none`: authentication is disabled, and all requests are allowed.
@@ -2749,7 +2757,7 @@ paths:
                     description: 'The permissions: a role, grants such as `produce:orders-*`, or both. May be empty.'
                     type: array
                     items: {type: string}
-              example: {name: web, authentication: token, rights: ['produce:orders-*']}
+              example: {name: web, authentication: token, rights: ['produce:orders-*'], owner: 'token:web'}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         default: {$ref: '#/components/responses/GenericError'}
@@ -2993,6 +3001,12 @@ components:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
           x-codes: [cluster_not_found, queue_not_found]
+    QueueOrTopicNotFound:
+      description: '`queue_not_found`, `topic_not_found` or `cluster_not_found`'
+      content:
+        application/problem+json:
+          schema: {$ref: '#/components/schemas/Problem'}
+          x-codes: [cluster_not_found, queue_not_found, topic_not_found]
     QueueConflict:
       description: |
         `queue_exists`, or `group_protocol`: the name belongs to a consumer group or a webhook, which share a namespace with queues
@@ -3166,7 +3180,7 @@ components:
         requests_at_once: {type: [integer, 'null'], format: int64, minimum: 1}
     AuditOutcome:
       description: |
-        - `changed`: a modifying request that requires the operator or admin role. `status` shows whether it succeeded.
+        - `changed`: a modifying request that manages a queue, or requires the operator or admin role. `status` shows whether it succeeded.
         - `denied`: a request that failed authentication or authorization.
       type: string
       enum: [changed, denied]
@@ -4101,6 +4115,7 @@ components:
         - assignment
         - revoking
         - created_at
+        - owner
       properties:
         consumer_id: {type: integer, format: int64}
         group: {type: string}
@@ -4114,6 +4129,7 @@ components:
         assignment: {type: array, items: {$ref: '#/components/schemas/TopicPartition'}}
         revoking: {type: array, items: {$ref: '#/components/schemas/TopicPartition'}}
         created_at: {type: string, format: date-time}
+        owner: {$ref: '#/components/schemas/Owner'}
 
     ListedConsumer:
       type: object
@@ -4129,11 +4145,13 @@ components:
         - last_seen_at
         - topics
         - num_partitions
+        - owner
       properties:
         member_id: {description: The consumer's id within its group, type: string}
         consumer_id: {description: '`null` for a Kafka client', type: [integer, 'null'], format: int64}
         group: {type: string}
         cluster: {type: string}
+        owner: {description: '`null` for a Kafka client', type: [string, 'null']}
         protocol: {description: '`ottla` for HTTP; `classic` or `consumer` for Kafka clients', type: string}
         client_id: {description: 'The name supplied by the client, or `null`', type: [string, 'null']}
         address: {description: The IP address from which the client joined; `null` if unknown, type: [string, 'null']}
@@ -4350,6 +4368,11 @@ components:
           description: 'Whether each partition is delivered in order, to one worker at a time. A failed event blocks the later events of its partition.'
           type: boolean
 
+    Owner:
+      description: 'The identity that an object belongs to: `token:NAME`, `certificate:SUBJECT`, `provider:SUBJECT` or `anonymous`'
+      type: string
+      maxLength: 128
+
     QueueChange:
       type: object
       additionalProperties: false
@@ -4368,14 +4391,24 @@ components:
           description: 'Whether each partition is delivered in order, to one worker at a time. A failed event blocks the later events of its partition.'
           type: boolean
         paused: {description: Whether delivery is paused. Acknowledgements are still accepted., type: boolean}
+        topics:
+          description: |
+            Replaces the topics. An added topic starts at the `from` position with which the queue was created. The queue discards its
+            unfinished events and dead letters of a removed topic.
+          type: array
+          minItems: 1
+          maxItems: 100
+          items: {type: string}
+        owner: {description: Transfers the queue. Requires the operator role., $ref: '#/components/schemas/Owner'}
 
     Queue:
       type: object
-      required: [name, cluster, topics, lease_ms, max_deliveries, ordered, paused, webhook, new, in_flight, waiting, dead,
+      required: [name, cluster, owner, topics, lease_ms, max_deliveries, ordered, paused, webhook, new, in_flight, waiting, dead,
         accepted, expired, oldest_at, failing, by_topic]
       properties:
         name: {type: string}
         cluster: {type: string}
+        owner: {$ref: '#/components/schemas/Owner'}
         topics: {type: array, items: {type: string}}
         lease_ms: {type: integer}
         max_deliveries: {type: integer}
@@ -4544,11 +4577,12 @@ components:
 
     Webhook:
       type: object
-      required: [name, cluster, topics, lease_ms, max_deliveries, ordered, paused, webhook, new, in_flight, waiting, dead,
+      required: [name, cluster, owner, topics, lease_ms, max_deliveries, ordered, paused, webhook, new, in_flight, waiting, dead,
         accepted, expired, oldest_at, failing, by_topic, url, secret, state, recent_attempts]
       properties:
         name: {type: string}
         cluster: {type: string}
+        owner: {$ref: '#/components/schemas/Owner'}
         topics: {type: array, items: {type: string}}
         lease_ms: {type: integer}
         max_deliveries: {type: integer}
@@ -4570,7 +4604,7 @@ components:
         secret: {description: Visible only to operators, type: [string, 'null']}
         state: {description: 'While the endpoint is `down`, requests are sent one at a time', type: string, enum: [sending, down, paused]}
         recent_attempts:
-          description: The last 20 delivery attempts; lost on restart or failover
+          description: The last 20 delivery attempts; lost on restart or failover. Empty unless the caller may see all of the webhook's topics.
           type: array
           items: {$ref: '#/components/schemas/DeliveryAttempt'}
 

@@ -1,0 +1,82 @@
+package io.ottla.service.queue;
+
+import io.ottla.cluster.api.AuthorizationContext;
+import io.ottla.cluster.api.ServingCluster;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.security.authorization.Action;
+import io.ottla.state.metadata.Queue;
+import java.util.Optional;
+
+/**
+ * Decides who may see, create and change the queues of a cluster, for all protocols. Errors name
+ * neither the topics nor the owner of a queue. Immutable.
+ *
+ * <p>Invariant: every change is checked against the definition that its compare-and-set expects. A
+ * concurrent transfer or re-creation therefore fails the change, instead of bypassing the check.
+ */
+record QueueAuthorization(AuthorizationContext context, ServingCluster cluster) {
+  /**
+   * Checks the context's action on an existing queue. Seeing or consuming it requires permission
+   * for at least one of its topics.
+   */
+  Optional<ServiceError> checkAccess(Queue queue) {
+    if (context.action() == Action.MANAGE_QUEUE) {
+      return checkManage(queue);
+    }
+    boolean isAllowed =
+        queue.sources().isEmpty()
+            ? context.allowsGroup(cluster, queue.name())
+            : queue.sources().stream().anyMatch(source -> allowsTopic(queue, source.topic()));
+    return isAllowed
+        ? Optional.empty()
+        : forbidden(
+            "missing permission: %s a topic of queue %s"
+                .formatted(context.action().text(), queue.name()));
+  }
+
+  /** Checks that a queue with this name may be created. Its topics are authorized separately. */
+  Optional<ServiceError> checkCreate(String name) {
+    return context.permissions().allowsNewQueue(cluster.name(), name)
+        ? Optional.empty()
+        : forbidden(
+            "creating queue %1$s requires the operator role, or a grant that names it, such as consume:TOPIC@%1$s"
+                .formatted(ServiceError.abbreviate(name)));
+  }
+
+  /** Checks that a definition may be replaced; {@code before} is empty for a new queue. */
+  Optional<ServiceError> checkChange(Optional<Queue> before, Queue after) {
+    if (before.equals(Optional.of(after))) {
+      return Optional.empty();
+    }
+    Optional<ServiceError> error =
+        before.isEmpty() ? checkCreate(after.name()) : checkManage(before.get());
+    if (error.isEmpty() && !context.permissions().actsFor(after.owner())) {
+      return forbidden("changing the owner of a queue requires the operator role");
+    }
+    return error.or(() -> checkManage(after));
+  }
+
+  /** Checks that a queue may be changed or deleted. */
+  Optional<ServiceError> checkManage(Queue queue) {
+    if (context.permissions().allows(Action.OPERATE)) {
+      return Optional.empty();
+    }
+    if (queue.webhook().isPresent() || !context.owner().equals(queue.owner())) {
+      return forbidden(
+          "changing queue %s or its topics requires the operator role or, unless it is a webhook, ownership"
+              .formatted(queue.name()));
+    }
+    return queue.topics().stream().allMatch(topic -> allowsTopic(queue, topic))
+        ? Optional.empty()
+        : forbidden("missing permission: consume all topics of queue " + queue.name());
+  }
+
+  private boolean allowsTopic(Queue queue, String topic) {
+    return context.allowsTopicInGroup(cluster.name(), topic, queue.name());
+  }
+
+  private static Optional<ServiceError> forbidden(String detail) {
+    return Optional.of(ServiceError.of(ErrorCode.FORBIDDEN, detail));
+  }
+}
