@@ -42,6 +42,12 @@ class Event:
     #: An opaque identifier that every event has. It is the same on every read and after a restore, so it can be an idempotency key.
     uid: str
 
+    @property
+    def due_at_ms(self) -> int | None:
+        """The time before which queues do not deliver the event, in milliseconds since the Unix epoch, if it has one."""
+        due = self.headers.get("ottla-due")
+        return None if due is None else int(due)
+
 
 @dataclass(frozen=True)
 class Receipt:

@@ -39,7 +39,7 @@ var Partition;
 /**
  * @typedef {{topic_id: string, name: string, cluster: string, internal: boolean, num_partitions: number, retention_hours: number,
  *   retention_ms: number, retention_bytes: number, segment_bytes: number, compression: string, cleanup_policy: string,
- *   max_record_bytes: number, timestamp_type: string, created_at: string, partitions: !Array<Partition>}}
+ *   max_record_bytes: number, timestamp_type: string, created_at: string, queues: !Array<string>, partitions: !Array<Partition>}}
  */
 var TopicDocument;
 
@@ -58,7 +58,7 @@ var EventHeader;
  * @typedef {{topic: string, partition: number, offset: number, uid: string, timestamp: number,
  *   key: (?string|undefined), key_base64: (string|undefined),
  *   value: (string|undefined), value_text: (string|undefined), value_base64: (string|undefined), headers: (Object<string, string>|undefined),
- *   header_list: (!Array<EventHeader>|undefined)}}
+ *   header_list: (!Array<EventHeader>|undefined), due_at_ms: (number|undefined)}}
  */
 var EventDocument;
 

@@ -175,6 +175,18 @@ class ClusterCommandsTest {
   }
 
   @Test
+  void restoreReportsWhatExistingQueuesDo() {
+    String response = "{\"cluster\":\"c1\",\"topics\":[],\"groups\":0,\"%s_queues\":[\"q\"]}";
+    shell.server.stub("POST /restore?commits=true", 201, response.replace("%s", "continued"));
+    shell.server.stub(
+        "POST /restore?commits=true&queues=replay", 201, response.replace("%s", "replayed"));
+
+    assertThat(shell.run("restore", "-").err()).contains("skip the restored events", ": q\n");
+    assertThat(shell.run("restore", "-", "--replay-queues").err())
+        .contains("deliver all restored events: q\n");
+  }
+
+  @Test
   void restoreUnderNewNameOmitsCommittedOffsetsByDefault() {
     for (String query : List.of("commits=true", "commits=false")) {
       String response = "{\"cluster\":\"c1\",\"topics\":[],\"groups\":0,\"left_out\":[]}";

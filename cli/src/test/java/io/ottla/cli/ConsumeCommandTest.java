@@ -267,13 +267,14 @@ class ConsumeCommandTest {
         QUERY + "&partition=0&offset=0",
         2,
         "{\"topic\":\"liked\",\"partition\":0,\"offset\":0,\"uid\":\"u\",\"timestamp\":1,"
-            + "\"key_base64\":\"aw==\",\"value_base64\":\"cGxhaW4gdGV4dA==\",\"headers\":{}}",
+            + "\"key_base64\":\"aw==\",\"value_base64\":\"cGxhaW4gdGV4dA==\","
+            + "\"headers\":{\"ottla-due\":\"7\"}}",
         "{\"topic\":\"liked\",\"partition\":0,\"offset\":1,\"uid\":\"u\",\"timestamp\":1,"
             + "\"key\":\"\\u00e9\\n\",\"value\":null,\"header_list\":"
             + "[{\"name\":\"a\",\"value\":\"1\"},{\"name\":\"a\",\"value_base64\":\"/w==\"}]}");
 
-    assertThat(shell.run("consume", "liked", "-p0", "-f", "%k|%v|%h;").out())
-        .isEqualTo("k|plain text|;\u00e9\n|null|a=1,a=/w==;");
+    assertThat(shell.run("consume", "liked", "-p0", "-f", "%k|%v|%h|%d;").out())
+        .isEqualTo("k|plain text|ottla-due=7|7;\u00e9\n|null|a=1,a=/w==|-1;");
   }
 
   @Test

@@ -206,6 +206,15 @@ class ProduceCommandTest {
   }
 
   @Test
+  void jsonInputKeepsTheDueTime() {
+    String line = "{\"due_at_ms\":7,\"value\":1,\"headers\":{\"ottla-due\":\"5\"}}\n";
+
+    shell.runWithInput("", line, "produce", "liked", "--from-json");
+
+    assertThat(sentJson()).containsOnlyOnce("ottla-due").contains("\"7\"");
+  }
+
+  @Test
   void jsonOutputMatchesUploadResponseFormat() {
     Result result = shell.runWithInput("", "1\n2\n3\n", "produce", "liked", "--json");
 

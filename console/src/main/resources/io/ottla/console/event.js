@@ -68,6 +68,7 @@ function Details({ event, cluster, topic }) {
       items: [
         ['Time', `${time(event.timestamp)} (${event.timestamp})`],
         ['UID', event.uid],
+        ...(event.due_at_ms === undefined ? [] : [['Due', `${time(event.due_at_ms)} (${event.due_at_ms})`]]),
         ['Key', event.key_base64 !== undefined ? h('code', null, `bytes ${event.key_base64}`) : event.key === null || event.key === undefined ? h('i', null, 'none') : h('code', { dir: 'auto' }, event.key)],
         ...headers.map((header) => [`Header ${header.name}`, header.value === null ? h('i', null, 'none') : h('code', { dir: 'auto' }, header.value ?? `bytes ${header.value_base64}`)]),
         ...(isTombstone(event) ? [['Value', h(Tombstone)]] : []),

@@ -93,6 +93,7 @@ function propertiesOf(topic) {
     ['Id', h('code', null, topic.topic_id)],
     ['Created', time(Date.parse(topic.created_at))],
     ['Retention', topic.cleanup_policy === 'compact' ? 'latest event of each key' : `${duration(topic.retention_ms)}${topic.cleanup_policy === 'delete' ? '' : ', compacted'}`],
+    ['Queues', topic.queues.length === 0 ? h('i', null, 'none') : topic.queues.map((queue) => h('div', { key: queue }, h('a', { href: link(['queue', topic.cluster, queue]) }, queue)))],
     ['Maximum event size', bytes(topic.max_record_bytes)],
     ['Segment size', bytes(topic.segment_bytes)],
     ['Timestamp type', topic.timestamp_type === 'log_append_time' ? 'Log append time' : 'Producer timestamp'],
@@ -126,5 +127,5 @@ function DeleteTopic({ cluster, topic, onClose }) {
     onClose();
     navigate(['topics'], { cluster });
   });
-  return h(DeleteDialog, { resource: 'topic', name: topic.name, run: remove, state, onClose }, h('p', null, `${number(count)} events in ${topic.partitions.length} partitions will be deleted, along with the committed offsets for this topic.`));
+  return h(DeleteDialog, { resource: 'topic', name: topic.name, run: remove, state, onClose }, h('p', null, `${number(count)} events in ${topic.partitions.length} partitions will be deleted, along with the committed offsets for this topic.`), topic.queues.length > 0 && h('p', null, `These queues will lose their unfinished events: ${topic.queues.join(', ')}.`));
 }

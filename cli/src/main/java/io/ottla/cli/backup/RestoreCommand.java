@@ -60,6 +60,13 @@ public final class RestoreCommand extends AdminCommand {
               + " given.")
   private @Nullable Boolean restoreOffsets;
 
+  @Option(
+      names = "--replay-queues",
+      description =
+          "Deliver all restored events through the topics' existing queues and webhooks. By"
+              + " default, they deliver only the restored events that are not due yet.")
+  private boolean replayQueues;
+
   public RestoreCommand(Console console) {
     super(console);
   }
@@ -78,7 +85,8 @@ public final class RestoreCommand extends AdminCommand {
               cluster,
               topics,
               newTopicName,
-              restoreOffsets == null ? newTopicName == null : restoreOffsets);
+              restoreOffsets == null ? newTopicName == null : restoreOffsets,
+              replayQueues);
     } catch (IOException e) {
       throw CommandFailure.failed("cannot read " + file + ": " + e.getMessage());
     }
@@ -86,25 +94,27 @@ public final class RestoreCommand extends AdminCommand {
         .printMessage(
             "restored %d topics and the offsets of %d groups in cluster %s"
                 .formatted(restored.topics().size(), restored.groups(), restored.cluster()));
-    if (!restored.missingQueues().isEmpty()) {
-      console()
-          .printMessage(
-              "backups do not include queues or webhooks. Recreate these queues (an early start"
-                  + " time redelivers completed jobs, a late one skips unfinished jobs): "
-                  + String.join(", ", restored.missingQueues()));
-    }
-    if (!restored.skippedTopics().isEmpty()) {
-      console()
-          .printMessage(
-              "skipped topics that were deleted during the backup: "
-                  + String.join(", ", restored.skippedTopics()));
-    }
+    printNames(
+        "these queues skip the restored events, except those that are not due yet",
+        restored.continuedQueues());
+    printNames("these queues deliver all restored events", restored.replayedQueues());
+    printNames(
+        "backups do not include queues or webhooks. Recreate these queues (an early start"
+            + " time redelivers completed jobs, a late one skips unfinished jobs)",
+        restored.missingQueues());
+    printNames("skipped topics that were deleted during the backup", restored.skippedTopics());
     if (json()) {
       console().printLine(restored.json());
     } else {
       restored.topics().forEach(topic -> console().printLine(topic));
     }
     return ExitCode.OK;
+  }
+
+  private void printNames(String message, List<String> names) {
+    if (!names.isEmpty()) {
+      console().printMessage(message + ": " + String.join(", ", names));
+    }
   }
 
   /**

@@ -102,7 +102,8 @@ public final class ConsumeCommand extends ServerCommand {
       paramLabel = "FORMAT",
       description =
           "Output format: %%k key, %%v value, %%K and %%V their lengths (-1 for null), %%o"
-              + " offset, %%p partition, %%t timestamp in milliseconds, %%T topic, %%h headers,"
+              + " offset, %%p partition, %%t timestamp in milliseconds, %%d due time or -1,"
+              + " %%T topic, %%h headers,"
               + " %%%% a percent sign. Escapes: \\n, \\t, \\r, \\0, \\x1e, \\\\.")
   private @Nullable String format;
 

@@ -9,6 +9,7 @@ import io.ottla.client.consumer.JsonEvent;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -125,13 +126,21 @@ final class EventFormat {
       case 'o' -> event -> number(event.record().offset());
       case 'p' -> event -> number(event.record().partition());
       case 't' -> event -> number(event.record().timestamp());
+      case 'd' -> event -> dueTime(event.record());
       case 'T' -> event -> event.record().topic().getBytes(StandardCharsets.UTF_8);
       case 'h' -> event -> headers(event.record());
       case '%' -> literal(new byte[] {'%'});
       default ->
           throw CommandFailure.usage(
-              "unknown format placeholder %" + letter + "; use %k %K %v %V %o %p %t %T %h or %%");
+              "unknown format placeholder %"
+                  + letter
+                  + "; use %k %K %v %V %o %p %t %d %T %h or %%");
     };
+  }
+
+  private static byte[] dueTime(ConsumerRecord event) {
+    Instant dueAt = event.dueAt();
+    return number(dueAt == null ? -1 : dueAt.toEpochMilli());
   }
 
   private static byte[] headers(ConsumerRecord event) {

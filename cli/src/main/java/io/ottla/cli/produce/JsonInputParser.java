@@ -19,6 +19,8 @@ import tools.jackson.core.json.JsonFactory;
  * The topic and offset fields are ignored.
  */
 final class JsonInputParser implements InputParser {
+  private static final String DUE_HEADER = "ottla-due";
+
   private final JsonFactory jsonFactory =
       JsonFactory.builder().disable(TokenStreamFactory.Feature.CHARSET_DETECTION).build();
 
@@ -51,6 +53,7 @@ final class JsonInputParser implements InputParser {
     private byte @Nullable [] value;
     private @Nullable Integer partition;
     private @Nullable Long timestamp;
+    private @Nullable Long dueAtMs;
     private List<Header> headers = List.of();
 
     EventBuilder(byte[] line, JsonParser parser) {
@@ -59,7 +62,18 @@ final class JsonInputParser implements InputParser {
     }
 
     Event build() {
-      return new Event(key, value, partition, timestamp, headers);
+      return new Event(key, value, partition, timestamp, headersWithDueTime());
+    }
+
+    /** Returns the headers, in which {@code due_at_ms} replaces any other due time. */
+    private List<Header> headersWithDueTime() {
+      if (dueAtMs == null) {
+        return headers;
+      }
+      List<Header> result = new ArrayList<>(headers);
+      result.removeIf(header -> header.name().equals(DUE_HEADER));
+      result.add(Header.of(DUE_HEADER, dueAtMs.toString()));
+      return result;
     }
 
     void readField(String name, JsonToken token) throws InvalidLineException {
@@ -67,6 +81,7 @@ final class JsonInputParser implements InputParser {
         case "topic", "offset", "uid" -> parser.skipChildren();
         case "partition" -> partition = parser.getIntValue();
         case "timestamp" -> timestamp = parser.getLongValue();
+        case "due_at_ms" -> dueAtMs = parser.getLongValue();
         case "key" -> key = readString(token);
         case "key_base64" -> key = Base64.getDecoder().decode(parser.getString());
         case "value" -> value = readRawValue(token);

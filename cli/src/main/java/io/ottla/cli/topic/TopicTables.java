@@ -38,6 +38,12 @@ final class TopicTables {
             topic.segmentBytes(), topic.maxRecordBytes(), topic.timestampType(), topic.createdAt())
         .print(console);
     console.printLine("");
+    if (!topic.queues().isEmpty()) {
+      Table queues = new Table("QUEUE");
+      topic.queues().forEach(queue -> queues.addRow(queue));
+      queues.print(console);
+      console.printLine("");
+    }
     Table table = new Table("PARTITION", "LEADER", "REPLICAS", "START", "END", "BYTES");
     for (PartitionDescription partition : topic.partitions()) {
       table.addRow(

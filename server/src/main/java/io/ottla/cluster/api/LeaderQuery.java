@@ -10,6 +10,7 @@ import io.ottla.state.partition.PartitionConfig;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionReader;
 import io.ottla.state.partition.PartitionReplica;
+import io.ottla.state.partition.RequiredRetention;
 import io.ottla.state.producer.IdWindow;
 import io.ottla.state.queue.QueueCommand.QueueRules;
 import io.ottla.state.queue.QueueTable.QueueKey;
@@ -63,6 +64,21 @@ public sealed interface LeaderQuery<T> extends RpcRequest<T> {
       return leader.configs().entrySet().stream()
           .filter(entry -> entry.getKey().topicId().equals(topicId))
           .collect(Collectors.toMap(entry -> entry.getKey().partition(), Map.Entry::getValue));
+    }
+  }
+
+  /**
+   * Computes the retention that the group's partitions of a topic need for the events that are due
+   * after {@code nowMs}.
+   */
+  @JsonTypeName("scheduled_retention")
+  record ScheduledRetention(UUID topicId, long nowMs) implements LeaderQuery<RequiredRetention> {
+    @Override
+    public RequiredRetention execute(LeaderReplica leader) {
+      return leader.configs().keySet().stream()
+          .filter(id -> id.topicId().equals(topicId))
+          .map(id -> RequiredRetention.of(leader, id, nowMs))
+          .reduce(RequiredRetention.NONE, RequiredRetention::max);
     }
   }
 

@@ -130,7 +130,7 @@ public final class Accumulator implements AutoCloseable {
   public PendingAppend prepare(PartitionAppend append) {
     return switch (append.payload()) {
       case Events events -> prepare(append, events);
-      case PrebuiltBatch(ByteBuffer batch) -> prepare(append, batch);
+      case PrebuiltBatch(ByteBuffer batch, _) -> prepare(append, batch);
     };
   }
 

@@ -1,5 +1,6 @@
 package io.ottla.cluster.append;
 
+import io.ottla.storage.record.DueTime;
 import io.ottla.storage.record.Header;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -17,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  * @param timestampMs the timestamp in epoch milliseconds, or {@link #NO_TIMESTAMP} to use the
  *     request time
  * @param id the deduplication id, or null for none; see {@link #withId}
- * @param delayMs how long queues delay delivery of the event, up to {@link #MAX_DELAY_MS}
+ * @param delayMs how long queues delay delivery of the event, up to {@link #MAX_DELAY_MS}. If
+ *     positive, it overrides a {@link DueTime} in the headers; see {@link #resolveDelay}
  */
 public record Event(
     @Nullable Integer partition,
@@ -65,10 +67,21 @@ public record Event(
     return new Event(partition, key, value, List.copyOf(newHeaders), timestampMs, newId, delayMs);
   }
 
-  /** Returns the total size of key, value and headers, in bytes. */
+  /** Returns this event with its delay, if any, converted to a {@link DueTime} header. */
+  Event resolveDelay(long nowMs) {
+    return delayMs == 0
+        ? this
+        : new Event(
+            partition, key, value, DueTime.set(headers, nowMs + delayMs), timestampMs, id, 0);
+  }
+
+  /**
+   * Returns the total size of key, value and headers in bytes, including the header for a delay.
+   */
   public long sizeBytes() {
     long bytes = key == null ? 0 : key.remaining();
     bytes += value == null ? 0 : value.remaining();
+    bytes += delayMs == 0 ? 0 : DueTime.HEADER_BYTES;
     for (int i = 0; i < headers.size(); i++) {
       Header header = headers.get(i);
       bytes += header.name().getBytes(StandardCharsets.UTF_8).length;

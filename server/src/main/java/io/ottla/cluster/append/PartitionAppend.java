@@ -1,9 +1,11 @@
 package io.ottla.cluster.append;
 
 import io.ottla.state.producer.DedupToken;
-import io.ottla.state.queue.QueueTable.Delay;
 import io.ottla.storage.record.Compression;
+import io.ottla.storage.record.Delay;
+import io.ottla.storage.record.DueTime;
 import java.nio.ByteBuffer;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -20,7 +22,10 @@ public record PartitionAppend(
     UUID topicId, int partition, Payload payload, Condition condition, long deadlineNanos) {
 
   /** The data to append. Immutable. */
-  public sealed interface Payload {}
+  public sealed interface Payload {
+    /** Returns the records that have a due time, in record order. */
+    List<Delay> delays();
+  }
 
   /**
    * Events that the accumulator encodes into a batch, possibly together with those of other
@@ -31,14 +36,46 @@ public record PartitionAppend(
    * @param timestampMs the default timestamp for events that have none
    */
   public record Events(Compression compression, List<Event> events, long timestampMs)
-      implements Payload {}
+      implements Payload {
+    /**
+     * Returns these events with their delays converted to due times, which must be done before they
+     * are appended.
+     *
+     * @param clock the cluster's clock, which queues compare due times with
+     */
+    public Events resolveDelays(InstantSource clock) {
+      for (int i = 0; i < events.size(); i++) {
+        if (events.get(i).delayMs() > 0) {
+          long nowMs = clock.millis();
+          List<Event> resolved = events.stream().map(event -> event.resolveDelay(nowMs)).toList();
+          return new Events(compression, resolved, timestampMs);
+        }
+      }
+      return this;
+    }
+
+    @Override
+    public List<Delay> delays() {
+      List<Delay> delays = new ArrayList<>();
+      for (int i = 0; i < events.size(); i++) {
+        if (events.get(i).delayMs() > 0) {
+          throw new IllegalStateException("a delay was not converted to a due time");
+        }
+        long dueMs = DueTime.of(events.get(i).headers());
+        if (dueMs >= 0) {
+          Delay.addTo(delays, i, dueMs);
+        }
+      }
+      return delays;
+    }
+  }
 
   /**
    * An encoded record batch that is appended as is.
    *
    * @param batch the batch, which must no longer be modified
    */
-  public record PrebuiltBatch(ByteBuffer batch) implements Payload {}
+  public record PrebuiltBatch(ByteBuffer batch, List<Delay> delays) implements Payload {}
 
   /** Creates an append with an {@link Events} payload. */
   public PartitionAppend(
@@ -74,28 +111,16 @@ public record PartitionAppend(
         : Optional.empty();
   }
 
-  /** Returns the delivery delays of the payload; see {@link #delaysOf}. */
+  /** Returns the payload's records that have a due time, in record order. */
   public List<Delay> delays() {
-    return payload instanceof Events eventPayload ? delaysOf(eventPayload) : List.of();
+    return payload.delays();
   }
 
-  /**
-   * Returns the index ranges of the delayed events, merging adjacent events with the same delay.
-   */
-  public static List<Delay> delaysOf(Events payload) {
-    List<Event> events = payload.events();
-    List<Delay> delays = new ArrayList<>();
-    for (int i = 0; i < events.size(); i++) {
-      long delayMs = events.get(i).delayMs();
-      if (delayMs > 0) {
-        boolean extendsPrevious = i > 0 && events.get(i - 1).delayMs() == delayMs;
-        delays.add(
-            new Delay(
-                extendsPrevious ? delays.removeLast().first() : i,
-                i + 1,
-                payload.timestampMs() + delayMs));
-      }
-    }
-    return delays;
+  /** Returns this append after {@link Events#resolveDelays}. */
+  public PartitionAppend resolveDelays(InstantSource clock) {
+    return payload instanceof Events events
+        ? new PartitionAppend(
+            topicId, partition, events.resolveDelays(clock), condition, deadlineNanos)
+        : this;
   }
 }

@@ -11,6 +11,7 @@ import io.ottla.service.fetch.reader.EventUids;
 import io.ottla.service.produce.ProduceEvents.ProduceResult;
 import io.ottla.service.produce.ProduceEvents.ProduceResult.EventResult;
 import io.ottla.state.metadata.Topic;
+import io.ottla.storage.record.DueTime;
 import io.ottla.storage.record.Header;
 import io.ottla.storage.record.StoredRecord;
 import java.nio.ByteBuffer;
@@ -74,6 +75,10 @@ public final class EventJson {
       JsonBuffer out, Source source, StoredRecord event, boolean oneLine, boolean allowText) {
     out.raw(source.prefix, 0, source.prefix.length).number(event.offset());
     out.raw(TIMESTAMP, 0, TIMESTAMP.length).number(event.timestampMs());
+    long dueMs = DueTime.of(event.headers());
+    if (dueMs >= 0) {
+      out.raw(",\"due_at_ms\":").number(dueMs);
+    }
     writeKey(out, event.key());
     writeValue(out, event.value(), oneLine, allowText);
     writeHeaders(out, event.headers());

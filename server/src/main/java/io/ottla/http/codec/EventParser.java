@@ -7,6 +7,7 @@ import io.ottla.http.json.Json;
 import io.ottla.http.json.KnownFields;
 import io.ottla.http.json.Utf8;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.storage.record.DueTime;
 import io.ottla.storage.record.Header;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -38,6 +39,7 @@ final class EventParser {
   private static final int VALUE_TEXT = 1 << 8;
   private static final int ID = 1 << 9;
   private static final int DELAY = 1 << 10;
+  private static final int DUE_AT = 1 << 11;
 
   /** The fields of an event. */
   static final KnownFields FIELDS =
@@ -53,7 +55,8 @@ final class EventParser {
                   "header_list",
                   "timestamp",
                   "partition",
-                  "delay_ms"))
+                  "delay_ms",
+                  "due_at_ms"))
           .withFieldHint(
               "topic",
               "must be set on the request, not on an event: a request publishes to one topic");
@@ -72,6 +75,7 @@ final class EventParser {
   private long timestampMs = Event.NO_TIMESTAMP;
   private @Nullable String id;
   private long delayMs;
+  private long dueMs = DueTime.NONE;
   private int totalHeaders;
 
   /**
@@ -93,6 +97,7 @@ final class EventParser {
     firstField = null;
     id = null;
     delayMs = 0;
+    dueMs = DueTime.NONE;
     partition = null;
     key = null;
     value = null;
@@ -102,7 +107,8 @@ final class EventParser {
 
   /** Returns an event with the fields read so far. */
   Event build() {
-    Event event = new Event(partition, key, value, headers, timestampMs, null, delayMs);
+    List<Header> allHeaders = dueMs == DueTime.NONE ? headers : DueTime.set(headers, dueMs);
+    Event event = new Event(partition, key, value, allHeaders, timestampMs, null, delayMs);
     return id == null ? event : event.withId(id);
   }
 
@@ -119,6 +125,7 @@ final class EventParser {
     switch (name) {
       case "id" -> readId(name);
       case "delay_ms" -> readDelay(name);
+      case "due_at_ms" -> readDueTime(name);
       case "key" -> {
         markSeen(KEY, KEY_BASE64, name);
         key = readKey(name);
@@ -171,9 +178,16 @@ final class EventParser {
   }
 
   private void readDelay(String name) throws InvalidJsonException {
-    markSeen(DELAY, 0, name);
+    markSeen(DELAY, DUE_AT, name);
     if (parser.nextToken() != JsonToken.VALUE_NULL) {
       delayMs = readInteger(parser, name, 0, Event.MAX_DELAY_MS);
+    }
+  }
+
+  private void readDueTime(String name) throws InvalidJsonException {
+    markSeen(DUE_AT, DELAY, name);
+    if (parser.nextToken() != JsonToken.VALUE_NULL) {
+      dueMs = readInteger(parser, name, 0, Long.MAX_VALUE);
     }
   }
 

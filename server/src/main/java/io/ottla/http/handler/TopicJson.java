@@ -25,6 +25,7 @@ record TopicJson(
     int maxRecordBytes,
     String timestampType,
     Instant createdAt,
+    List<String> queues,
     List<PartitionJson> partitions) {
 
   static TopicJson of(TopicDescription topic) {
@@ -50,6 +51,7 @@ record TopicJson(
         config.maxRecordBytes(),
         config.timestampType().text(),
         Instant.ofEpochMilli(topic.createdAtMs()),
+        topic.queues(),
         PartitionJson.withReplicas(topic).stream()
             .map(partition -> partition.withStableOffset(topic.name(), openTransactions))
             .toList());

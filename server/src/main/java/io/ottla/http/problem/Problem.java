@@ -229,6 +229,7 @@ public record Problem(
           KEY_REQUIRED,
           ID_REUSED,
           TOPIC_COMPACTED,
+          DELAY_EXCEEDS_RETENTION,
           OFFSET_BEYOND_END,
           DAMAGED_BACKUP ->
           422;

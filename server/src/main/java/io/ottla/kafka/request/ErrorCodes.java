@@ -47,6 +47,7 @@ public final class ErrorCodes {
           TOO_MANY_DELAYED,
           TOO_MANY_TRANSACTIONS,
           ASSIGNMENT_TOO_LARGE,
+          DELAY_EXCEEDS_RETENTION,
           TOPIC_COMPACTED ->
           Errors.POLICY_VIOLATION;
       case UNKNOWN_PRODUCER, PRODUCER_EXPIRED, SEQUENCE_TOO_OLD -> Errors.UNKNOWN_PRODUCER_ID;

@@ -20,6 +20,7 @@ public enum ErrorCode {
   TOPIC_NOT_FOUND(false),
   TOPIC_EXISTS(false),
   TOPIC_COMPACTED(false),
+  DELAY_EXCEEDS_RETENTION(false),
   INTERNAL_TOPIC(false),
   PARTITIONS_CANNOT_SHRINK(false),
   PARTITION_OUT_OF_RANGE(false),

@@ -50,6 +50,7 @@ public final class DescribeTopics {
         .then(resolved -> deployment.resolveTopic(Optional.of(resolved.cluster().name()), name))
         .then(
             resolved ->
-                ServiceResult.ok(TopicDescriptions.of(resolved.cluster(), resolved.topic())));
+                ServiceResult.ok(
+                    TopicDescriptions.of(resolved.cluster(), resolved.topic(), authorization)));
   }
 }

@@ -5,7 +5,12 @@ import java.util.List;
 import java.util.OptionalInt;
 import java.util.UUID;
 
-/** The user-facing description of a topic. Immutable. */
+/**
+ * The user-facing description of a topic. Immutable.
+ *
+ * @param queues the sorted names of the queues and webhooks that consume the topic and that the
+ *     principal may describe
+ */
 public record TopicDescription(
     UUID topicId,
     String name,
@@ -13,6 +18,7 @@ public record TopicDescription(
     TopicConfig config,
     boolean internal,
     long createdAtMs,
+    List<String> queues,
     List<PartitionDescription> partitions) {
 
   /**

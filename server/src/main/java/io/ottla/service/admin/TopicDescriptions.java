@@ -9,6 +9,7 @@ import io.ottla.cluster.runtime.ClusterDataGroup;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.service.admin.TopicDescription.PartitionDescription;
 import io.ottla.service.admin.TopicDescription.ReplicaDescription;
+import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.PartitionReader.LogInfo;
 import java.util.ArrayList;
@@ -30,14 +31,15 @@ final class TopicDescriptions {
     return cluster.view().topics().stream()
         .filter(topic -> authorization.allowsTopic(cluster.name(), topic.name()))
         .sorted(Comparator.comparing(Topic::name))
-        .map(topic -> of(cluster, topic, remoteLogInfosOf(topic, logInfosByNode)))
+        .map(topic -> of(cluster, topic, authorization, remoteLogInfosOf(topic, logInfosByNode)))
         .toList();
   }
 
-  static TopicDescription of(Cluster cluster, Topic topic) {
+  static TopicDescription of(Cluster cluster, Topic topic, AuthorizationContext authorization) {
     return of(
         cluster,
         topic,
+        authorization,
         remoteLogInfosOf(topic, cluster.locator().remoteLogInfos(Optional.of(topic.id()))));
   }
 
@@ -59,7 +61,10 @@ final class TopicDescriptions {
   }
 
   private static TopicDescription of(
-      Cluster cluster, Topic topic, Map<RemoteReplica, LogInfo> remoteLogInfos) {
+      Cluster cluster,
+      Topic topic,
+      AuthorizationContext authorization,
+      Map<RemoteReplica, LogInfo> remoteLogInfos) {
     List<PartitionDescription> partitions = new ArrayList<>();
     for (int partition = 0; partition < topic.partitions(); partition++) {
       partitions.add(describePartition(cluster, topic, partition, remoteLogInfos));
@@ -71,6 +76,10 @@ final class TopicDescriptions {
         topic.config(),
         topic.internal(),
         topic.createdAtMs(),
+        cluster.view().queuesOf(topic.name()).stream()
+            .map(Queue::name)
+            .filter(queue -> authorization.allowsTopicInGroup(cluster.name(), topic.name(), queue))
+            .toList(),
         List.copyOf(partitions));
   }
 

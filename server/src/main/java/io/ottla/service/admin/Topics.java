@@ -1,5 +1,7 @@
 package io.ottla.service.admin;
 
+import io.ottla.cluster.api.AuthorizationContext;
+import io.ottla.cluster.api.QueueConstraints;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.InDoubtTopicCreations;
@@ -125,6 +127,9 @@ public final class Topics {
     int partitions = request.partitions().orElse(cluster.identity().defaultPartitions());
     TopicConfig config = request.applyTo(TopicConfig.defaults(cluster.identity().retentionHours()));
     Optional<ServiceError> error = validateSettings(partitions, config);
+    if (error.isEmpty() && cluster.view().topic(request.name()).isEmpty()) {
+      error = QueueConstraints.checkCompaction(cluster.view(), request.name(), config);
+    }
     if (error.isPresent()) {
       return ServiceResult.rejected(error.get());
     }
@@ -167,6 +172,8 @@ public final class Topics {
                 switch (result) {
                   case MetadataResult.TopicCreated created ->
                       awaitCreated(cluster, created.topic(), deadlineNanos);
+                  case MetadataResult.CompactionConflict conflict ->
+                      ServiceResult.rejected(QueueConstraints.toError(conflict));
                   case MetadataResult.TopicExists exists
                       when inDoubtCreations.contains(exists.topic().id(), command) ->
                       awaitCreated(cluster, exists.topic(), deadlineNanos);
@@ -188,7 +195,8 @@ public final class Topics {
         .then(
             topic -> {
               inDoubtCreations.remove(topic.id());
-              return ServiceResult.ok(TopicDescriptions.of(cluster, topic));
+              return ServiceResult.ok(
+                  TopicDescriptions.of(cluster, topic, AuthorizationContext.UNLIMITED));
             });
   }
 
@@ -256,7 +264,7 @@ public final class Topics {
       CompletableFuture<Done> pendingChange = inFlightChanges.putIfAbsent(topicId, completion);
       if (pendingChange == null) {
         try {
-          return planChange(request).then(this::submit);
+          return planChange(request).then(Topics::checkQueues).then(this::submit);
         } finally {
           inFlightChanges.remove(topicId);
           completion.complete(Done.DONE);
@@ -268,7 +276,15 @@ public final class Topics {
 
   /** Validates a request for {@link #alter} without changing anything. */
   public ServiceResult<Done> validateAlter(TopicRequest request) {
-    return planChange(request).map(change -> Done.DONE);
+    return planChange(request).then(Topics::checkQueues).map(change -> Done.DONE);
+  }
+
+  private static ServiceResult<PlannedChange> checkQueues(PlannedChange change) {
+    Cluster cluster = change.cluster();
+    Optional<ServiceError> error =
+        QueueConstraints.checkCompaction(cluster.view(), change.topic().name(), change.config())
+            .or(() -> QueueConstraints.checkRetention(cluster, change.topic(), change.config()));
+    return error.isPresent() ? ServiceResult.rejected(error.get()) : ServiceResult.ok(change);
   }
 
   private ServiceResult<PlannedChange> planChange(TopicRequest request) {
@@ -323,7 +339,12 @@ public final class Topics {
     return switch (result) {
       case MetadataResult.TopicAltered altered ->
           awaitConfigured(cluster, altered.topic(), deadlineNanos)
-              .map(configuredTopic -> TopicDescriptions.of(cluster, configuredTopic));
+              .map(
+                  configuredTopic ->
+                      TopicDescriptions.of(
+                          cluster, configuredTopic, AuthorizationContext.UNLIMITED));
+      case MetadataResult.CompactionConflict conflict ->
+          ServiceResult.rejected(QueueConstraints.toError(conflict));
       case MetadataResult.CannotReducePartitions shrink ->
           ServiceResult.rejected(
               ServiceError.of(

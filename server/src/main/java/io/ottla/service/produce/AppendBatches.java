@@ -27,9 +27,13 @@ import io.ottla.state.producer.DedupToken;
 import io.ottla.storage.record.BatchValidationResult;
 import io.ottla.storage.record.BatchValidator;
 import io.ottla.storage.record.CorruptBatchException;
+import io.ottla.storage.record.Delay;
+import io.ottla.storage.record.DueTime;
 import io.ottla.storage.record.RecordBatch;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -177,15 +181,27 @@ public final class AppendBatches {
    * @param zstdAllowed whether the client's protocol version supports zstd
    */
   public BatchValidationResult validate(
-      Topic topic, @Nullable ByteBuffer bytes, boolean zstdAllowed) {
+      ServingCluster cluster, Topic topic, @Nullable ByteBuffer bytes, boolean zstdAllowed) {
     TopicConfig config = topic.config();
-    return BatchValidator.validate(
-        bytes,
-        new BatchValidator.Rules(
-            config.compacted(),
-            config.maxRecordBytes(),
-            AccumulatorLimits.MAX_APPEND_BYTES,
-            zstdAllowed));
+    BatchValidationResult result =
+        BatchValidator.validate(
+            bytes,
+            new BatchValidator.Rules(
+                config.compacted(),
+                config.maxRecordBytes(),
+                AccumulatorLimits.MAX_APPEND_BYTES,
+                zstdAllowed));
+    if (result instanceof BatchValidationResult.Valid valid && !valid.delays().isEmpty()) {
+      Delay latest = Collections.max(valid.delays(), Comparator.comparingLong(Delay::dueMs));
+      ServiceError error =
+          EventRules.validateDelay(
+              topic, latest.dueMs() - cluster.clock().millis(), DueTime.HEADER);
+      if (error != null) {
+        return new BatchValidationResult.Invalid(
+            BatchValidationResult.Reason.INVALID_DUE_TIME, List.of(latest.first()), error.detail());
+      }
+    }
+    return result;
   }
 
   /**
@@ -226,7 +242,7 @@ public final class AppendBatches {
     return new PartitionAppend(
         batch.topic().id(),
         batch.partition(),
-        new PartitionAppend.PrebuiltBatch(batch.bytes()),
+        new PartitionAppend.PrebuiltBatch(batch.bytes(), batch.validation().delays()),
         hasDedupToken
             ? new Condition.Deduplicated(
                 new DedupToken.OfBatch(batch.isOldestInFlight(), batch.transaction(), owner))

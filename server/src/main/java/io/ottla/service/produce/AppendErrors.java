@@ -69,7 +69,7 @@ record AppendErrors(ServingCluster cluster, Topic topic) {
     return ServiceError.of(
             ErrorCode.ID_REUSED,
             ("in partition %d of topic %s, id %s was already used for an event with a"
-                    + " different key or value: resend the same bytes, or use another id")
+                    + " different key, value or delay: resend the same event, or use another id")
                 .formatted(partition, topic.name(), id))
         .with(new ErrorDetail.Id(id))
         .notAppended();

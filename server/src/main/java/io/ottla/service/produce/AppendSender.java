@@ -76,7 +76,8 @@ final class AppendSender {
       ProduceMetrics metrics) {
     this.cluster = cluster;
     this.topic = topic;
-    this.appends = appends;
+    this.appends = new ArrayList<>(appends);
+    this.appends.replaceAll(append -> append.resolveDelays(cluster.clock()));
     this.deadlineNanos = deadlineNanos;
     this.metrics = metrics;
     this.pending = new PendingAppend[appends.size()];

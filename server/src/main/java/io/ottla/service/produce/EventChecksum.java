@@ -2,6 +2,7 @@ package io.ottla.service.produce;
 
 import io.ottla.cluster.append.Event;
 import io.ottla.state.producer.SequenceDedupToken.Mark;
+import io.ottla.storage.record.DueTime;
 import io.ottla.storage.record.Header;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -20,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>{@code
  * event   long line | key | value | long timestampMs | int headers | headers × (name | value)
+ *         | long delayMs, if positive
  * bytes   int length (-1 for null) | content             used for every key, name and value
  * }</pre>
  */
@@ -48,14 +50,19 @@ final class EventChecksum {
       add(ByteBuffer.wrap(header.name().getBytes(StandardCharsets.UTF_8)));
       add(header.value() == null ? null : ByteBuffer.wrap(header.value()));
     }
+    if (event.delayMs() > 0) {
+      addLong(event.delayMs());
+    }
     long eventChecksum = crc32.getValue() << 32 | crc32c.getValue();
     return new Mark(
         line, (Long.rotateLeft(previous.checksum(), 23) ^ eventChecksum) * MIX_MULTIPLIER);
   }
 
   /**
-   * Returns the checksum of {@code id | key | value}. The timestamp and headers are excluded
-   * because they may differ in a retry, as tracing headers do.
+   * Returns the checksum of {@code id | key | value}, followed by the delay or else the due time,
+   * if the event has one. A delay is compared as sent, since a retry converts it to a later due
+   * time. The timestamp and other headers are excluded because they may differ in a retry, as
+   * tracing headers do.
    */
   long checksumWithId(byte[] id, Event event) {
     crc32.reset();
@@ -63,6 +70,10 @@ final class EventChecksum {
     add(ByteBuffer.wrap(id));
     add(event.key());
     add(event.value());
+    long delayOrDueMs = event.delayMs() > 0 ? event.delayMs() : DueTime.of(event.headers());
+    if (delayOrDueMs != DueTime.NONE) {
+      addLong(delayOrDueMs);
+    }
     return crc32.getValue() << 32 | crc32c.getValue();
   }
 

@@ -1,11 +1,14 @@
 package io.ottla.service.produce;
 
+import io.ottla.cluster.api.QueueConstraints;
 import io.ottla.cluster.append.Event;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.metadata.TopicConfig;
 import io.ottla.storage.record.Compression;
+import io.ottla.storage.record.DueTime;
+import java.time.InstantSource;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -29,7 +32,7 @@ final class EventRules {
    * is valid.
    */
   static @Nullable ServiceError validateEvent(
-      Topic topic, Event event, Optional<ProducerSequence> producer) {
+      Topic topic, Event event, Optional<ProducerSequence> producer, InstantSource clock) {
     if (event.id() != null && producer.isPresent()) {
       return ServiceError.invalid(
               "id",
@@ -58,7 +61,38 @@ final class EventRules {
                   .formatted(sizeBytes, topic.name(), config.maxRecordBytes()))
           .notAppended();
     }
-    return null;
+    return validateDueTime(topic, event, clock);
+  }
+
+  private static @Nullable ServiceError validateDueTime(
+      Topic topic, Event event, InstantSource clock) {
+    if (event.delayMs() > 0) {
+      return validateDelay(topic, event.delayMs(), "delay_ms");
+    }
+    long dueMs = DueTime.of(event.headers());
+    if (dueMs == DueTime.MALFORMED) {
+      return ServiceError.invalid("headers", DueTime.FORMAT_RULE).notAppended();
+    }
+    return dueMs == DueTime.NONE ? null : validateDelay(topic, dueMs - clock.millis(), "due_at_ms");
+  }
+
+  /**
+   * Returns an error if an event cannot be scheduled this far ahead, and otherwise null.
+   *
+   * @param delayMs the time until the event is due; negative if that time has passed
+   * @param field the request field that the error refers to
+   */
+  static @Nullable ServiceError validateDelay(Topic topic, long delayMs, String field) {
+    if (delayMs > Event.MAX_DELAY_MS) {
+      return ServiceError.invalid(
+              field,
+              "the event is due in %d ms, but the maximum delay is %d ms (30 days)"
+                  .formatted(delayMs, Event.MAX_DELAY_MS))
+          .notAppended();
+    }
+    return QueueConstraints.checkDelay(topic, delayMs)
+        .map(error -> error.inField(field).notAppended())
+        .orElse(null);
   }
 
   /**

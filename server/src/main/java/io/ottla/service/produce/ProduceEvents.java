@@ -93,7 +93,7 @@ public final class ProduceEvents {
     Topic topic = topicRef.topic();
     Optional<ServiceError> error =
         EventRules.validateTopic(topic)
-            .or(() -> validateEvents(topic, request))
+            .or(() -> validateEvents(topicRef, request))
             .or(() -> ProducerValidator.validate(resolver, topicRef.cluster(), request.producer()));
     if (error.isPresent()) {
       return ServiceResult.rejected(error.get());
@@ -128,10 +128,12 @@ public final class ProduceEvents {
         : ServiceResult.rejected(result.error().orElseThrow());
   }
 
-  private static Optional<ServiceError> validateEvents(Topic topic, ProduceRequest request) {
+  private static Optional<ServiceError> validateEvents(TopicRef topicRef, ProduceRequest request) {
     List<Event> events = request.events();
     for (int i = 0; i < events.size(); i++) {
-      ServiceError error = EventRules.validateEvent(topic, events.get(i), request.producer());
+      ServiceError error =
+          EventRules.validateEvent(
+              topicRef.topic(), events.get(i), request.producer(), topicRef.cluster().clock());
       if (error != null) {
         return Optional.of(error.atIndex(i));
       }

@@ -69,7 +69,8 @@ final class TopicProduceStream implements ProduceStream {
 
   @Override
   public @Nullable ServiceError validate(Event event) {
-    return EventRules.validateEvent(topicRef.topic(), event, request.producer());
+    return EventRules.validateEvent(
+        topicRef.topic(), event, request.producer(), topicRef.cluster().clock());
   }
 
   @Override

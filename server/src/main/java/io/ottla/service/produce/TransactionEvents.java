@@ -83,14 +83,15 @@ public final class TransactionEvents {
       Topic topic = topicsById.get(id.topicId());
       var payload =
           new PartitionAppend.Events(
-              EventRules.compression(topic), eventsByPartition.get(id), nowMs);
+                  EventRules.compression(topic), eventsByPartition.get(id), nowMs)
+              .resolveDelays(cluster.clock());
       var append =
           new DataCommand.Append(
               id.topicId(),
               id.partition(),
               cluster.dataGroup(topic, id.partition()).accumulator().buildBatch(payload),
               Optional.empty(),
-              PartitionAppend.delaysOf(payload));
+              payload.delays());
       appends.put(id, append);
       delayCount += append.delays().size();
     }
@@ -124,7 +125,7 @@ public final class TransactionEvents {
                       .orElseGet(
                           () ->
                               EventRules.validateEvent(
-                                  topic, topicEvent.event(), Optional.empty()));
+                                  topic, topicEvent.event(), Optional.empty(), cluster.clock()));
           return error == null ? result : ServiceResult.rejected(error);
         });
   }

@@ -3,6 +3,7 @@ package io.ottla.service.queue;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.LeaderRetry;
+import io.ottla.cluster.api.QueueConstraints;
 import io.ottla.cluster.api.QueueQuery;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.platform.result.ErrorCode;
@@ -108,6 +109,20 @@ public record QueuePartition(
                                 .isPresent()))
         .or(group()::leaderReader)
         .orElseThrow(() -> new IOException("no leader"));
+  }
+
+  /**
+   * Returns the acknowledgement, or {@code DELAY_EXCEEDS_RETENTION} if it is a release whose delay
+   * is not shorter than the topic's retention.
+   */
+  public ServiceResult<Ack> validate(Ack ack) {
+    Optional<ServiceError> error =
+        ack.type() == QueueCommand.AckType.RELEASE
+            ? QueueConstraints.checkDelay(topic, ack.delayMs())
+            : Optional.empty();
+    return error.isPresent()
+        ? ServiceResult.rejected(error.get().inField("delay_ms"))
+        : ServiceResult.ok(ack);
   }
 
   /** Applies acknowledgements, and blocks until they are committed by a majority of replicas. */

@@ -217,6 +217,24 @@ public final class ClusterView {
     return queues.values();
   }
 
+  /**
+   * Returns the queues that consume a topic, sorted by name. Queues refer to topics by name, so a
+   * deleted topic can have queues.
+   */
+  public List<Queue> queuesOf(String topic) {
+    return queues.values().stream().filter(queue -> queue.consumes(topic)).toList();
+  }
+
+  /** Returns the conflict that would arise if the named topic had this configuration, if any. */
+  public Optional<MetadataResult.CompactionConflict> compactionConflict(
+      String topic, TopicConfig config) {
+    List<String> names =
+        config.compacted() ? queuesOf(topic).stream().map(Queue::name).toList() : List.of();
+    return names.isEmpty()
+        ? Optional.empty()
+        : Optional.of(new MetadataResult.CompactionConflict(topic, names));
+  }
+
   /** Returns a copy in which the named queue is set, or removed if {@code queue} is empty. */
   ClusterView withQueue(String name, Optional<Queue> queue) {
     var updated = queue.isPresent() ? queues.plus(name, queue.get()) : queues.minus(name);

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.security.authorization.Owner;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
@@ -180,11 +181,18 @@ public sealed interface MetadataCommand {
   /**
    * Completes the restore in progress and atomically makes the given topics visible. Rejected if
    * the restore was abandoned. Idempotent.
+   *
+   * @param queueOffsets the offset in each partition at which existing queues continue, by topic
+   *     name. The queues of a topic that is absent deliver all of its events
    */
   @JsonTypeName("finish_restore")
-  record FinishRestore(@JsonProperty("topic_ids") List<UUID> topicIds) implements MetadataCommand {
+  record FinishRestore(
+      @JsonProperty("topic_ids") List<UUID> topicIds,
+      @JsonProperty("queue_offsets") Map<String, List<Long>> queueOffsets)
+      implements MetadataCommand {
     public FinishRestore {
       topicIds = List.copyOf(topicIds);
+      queueOffsets = Map.copyOf(queueOffsets);
     }
   }
 

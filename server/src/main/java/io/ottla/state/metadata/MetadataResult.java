@@ -2,6 +2,7 @@ package io.ottla.state.metadata;
 
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.JsonTypeName;
+import java.util.List;
 
 /** The result of a {@link MetadataCommand}. Immutable. */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
@@ -44,6 +45,10 @@ public sealed interface MetadataResult {
   /** Rejected: the requested partition count is less than the {@code current} one. */
   @JsonTypeName("partitions_shrink")
   record CannotReducePartitions(int current) implements MetadataResult {}
+
+  /** Rejected: the topic would be both compacted and consumed by the named queues. */
+  @JsonTypeName("compaction_conflict")
+  record CompactionConflict(String topic, List<String> queues) implements MetadataResult {}
 
   /** The consumer is registered. */
   @JsonTypeName("consumer_registered")

@@ -15,10 +15,13 @@ import io.ottla.state.metadata.MetadataCommand.RegisterConsumer;
 import io.ottla.state.metadata.MetadataCommand.RegisterProducer;
 import io.ottla.state.metadata.MetadataCommand.SkipIds;
 import io.ottla.state.metadata.MetadataCommand.UnregisterConsumer;
+import io.ottla.state.metadata.MetadataResult.CompactionConflict;
+import io.ottla.state.metadata.Queue.QueueSource;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
@@ -30,6 +33,10 @@ import java.util.function.BiConsumer;
  *
  * <p>Applying an entry is deterministic. Ids and partition placement derive from counters in the
  * state, and timestamps come from the entry.
+ *
+ * <p>Invariant: no queue consumes a compacted topic. Every command that could cause this is
+ * rejected, except {@link MetadataCommand.PutTopics}, which records what the data groups already
+ * contain.
  *
  * <h2>Threads</h2>
  *
@@ -131,7 +138,7 @@ public final class MetadataStateMachine implements ReplicatedState {
               view.withoutProducers(expire.ids()), new MetadataResult.ProducersExpired());
       case BeginRestore begin ->
           new Transition(view.withRestoring(begin.topics()), new MetadataResult.RestoreBegun());
-      case FinishRestore finish -> finishRestore(view, finish.topicIds());
+      case FinishRestore finish -> finishRestore(view, finish);
       case AbandonRestore abandon ->
           new Transition(
               view.restoringTopic(abandon.topicId()).isPresent()
@@ -206,6 +213,11 @@ public final class MetadataStateMachine implements ReplicatedState {
               ? new MetadataResult.TopicCreated(topic)
               : new MetadataResult.TopicExists(topic));
     }
+    Optional<CompactionConflict> conflict =
+        view.compactionConflict(command.name(), command.config());
+    if (conflict.isPresent()) {
+      return new Transition(view, conflict.get());
+    }
     List<Integer> groups =
         assignGroups(view, identity, command.firstGroup(), 0, command.partitions());
     Topic topic = new Topic(command.id(), command.name(), groups, command.config(), nowMs);
@@ -218,7 +230,8 @@ public final class MetadataStateMachine implements ReplicatedState {
     return topic.id().equals(id) && topic.name().equals(name);
   }
 
-  private static Transition finishRestore(ClusterView view, List<UUID> ids) {
+  private static Transition finishRestore(ClusterView view, FinishRestore command) {
+    List<UUID> ids = command.topicIds();
     if (ids.stream().anyMatch(id -> view.topic(id).isPresent())) {
       return new Transition(view, new MetadataResult.TopicsRestored());
     }
@@ -226,17 +239,27 @@ public final class MetadataStateMachine implements ReplicatedState {
     if (topics.isEmpty() || topics.size() < ids.size()) {
       return new Transition(view, new MetadataResult.RestoreAbandoned());
     }
-    return restoreTopics(view.withRestoring(List.of()), topics);
+    return restoreTopics(view.withRestoring(List.of()), topics, command.queueOffsets());
   }
 
-  private static Transition restoreTopics(ClusterView view, List<Topic> topics) {
+  private static Transition restoreTopics(
+      ClusterView view, List<Topic> topics, Map<String, List<Long>> queueOffsets) {
     ClusterView updated = view;
     int partitions = 0;
     for (Topic topic : topics) {
       ClusterView current = updated;
       Optional<Topic> existing = current.topic(topic.name()).or(() -> current.topic(topic.id()));
       if (existing.isEmpty()) {
+        Optional<CompactionConflict> conflict =
+            view.compactionConflict(topic.name(), topic.config());
+        if (conflict.isPresent()) {
+          return new Transition(view, conflict.get());
+        }
         updated = updated.with(topic);
+        List<Long> offsets = queueOffsets.get(topic.name());
+        if (offsets != null) {
+          updated = continueQueues(updated, topic, offsets);
+        }
         partitions += topic.partitions();
       } else if (!hasIdAndName(existing.get(), topic.id(), topic.name())) {
         return new Transition(view, new MetadataResult.TopicExists(existing.get()));
@@ -245,6 +268,15 @@ public final class MetadataStateMachine implements ReplicatedState {
     return new Transition(
         updated.with(view.counters().plusPartitions(partitions)),
         new MetadataResult.TopicsRestored());
+  }
+
+  private static ClusterView continueQueues(ClusterView view, Topic restored, List<Long> offsets) {
+    ClusterView updated = view;
+    for (Queue queue : view.queuesOf(restored.name())) {
+      updated =
+          updated.withQueue(queue.name(), Optional.of(queue.continuingAfter(restored, offsets)));
+    }
+    return updated;
   }
 
   private static Transition putTopics(ClusterView view, List<Topic> topics) {
@@ -259,10 +291,30 @@ public final class MetadataStateMachine implements ReplicatedState {
 
   private static Transition replaceQueue(ClusterView view, MetadataCommand.ReplaceQueue command) {
     Optional<Queue> current = view.queue(command.name());
-    boolean matches = current.equals(command.expected()) || current.equals(command.replacement());
+    boolean matches =
+        current.equals(command.replacement())
+            || (current.equals(command.expected()) && !addsOutdatedSource(view, command));
     return new Transition(
         matches ? view.withQueue(command.name(), command.replacement()) : view,
         new MetadataResult.QueueReplaced(matches));
+  }
+
+  /**
+   * Returns whether the command adds a topic that has been compacted, recreated or restored since
+   * the caller examined it.
+   */
+  private static boolean addsOutdatedSource(
+      ClusterView view, MetadataCommand.ReplaceQueue command) {
+    List<QueueSource> existing = command.expected().map(Queue::sources).orElse(List.of());
+    for (QueueSource source : command.replacement().map(Queue::sources).orElse(List.of())) {
+      Topic topic = view.topic(source.topic()).orElse(null);
+      if (topic != null
+          && !existing.contains(source)
+          && (topic.config().compacted() || !topic.id().equals(source.topicId()))) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private static Transition alterTopic(
@@ -278,6 +330,10 @@ public final class MetadataStateMachine implements ReplicatedState {
     int addedPartitions = command.partitions() - topic.partitions();
     if (addedPartitions < 0) {
       return new Transition(view, new MetadataResult.CannotReducePartitions(topic.partitions()));
+    }
+    Optional<CompactionConflict> conflict = view.compactionConflict(topic.name(), command.config());
+    if (conflict.isPresent()) {
+      return new Transition(view, conflict.get());
     }
     List<Integer> groups = new ArrayList<>(topic.groupOfPartition());
     groups.addAll(

@@ -3,6 +3,7 @@ package io.ottla.state.metadata;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.ottla.security.authorization.Owner;
 import io.ottla.state.queue.RetryPolicy;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -30,14 +31,22 @@ public record Queue(
    * A topic that a queue consumes.
    *
    * @param id identifies the queue's delivery state in each partition of the topic
-   * @param topicId the id of the topic at the time it was added to the queue
+   * @param topicId the id of the topic at the time it was added to the queue, or restored
    * @param startOffsets the queue's start offset in each partition that existed at that time
+   * @param scheduledAfterMs events below the start offsets are also delivered if they are due after
+   *     this time, in epoch milliseconds; {@link Long#MAX_VALUE} for none
    */
   public record QueueSource(
       @JsonProperty("id") long id,
       @JsonProperty("topic") String topic,
       @JsonProperty("topic_id") UUID topicId,
-      @JsonProperty("start_offsets") List<Long> startOffsets) {
+      @JsonProperty("start_offsets") List<Long> startOffsets,
+      @JsonProperty("scheduled_after_ms") long scheduledAfterMs) {
+    /** Creates a source that delivers no event below its start offsets. */
+    public QueueSource(long id, String topic, UUID topicId, List<Long> startOffsets) {
+      this(id, topic, topicId, startOffsets, Long.MAX_VALUE);
+    }
+
     /**
      * Returns the queue's start offset in a partition, which is 0 if the partition was added or the
      * topic was recreated later.
@@ -94,6 +103,30 @@ public record Queue(
 
   public List<String> topics() {
     return sources.stream().map(QueueSource::topic).toList();
+  }
+
+  boolean consumes(String topic) {
+    for (QueueSource source : sources) {
+      if (source.topic().equals(topic)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /**
+   * Returns a copy that skips the events of a restored topic, except those that were not due when
+   * its restore began.
+   */
+  Queue continuingAfter(Topic restored, List<Long> endOffsets) {
+    List<QueueSource> updated = new ArrayList<>(sources);
+    updated.replaceAll(
+        source ->
+            source.topic().equals(restored.name())
+                ? new QueueSource(
+                    source.id(), source.topic(), restored.id(), endOffsets, restored.createdAtMs())
+                : source);
+    return with(updated);
   }
 
   public Queue with(List<QueueSource> newSources) {

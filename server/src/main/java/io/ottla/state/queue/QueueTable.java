@@ -2,6 +2,7 @@ package io.ottla.state.queue;
 
 import io.ottla.state.queue.QueueCommand.QueueRules;
 import io.ottla.state.queue.QueueState.AckAndTakeResult;
+import io.ottla.storage.record.Delay;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -63,13 +64,6 @@ public final class QueueTable {
       return new QueueKey(topicId, partition, 0);
     }
   }
-
-  /**
-   * The due time of the records at the zero-based indexes {@code [first, end)} of a batch.
-   *
-   * @param dueMs the earliest delivery time in epoch milliseconds, which may be in the past
-   */
-  public record Delay(int first, int end, long dueMs) {}
 
   /** Advances the clock to an entry's append time, and removes the delays that have elapsed. */
   public synchronized void advanceTo(long appendTimeMs) {
@@ -159,6 +153,22 @@ public final class QueueTable {
       UUID topicId, int partition, int additionalRanges) {
     DeliveryRangeSet existing = delays.getOrDefault(new QueueKey(topicId, partition, 0), NO_DELAYS);
     return existing.size() + additionalRanges <= MAX_DELAYED_RANGES;
+  }
+
+  /** Receives the offsets and due times of scheduled events. */
+  @FunctionalInterface
+  public interface ScheduledVisitor {
+    void visit(long offset, long dueMs);
+  }
+
+  /**
+   * Visits the first event of each of a partition's delayed ranges, while the table's lock is held.
+   */
+  public synchronized void forEachScheduled(UUID topicId, int partition, ScheduledVisitor visitor) {
+    delays
+        .getOrDefault(new QueueKey(topicId, partition, 0), NO_DELAYS)
+        .within(0, Long.MAX_VALUE)
+        .forEach(range -> visitor.visit(range.first(), range.dueMs()));
   }
 
   /** Removes the state of the events below a partition's new log start offset. */

@@ -9,8 +9,10 @@ public sealed interface BatchValidationResult {
    *
    * @param recordCount the number of records, at least 1
    * @param eventBytes the total uncompressed size of all keys, values and headers
+   * @param delays the records that have a due time, in record order
    */
-  record Valid(int recordCount, long eventBytes) implements BatchValidationResult {}
+  record Valid(int recordCount, long eventBytes, List<Delay> delays)
+      implements BatchValidationResult {}
 
   /**
    * The batch must be rejected.
@@ -37,6 +39,8 @@ public sealed interface BatchValidationResult {
     UNSUPPORTED_COMPRESSION,
     /** The client set the log append time flag, or a record has an invalid timestamp. */
     INVALID_TIMESTAMP,
+    /** A record's due time is malformed or too far in the future. */
+    INVALID_DUE_TIME,
     /** A record has no key, but keys are required. */
     KEY_MISSING
   }

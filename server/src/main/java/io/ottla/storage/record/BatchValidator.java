@@ -16,6 +16,12 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe. Only a few batches are decompressed concurrently; further callers block.
  */
 public final class BatchValidator {
+  /**
+   * The maximum number of {@link Delay} ranges in a batch. Bounds their memory, which can be many
+   * times the size of a compressed batch.
+   */
+  public static final int MAX_DELAYS = 50_000;
+
   private static final int KNOWN_ATTRIBUTES =
       BatchFormat.COMPRESSION_MASK
           | BatchFormat.LOG_APPEND_TIME_FLAG

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Validates the uncompressed records of a newly produced batch, whose offsets must be consecutive.
- * Does not allocate per record. Single use; not thread-safe.
+ * Allocates only for records with a due time. Single use; not thread-safe.
  */
 final class RecordValidator extends RecordFieldReader {
   /** Marks a record without a timestamp, as in Kafka. */
@@ -20,10 +20,14 @@ final class RecordValidator extends RecordFieldReader {
   private static final int MAX_REPORTED_RECORDS = 1_000;
 
   private final List<Integer> keylessIndexes = new ArrayList<>();
+  private final List<Delay> delays = new ArrayList<>();
   private final long baseTimestampMs;
   private final BatchValidator.Rules rules;
   private long maxTimestampMs = NO_TIMESTAMP;
   private long eventBytes;
+
+  /** The due time of the current record; see {@link DueTime#of}. */
+  private long dueMs;
 
   /** Creates a validator for the uncompressed records, which must not be modified afterwards. */
   RecordValidator(ByteBuffer uncompressed, long baseTimestampMs, BatchValidator.Rules rules) {
@@ -51,7 +55,7 @@ final class RecordValidator extends RecordFieldReader {
       return new Invalid(Reason.MALFORMED, List.of(), message);
     }
     return keylessIndexes.isEmpty()
-        ? new Valid(count, eventBytes)
+        ? new Valid(count, eventBytes, List.copyOf(delays))
         : new Invalid(Reason.KEY_MISSING, List.copyOf(keylessIndexes), "the record has no key");
   }
 
@@ -93,7 +97,20 @@ final class RecordValidator extends RecordFieldReader {
     }
     maxTimestampMs = Math.max(maxTimestampMs, timestampMs);
     eventBytes += recordBytes;
-    return null;
+    return dueMs == DueTime.NONE ? null : addDelay(index);
+  }
+
+  private @Nullable Invalid addDelay(int index) {
+    if (dueMs == DueTime.MALFORMED) {
+      return new Invalid(Reason.INVALID_DUE_TIME, List.of(index), DueTime.FORMAT_RULE);
+    }
+    Delay.addTo(delays, index, dueMs);
+    return delays.size() <= BatchValidator.MAX_DELAYS
+        ? null
+        : new Invalid(
+            Reason.TOO_LARGE,
+            List.of(),
+            "the batch has more than %d due times".formatted(BatchValidator.MAX_DELAYS));
   }
 
   /** Skips a length-prefixed field and returns its length, which is negative for null. */
@@ -107,19 +124,27 @@ final class RecordValidator extends RecordFieldReader {
     return length;
   }
 
-  /** Skips the headers and returns the total size of their names and values. */
+  /**
+   * Skips the headers, sets {@link #dueMs}, and returns the total size of their names and values.
+   */
   private long skipHeaders() throws CorruptBatchException {
     int count = readVarint();
     if (count < 0 || count > end - position) {
       throw new CorruptBatchException("invalid header count " + count);
     }
     long headerBytes = 0;
+    dueMs = DueTime.NONE;
     for (int i = 0; i < count; i++) {
       int nameBytes = skipField();
       if (nameBytes < 0) {
         throw new CorruptBatchException("a header name is null");
       }
-      headerBytes += nameBytes + Math.max(skipField(), 0);
+      boolean isDueTime = DueTime.isHeaderName(bytes, position - nameBytes, position);
+      int valueBytes = Math.max(skipField(), 0);
+      if (isDueTime) {
+        dueMs = DueTime.parse(bytes, position - valueBytes, position);
+      }
+      headerBytes += nameBytes + valueBytes;
     }
     return headerBytes;
   }

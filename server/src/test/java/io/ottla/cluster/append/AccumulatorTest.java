@@ -240,7 +240,7 @@ class AccumulatorTest {
     return new PartitionAppend(
         TOPIC,
         0,
-        new PartitionAppend.PrebuiltBatch(batch),
+        new PartitionAppend.PrebuiltBatch(batch, List.of()),
         new PartitionAppend.Condition.Deduplicated(new DedupToken.OfBatch()),
         System.nanoTime() + timeoutNanos);
   }

@@ -118,6 +118,20 @@ class AnyNodeTest {
   }
 
   @Test
+  void reducedRetentionIsCheckedAtTheLeaderOfEachPartition() {
+    for (int partition = 0; partition < 3; partition++) {
+      int hours = partition + 1;
+      String event =
+          "{'partition':%d,'delay_ms':%d}".formatted(partition, hours * 3_600_000 + 600_000);
+      send("POST", "/events?topic=$", event).ok(201);
+
+      send("PATCH", "/topic/$", "{'retention_hours':" + hours + "}")
+          .problem(422, "delay_exceeds_retention");
+    }
+    send("PATCH", "/topic/$", "{'retention_hours':4}").ok(200);
+  }
+
+  @Test
   void takeRetriedOnAnotherNodeReturnsSameEvents() {
     send("POST", "/queue", "{'name':'$','topics':['$']}");
     for (int i = 0; i < 6; i++) {

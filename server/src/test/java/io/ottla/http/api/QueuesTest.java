@@ -210,18 +210,6 @@ class QueuesTest {
   }
 
   @Test
-  void restoreReportsMissingQueues() throws IOException {
-    createQueue(1, "");
-    try (var tar =
-        deployment.url().resolve("/cluster/c1/backup?topics=" + name).toURL().openStream()) {
-      var restored =
-          api.post("/restore?as=copy", tar.readAllBytes(), "Content-Type", "application/x-tar");
-
-      assertThat(restored.ok(201).at("/missing_queues/0").asString()).isEqualTo(name);
-    }
-  }
-
-  @Test
   void corruptEventIsDeadLetteredAndCanBeRedrivenAfterRepair() throws IOException {
     createQueue(1, "");
     publish("{'value':1}");

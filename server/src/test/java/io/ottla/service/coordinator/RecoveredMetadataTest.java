@@ -423,7 +423,8 @@ class RecoveredMetadataTest {
     var service = new AppendBatches(fixture.deployment.deployment(), new ProduceMetrics());
     Topic topic = topic(fixture, "t");
     ByteBuffer bytes = KafkaBatches.batch(producerId, 0, 0, value);
-    var validation = (BatchValidationResult.Valid) service.validate(topic, bytes, true);
+    var validation =
+        (BatchValidationResult.Valid) service.validate(cluster(fixture), topic, bytes, true);
     var batches = List.of(new AppendBatches.Batch(topic, 0, bytes, validation));
     return service
         .begin(cluster(fixture), batches, System.nanoTime() + TIMEOUT.toNanos())

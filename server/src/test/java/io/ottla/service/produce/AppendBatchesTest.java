@@ -97,7 +97,7 @@ class AppendBatchesTest {
     Topic topic = TestDeployment.value(service.writableTopic(cluster, "t"));
     ByteBuffer bytes = KafkaBatches.batch(77, epoch, sequence, values);
     BatchValidationResult.Valid validation =
-        (BatchValidationResult.Valid) service.validate(topic, bytes, true);
+        (BatchValidationResult.Valid) service.validate(cluster, topic, bytes, true);
     long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
     return service
         .begin(cluster, List.of(new Batch(topic, 0, bytes, validation)), deadlineNanos)

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -41,7 +42,7 @@ class MetadataCodecTest {
         new MetadataCommand.SkipIds(7, 9),
         new MetadataCommand.AllocateProducerIds(100),
         new MetadataCommand.BeginRestore(List.of()),
-        new MetadataCommand.FinishRestore(List.of(ID)),
+        new MetadataCommand.FinishRestore(List.of(ID), Map.of("liked", List.of(7L))),
         new MetadataCommand.AbandonRestore(ID),
         new MetadataCommand.ReplaceQueue("q", Optional.empty(), Optional.empty()),
         new MetadataCommand.SplitCells(Fixtures.identity(7, 3).split(2, 200)));
@@ -106,7 +107,8 @@ class MetadataCodecTest {
             "{\"kind\":\"skip_ids\",\"consumers\":7,\"producers\":9}",
             "{\"kind\":\"allocate_producer_ids\",\"count\":100}",
             "{\"kind\":\"begin_restore\",\"topics\":[]}",
-            "{\"kind\":\"finish_restore\",\"topic_ids\":[\"00000000-0000-0001-0000-000000000002\"]}",
+            "{\"kind\":\"finish_restore\",\"topic_ids\":[\"00000000-0000-0001-0000-000000000002\"],"
+                + "\"queue_offsets\":{\"liked\":[7]}}",
             "{\"kind\":\"abandon_restore\",\"topic_id\":\"00000000-0000-0001-0000-000000000002\"}",
             "{\"kind\":\"replace_queue\",\"name\":\"q\",\"before\":null,\"after\":null}");
   }

@@ -22,6 +22,7 @@ import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.storage.log.Compaction;
 import io.ottla.storage.log.RetainedOffsets;
 import io.ottla.storage.record.Compression;
+import io.ottla.storage.record.Delay;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -75,7 +76,7 @@ class DataEntryCodecTest {
             new ExpireProducers(List.of(12L, 13L)),
             new EvictSequences(1000, 16),
             new RestorePartition(topic, "liked", 1, config, 99),
-            new AppendAt(topic, 2, 99, batch),
+            new AppendAt(topic, 2, 99, batch, List.of(new Delay(1, 2, 1000))),
             new Append(topic, 2, batch, Optional.of(new DedupToken.OfBatch())),
             new ExpireKafkaProducers(1000));
     String id = "00112233445566778899aabbccddeeff";
@@ -97,7 +98,8 @@ class DataEntryCodecTest {
             + ("08" + "0000000c" + "00000000000003e8" + "00000010")
             + ("09" + "00000042" + id + "00000001" + "0000000000000063" + configHex)
             + "6c696b6564"
-            + ("0a" + "0000001f" + id + "00000002" + "0000000000000063" + "010203")
+            + ("0a" + "00000033" + id + "00000002" + "0000000000000063")
+            + ("00000001" + "00000001" + "00000002" + "00000000000003e8" + "010203")
             + ("01" + "00000018" + id + "00000002" + "03" + "010203")
             + ("0b" + "00000008" + "00000000000003e8");
 

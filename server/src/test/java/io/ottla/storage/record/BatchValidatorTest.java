@@ -50,7 +50,7 @@ class BatchValidatorTest {
 
         assertThat(result)
             .as("seed %d round %d", seed, round)
-            .isEqualTo(new Valid(records.size(), eventBytes(records)));
+            .isEqualTo(new Valid(records.size(), eventBytes(records), List.of()));
         assertThat(batch).isEqualTo(before);
       }
     }
@@ -175,7 +175,7 @@ class BatchValidatorTest {
     ByteBuffer batch = builder.build();
 
     assertThat(BatchValidator.validate(batch, new BatchValidator.Rules(false, 27, 1000, false)))
-        .isEqualTo(new Valid(2, 40));
+        .isEqualTo(new Valid(2, 40, List.of()));
     assertRejected(batch, new BatchValidator.Rules(true, 27, 1000, false), Reason.KEY_MISSING, 1);
     assertRejected(batch, new BatchValidator.Rules(false, 26, 1000, false), Reason.TOO_LARGE, 1);
     assertRejected(batch, new BatchValidator.Rules(false, 27, 80, false), Reason.TOO_LARGE, -1);

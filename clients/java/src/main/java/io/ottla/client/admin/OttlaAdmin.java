@@ -441,6 +441,8 @@ public final class OttlaAdmin implements AutoCloseable {
    * @param topics the topics to restore; empty for all
    * @param newName a new name for the topic, if only one is restored; null to keep its name
    * @param restoreOffsets whether to restore consumer groups' committed offsets for these topics
+   * @param replayQueues whether existing queues and webhooks deliver all restored events of their
+   *     topics, instead of only those that are not due yet
    * @return a summary of what was restored
    */
   public RestoredBackup restore(
@@ -448,13 +450,15 @@ public final class OttlaAdmin implements AutoCloseable {
       @Nullable String cluster,
       List<String> topics,
       @Nullable String newName,
-      boolean restoreOffsets) {
+      boolean restoreOffsets,
+      boolean replayQueues) {
     Request request =
         Request.post("restore")
             .query("cluster", cluster)
             .query("topics", joinOrNull(topics))
             .query("as", newName)
             .query("commits", restoreOffsets)
+            .query("queues", replayQueues ? "replay" : null)
             .header("Content-Type", "application/x-tar");
     return RestoredBackup.of(Fields.of(transport.upload(request, backup).orThrow()));
   }

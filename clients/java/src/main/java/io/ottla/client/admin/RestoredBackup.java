@@ -10,7 +10,11 @@ import java.util.List;
  * @param topics the names of the restored topics
  * @param groups the number of consumer groups whose committed offsets were restored
  * @param skippedTopics the topics skipped because they were deleted during the backup
- * @param missingQueues the topics' queues and webhooks, which backups do not include
+ * @param continuedQueues the existing queues and webhooks that skip the restored events, except
+ *     those that are not due yet
+ * @param replayedQueues the existing queues and webhooks that deliver all restored events
+ * @param missingQueues the queues and webhooks that existed at the time of the backup, but do not
+ *     exist in the cluster
  * @param json the JSON returned by the server
  */
 public record RestoredBackup(
@@ -18,6 +22,8 @@ public record RestoredBackup(
     List<String> topics,
     long groups,
     List<String> skippedTopics,
+    List<String> continuedQueues,
+    List<String> replayedQueues,
     List<String> missingQueues,
     String json) {
 
@@ -27,6 +33,8 @@ public record RestoredBackup(
         fields.texts("topics"),
         fields.number("groups"),
         fields.texts("left_out"),
+        fields.texts("continued_queues"),
+        fields.texts("replayed_queues"),
         fields.texts("missing_queues"),
         fields.json());
   }

@@ -20,6 +20,7 @@ import java.util.Objects;
  * @param maxRecordBytes the maximum record size
  * @param timestampType {@code create_time} or {@code log_append_time}
  * @param createdAt the creation time, in ISO 8601
+ * @param queues the names of the queues and webhooks that consume the topic
  * @param partitions the partitions, sorted by number
  * @param json the JSON returned by the server
  */
@@ -36,6 +37,7 @@ public record TopicDescription(
     int maxRecordBytes,
     String timestampType,
     String createdAt,
+    List<String> queues,
     List<PartitionDescription> partitions,
     String json) {
 
@@ -53,6 +55,7 @@ public record TopicDescription(
         fields.integer("max_record_bytes"),
         Objects.requireNonNullElse(fields.optionalText("timestamp_type"), "create_time"),
         fields.text("created_at"),
+        fields.texts("queues"),
         fields.objects("partitions", PartitionDescription::of),
         fields.json());
   }

@@ -4,6 +4,7 @@ import io.ottla.client.Header;
 import io.ottla.client.TopicPartition;
 import io.ottla.client.wire.Utf8;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -43,6 +44,21 @@ public record ConsumerRecord(
   /** {@return the value decoded as UTF-8, or null if there is none} */
   public @Nullable String valueText() {
     return value == null ? null : new String(value, StandardCharsets.UTF_8);
+  }
+
+  /**
+   * {@return the time before which queues do not deliver the record, or null if it has none} It is
+   * stored in the header {@code ottla-due}.
+   */
+  public @Nullable Instant dueAt() {
+    for (int i = headers.size() - 1; i >= 0; i--) {
+      Header header = headers.get(i);
+      byte[] digits = header.value();
+      if (header.name().equals("ottla-due") && digits != null) {
+        return Instant.ofEpochMilli(Long.parseLong(new String(digits, StandardCharsets.US_ASCII)));
+      }
+    }
+    return null;
   }
 
   @Override

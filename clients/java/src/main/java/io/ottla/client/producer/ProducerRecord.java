@@ -4,6 +4,7 @@ import io.ottla.client.Header;
 import io.ottla.client.wire.JsonText;
 import io.ottla.client.wire.Utf8;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -119,8 +120,8 @@ public record ProducerRecord(
   /**
    * Returns a copy of this record with a deduplication id, such as an order number. Ids are
    * deduplicated per partition for up to 24 hours, even across restarts. Reusing an id with a
-   * different key or value fails with {@code id_reused}. A record without a key is partitioned by
-   * its id.
+   * different key, value or delay fails with {@code id_reused}. A record without a key is
+   * partitioned by its id.
    *
    * @param newId 1 to 256 bytes in UTF-8
    * @return the new record
@@ -132,11 +133,26 @@ public record ProducerRecord(
   /**
    * {@return a copy of this record that queues deliver only after a delay}
    *
-   * @param delay up to 30 days, measured from when the record is appended
+   * @param delay measured from when the server receives the record; up to 30 days, and less than
+   *     the topic's retention
    */
   public ProducerRecord withDelay(Duration delay) {
     return new ProducerRecord(
         topic, partition, timestamp, key, value, headers, id, delay.toMillis());
+  }
+
+  /**
+   * {@return a copy of this record that queues do not deliver before the given time} It replaces
+   * any delay.
+   *
+   * @param dueAt a time within the bounds of {@link #withDelay}, or in the past for immediate
+   *     delivery
+   */
+  public ProducerRecord withDueAt(Instant dueAt) {
+    List<Header> newHeaders = new ArrayList<>(headers);
+    newHeaders.removeIf(header -> header.name().equals("ottla-due"));
+    newHeaders.add(Header.of("ottla-due", Long.toString(dueAt.toEpochMilli())));
+    return new ProducerRecord(topic, partition, timestamp, key, value, newHeaders, id, 0);
   }
 
   @Override

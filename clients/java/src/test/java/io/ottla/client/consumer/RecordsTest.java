@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import io.ottla.client.Header;
 import io.ottla.client.producer.ProducerRecord;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -25,6 +27,18 @@ class RecordsTest {
     byte[] value = ProducerRecord.ofJson("t", "k", "\n {\"a\" : 1.00}\n").value();
 
     assertThat(value).asString(StandardCharsets.UTF_8).isEqualTo("{\"a\" : 1.00}");
+  }
+
+  @Test
+  void dueTimeReplacesDelayAndEarlierDueTime() {
+    ProducerRecord record =
+        ProducerRecord.ofJson("t", "k", "{}")
+            .withDueAt(Instant.ofEpochMilli(5))
+            .withDelay(Duration.ofHours(1))
+            .withDueAt(Instant.ofEpochMilli(7));
+
+    assertThat(record.delayMs()).isZero();
+    assertThat(record.headers()).hasToString("[ottla-due=7]");
   }
 
   @Test

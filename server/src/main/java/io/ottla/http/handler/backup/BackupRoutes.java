@@ -41,7 +41,7 @@ public final class BackupRoutes {
   private static final long MIN_BYTES_PER_SECOND = 1024;
   private static final long DEFAULT_BYTES_PER_SECOND = 64L << 20;
   private static final KnownFields RESTORE_FIELDS =
-      KnownFields.of(Set.of("cluster", "topics", "as", "commits"));
+      KnownFields.of(Set.of("cluster", "topics", "as", "commits", "queues"));
 
   /** How often a restore checks for an idle client or server shutdown. */
   private static final long CHECK_INTERVAL_MS = 500;
@@ -84,6 +84,8 @@ public final class BackupRoutes {
       List<String> topics,
       long groups,
       List<String> leftOut,
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> continuedQueues,
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> replayedQueues,
       @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> missingQueues) {}
 
   /** {@code POST /restore}: restores topics from a backup that is streamed in the request body. */
@@ -92,7 +94,11 @@ public final class BackupRoutes {
     Fields fields = request.queryFields(RESTORE_FIELDS);
     var restoreRequest =
         new RestoreBackup.RestoreRequest(
-            fields.text("cluster"), parseTopics(fields), fields.text("as"), fields.bool("commits"));
+            fields.text("cluster"),
+            parseTopics(fields),
+            fields.text("as"),
+            fields.bool("commits"),
+            parseReplaysQueues(fields));
     CompletableFuture<ServiceResult<RestoreResult>> future = new CompletableFuture<>();
     body.readAsync(() -> runRestore(restoreRequest, body, future));
     RestoreResult restored = orProblem(awaitRestore(future, body));
@@ -103,7 +109,17 @@ public final class BackupRoutes {
             restored.topics(),
             restored.groups(),
             restored.skippedTopics(),
+            restoreRequest.replaysQueues() ? List.of() : restored.existingQueues(),
+            restoreRequest.replaysQueues() ? restored.existingQueues() : List.of(),
             restored.missingQueues()));
+  }
+
+  private static boolean parseReplaysQueues(Fields fields) throws InvalidJsonException {
+    return switch (fields.text("queues").orElse("continue")) {
+      case "continue" -> false;
+      case "replay" -> true;
+      default -> throw fields.invalid("queues", "must be continue or replay");
+    };
   }
 
   private void runRestore(

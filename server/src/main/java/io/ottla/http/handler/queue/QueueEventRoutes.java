@@ -102,13 +102,8 @@ public final class QueueEventRoutes {
         .partitions()
         .forEach(
             partition -> keysByHash.put(Lease.partitionHashOf(partition.key()), partition.key()));
-    Map<QueueKey, List<Ack>> acks = new HashMap<>();
-    for (ParsedAck item : parsed) {
-      QueueKey key = keysByHash.get(item.lease.partitionHash());
-      if (key != null) {
-        acks.computeIfAbsent(key, _ -> new ArrayList<>()).add(item.ack);
-      }
-    }
+    Map<QueueKey, List<Ack>> acks = groupByPartition(parsed, keysByHash);
+    checkReleaseDelays(queue, acks);
     long leaseId =
         identity.isEmpty()
             ? Lease.randomId()
@@ -146,6 +141,28 @@ public final class QueueEventRoutes {
           event -> out.raw(",\"lease\":\"").raw(Lease.encode(leaseId, List.of(event))).raw('"'));
     }
     return Reply.json(200, out.raw('}'));
+  }
+
+  private static Map<QueueKey, List<Ack>> groupByPartition(
+      List<ParsedAck> parsed, Map<Long, QueueKey> keysByHash) {
+    Map<QueueKey, List<Ack>> acks = new HashMap<>();
+    for (ParsedAck item : parsed) {
+      QueueKey key = keysByHash.get(item.lease.partitionHash());
+      if (key != null) {
+        acks.computeIfAbsent(key, _ -> new ArrayList<>()).add(item.ack);
+      }
+    }
+    return acks;
+  }
+
+  /** Rejects a release whose delay is so long that retention would delete the event first. */
+  private static void checkReleaseDelays(ServedQueue queue, Map<QueueKey, List<Ack>> acks)
+      throws ProblemException {
+    for (QueuePartition partition : queue.partitions()) {
+      for (Ack ack : acks.getOrDefault(partition.key(), List.of())) {
+        orProblem(partition.validate(ack));
+      }
+    }
   }
 
   private static ReadLimits parseLimits(Request request, Fields fields, int defaultMaxEvents)

@@ -15,6 +15,7 @@ import io.ottla.state.metadata.Topic;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.storage.record.BatchValidationResult;
 import io.ottla.storage.record.BatchValidationResult.Reason;
+import io.ottla.storage.record.BatchValidator;
 import io.ottla.storage.record.RecordBatch;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
@@ -46,6 +47,9 @@ final class ProduceValidator {
   private final AppendBatches appendService;
   private final short version;
   private final Map<GroupWriter, ServiceResult<WritePermit>> writePermits = new HashMap<>();
+
+  /** The number of due time ranges in the batches admitted so far. */
+  private int delayCount;
 
   private record GroupWriter(int dataGroup, ProducerKey producer) {}
 
@@ -110,9 +114,10 @@ final class ProduceValidator {
           Optional.of(dataGroup));
     }
     ByteBuffer bytes = Records.of(partition);
-    return switch (appendService.validate(topic, bytes, version >= ZSTD_VERSION)) {
+    return switch (appendService.validate(
+        broker.cluster(), topic, bytes, version >= ZSTD_VERSION)) {
       case BatchValidationResult.Valid valid when bytes != null ->
-          attachTransaction(new Batch(topic, index, bytes, valid), dataGroup);
+          admit(new Batch(topic, index, bytes, valid), dataGroup);
       case BatchValidationResult.Valid _ ->
           throw new IllegalStateException("a missing batch passed validation");
       case BatchValidationResult.Invalid(
@@ -121,6 +126,18 @@ final class ProduceValidator {
               String detail) ->
           new ProduceValidation.Rejected(errorOf(reason), detail, recordIndexes, Optional.empty());
     };
+  }
+
+  /** Admits a valid batch, unless the request as a whole would have too many due times. */
+  private ProduceValidation admit(Batch batch, int dataGroup) {
+    int newDelayCount = delayCount + batch.validation().delays().size();
+    if (newDelayCount > BatchValidator.MAX_DELAYS) {
+      return new ProduceValidation.Rejected(
+          Errors.MESSAGE_TOO_LARGE,
+          "the request has more than %d due times".formatted(BatchValidator.MAX_DELAYS));
+    }
+    delayCount = newDelayCount;
+    return attachTransaction(batch, dataGroup);
   }
 
   /**
@@ -168,7 +185,7 @@ final class ProduceValidator {
 
   private static Errors errorOf(Reason reason) {
     return switch (reason) {
-      case MALFORMED, KEY_MISSING -> Errors.INVALID_RECORD;
+      case MALFORMED, KEY_MISSING, INVALID_DUE_TIME -> Errors.INVALID_RECORD;
       case CHECKSUM_MISMATCH -> Errors.CORRUPT_MESSAGE;
       case TOO_LARGE -> Errors.MESSAGE_TOO_LARGE;
       case UNSUPPORTED_COMPRESSION -> Errors.UNSUPPORTED_COMPRESSION_TYPE;

@@ -36,18 +36,21 @@ public final class RestoreBackup {
    * @param newName a new name for the topic; allowed only if exactly one topic is restored
    * @param includeCommits whether to restore the committed offsets of consumer groups; defaults to
    *     true unless the topic is renamed
+   * @param replaysQueues whether existing queues and webhooks deliver all restored events of their
+   *     topics, instead of only those that are not due yet
    */
   public record RestoreRequest(
       Optional<String> cluster,
       List<String> topics,
       Optional<String> newName,
-      Optional<Boolean> includeCommits) {
+      Optional<Boolean> includeCommits,
+      boolean replaysQueues) {
     public RestoreRequest {
       topics = List.copyOf(topics);
     }
 
     public RestoreRequest(Optional<String> cluster, List<String> topics, Optional<String> newName) {
-      this(cluster, topics, newName, Optional.empty());
+      this(cluster, topics, newName, Optional.empty(), false);
     }
 
     /**
@@ -66,14 +69,16 @@ public final class RestoreBackup {
    * @param groups the number of groups whose committed offsets were restored
    * @param skippedTopics the topics that were skipped because they were deleted while the backup
    *     was being written
-   * @param missingQueues the queues and webhooks that existed on the backed-up topics; they are not
-   *     restored
+   * @param existingQueues the queues and webhooks in the cluster that consume the restored topics
+   * @param missingQueues the queues and webhooks named in the backup that do not exist in the
+   *     cluster; they are not restored
    */
   public record RestoreResult(
       String cluster,
       List<String> topics,
       long groups,
       List<String> skippedTopics,
+      List<String> existingQueues,
       List<String> missingQueues) {}
 
   /**

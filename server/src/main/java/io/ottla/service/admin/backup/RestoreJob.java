@@ -1,5 +1,7 @@
 package io.ottla.service.admin.backup;
 
+import io.ottla.cluster.api.QueueConstraints;
+import io.ottla.cluster.append.AccumulatorLimits;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.platform.result.ErrorCode;
@@ -12,11 +14,13 @@ import io.ottla.state.group.model.TopicPartition;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataResult;
+import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.DataCommand.AdvanceLogStartOffset;
 import io.ottla.state.partition.DataCommand.AppendAt;
 import io.ottla.state.partition.DataCommand.RestoreIds;
 import io.ottla.state.partition.DataCommand.RestorePartition;
+import io.ottla.state.partition.DataEntryCodec;
 import io.ottla.state.partition.PartitionConfig;
 import io.ottla.state.producer.CorruptEntryException;
 import io.ottla.state.producer.IdWindow;
@@ -25,14 +29,18 @@ import io.ottla.storage.archive.BackupHeader.BackedUpRange;
 import io.ottla.storage.archive.BackupManifest;
 import io.ottla.storage.archive.BackupVisitor;
 import io.ottla.storage.archive.GroupCommits;
+import io.ottla.storage.record.CorruptBatchException;
+import io.ottla.storage.record.Delay;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.OptionalInt;
@@ -198,12 +206,25 @@ final class RestoreJob implements BackupVisitor, AutoCloseable {
     boolean isNewPartition =
         createPartitionIfAbsent(topic, partition, batches.getLong(batches.position()));
     List<AppendAt> appends = new ArrayList<>();
+    int entryBytes = 0;
     for (RecordBatch batch : RecordBatches.iterate(batches)) {
-      if (appends.size() == MAX_COMMANDS_PER_ENTRY) {
+      var append =
+          new AppendAt(
+              topic.id(),
+              partition,
+              batch.baseOffset(),
+              batch.bytes(),
+              pendingDelays(topic, batch));
+      int appendBytes = DataEntryCodec.sizeBytes(append);
+      if (appends.size() == MAX_COMMANDS_PER_ENTRY
+          || (!appends.isEmpty()
+              && entryBytes + appendBytes > AccumulatorLimits.MAX_APPEND_BYTES)) {
         target().writer().apply(group, appends);
         appends = new ArrayList<>();
+        entryBytes = 0;
       }
-      appends.add(new AppendAt(topic.id(), partition, batch.baseOffset(), batch.bytes()));
+      appends.add(append);
+      entryBytes += appendBytes;
     }
     target().writer().apply(group, appends);
     long startOffset =
@@ -212,6 +233,30 @@ final class RestoreJob implements BackupVisitor, AutoCloseable {
       target()
           .writer()
           .apply(group, List.of(new AdvanceLogStartOffset(topic.id(), partition, startOffset)));
+    }
+  }
+
+  /**
+   * Returns the records that were not due when the restore began, which is the topic's creation
+   * time.
+   */
+  private List<Delay> pendingDelays(Topic topic, RecordBatch batch)
+      throws RestoreRejectedException {
+    if (!batch.compression().isAvailable()) {
+      throw new RestoreRejectedException(
+          ServiceError.of(
+              ErrorCode.COMPRESSION_UNAVAILABLE,
+              "topic %s has events compressed with %s, which this server cannot load"
+                  .formatted(topic.name(), batch.compression().configName())));
+    }
+    try {
+      return Delay.pendingIn(batch, topic.createdAtMs());
+    } catch (CorruptBatchException e) {
+      throw new RestoreRejectedException(
+          ServiceError.of(
+              ErrorCode.DAMAGED_BACKUP,
+              "the batch at offset %d of topic %s is corrupt: %s"
+                  .formatted(batch.baseOffset(), topic.name(), e.getMessage())));
     }
   }
 
@@ -281,6 +326,7 @@ final class RestoreJob implements BackupVisitor, AutoCloseable {
   RestoreBackup.RestoreResult publish(BackupManifest manifest) throws IOException {
     List<Topic> published = new ArrayList<>();
     List<String> skippedTopics = new ArrayList<>();
+    Map<String, List<Long>> endOffsets = new HashMap<>();
     for (int i = 0; i < target().plan().topics().size(); i++) {
       BackupHeader.BackedUpTopic source = target().header().topics().get(i);
       Optional<Topic> topic = target().plan().topics().get(i);
@@ -293,6 +339,9 @@ final class RestoreJob implements BackupVisitor, AutoCloseable {
               topic.get(), partition, source.partitions().get(partition).startOffset());
         }
         published.add(topic.get());
+        endOffsets.put(
+            topic.get().name(),
+            source.partitions().stream().map(BackedUpRange::endOffset).toList());
       }
     }
     for (Topic topic : published) {
@@ -300,24 +349,39 @@ final class RestoreJob implements BackupVisitor, AutoCloseable {
     }
     long groups = target().offsetRestorer().finish();
     if (!published.isEmpty()) {
-      publish(published);
+      List<UUID> topicIds = published.stream().map(Topic::id).toList();
+      publish(
+          new MetadataCommand.FinishRestore(
+              topicIds, request.replaysQueues() ? Map.of() : endOffsets));
     }
     Cluster cluster = target().cluster();
+    ClusterView view = cluster.view();
+    List<String> existingQueues =
+        view.queues().stream()
+            .filter(queue -> queue.topics().stream().anyMatch(endOffsets::containsKey))
+            .map(Queue::name)
+            .toList();
     LOG.info(
-        "restore completed: cluster={} topics={} groups={}",
+        "restore completed: cluster={} topics={} groups={} queues={} replay={}",
         cluster.name(),
         published.size(),
-        groups);
+        groups,
+        existingQueues.size(),
+        request.replaysQueues());
     return new RestoreBackup.RestoreResult(
         cluster.name(),
         published.stream().map(Topic::name).toList(),
         groups,
         skippedTopics,
-        target().header().queues());
+        existingQueues,
+        target().header().queues().stream().filter(name -> view.queue(name).isEmpty()).toList());
   }
 
-  private void publish(List<Topic> topics) throws RestoreRejectedException {
-    MetadataResult result = finish(topics.stream().map(Topic::id).toList());
+  private void publish(MetadataCommand.FinishRestore command) throws RestoreRejectedException {
+    MetadataResult result = finish(command);
+    if (result instanceof MetadataResult.CompactionConflict conflict) {
+      throw new RestoreRejectedException(QueueConstraints.toError(conflict));
+    }
     if (result instanceof MetadataResult.RestoreAbandoned) {
       throw RestoreWriter.abandonedError();
     }
@@ -333,12 +397,13 @@ final class RestoreJob implements BackupVisitor, AutoCloseable {
    * Submits the command that finishes the restore, with retries. If leadership has moved to another
    * node, the outcome is read from the metadata view.
    */
-  private MetadataResult finish(List<UUID> topicIds) throws RestoreRejectedException {
+  private MetadataResult finish(MetadataCommand.FinishRestore command)
+      throws RestoreRejectedException {
+    List<UUID> topicIds = command.topicIds();
     Cluster cluster = target().cluster();
     long startNanos = System.nanoTime();
     while (true) {
-      ServiceResult<MetadataResult> result =
-          cluster.submit(new MetadataCommand.FinishRestore(topicIds), SUBMIT_TIMEOUT);
+      ServiceResult<MetadataResult> result = cluster.submit(command, SUBMIT_TIMEOUT);
       ClusterView view = cluster.view();
       if (result instanceof ServiceResult.Rejected<?>
           && view.restoringTopic(topicIds.getFirst()).isEmpty()) {

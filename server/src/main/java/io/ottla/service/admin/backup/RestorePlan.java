@@ -1,5 +1,6 @@
 package io.ottla.service.admin.backup;
 
+import io.ottla.cluster.api.QueueConstraints;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
@@ -42,7 +43,7 @@ record RestorePlan(List<Optional<Topic>> topics) {
    * Plans a restore without modifying the cluster.
    *
    * @throws RestoreRejectedException if the request does not match the backup, a topic already
-   *     exists, or a size limit is exceeded
+   *     exists, a compacted topic would have queues, or a size limit is exceeded
    */
   static RestorePlan of(Cluster cluster, BackupHeader header, RestoreBackup.RestoreRequest request)
       throws RestoreRejectedException {
@@ -79,6 +80,11 @@ record RestorePlan(List<Optional<Topic>> topics) {
             "cluster %s already has a topic %s: restore it under another name"
                 .formatted(cluster.name(), topic.name()),
             "topics");
+      }
+      Optional<ServiceError> conflict =
+          QueueConstraints.checkCompaction(cluster.view(), topic.name(), topic.config());
+      if (conflict.isPresent()) {
+        throw new RestoreRejectedException(conflict.get());
       }
       partitionCount += topic.partitions();
       topics.add(Optional.of(topic));

@@ -53,6 +53,8 @@ final class RestoreWriter {
             switch (dataGroup.accumulator().submitAndAwait(commands)) {
               case CommandResult.Done _ -> "";
               case CommandResult.Unknown(String detail) -> detail;
+              case CommandResult.OverLimit(var exceeded) ->
+                  throw new RestoreRejectedException(cluster.reject(exceeded));
               case CommandResult.NotAppended notAppended -> retryReason(notAppended);
               case CommandResult other ->
                   throw new IllegalStateException(

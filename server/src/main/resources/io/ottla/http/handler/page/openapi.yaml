@@ -299,6 +299,12 @@ paths:
           in: query
           description: 'Whether to restore the committed offsets of consumer groups. Default: `true`, unless `as` is set.'
           schema: {type: boolean}
+        - name: queues
+          in: query
+          description: |
+            What existing queues and webhooks do with the restored events of their topics. With `continue`, they deliver only those that
+            are not due yet. With `replay`, they deliver all of them.
+          schema: {type: string, enum: [continue, replay], default: continue}
       requestBody:
         required: true
         description: A backup
@@ -319,7 +325,9 @@ paths:
                   topics: {type: array, items: {type: string}}
                   groups: {type: integer, description: The number of consumer groups whose committed offsets were restored}
                   left_out: {type: array, items: {type: string}, description: The topics that were deleted during the backup}
-                  missing_queues: {type: array, items: {type: string}, description: 'Queues that consumed these topics. Backups do not include queues, so they were not restored.'}
+                  continued_queues: {type: array, items: {type: string}, description: 'With `queues=continue`: the existing queues of the restored topics'}
+                  replayed_queues: {type: array, items: {type: string}, description: 'With `queues=replay`: the existing queues of the restored topics'}
+                  missing_queues: {type: array, items: {type: string}, description: 'Queues that existed at the time of the backup, but do not exist in the cluster. Backups do not include queues.'}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -330,11 +338,14 @@ paths:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [topic_exists]
         '422':
-          description: '`damaged_backup`: the archive is corrupt or incomplete; `detail` gives the location'
+          description: |
+            - `damaged_backup`: the archive is corrupt or incomplete; `detail` gives the location.
+            - `topic_compacted`: a topic is compacted, and queues consume a topic of its name.
+            - `compression_unavailable`: the server cannot load the library for a codec that the backup uses.
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [damaged_backup]
+              x-codes: [compression_unavailable, damaged_backup, topic_compacted]
         '429':
           description: '`backup_running`: only one backup and one restore can run at a time'
           headers: {Retry-After: {$ref: '#/components/headers/Retry-After'}}
@@ -442,11 +453,13 @@ paths:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [topic_exists]
         '422':
-          description: '`compression_unavailable`: the server cannot load the library for this codec'
+          description: |
+            - `compression_unavailable`: the server cannot load the library for this codec.
+            - `topic_compacted`: the topic is compacted, and queues still refer to a deleted topic of its name.
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [compression_unavailable]
+              x-codes: [compression_unavailable, topic_compacted]
         '429': {$ref: '#/components/responses/TooManyPartitions'}
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -537,11 +550,15 @@ paths:
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/TopicNotFound'}
         '422':
-          description: '`partitions_cannot_shrink`, or `compression_unavailable`: the server cannot load the library for this codec'
+          description: |
+            - `partitions_cannot_shrink`: the partition count can only be increased.
+            - `compression_unavailable`: the server cannot load the library for this codec.
+            - `topic_compacted`: a topic with queues or webhooks cannot be compacted.
+            - `delay_exceeds_retention`: the new retention would delete an event before it is due.
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [compression_unavailable, partitions_cannot_shrink]
+              x-codes: [compression_unavailable, delay_exceeds_retention, partitions_cannot_shrink, topic_compacted]
         '429': {$ref: '#/components/responses/TooManyPartitions'}
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -979,12 +996,13 @@ paths:
           description: |
             - `partition_out_of_range`: the topic has no such partition.
             - `key_required`: a compacted topic requires a key.
-            - `id_reused`: this `id` was used for an event with a different key or value. The other events for the same partition are also
-              rejected.
+            - `delay_exceeds_retention`: the topic's retention would delete the event before it is due.
+            - `id_reused`: this `id` was used for an event with a different key, value or delay. The other events for the same partition
+              are also rejected.
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [id_reused, key_required, partition_out_of_range]
+              x-codes: [delay_exceeds_retention, id_reused, key_required, partition_out_of_range]
               example:
                 type: urn:ottla:problem:partition_out_of_range
                 title: Partition out of range
@@ -1809,11 +1827,11 @@ paths:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [batch_too_large, body_too_large, record_too_large]
         '422':
-          description: '`key_required`, `offset_beyond_end`, `partition_out_of_range`'
+          description: '`delay_exceeds_retention`, `key_required`, `offset_beyond_end`, `partition_out_of_range`'
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [key_required, offset_beyond_end, partition_out_of_range]
+              x-codes: [delay_exceeds_retention, key_required, offset_beyond_end, partition_out_of_range]
         '429':
           description: '`rate_limited`, `too_many_delayed`, `too_many_groups`, `too_many_producers`, `too_many_transactions`'
           content:
@@ -2049,6 +2067,7 @@ paths:
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/QueueNotFound'}
         '409': {$ref: '#/components/responses/QueueConflict'}
+        '422': {$ref: '#/components/responses/DelayExceedsRetention'}
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
@@ -2080,6 +2099,7 @@ paths:
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/QueueNotFound'}
         '409': {$ref: '#/components/responses/QueueConflict'}
+        '422': {$ref: '#/components/responses/DelayExceedsRetention'}
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
@@ -3014,6 +3034,12 @@ components:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
           x-codes: [group_protocol, queue_exists]
+    DelayExceedsRetention:
+      description: '`delay_exceeds_retention`: retention would delete a released event before `delay_ms` has passed. Nothing was acknowledged.'
+      content:
+        application/problem+json:
+          schema: {$ref: '#/components/schemas/Problem'}
+          x-codes: [delay_exceeds_retention]
     TopicCompacted:
       description: '`topic_compacted`: queues do not support compacted topics, because compaction could remove undelivered events'
       content:
@@ -3628,12 +3654,14 @@ components:
         - max_record_bytes
         - timestamp_type
         - created_at
+        - queues
         - partitions
       properties:
         topic_id: {type: string, format: uuid}
         name: {type: string}
         cluster: {type: string}
         internal: {description: Whether this is an internal topic, type: boolean}
+        queues: {description: 'The queues and webhooks that consume the topic, if the caller may describe them', type: array, items: {type: string}}
         num_partitions: {type: integer}
         retention_policies: {description: Alias of `retention_hours`, type: number}
         retention_hours: {description: The retention time; -1 means unlimited, type: number}
@@ -3765,6 +3793,13 @@ components:
           format: int64
           minimum: 0
           maximum: 2592000000
+        due_at_ms:
+          description: |
+            An alternative to `delay_ms`: the time before which queues do not deliver the event, in milliseconds since the Unix epoch.
+            With either, the event must be due within 30 days and before the topic's retention ends.
+          type: integer
+          format: int64
+          minimum: 0
         partition: {description: 'Default: chosen by key', type: integer, minimum: 0, maximum: 1000000}
 
     NewEvents:
@@ -3813,6 +3848,13 @@ components:
           format: int64
           minimum: 0
           maximum: 2592000000
+        due_at_ms:
+          description: |
+            An alternative to `delay_ms`: the time before which queues do not deliver the event, in milliseconds since the Unix epoch.
+            With either, the event must be due within 30 days and before the topic's retention ends.
+          type: integer
+          format: int64
+          minimum: 0
         partition: {description: 'Default: chosen by key', type: integer, minimum: 0, maximum: 1000000}
 
     Header:
@@ -3923,6 +3965,10 @@ components:
         partition: {type: integer}
         offset: {type: integer, format: int64}
         timestamp: {description: Milliseconds since the Unix epoch, type: integer, format: int64}
+        due_at_ms:
+          description: 'For a delayed event: its due time in milliseconds since the Unix epoch, which is stored in the header `ottla-due`'
+          type: integer
+          format: int64
         delivery: {description: 'In a queue: the delivery count', type: integer}
         lease: {description: 'In a queue: the lease for this individual event', type: string}
         reason: {description: 'For a dead letter: why it was dead-lettered', type: string}
@@ -4312,6 +4358,13 @@ components:
           format: int64
           minimum: 0
           maximum: 2592000000
+        due_at_ms:
+          description: |
+            An alternative to `delay_ms`: the time before which queues do not deliver the event, in milliseconds since the Unix epoch.
+            With either, the event must be due within 30 days and before the topic's retention ends.
+          type: integer
+          format: int64
+          minimum: 0
         partition: {description: 'Default: chosen by key', type: integer, minimum: 0, maximum: 1000000}
 
     CommittedTransaction:

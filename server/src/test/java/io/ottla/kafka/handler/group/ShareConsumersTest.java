@@ -13,6 +13,7 @@ import io.ottla.security.authorization.Permissions;
 import io.ottla.service.queue.ServedQueue;
 import io.ottla.state.queue.QueueState.QueueCounts;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -27,11 +28,16 @@ import org.apache.kafka.clients.admin.ListGroupsOptions;
 import org.apache.kafka.clients.admin.ListShareGroupOffsetsSpec;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.InvalidRecordException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.GroupNotEmptyException;
 import org.apache.kafka.common.errors.InvalidRecordStateException;
+import org.apache.kafka.common.errors.PolicyViolationException;
 import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -143,6 +149,44 @@ class ShareConsumersTest {
                     .flatMap(dataGroup -> dataGroup.localLeader().stream())
                     .flatMap(replica -> replica.queues().keys().stream())
                     .noneMatch(key -> key.topicId().equals(topicId)));
+  }
+
+  @Test
+  void dueTimeHeaderDelaysDeliveryAndConstrainsTheTopic() throws Exception {
+    long nowMs = fixture.cluster().clock().millis();
+    Map<String, Object> settings =
+        Map.of("bootstrap.servers", fixture.bootstrapServers(), "compression.type", "gzip");
+    try (var producer =
+        new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
+      producer.send(recordDueAt(Long.toString(nowMs + 3_600_000))).get();
+      producer.send(recordDueAt("5")).get();
+      for (String invalid : List.of("soon", Long.toString(nowMs + 1_209_600_000))) {
+        assertThatThrownBy(() -> producer.send(recordDueAt(invalid)).get())
+            .hasCauseInstanceOf(InvalidRecordException.class);
+      }
+    }
+
+    try (var consumer = consumer()) {
+      assertThat(poll(consumer))
+          .extracting(ConsumerRecord::value)
+          .containsExactly("0", "1", "2", "3", "5");
+    }
+    var topic = new ConfigResource(ConfigResource.Type.TOPIC, name);
+    for (ConfigEntry entry :
+        List.of(
+            new ConfigEntry("cleanup.policy", "compact"),
+            new ConfigEntry("retention.ms", "60000"))) {
+      var change = new AlterConfigOp(entry, AlterConfigOp.OpType.SET);
+      assertThatThrownBy(
+              () -> admin.incrementalAlterConfigs(Map.of(topic, List.of(change))).all().get())
+          .hasCauseInstanceOf(PolicyViolationException.class);
+    }
+  }
+
+  private ProducerRecord<String, String> recordDueAt(String dueTime) {
+    var record = new ProducerRecord<String, String>(name, dueTime);
+    record.headers().add("ottla-due", dueTime.getBytes(StandardCharsets.UTF_8));
+    return record;
   }
 
   private static List<String> listShareGroups() throws Exception {

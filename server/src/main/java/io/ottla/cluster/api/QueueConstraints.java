@@ -1,0 +1,153 @@
+package io.ottla.cluster.api;
+
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.state.metadata.ClusterView;
+import io.ottla.state.metadata.MetadataResult;
+import io.ottla.state.metadata.Topic;
+import io.ottla.state.metadata.TopicConfig;
+import io.ottla.state.partition.RequiredRetention;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.TreeSet;
+
+/**
+ * Checks that neither compaction nor retention would remove events before queues can deliver them.
+ * Stateless.
+ */
+public final class QueueConstraints {
+  private static final int MAX_LISTED_QUEUES = 10;
+  private static final long MS_PER_HOUR = 3_600_000;
+
+  private QueueConstraints() {}
+
+  /**
+   * Returns {@code TOPIC_COMPACTED} if the configuration enables compaction for a topic name that
+   * queues consume. The metadata state machine enforces the same rule; this check serves callers
+   * that need the answer before they submit a command.
+   */
+  public static Optional<ServiceError> checkCompaction(
+      ClusterView view, String topic, TopicConfig config) {
+    return view.compactionConflict(topic, config).map(QueueConstraints::toError);
+  }
+
+  /**
+   * Converts the state machine's rejection of a topic's configuration to {@code TOPIC_COMPACTED}.
+   */
+  public static ServiceError toError(MetadataResult.CompactionConflict conflict) {
+    List<String> queues = conflict.queues();
+    String names =
+        queues.size() <= MAX_LISTED_QUEUES
+            ? String.join(", ", queues)
+            : String.join(", ", queues.subList(0, MAX_LISTED_QUEUES)) + ", ...";
+    return ServiceError.of(
+        ErrorCode.TOPIC_COMPACTED,
+        ("topic %s cannot be compacted, because its queues and webhooks (%s) would miss events:"
+                + " delete them first, or use another topic")
+            .formatted(conflict.topic(), names));
+  }
+
+  /**
+   * Returns {@code DELAY_EXCEEDS_RETENTION} unless the topic retains a new event for longer than
+   * the delay.
+   */
+  public static Optional<ServiceError> checkDelay(Topic topic, long delayMs) {
+    if (retainsLongerThan(topic.config(), delayMs)) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        ServiceError.of(
+            ErrorCode.DELAY_EXCEEDS_RETENTION,
+            ("the event is due in %s, but topic %s deletes events after %s: use a shorter delay,"
+                    + " or raise the topic's retention_hours to at least %d")
+                .formatted(
+                    format(delayMs),
+                    topic.name(),
+                    format(topic.config().retentionMs()),
+                    hoursAbove(delayMs))));
+  }
+
+  /**
+   * Checks a change of a topic's retention against the events that are not due yet. If the change
+   * reduces retention, blocks to query the leaders of the topic's partitions. An event that is
+   * published concurrently may be missed.
+   *
+   * @return {@code DELAY_EXCEEDS_RETENTION} if such an event would be deleted, or {@code NO_LEADER}
+   *     if that cannot be determined and the topic has queues
+   */
+  public static Optional<ServiceError> checkRetention(
+      ServingCluster cluster, Topic topic, TopicConfig config) {
+    boolean reducesTime = timeLimitMs(config) < timeLimitMs(topic.config());
+    boolean reducesSize = sizeLimitBytes(config) < sizeLimitBytes(topic.config());
+    if (!reducesTime && !reducesSize) {
+      return Optional.empty();
+    }
+    var query = new LeaderQuery.ScheduledRetention(topic.id(), cluster.clock().millis());
+    RequiredRetention required = RequiredRetention.NONE;
+    for (int group : new TreeSet<>(topic.groupOfPartition())) {
+      Optional<RequiredRetention> ofGroup = cluster.dataGroup(group).queryLeader(query);
+      if (ofGroup.isEmpty() && !cluster.view().queuesOf(topic.name()).isEmpty()) {
+        return Optional.of(
+            ServiceError.of(
+                    ErrorCode.NO_LEADER,
+                    "a partition of topic %s has no leader, so its due times cannot be checked"
+                        .formatted(topic.name()))
+                .retrySoon());
+      }
+      required = required.max(ofGroup.orElse(RequiredRetention.NONE));
+    }
+    if (reducesTime && !retainsLongerThan(config, required.ageMs())) {
+      String conflict =
+          "is due %s after it was stored, but would be deleted after %s"
+              .formatted(format(required.ageMs()), format(config.retentionMs()));
+      return Optional.of(
+          retentionTooLow(topic, conflict, "retention_hours", hoursAbove(required.ageMs())));
+    }
+    if (reducesSize && config.retentionBytes() <= required.newerBytes()) {
+      String conflict =
+          "is not due yet, but is outside the newest %d bytes of its partition"
+              .formatted(config.retentionBytes());
+      return Optional.of(
+          retentionTooLow(topic, conflict, "retention_bytes", required.newerBytes() + 1));
+    }
+    return Optional.empty();
+  }
+
+  private static ServiceError retentionTooLow(
+      Topic topic, String conflict, String setting, long minimum) {
+    return ServiceError.of(
+            ErrorCode.DELAY_EXCEEDS_RETENTION,
+            ("an event of topic %s %s: set %s to at least %d, wait until the event is due, or"
+                    + " delete it with DELETE /topic/%s/events")
+                .formatted(topic.name(), conflict, setting, minimum, topic.name()))
+        .inField(setting);
+  }
+
+  private static boolean retainsLongerThan(TopicConfig config, long ageMs) {
+    return timeLimitMs(config) > ageMs;
+  }
+
+  private static long timeLimitMs(TopicConfig config) {
+    return config.retentionEnabled() && config.retentionMs() >= 0
+        ? config.retentionMs()
+        : Long.MAX_VALUE;
+  }
+
+  private static long sizeLimitBytes(TopicConfig config) {
+    return config.retentionEnabled() && config.retentionBytes() >= 0
+        ? config.retentionBytes()
+        : Long.MAX_VALUE;
+  }
+
+  private static long hoursAbove(long durationMs) {
+    return durationMs / MS_PER_HOUR + 1;
+  }
+
+  private static String format(long durationMs) {
+    return durationMs < MS_PER_HOUR
+        ? durationMs + " ms"
+        : String.format(
+            Locale.ROOT, "%d ms (%.1f hours)", durationMs, (double) durationMs / MS_PER_HOUR);
+  }
+}
