@@ -150,12 +150,6 @@ public interface ServingCluster {
   GroupMemoryLimit groupMemoryLimit();
 
   /**
-   * Returns the maximum number of event ids that one data group retains for deduplication, across
-   * all its partitions.
-   */
-  int maxDedupIds();
-
-  /**
    * Returns the fraction of this process's queue memory that would be in use after adding the given
    * number of delivery ranges to each replica. A value of 1 means full.
    */

@@ -13,7 +13,6 @@ import io.ottla.state.partition.DataEntryCodec;
 import io.ottla.state.partition.LeaderReplica;
 import io.ottla.state.partition.PartitionRead;
 import io.ottla.state.partition.PartitionReader;
-import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.storage.record.CorruptBatchException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -84,13 +83,7 @@ final class DataGroupService extends LeaderService {
               CommandResult.Reason.TOO_MANY_DELAYED,
               "the memory limit for delayed events is reached"));
     }
-    return append.dedupToken().orElse(null) instanceof SequenceDedupToken token
-            && !leader.hasCapacityFor(append.topicId(), append.partition(), token.producer())
-        ? Optional.of(
-            new CommandResult.NotAppended(
-                CommandResult.Reason.TOO_MANY_PRODUCERS,
-                "the memory limit for producer state is reached"))
-        : Optional.empty();
+    return Optional.empty();
   }
 
   private LeaderReplica localLeader() throws IOException {

@@ -79,7 +79,7 @@ public final class MaintenanceTasks implements AutoCloseable {
             "producer-trim-" + name,
             EVICTION_INTERVAL,
             idleTracker,
-            new ProducerStateEviction(cluster, producerLimits.memory(), clock)::sweep);
+            new ProducerStateEviction(cluster, clock)::sweep);
     this.compactor =
         new Compactor(
             cluster, clock, holds, config.compactionInterval(), config.tombstoneRetention());

@@ -96,24 +96,21 @@ public final class ProducerExpiry {
     if (cluster.isViewCurrent()) {
       propagateToDataGroups();
     }
-    expireKafkaProducers(cluster, KAFKA_IDLE_TIMEOUT);
+    groups.forEach(group -> expireKafkaProducers(group, cluster.clock(), KAFKA_IDLE_TIMEOUT));
   }
 
   /**
-   * Expires idle Kafka producers in the data groups with a local leader. Does nothing until the
+   * Expires idle Kafka producers in a data group, if its leader is local. Does nothing until the
    * {@link GuardedClock} has confirmed that the timeout has really elapsed.
    */
-  static void expireKafkaProducers(ServingCluster cluster, Duration idleTimeout) {
-    GuardedClock clock = cluster.clock();
+  static void expireKafkaProducers(DataGroup group, GuardedClock clock, Duration idleTimeout) {
     ExpireKafkaProducers command =
         new ExpireKafkaProducers(clock.millis() - idleTimeout.toMillis());
     if (clock.ageMs(command.idleBeforeMs()) < idleTimeout.toMillis()) {
       return;
     }
-    for (DataGroup group : cluster.dataGroups()) {
-      if (group.localLeader().filter(leader -> leader.wouldExpire(command)).isPresent()) {
-        group.accumulator().submitAndAwait(List.of(command));
-      }
+    if (group.localLeader().filter(leader -> leader.wouldExpire(command)).isPresent()) {
+      group.accumulator().submitAndAwait(List.of(command));
     }
   }
 

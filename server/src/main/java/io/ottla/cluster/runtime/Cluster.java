@@ -318,11 +318,6 @@ public final class Cluster implements ServingCluster {
   }
 
   @Override
-  public int maxDedupIds() {
-    return producerMemory().maxIds();
-  }
-
-  @Override
   public UUID id() {
     return identity().clusterId();
   }

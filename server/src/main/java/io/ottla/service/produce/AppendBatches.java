@@ -13,7 +13,6 @@ import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Action;
-import io.ottla.security.authorization.Owner;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.produce.ProduceEvents.ProduceMetrics;
 import io.ottla.state.metadata.OwnedProducerIds;
@@ -220,7 +219,7 @@ public final class AppendBatches {
     for (Batch batch : batches) {
       Accumulator accumulator = dataGroupOf(cluster, batch).accumulator();
       long producerId = batch.header().producerId();
-      NotAppended rejection = checkCapacity(dataGroupOf(cluster, batch), batch, producerId);
+      NotAppended rejection = checkDiskSpace(dataGroupOf(cluster, batch));
       PendingAppend pending = accumulator.prepare(toAppend(batch, producerId >= 0, deadlineNanos));
       if (rejection == null && !pending.isDone()) {
         byGroup.computeIfAbsent(accumulator, _ -> new ArrayList<>()).add(pending);
@@ -238,41 +237,26 @@ public final class AppendBatches {
   }
 
   private PartitionAppend toAppend(Batch batch, boolean hasDedupToken, long deadlineNanos) {
-    Owner owner = batch.transaction() == 0 ? Owner.ANONYMOUS : resolver.authorization().owner();
     return new PartitionAppend(
         batch.topic().id(),
         batch.partition(),
         new PartitionAppend.PrebuiltBatch(batch.bytes(), batch.validation().delays()),
         hasDedupToken
             ? new Condition.Deduplicated(
-                new DedupToken.OfBatch(batch.isOldestInFlight(), batch.transaction(), owner))
+                new DedupToken.OfBatch(
+                    batch.isOldestInFlight(),
+                    batch.transaction(),
+                    resolver.authorization().owner()))
             : NO_CONDITION,
         deadlineNanos);
   }
 
-  /**
-   * Checks that there is disk space, and memory for the producer's state. Returns the rejection, or
-   * null if the batch can be queued.
-   */
-  private static @Nullable NotAppended checkCapacity(
-      DataGroup group, Batch batch, long producerId) {
-    Optional<String> diskFullReason = group.diskFullReason();
-    if (diskFullReason.isPresent()) {
-      return new NotAppended(Reason.DISK_FULL, diskFullReason.get());
-    }
-    boolean hasCapacity =
-        producerId < 0
-            || group
-                .localLeader()
-                .map(
-                    leader ->
-                        leader.hasCapacityForKafka(
-                            batch.topic().id(), batch.partition(), producerId))
-                .orElse(true);
-    return hasCapacity
-        ? null
-        : new NotAppended(
-            Reason.OVERLOADED, "the memory limit for producer state has been reached");
+  /** Returns the rejection if the group has no disk space, or null if a batch can be queued. */
+  private static @Nullable NotAppended checkDiskSpace(DataGroup group) {
+    return group
+        .diskFullReason()
+        .map(reason -> new NotAppended(Reason.DISK_FULL, reason))
+        .orElse(null);
   }
 
   /** The batches of one request, each either queued or rejected. Not thread-safe. */

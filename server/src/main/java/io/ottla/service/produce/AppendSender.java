@@ -298,7 +298,6 @@ final class AppendSender {
             case NO_LEADER, TERM_CHANGED -> true;
             case NO_SUCH_PARTITION -> cluster.view().topic(topic.id()).isPresent();
             case OVERLOADED,
-                TOO_MANY_PRODUCERS,
                 TOO_MANY_DELAYED,
                 DISK_FULL,
                 TOO_LARGE,

@@ -168,8 +168,7 @@ final class IdDedupSender {
         EventRules.compression(topicRef.topic()),
         partition.unsent.stream().map(pending -> pending.event).toList(),
         nowMs,
-        new PartitionAppend.Condition.Deduplicated(
-            new IdDedupToken(topicRef.cluster().maxDedupIds(), fingerprints)),
+        new PartitionAppend.Condition.Deduplicated(new IdDedupToken(fingerprints)),
         deadlineNanos);
   }
 

@@ -105,11 +105,6 @@ public final class ProduceEvents {
     PartitionedEvents partitioned = partitionEvents(topic, request);
     List<PartitionAppend> appends =
         buildAppends(topic, partitioned, request.producer(), nowMs, deadlineNanos);
-    Optional<ServiceError> capacityError =
-        ProducerValidator.checkCapacity(topicRef.cluster(), topic, appends);
-    if (capacityError.isPresent()) {
-      return ServiceResult.rejected(capacityError.get());
-    }
     List<@Nullable CommandResult> outcomes =
         new AppendSender(topicRef.cluster(), topic, appends, deadlineNanos, metrics).send();
     AppendErrors errors = new AppendErrors(topicRef.cluster(), topic);
@@ -150,7 +145,7 @@ public final class ProduceEvents {
     return PartitionedEvents.of(events, partitions, topic.partitions());
   }
 
-  private static List<PartitionAppend> buildAppends(
+  private List<PartitionAppend> buildAppends(
       Topic topic,
       PartitionedEvents partitioned,
       Optional<ProducerSequence> producer,
@@ -171,7 +166,8 @@ public final class ProduceEvents {
                       producer.get().sequence(),
                       Mark.START,
                       endMarks[partition],
-                      nowMs));
+                      nowMs,
+                      resolver.authorization().owner()));
       appends.add(
           new PartitionAppend(
               topic.id(),

@@ -2,22 +2,14 @@ package io.ottla.service.produce;
 
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
-import io.ottla.cluster.append.PartitionAppend;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.Producer;
-import io.ottla.state.metadata.Topic;
-import io.ottla.state.producer.SequenceDedupToken;
-import java.util.List;
 import java.util.Optional;
 
-/**
- * Checks that a producer is registered and that there is memory for its deduplication state.
- * Stateless.
- */
+/** Checks that a producer is registered. Stateless. */
 final class ProducerValidator {
-  private static final int RETRY_AFTER_SECONDS = 5;
 
   private ProducerValidator() {}
 
@@ -64,37 +56,6 @@ final class ProducerValidator {
                     "producer " + producerId + " has expired because it was idle for too long")
                 .possiblyAppended()
             : unknownProducer(cluster, producerId));
-  }
-
-  /**
-   * Returns an error if the producer is new to a partition and there is no memory for its state. In
-   * that case, none of the appends may be sent.
-   */
-  static Optional<ServiceError> checkCapacity(
-      ServingCluster cluster, Topic topic, List<PartitionAppend> appends) {
-    for (int k = 0; k < appends.size(); k++) {
-      if (appends.get(k).dedupToken().orElse(null) instanceof SequenceDedupToken dedupToken
-          && !hasCapacity(cluster, topic, appends.get(k).partition(), dedupToken)) {
-        return Optional.of(
-            ServiceError.of(
-                    ErrorCode.TOO_MANY_PRODUCERS,
-                    ("the memory limit for producer state has been reached: cannot add a producer"
-                            + " to partition %d of topic %s")
-                        .formatted(appends.get(k).partition(), topic.name()))
-                .retryAfterSeconds(RETRY_AFTER_SECONDS)
-                .notAppended());
-      }
-    }
-    return Optional.empty();
-  }
-
-  private static boolean hasCapacity(
-      ServingCluster cluster, Topic topic, int partition, SequenceDedupToken dedupToken) {
-    return cluster
-        .dataGroup(topic, partition)
-        .localLeader()
-        .map(leader -> leader.hasCapacityFor(topic.id(), partition, dedupToken.producer()))
-        .orElse(true);
   }
 
   private static Optional<ServiceError> checkOwner(TopicResolver resolver, Producer producer) {

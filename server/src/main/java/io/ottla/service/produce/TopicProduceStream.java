@@ -5,11 +5,13 @@ import io.ottla.cluster.append.Event;
 import io.ottla.cluster.append.PartitionAppend;
 import io.ottla.cluster.append.PartitionAppend.Condition;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.security.authorization.Owner;
 import io.ottla.service.produce.ProduceEvents.ProduceMetrics;
 import io.ottla.service.produce.ProduceEvents.ProduceResult;
 import io.ottla.service.produce.ProduceEvents.ProduceResult.EventResult;
 import io.ottla.service.produce.ProduceEvents.StreamRequest;
 import io.ottla.service.produce.ProduceStream.CommittedRange;
+import io.ottla.state.metadata.Producer;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.CommandResult;
 import io.ottla.state.partition.CommandResult.Appended;
@@ -95,11 +97,6 @@ final class TopicProduceStream implements ProduceStream {
       if (pendingPartitions.isEmpty()) {
         return Optional.empty();
       }
-      Optional<ServiceError> capacityError =
-          ProducerValidator.checkCapacity(topicRef.cluster(), topicRef.topic(), appends);
-      if (capacityError.isPresent()) {
-        return capacityError;
-      }
       List<@Nullable CommandResult> outcomes =
           new AppendSender(topicRef.cluster(), topicRef.topic(), appends, deadlineNanos, metrics)
               .send();
@@ -173,14 +170,20 @@ final class TopicProduceStream implements ProduceStream {
         deadlineNanos);
   }
 
-  private static SequenceDedupToken dedupToken(
+  private SequenceDedupToken dedupToken(
       ProducerSequence producer, StreamedPartition partition, long nowMs) {
     return new SequenceDedupToken(
         ProducerKey.ofHttp(producer.producerId()),
         producer.sequence(),
         partition.mark(),
         partition.computeEndMark(),
-        nowMs);
+        nowMs,
+        topicRef
+            .cluster()
+            .view()
+            .producer(producer.producerId())
+            .map(Producer::owner)
+            .orElse(Owner.ANONYMOUS));
   }
 
   /**

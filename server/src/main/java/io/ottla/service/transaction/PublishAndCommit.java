@@ -9,6 +9,7 @@ import io.ottla.cluster.append.AccumulatorLimits;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.authorization.Owner;
 import io.ottla.service.consumer.offset.CommitOffsets;
 import io.ottla.service.consumer.offset.CommitOffsets.PlannedCommit;
 import io.ottla.service.consumer.offset.CommitRequest;
@@ -278,7 +279,7 @@ public final class PublishAndCommit {
       CommitStrategy strategy,
       TransactionEvents events,
       long startNanos) {
-    Optional<SequenceDedupToken> dedupToken() {
+    Optional<SequenceDedupToken> dedupToken(Owner owner) {
       if (request.producer().isEmpty()) {
         return Optional.empty();
       }
@@ -286,7 +287,12 @@ public final class PublishAndCommit {
       Mark end = new Mark(0, events.mark().checksum() + strategy.inputFingerprint().hashCode());
       return Optional.of(
           new SequenceDedupToken(
-              ProducerKey.ofHttp(producer.producerId()), producer.sequence(), Mark.START, end, 0));
+              ProducerKey.ofHttp(producer.producerId()),
+              producer.sequence(),
+              Mark.START,
+              end,
+              0,
+              owner));
     }
   }
 
@@ -304,7 +310,8 @@ public final class PublishAndCommit {
   private ServiceResult<CommittedTransaction> commitParts(
       PreparedTransaction prepared, List<TransactionPart> parts) {
     TransactionCoordinator coordinator = prepared.strategy().coordinator().apply(parts);
-    CommitTransaction transaction = new CommitTransaction(prepared.dedupToken(), parts);
+    CommitTransaction transaction =
+        new CommitTransaction(prepared.dedupToken(resolver.authorization().owner()), parts);
     return coordinator
         .state()
         .then(state -> checkAdmission(prepared.cluster(), coordinator, state, transaction))
@@ -337,13 +344,9 @@ public final class PublishAndCommit {
       DataGroupTransactions state,
       CommitTransaction transaction) {
 
-    if (transaction
-        .dedupToken()
-        .filter(token -> !state.hasMemoryFor(token.producer()))
-        .isPresent()) {
-      return ServiceResult.rejected(
-          ServiceError.of(ErrorCode.TOO_MANY_PRODUCERS, "not enough memory for another producer")
-              .retrySoon());
+    Optional<LimitExceeded> exceeded = state.checkProducerLimit(transaction);
+    if (exceeded.isPresent()) {
+      return ServiceResult.rejected(cluster.reject(exceeded.get()));
     }
     Optional<ServiceError> error =
         coordinator

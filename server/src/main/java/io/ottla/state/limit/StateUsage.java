@@ -23,4 +23,11 @@ public record StateUsage(
   public StateUsage {
     largestHolders = List.copyOf(largestHolders);
   }
+
+  /**
+   * Returns whether more than half of the limit is used, so that idle state should expire early.
+   */
+  public boolean exceedsHalf() {
+    return used > limit / 2;
+  }
 }

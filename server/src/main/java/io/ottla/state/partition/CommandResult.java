@@ -148,8 +148,6 @@ public sealed interface CommandResult {
     OVERLOADED,
     /** The partition has reached its limit on delayed events. */
     TOO_MANY_DELAYED,
-    /** The leader does not have enough memory to track another producer. */
-    TOO_MANY_PRODUCERS,
     /** Too many of the group's brokers have full disks. Retriable once space is freed. */
     DISK_FULL,
     /** The append exceeds the maximum entry size, even on its own and compressed. */

@@ -1,5 +1,6 @@
 package io.ottla.state.partition;
 
+import io.ottla.security.authorization.Owner;
 import io.ottla.state.limit.StateLimits;
 import io.ottla.state.producer.DedupToken;
 import io.ottla.state.producer.IdWindow;
@@ -90,13 +91,8 @@ public sealed interface DataCommand {
     }
   }
 
-  /**
-   * Loads event ids from a backup into a restored partition's deduplication window. Idempotent.
-   *
-   * @param maxIds the maximum number of ids retained across all partitions of the group
-   */
-  record RestoreIds(UUID topicId, int partition, int maxIds, IdWindow.Snapshot ids)
-      implements OfPartition {}
+  /** Loads event ids from a backup into a restored partition's deduplication window. Idempotent. */
+  record RestoreIds(UUID topicId, int partition, IdWindow.Snapshot ids) implements OfPartition {}
 
   /** Changes the configuration of the partition. */
   record AlterPartition(UUID topicId, int partition, PartitionConfig config)
@@ -148,8 +144,14 @@ public sealed interface DataCommand {
    *
    * @param idleBeforeMs the cutoff, compared with entry append times. A producer keeps its state in
    *     partitions that it has appended to at or after this time
+   * @param owner if present, only this owner's producers are removed
    */
-  record ExpireKafkaProducers(long idleBeforeMs) implements DataCommand {}
+  record ExpireKafkaProducers(long idleBeforeMs, Optional<Owner> owner) implements DataCommand {
+    /** Creates a command for the producers of all owners. */
+    public ExpireKafkaProducers(long idleBeforeMs) {
+      this(idleBeforeMs, Optional.empty());
+    }
+  }
 
   /**
    * Transfers partitions to the group's children, which start from the partitions' state at this

@@ -62,14 +62,14 @@ import java.util.UUID;
  *                     | RetainedOffsets
  *  9 restore          long firstOffset | config | topic name (UTF-8)
  * 10 append at        long baseOffset | delays | batch
- * 12 restore ids      int maxIds | IdWindow.Snapshot
+ * 12 restore ids      IdWindow.Snapshot
  * 13 append delayed   delays | token | batch
  * 14 queue            long sourceId | QueueCommand
  *
  * Group commands: the body is
  *  7 expire producers         int count | count × long producerId
  *  8 evict sequences          long idleBeforeMs | int keepCount
- * 11 expire Kafka producers   long idleBeforeMs
+ * 11 expire Kafka producers   long idleBeforeMs | optional owner
  * 15 split                    int groupCount | int count
  *                             | count × (int child | int n | n × partitionId)
  * 16 drop split checkpoints   int groupCount
@@ -79,15 +79,15 @@ import java.util.UUID;
  * token: a type byte, followed by
  *  0 no token         nothing
  *  2 HTTP sequence    long producerId | short epoch | byte 0 | long sequence
- *                     | mark before | mark after | long timestampMs
- *  3 Kafka batch      nothing; the producer and sequence are in the batch header
- *  4 oldest batch     as 3, for the producer's oldest unacknowledged batch
+ *                     | mark before | mark after | long timestampMs | owner
+ *  3 Kafka batch      byte isOldest | long transactionNumber | owner
+ *                     The producer and sequence are in the batch header.
  *  5 event ids        IdDedupToken
- *  6 transactional    byte isOldest | long transactionNumber | byte n | n × ASCII owner
  *
  * partitionId  long topicId msb | long topicId lsb | int partition
  * delays       int count | count × (int first | int end | long dueMs)
  * mark         long line | long checksum
+ * owner        unsigned byte length | id (ASCII)
  * config       long segmentBytes | long segmentMs | long retentionMs | long retentionBytes
  *              | byte cleanup policy, plus 16 if the partition uses log append time
  * }</pre>
@@ -103,9 +103,7 @@ public final class DataEntryCodec {
   private static final byte NO_TOKEN = 0;
   private static final byte SEQUENCE_TOKEN = 2;
   private static final byte BATCH_TOKEN = 3;
-  private static final byte OLDEST_BATCH_TOKEN = 4;
   private static final byte ID_TOKEN = 5;
-  private static final byte TRANSACTION_TOKEN = 6;
 
   /** The only valid value of the reserved producer kind byte in a sequence token. */
   private static final byte PRODUCER_KIND = 0;
@@ -158,7 +156,8 @@ public final class DataEntryCodec {
       case OfPartition ofPartition -> PARTITION_ID_BYTES + argumentBytes(ofPartition);
       case ExpireProducers expire -> Integer.BYTES + expire.producerIds().size() * Long.BYTES;
       case EvictSequences evict -> Long.BYTES + Integer.BYTES;
-      case ExpireKafkaProducers expire -> Long.BYTES;
+      case ExpireKafkaProducers expire ->
+          Long.BYTES + expire.owner().map(DataEntryCodec::ownerBytes).orElse(0);
       case SplitGroup split ->
           2 * Integer.BYTES
               + split.children().values().stream()
@@ -183,7 +182,7 @@ public final class DataEntryCodec {
       case RestorePartition restore -> Long.BYTES + argumentBytes(restore.toCreatePartition());
       case AppendAt append ->
           Long.BYTES + delayListBytes(append.delays()) + append.batch().remaining();
-      case RestoreIds restore -> Integer.BYTES + restore.ids().sizeBytes();
+      case RestoreIds restore -> restore.ids().sizeBytes();
       case AlterPartition alter -> CONFIG_BYTES;
       case DropPartition drop -> 0;
       case AdvanceLogStartOffset trim -> Long.BYTES;
@@ -195,9 +194,8 @@ public final class DataEntryCodec {
   private static int tokenBytes(Optional<DedupToken> token) {
     return switch (token.orElse(null)) {
       case null -> 0;
-      case DedupToken.OfBatch batch ->
-          batch.transactionNumber() == 0 ? 0 : 1 + Long.BYTES + 1 + batch.owner().id().length();
-      case SequenceDedupToken _ -> SEQUENCE_TOKEN_BYTES;
+      case DedupToken.OfBatch batch -> 1 + Long.BYTES + ownerBytes(batch.owner());
+      case SequenceDedupToken sequence -> SEQUENCE_TOKEN_BYTES + ownerBytes(sequence.owner());
       case IdDedupToken ids -> ids.sizeBytes();
     };
   }
@@ -245,7 +243,10 @@ public final class DataEntryCodec {
         expire.producerIds().forEach(out::putLong);
       }
       case EvictSequences evict -> out.putLong(evict.idleBeforeMs()).putInt(evict.keepCount());
-      case ExpireKafkaProducers expire -> out.putLong(expire.idleBeforeMs());
+      case ExpireKafkaProducers expire -> {
+        out.putLong(expire.idleBeforeMs());
+        expire.owner().ifPresent(owner -> writeOwner(owner, out));
+      }
       case SplitGroup split -> writeSplit(split, out);
       case SetLimits set -> out.put(set.limits().toBytes());
       case DropSplitCheckpoints drop -> out.putInt(drop.groupCount());
@@ -288,7 +289,7 @@ public final class DataEntryCodec {
         writeDelays(append.delays(), out.putLong(append.baseOffset()));
         out.put(append.batch().duplicate());
       }
-      case RestoreIds restore -> out.putInt(restore.maxIds()).put(restore.ids().toBytes());
+      case RestoreIds restore -> out.put(restore.ids().toBytes());
       case AlterPartition alter -> writeConfig(alter.config(), out);
       case DropPartition drop -> {}
       case AdvanceLogStartOffset trim -> out.putLong(trim.newStartOffset());
@@ -318,15 +319,10 @@ public final class DataEntryCodec {
       return;
     }
     switch (token.get()) {
-      case DedupToken.OfBatch(boolean isOldest, long transactionNumber, Owner owner)
-          when transactionNumber != 0 ->
-          out.put(TRANSACTION_TOKEN)
-              .put((byte) (isOldest ? 1 : 0))
-              .putLong(transactionNumber)
-              .put((byte) owner.id().length())
-              .put(owner.id().getBytes(StandardCharsets.US_ASCII));
-      case DedupToken.OfBatch(boolean isOldest, _, _) ->
-          out.put(isOldest ? OLDEST_BATCH_TOKEN : BATCH_TOKEN);
+      case DedupToken.OfBatch(boolean isOldest, long transactionNumber, Owner owner) -> {
+        out.put(BATCH_TOKEN).put((byte) (isOldest ? 1 : 0)).putLong(transactionNumber);
+        writeOwner(owner, out);
+      }
       case SequenceDedupToken sequenceToken -> writeToken(sequenceToken, out.put(SEQUENCE_TOKEN));
       case IdDedupToken ids -> ids.writeTo(out.put(ID_TOKEN));
     }
@@ -339,6 +335,25 @@ public final class DataEntryCodec {
     writeMark(sequenceToken.before(), out);
     writeMark(sequenceToken.after(), out);
     out.putLong(sequenceToken.timestampMs());
+    writeOwner(sequenceToken.owner(), out);
+  }
+
+  private static int ownerBytes(Owner owner) {
+    return 1 + owner.id().length();
+  }
+
+  private static void writeOwner(Owner owner, ByteBuffer out) {
+    out.put((byte) owner.id().length()).put(owner.id().getBytes(StandardCharsets.US_ASCII));
+  }
+
+  private static Owner readOwner(ByteBuffer in) throws CorruptEntryException {
+    byte[] id = new byte[Byte.toUnsignedInt(in.get())];
+    in.get(id);
+    try {
+      return new Owner(new String(id, StandardCharsets.US_ASCII));
+    } catch (IllegalArgumentException e) {
+      throw new CorruptEntryException("malformed owner", e);
+    }
   }
 
   private static void writeMark(Mark mark, ByteBuffer out) {
@@ -401,7 +416,10 @@ public final class DataEntryCodec {
           case SET_LIMITS -> new SetLimits(readLimits(body));
           case TRANSACTION -> new OfTransaction(readRemaining(body));
           case DROP_SPLIT_CHECKPOINTS -> new DropSplitCheckpoints(body.getInt());
-          case EXPIRE_KAFKA_PRODUCERS -> new ExpireKafkaProducers(body.getLong());
+          case EXPIRE_KAFKA_PRODUCERS ->
+              new ExpireKafkaProducers(
+                  body.getLong(),
+                  body.hasRemaining() ? Optional.of(readOwner(body)) : Optional.empty());
           default -> readPartitionCommand(kind, body);
         };
     if (body.hasRemaining()) {
@@ -438,8 +456,7 @@ public final class DataEntryCodec {
         List<Delay> delays = readDelays(body);
         yield new AppendAt(topicId, partition, baseOffset, readRemaining(body), delays);
       }
-      case RESTORE_IDS ->
-          new RestoreIds(topicId, partition, body.getInt(), IdWindow.Snapshot.readFrom(body));
+      case RESTORE_IDS -> new RestoreIds(topicId, partition, IdWindow.Snapshot.readFrom(body));
       case ALTER -> new AlterPartition(topicId, partition, readConfig(body));
       case DROP -> new DropPartition(topicId, partition);
       case TRIM -> new AdvanceLogStartOffset(topicId, partition, body.getLong());
@@ -505,19 +522,8 @@ public final class DataEntryCodec {
     byte tokenType = in.get();
     return switch (tokenType) {
       case NO_TOKEN -> Optional.empty();
-      case BATCH_TOKEN -> Optional.of(new DedupToken.OfBatch());
-      case OLDEST_BATCH_TOKEN -> Optional.of(new DedupToken.OfBatch(true));
-      case TRANSACTION_TOKEN -> {
-        boolean isOldest = in.get() == 1;
-        long transactionNumber = in.getLong();
-        byte[] owner = new byte[Byte.toUnsignedInt(in.get())];
-        in.get(owner);
-        yield Optional.of(
-            new DedupToken.OfBatch(
-                isOldest,
-                transactionNumber,
-                new Owner(new String(owner, StandardCharsets.US_ASCII))));
-      }
+      case BATCH_TOKEN ->
+          Optional.of(new DedupToken.OfBatch(in.get() == 1, in.getLong(), readOwner(in)));
       case ID_TOKEN -> Optional.of(IdDedupToken.readFrom(in));
       case SEQUENCE_TOKEN -> {
         ProducerKey producer = new ProducerKey(in.getLong(), in.getShort());
@@ -528,7 +534,8 @@ public final class DataEntryCodec {
         long sequence = in.getLong();
         Mark before = readMark(in);
         Mark after = readMark(in);
-        yield Optional.of(new SequenceDedupToken(producer, sequence, before, after, in.getLong()));
+        yield Optional.of(
+            new SequenceDedupToken(producer, sequence, before, after, in.getLong(), readOwner(in)));
       }
       default -> throw new CorruptEntryException("unknown dedup token type: type=" + tokenType);
     };

@@ -1,5 +1,9 @@
 package io.ottla.state.partition;
 
+import io.ottla.state.limit.LimitExceeded;
+import io.ottla.state.limit.StateKind;
+import io.ottla.state.limit.UsageCounter;
+import io.ottla.state.limit.UsageReport;
 import io.ottla.state.partition.DataCommand.EvictSequences;
 import io.ottla.state.partition.DataCommand.ExpireKafkaProducers;
 import io.ottla.state.partition.DataCommand.ExpireProducers;
@@ -7,10 +11,9 @@ import io.ottla.state.producer.BatchSequence;
 import io.ottla.state.producer.DedupToken;
 import io.ottla.state.producer.ExpiredProducerIds;
 import io.ottla.state.producer.IdDedupToken;
-import io.ottla.state.producer.ProducerMemory;
+import io.ottla.state.producer.KafkaProducerStates;
 import io.ottla.state.producer.SequenceCheckResult;
 import io.ottla.state.producer.SequenceDedupToken;
-import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.transaction.TransactionResult;
 import io.ottla.storage.record.RecordBatch;
 import java.io.ByteArrayInputStream;
@@ -24,6 +27,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -33,8 +37,8 @@ import org.jspecify.annotations.Nullable;
  * that state. Results depend only on the applied entries, so they are identical on all replicas.
  *
  * <p>Confined to the group's apply thread, except that any thread may call {@link
- * #checkTransaction}, {@link #hasTransactionSequences}, {@link #ids}, {@link #lastUsedMs}, {@code
- * wouldEvict} and {@code wouldExpire}.
+ * #checkTransaction}, {@link #checkTransactionLimit}, {@link #reportUsage}, {@link #ids}, {@link
+ * #lastUsedMs}, {@code wouldEvict} and {@code wouldExpire}.
  */
 final class DataGroupProducers {
   private static final CommandResult SEQUENCE_UNKNOWN =
@@ -43,7 +47,9 @@ final class DataGroupProducers {
           "the producer's sequence state was evicted: retry from the oldest unacknowledged batch");
 
   private final Collection<PartitionReplica> partitions;
-  private final ProducerMemory.Account memory;
+  private final DataGroupLimits limits;
+  private final UsageCounter httpUsage = new UsageCounter(StateKind.HTTP_PRODUCER_STATE);
+  private final UsageCounter kafkaUsage = new UsageCounter(StateKind.KAFKA_PRODUCER_STATE);
   private ExpiredProducerIds expired = new ExpiredProducerIds();
 
   /**
@@ -57,10 +63,26 @@ final class DataGroupProducers {
    *
    * @param partitions a live view of the group's partitions
    */
-  DataGroupProducers(Collection<PartitionReplica> partitions, ProducerMemory.Account memory) {
-    this.memory = memory;
-    this.transactionSequences = new PartitionProducers(memory);
+  DataGroupProducers(Collection<PartitionReplica> partitions, DataGroupLimits limits) {
+    this.limits = limits;
+    this.transactionSequences =
+        new PartitionProducers(PartitionProducers.Snapshot.EMPTY, httpUsage);
     this.partitions = partitions;
+  }
+
+  /** Creates a partition's HTTP producer state, which counts against this group's limit. */
+  PartitionProducers open(PartitionProducers.Snapshot snapshot) {
+    return new PartitionProducers(snapshot, httpUsage);
+  }
+
+  /** Creates a partition's Kafka producer state, which counts against this group's limit. */
+  KafkaProducerStates open(KafkaProducerStates.Snapshot snapshot) {
+    return new KafkaProducerStates(snapshot, kafkaUsage);
+  }
+
+  void reportUsage(UsageReport report) {
+    httpUsage.reportTo(report);
+    kafkaUsage.reportTo(report);
   }
 
   /** Restores the expired producers from a checkpoint. */
@@ -116,6 +138,17 @@ final class DataGroupProducers {
     };
   }
 
+  /** Checks that there is space for the producer of a batch that passed {@link #checkAppend}. */
+  Optional<LimitExceeded> checkLimit(
+      PartitionReplica replica, DedupToken token, RecordBatch batch) {
+    return switch (token) {
+      case IdDedupToken _ -> Optional.empty();
+      case SequenceDedupToken sequence -> replica.producers().checkLimit(sequence, limits.get());
+      case DedupToken.OfBatch ofBatch ->
+          replica.kafkaProducers().checkLimit(batch.producerId(), ofBatch.owner(), limits.get());
+    };
+  }
+
   /** Records the append of a batch that passed {@link #checkAppend}. */
   void recordAppend(
       PartitionReplica replica,
@@ -136,9 +169,12 @@ final class DataGroupProducers {
                       : sequenceToken,
                   baseOffset,
                   batch.recordCount(),
-                  nowMs);
-      case DedupToken.OfBatch _ ->
-          replica.kafkaProducers().recordAppend(BatchSequence.of(batch), baseOffset, nowMs);
+                  nowMs,
+                  limits.get());
+      case DedupToken.OfBatch ofBatch ->
+          replica
+              .kafkaProducers()
+              .recordAppend(BatchSequence.of(batch), ofBatch.owner(), baseOffset, nowMs);
     }
   }
 
@@ -163,12 +199,12 @@ final class DataGroupProducers {
         : transactionSequences.checkTransaction(token);
   }
 
-  boolean hasTransactionSequences(ProducerKey producer) {
-    return transactionSequences.contains(producer);
+  Optional<LimitExceeded> checkTransactionLimit(SequenceDedupToken token) {
+    return transactionSequences.checkLimit(token, limits.get());
   }
 
   synchronized void recordTransaction(SequenceDedupToken token, long nowMs) {
-    transactionSequences.recordAppend(token, 0, 1, nowMs);
+    transactionSequences.recordAppend(token, 0, 1, nowMs, limits.get());
   }
 
   synchronized ByteBuffer saveTransactionSequences() {
@@ -189,14 +225,15 @@ final class DataGroupProducers {
           new PartitionProducers(
               PartitionProducers.Snapshot.readFrom(
                   new DataInputStream(new ByteArrayInputStream(bytes))),
-              memory);
+              httpUsage);
     }
   }
 
   synchronized CommandResult expire(ExpireProducers command) {
-    transactionSequences.remove(command.producerIds());
+    Set<Long> ids = Set.copyOf(command.producerIds());
+    transactionSequences.remove(ids);
     for (PartitionReplica replica : partitions) {
-      replica.producers().remove(command.producerIds());
+      replica.producers().remove(ids);
     }
     command.producerIds().forEach(expired.http()::add);
     return CommandResult.DONE;
@@ -212,7 +249,8 @@ final class DataGroupProducers {
 
   CommandResult expireKafkaProducers(ExpireKafkaProducers command) {
     for (PartitionReplica replica : partitions) {
-      expired.addKafka(replica.kafkaProducers().expireIdle(command.idleBeforeMs()));
+      expired.addKafka(
+          replica.kafkaProducers().expireIdle(command.idleBeforeMs(), command.owner()));
     }
     return CommandResult.DONE;
   }
@@ -227,7 +265,8 @@ final class DataGroupProducers {
 
   boolean wouldExpire(ExpireKafkaProducers command) {
     return partitions.stream()
-        .anyMatch(replica -> replica.kafkaProducers().hasIdle(command.idleBeforeMs()));
+        .anyMatch(
+            replica -> replica.kafkaProducers().hasIdle(command.idleBeforeMs(), command.owner()));
   }
 
   /** Returns the ids of all tracked producers, possibly with duplicates. */

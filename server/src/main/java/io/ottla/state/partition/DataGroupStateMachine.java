@@ -29,7 +29,6 @@ import io.ottla.state.partition.PartitionDirectories.OwnedDirectory;
 import io.ottla.state.producer.ExpiredProducerIds;
 import io.ottla.state.producer.IdWindow;
 import io.ottla.state.producer.ProducerMemory;
-import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.queue.QueueCommand;
 import io.ottla.state.queue.QueueTable;
 import io.ottla.state.queue.QueueTable.QueueKey;
@@ -149,13 +148,13 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     this.directories = directories;
     this.listener = listener;
     this.memory = memory.openAccount();
-    this.eventIds = new EventIdTracker(this.memory);
-    this.producers = new DataGroupProducers(partitions.values(), this.memory);
-    this.transactions = new DataGroupTransactions(group, this, producers, this.memory);
+    this.eventIds = new EventIdTracker(limits);
+    this.producers = new DataGroupProducers(partitions.values(), limits);
+    this.transactions = new DataGroupTransactions(group, this, producers);
     this.components = List.of(limits, groups, queues, transactions);
     this.appender = new PartitionAppender(this, producers, eventIds, listener);
     this.opener =
-        new PartitionOpener(this, group, disk, directories, openFiles, this.memory, otherReplicas);
+        new PartitionOpener(this, group, disk, directories, openFiles, producers, otherReplicas);
   }
 
   /**
@@ -222,24 +221,6 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
   }
 
   @Override
-  public boolean hasCapacityFor(UUID topicId, int partition, ProducerKey producer) {
-    if (!memory.isFull()) {
-      return true;
-    }
-    PartitionReplica replica = find(topicId, partition);
-    return replica == null || replica.producers().contains(producer);
-  }
-
-  @Override
-  public boolean hasCapacityForKafka(UUID topicId, int partition, long producerId) {
-    if (!memory.isFull()) {
-      return true;
-    }
-    PartitionReplica replica = find(topicId, partition);
-    return replica == null || replica.kafkaProducers().contains(producerId);
-  }
-
-  @Override
   public boolean hasKafkaProducer(UUID topicId, int partition, long producerId) {
     PartitionReplica replica = find(topicId, partition);
     return replica != null && replica.kafkaProducers().contains(producerId);
@@ -303,6 +284,8 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
   @Override
   public List<StateUsage> usage() {
     UsageReport report = new UsageReport();
+    producers.reportUsage(report);
+    eventIds.reportUsage(report);
     components.forEach(component -> component.reportUsage(report));
     return report.summarize(StateKind.Scope.DATA_GROUP, limits());
   }
@@ -344,11 +327,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
           .ids()
           .forEach(
               chunk ->
-                  eventIds.restore(
-                      partitionCheckpoint.metadata().id(),
-                      chunk,
-                      Integer.MAX_VALUE,
-                      Long.MAX_VALUE));
+                  eventIds.restore(partitionCheckpoint.metadata().id(), chunk, Long.MAX_VALUE));
       unmatched.removeIf(directory -> directory.name().equals(replica.directoryName()));
     }
     for (OwnedDirectory leftover : unmatched) {
@@ -461,6 +440,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
 
   private CommandResult setLimits(StateLimits newLimits) {
     limits.set(newLimits);
+    eventIds.enforceLimit();
     return CommandResult.DONE;
   }
 

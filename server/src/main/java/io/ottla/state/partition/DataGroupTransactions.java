@@ -11,7 +11,6 @@ import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.UsageReport;
 import io.ottla.state.partition.DataCommand.OfQueue;
 import io.ottla.state.partition.DataCommand.OfTransaction;
-import io.ottla.state.producer.ProducerMemory;
 import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.queue.QueueCommand;
@@ -74,7 +73,6 @@ public final class DataGroupTransactions implements StateComponent {
 
   private final int group;
   private final DataGroupStateMachine stateMachine;
-  private final ProducerMemory.Account memory;
   private final TransactionUsage usage = new TransactionUsage();
   private final TransactionOutbox outbox = new TransactionOutbox(usage);
   private final TransactionFences fences = new TransactionFences();
@@ -102,15 +100,11 @@ public final class DataGroupTransactions implements StateComponent {
       @JsonProperty("sequences") ByteBuffer sequences) {}
 
   DataGroupTransactions(
-      int group,
-      DataGroupStateMachine stateMachine,
-      DataGroupProducers producers,
-      ProducerMemory.Account memory) {
+      int group, DataGroupStateMachine stateMachine, DataGroupProducers producers) {
     this.group = group;
     this.stateMachine = stateMachine;
     this.producers = producers;
     this.table = new TransactionTable(usage, stateMachine::limits);
-    this.memory = memory;
   }
 
   public TransactionOutbox outbox() {
@@ -135,9 +129,9 @@ public final class DataGroupTransactions implements StateComponent {
     return isUsed;
   }
 
-  /** Returns whether the memory budget allows this HTTP producer to commit a transaction. */
-  public boolean hasMemoryFor(ProducerKey producer) {
-    return !memory.isFull() || producers.hasTransactionSequences(producer);
+  /** Checks that there is space for the sequence numbers of the transaction's HTTP producer. */
+  public Optional<LimitExceeded> checkProducerLimit(CommitTransaction commit) {
+    return commit.dedupToken().flatMap(producers::checkTransactionLimit);
   }
 
   /**
@@ -185,7 +179,8 @@ public final class DataGroupTransactions implements StateComponent {
       }
     }
     if (result == DONE) {
-      Optional<LimitExceeded> exceeded = checkOutbox(commit.parts());
+      Optional<LimitExceeded> exceeded =
+          checkOutbox(commit.parts()).or(() -> checkProducerLimit(commit));
       if (exceeded.isPresent()) {
         return new CommandResult.OverLimit(exceeded.get());
       }

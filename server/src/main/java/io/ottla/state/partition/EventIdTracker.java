@@ -1,10 +1,11 @@
 package io.ottla.state.partition;
 
+import io.ottla.state.limit.StateKind;
+import io.ottla.state.limit.UsageReport;
 import io.ottla.state.producer.IdDedupToken;
 import io.ottla.state.producer.IdDedupToken.Fingerprint;
 import io.ottla.state.producer.IdWindow;
 import io.ottla.state.producer.IdWindow.IdEntry;
-import io.ottla.state.producer.ProducerMemory;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -37,15 +38,14 @@ final class EventIdTracker {
   private static final int WINDOW_OVERHEAD_BYTES = 1024;
 
   private final Map<PartitionId, IdWindow> windows = new HashMap<>();
-  private final ProducerMemory.Account memory;
+  private final DataGroupLimits limits;
   private long idCount;
-  private long chargedBytes;
 
   /** The earliest append time of any window's oldest id. */
   private long oldestMs = Long.MAX_VALUE;
 
-  EventIdTracker(ProducerMemory.Account memory) {
-    this.memory = memory;
+  EventIdTracker(DataGroupLimits limits) {
+    this.limits = limits;
   }
 
   /** Evicts the ids that have expired as of an entry's append time. */
@@ -84,7 +84,7 @@ final class EventIdTracker {
               offset++,
               nowMs));
     }
-    enforceLimit(token.maxIds());
+    enforceLimit();
   }
 
   /**
@@ -93,7 +93,7 @@ final class EventIdTracker {
    * @param maxAppendTimeMs caps the append times, which may come from another machine's clock
    */
   synchronized void restore(
-      PartitionId partition, IdWindow.Snapshot snapshot, int maxIds, long maxAppendTimeMs) {
+      PartitionId partition, IdWindow.Snapshot snapshot, long maxAppendTimeMs) {
     for (IdEntry id : snapshot.ids()) {
       add(
           partition,
@@ -107,7 +107,6 @@ final class EventIdTracker {
     if (windows.containsKey(partition)) {
       windows.get(partition).markEvictedUpTo(Math.min(snapshot.evictedUpToMs(), maxAppendTimeMs));
     }
-    enforceLimit(maxIds);
   }
 
   private void add(PartitionId partition, IdEntry id) {
@@ -126,12 +125,14 @@ final class EventIdTracker {
    * If the limit is exceeded, evicts ids down to 7/8 of it. Only the largest windows shrink, so
    * that a busy topic does not shorten the window of a quiet one (max-min fairness).
    */
-  private void enforceLimit(int maxIds) {
+  void enforceLimit() {
+    long bytesForIds =
+        limits.get().of(StateKind.EVENT_IDS) - (long) windows.size() * WINDOW_OVERHEAD_BYTES;
+    int maxIds = Math.clamp(bytesForIds / IdWindow.HEAP_BYTES_PER_ID, 1, Integer.MAX_VALUE);
     if (idCount > maxIds) {
       int windowLimit = fairWindowLimit(maxIds - maxIds / 8);
       evict(window -> window.keepLast(windowLimit));
     }
-    updateMemoryUsage();
   }
 
   /**
@@ -169,14 +170,15 @@ final class EventIdTracker {
       idCount += window.size();
       oldestMs = Math.min(oldestMs, window.get(0).appendTimeMs());
     }
-    updateMemoryUsage();
   }
 
-  private void updateMemoryUsage() {
-    long bytes =
-        idCount * IdWindow.HEAP_BYTES_PER_ID + (long) windows.size() * WINDOW_OVERHEAD_BYTES;
-    memory.add(bytes - chargedBytes);
-    chargedBytes = bytes;
+  synchronized void reportUsage(UsageReport report) {
+    windows.forEach(
+        (partition, window) ->
+            report.add(
+                StateKind.EVENT_IDS,
+                partition.topicId().toString(),
+                WINDOW_OVERHEAD_BYTES + (long) window.size() * IdWindow.HEAP_BYTES_PER_ID));
   }
 
   /**

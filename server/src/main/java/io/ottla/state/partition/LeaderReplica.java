@@ -1,12 +1,12 @@
 package io.ottla.state.partition;
 
 import io.ottla.state.group.model.GroupTable;
+import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateLimits;
 import io.ottla.state.limit.StateUsage;
 import io.ottla.state.partition.DataCommand.EvictSequences;
 import io.ottla.state.partition.DataCommand.ExpireKafkaProducers;
 import io.ottla.state.producer.IdWindow;
-import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.queue.QueueCommand.QueueRules;
 import io.ottla.state.queue.QueueState;
 import io.ottla.state.queue.QueueTable;
@@ -77,16 +77,6 @@ public interface LeaderReplica {
    */
   Map<Long, Long> producersLastUsedMs();
 
-  /**
-   * Returns whether the memory budget allows an HTTP producer to append to the partition: either
-   * there is capacity for another producer, or the partition already tracks this one. Returns true
-   * for an unknown partition.
-   */
-  boolean hasCapacityFor(UUID topicId, int partition, ProducerKey producer);
-
-  /** Like {@link #hasCapacityFor}, but for a Kafka producer. */
-  boolean hasCapacityForKafka(UUID topicId, int partition, long producerId);
-
   /** Returns whether the partition has sequence state for the Kafka producer. */
   boolean hasKafkaProducer(UUID topicId, int partition, long producerId);
 
@@ -113,4 +103,9 @@ public interface LeaderReplica {
 
   /** Returns the current usage of each kind of state in the group. */
   List<StateUsage> usage();
+
+  /** Returns the current usage of one kind of state that data groups store. */
+  default StateUsage usage(StateKind kind) {
+    return usage().stream().filter(usage -> usage.kind() == kind).findAny().orElseThrow();
+  }
 }

@@ -55,6 +55,13 @@ final class PartitionAppender {
     }
     CommandResult error =
         producers.checkAppend(replica, append.dedupToken(), batch, entry.appendTimeMs());
+    if (error == null && append.dedupToken().isPresent()) {
+      error =
+          producers
+              .checkLimit(replica, append.dedupToken().get(), batch)
+              .map(CommandResult.OverLimit::new)
+              .orElse(null);
+    }
     if (error == null
         && append.dedupToken().orElse(null)
             instanceof DedupToken.OfBatch(_, long transactionNumber, var owner)
@@ -138,8 +145,8 @@ final class PartitionAppender {
     if (replica == null) {
       return CommandResult.NO_SUCH_PARTITION;
     }
-    eventIds.restore(
-        replica.metadata().id(), restore.ids(), restore.maxIds(), entry.appendTimeMs());
+    eventIds.restore(replica.metadata().id(), restore.ids(), entry.appendTimeMs());
+    eventIds.enforceLimit();
     return CommandResult.DONE;
   }
 }

@@ -5,7 +5,6 @@ import io.ottla.replication.api.ReplicatedState.LostReplicaException;
 import io.ottla.state.partition.DataCommand.CreatePartition;
 import io.ottla.state.partition.PartitionDirectories.OwnedDirectory;
 import io.ottla.state.producer.KafkaProducerStates;
-import io.ottla.state.producer.ProducerMemory;
 import io.ottla.storage.log.LogCheckpoint;
 import io.ottla.storage.log.PartitionLog;
 import io.ottla.storage.segment.OpenFileCache;
@@ -22,7 +21,7 @@ final class PartitionOpener {
   private final Disk disk;
   private final PartitionDirectories directories;
   private final OpenFileCache openFiles;
-  private final ProducerMemory.Account memory;
+  private final DataGroupProducers producers;
   private final OtherReplicas otherReplicas;
 
   PartitionOpener(
@@ -31,14 +30,14 @@ final class PartitionOpener {
       Disk disk,
       PartitionDirectories directories,
       OpenFileCache openFiles,
-      ProducerMemory.Account memory,
+      DataGroupProducers producers,
       OtherReplicas otherReplicas) {
     this.stateMachine = stateMachine;
     this.group = group;
     this.disk = disk;
     this.directories = directories;
     this.openFiles = openFiles;
-    this.memory = memory;
+    this.producers = producers;
     this.otherReplicas = otherReplicas;
   }
 
@@ -70,8 +69,8 @@ final class PartitionOpener {
     return new PartitionReplica(
         metadata,
         log,
-        new PartitionProducers(memory),
-        new KafkaProducerStates(KafkaProducerStates.Snapshot.EMPTY, memory),
+        producers.open(PartitionProducers.Snapshot.EMPTY),
+        producers.open(KafkaProducerStates.Snapshot.EMPTY),
         command.config(),
         name,
         false);
@@ -103,8 +102,8 @@ final class PartitionOpener {
     return new PartitionReplica(
         checkpoint.metadata(),
         log,
-        new PartitionProducers(checkpoint.producers(), memory),
-        new KafkaProducerStates(checkpoint.kafkaProducers(), memory),
+        producers.open(checkpoint.producers()),
+        producers.open(checkpoint.kafkaProducers()),
         checkpoint.config(),
         name,
         hasMetadata);

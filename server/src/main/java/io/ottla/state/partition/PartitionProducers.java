@@ -1,7 +1,10 @@
 package io.ottla.state.partition;
 
+import com.github.benmanes.caffeine.cache.Interner;
+import io.ottla.state.limit.LimitExceeded;
+import io.ottla.state.limit.StateLimits;
+import io.ottla.state.limit.UsageCounter;
 import io.ottla.state.producer.CorruptEntryException;
-import io.ottla.state.producer.ProducerMemory;
 import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.state.producer.SequenceDedupToken.Mark;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
@@ -13,6 +16,7 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -30,14 +34,13 @@ import org.jspecify.annotations.Nullable;
  * <h2>Threads</h2>
  *
  * Modified only by the group's apply thread. Any thread may call {@link #collectLastUsedMs}, {@link
- * #contains} and {@link #wouldEvict}.
+ * #checkLimit} and {@link #wouldEvict}.
  */
 public final class PartitionProducers {
-  private final Map<ProducerKey, SequenceWindow> windows = new ConcurrentHashMap<>();
-  private final ProducerMemory.Account memory;
+  private static final Interner<ProducerKey> KEYS = Interner.newWeakInterner();
 
-  /** The total size of all windows, as charged to {@code memory}. */
-  private long sizeBytes;
+  private final Map<ProducerKey, SequenceWindow> windows = new ConcurrentHashMap<>();
+  private final UsageCounter usage;
 
   /** An immutable snapshot of all windows, sorted by producer. */
   record Snapshot(SortedMap<ProducerKey, SequenceWindow.Snapshot> windows) {
@@ -68,20 +71,18 @@ public final class PartitionProducers {
     }
   }
 
-  /** Creates an empty instance. */
-  PartitionProducers(ProducerMemory.Account memory) {
-    this(Snapshot.EMPTY, memory);
-  }
-
-  /** Creates an instance from a snapshot. */
-  PartitionProducers(Snapshot snapshot, ProducerMemory.Account memory) {
-    this.memory = memory;
+  /**
+   * Creates an instance from a snapshot.
+   *
+   * @param usage counts the HTTP producer state of the entire data group
+   */
+  PartitionProducers(Snapshot snapshot, UsageCounter usage) {
+    this.usage = usage;
     snapshot
         .windows()
         .forEach(
-            (producer, window) ->
-                windows.put(memory.intern(producer), new SequenceWindow(window, memory)));
-    recomputeSize();
+            (producer, window) -> windows.put(KEYS.intern(producer), new SequenceWindow(window)));
+    windows.values().forEach(window -> usage.add(window.ownerId(), window.sizeBytes()));
   }
 
   /**
@@ -122,12 +123,13 @@ public final class PartitionProducers {
   }
 
   /** Records the append of a batch that passed {@link #checkAppend}. */
-  void recordAppend(SequenceDedupToken token, long baseOffset, int count, long nowMs) {
+  void recordAppend(
+      SequenceDedupToken token, long baseOffset, int count, long nowMs, StateLimits limits) {
     SequenceWindow window = windows.get(token.producer());
     long sizeBefore = 0;
     if (window == null) {
-      window = new SequenceWindow(memory);
-      windows.put(memory.intern(token.producer()), window);
+      window = new SequenceWindow(token.owner());
+      windows.put(KEYS.intern(token.producer()), window);
     } else {
       sizeBefore = window.sizeBytes();
     }
@@ -139,18 +141,38 @@ public final class PartitionProducers {
             ? new SequenceProgress(
                 token.after(), baseOffset, baseOffset + count - 1, count, token.timestampMs())
             : previous.withBatch(token.after(), baseOffset, count));
-    adjustSize(window.sizeBytes() - sizeBefore);
+    while (window.size() > SequenceWindow.MIN_SEQUENCES
+        && !mayGrow(window.ownerId(), window.sizeBytes() - sizeBefore, limits)) {
+      window.keepLast(Math.max(SequenceWindow.MIN_SEQUENCES, window.size() / 2));
+    }
+    usage.add(window.ownerId(), window.sizeBytes() - sizeBefore);
   }
 
-  /** Returns whether the producer has appended to this partition and has not expired. */
-  boolean contains(ProducerKey producer) {
-    return windows.containsKey(producer);
+  /**
+   * Returns whether a window may grow beyond its reserved size. A third of the owner's share is
+   * kept free for new producers.
+   */
+  private boolean mayGrow(String ownerId, long growthBytes, StateLimits limits) {
+    return growthBytes <= 0
+        || usage.check(limits, ownerId, growthBytes + usage.heldBy(ownerId) / 2).isEmpty();
+  }
+
+  /**
+   * Checks that there is space for the token's producer. A producer that already has a window is
+   * never rejected, because the window can evict its older sequences.
+   */
+  Optional<LimitExceeded> checkLimit(SequenceDedupToken token, StateLimits limits) {
+    return windows.containsKey(token.producer())
+        ? Optional.empty()
+        : usage.check(limits, token.owner().id(), SequenceWindow.MIN_BYTES);
   }
 
   /** Removes all state of the given producers. */
   void remove(Collection<Long> producerIds) {
-    if (windows.keySet().removeIf(producer -> producerIds.contains(producer.producerId()))) {
-      recomputeSize();
+    for (ProducerKey producer : windows.keySet()) {
+      if (producerIds.contains(producer.producerId())) {
+        release(windows.remove(producer));
+      }
     }
   }
 
@@ -163,10 +185,11 @@ public final class PartitionProducers {
   void evictSequences(long idleBeforeMs, int keepCount) {
     for (SequenceWindow window : windows.values()) {
       if (window.lastUsedMs() < idleBeforeMs) {
+        long sizeBefore = window.sizeBytes();
         window.keepLast(keepCount);
+        usage.add(window.ownerId(), window.sizeBytes() - sizeBefore);
       }
     }
-    recomputeSize();
   }
 
   /** Returns whether {@link #evictSequences} would currently evict anything. */
@@ -177,20 +200,11 @@ public final class PartitionProducers {
 
   /** Releases the charged memory when the partition is dropped. */
   void release() {
-    adjustSize(-sizeBytes);
+    windows.values().forEach(this::release);
   }
 
-  private void recomputeSize() {
-    long size = 0;
-    for (SequenceWindow window : windows.values()) {
-      size += window.sizeBytes();
-    }
-    adjustSize(size - sizeBytes);
-  }
-
-  private void adjustSize(long deltaBytes) {
-    sizeBytes += deltaBytes;
-    memory.add(deltaBytes);
+  private void release(SequenceWindow window) {
+    usage.add(window.ownerId(), -window.sizeBytes());
   }
 
   /**

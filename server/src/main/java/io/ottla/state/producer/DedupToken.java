@@ -11,7 +11,7 @@ public sealed interface DedupToken permits SequenceDedupToken, IdDedupToken, Ded
    * @param isOldest whether this is the producer's oldest unacknowledged batch for the partition.
    *     If so, a producer that is new to the partition may start at any sequence number
    * @param transactionNumber the number of the batch's transaction, or 0 if it is not transactional
-   * @param owner the owner to which that transaction is charged; anonymous if there is none
+   * @param owner the owner to which new producer state and that transaction are charged
    */
   record OfBatch(boolean isOldest, long transactionNumber, Owner owner) implements DedupToken {
     public OfBatch(boolean isOldest) {

@@ -9,14 +9,12 @@ import java.util.List;
  * partition's {@link IdWindow}. Immutable.
  *
  * <pre>{@code
- * int maxIds | int count | count × (long idHash | long checksum | long timestampMs)   big-endian
+ * int count | count × (long idHash | long checksum | long timestampMs)   big-endian
  * }</pre>
  *
- * @param maxIds the maximum number of ids retained across all partitions of the data group. The
- *     leader derives it from its memory budget, and all replicas apply it
  * @param events one fingerprint per record in the batch, without duplicate ids
  */
-public record IdDedupToken(int maxIds, List<Fingerprint> events) implements DedupToken {
+public record IdDedupToken(List<Fingerprint> events) implements DedupToken {
   private static final int EVENT_BYTES = 3 * Long.BYTES;
 
   /**
@@ -33,18 +31,18 @@ public record IdDedupToken(int maxIds, List<Fingerprint> events) implements Dedu
 
   /** Returns the number of bytes that {@link #writeTo} writes. */
   public int sizeBytes() {
-    return 2 * Integer.BYTES + events.size() * EVENT_BYTES;
+    return Integer.BYTES + events.size() * EVENT_BYTES;
   }
 
   public void writeTo(ByteBuffer out) {
-    out.putInt(maxIds).putInt(events.size());
+    out.putInt(events.size());
     for (Fingerprint event : events) {
       out.putLong(event.idHash()).putLong(event.checksum()).putLong(event.timestampMs());
     }
   }
 
   public static IdDedupToken readFrom(ByteBuffer in) throws CorruptEntryException {
-    int maxIds = in.getInt();
+
     int count = in.getInt();
     if (count < 0 || count > in.remaining() / EVENT_BYTES) {
       throw new CorruptEntryException("invalid event id count: count=" + count);
@@ -53,6 +51,6 @@ public record IdDedupToken(int maxIds, List<Fingerprint> events) implements Dedu
     for (int i = 0; i < count; i++) {
       events.add(new Fingerprint(in.getLong(), in.getLong(), in.getLong()));
     }
-    return new IdDedupToken(maxIds, events);
+    return new IdDedupToken(events);
   }
 }

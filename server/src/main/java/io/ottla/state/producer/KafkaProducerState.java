@@ -37,11 +37,8 @@ final class KafkaProducerState {
    */
   static final int MAX_BATCHES = 5;
 
-  /**
-   * The heap overhead in addition to the batches: the object, the array header, and a map entry
-   * with its key.
-   */
-  private static final int OVERHEAD_BYTES = 144;
+  /** The heap usage with {@link #MAX_BATCHES} batches, including a map entry and its key. */
+  static final int HEAP_BYTES = 224;
 
   /**
    * Each batch takes two longs: the packed first and last sequence numbers, then the base offset.
@@ -54,6 +51,7 @@ final class KafkaProducerState {
    */
   private static final int HALF_SEQUENCE_SPACE = 1 << 30;
 
+  private final String ownerId;
   private final short epoch;
   private final long lastUsedMs;
 
@@ -63,7 +61,9 @@ final class KafkaProducerState {
   /** One or more batches, oldest first. Never modified. */
   private final long[] batches;
 
-  private KafkaProducerState(short epoch, boolean startsAtZero, long lastUsedMs, long[] batches) {
+  private KafkaProducerState(
+      String ownerId, short epoch, boolean startsAtZero, long lastUsedMs, long[] batches) {
+    this.ownerId = ownerId;
     this.startsAtZero = startsAtZero;
     this.epoch = epoch;
     this.lastUsedMs = lastUsedMs;
@@ -80,9 +80,14 @@ final class KafkaProducerState {
    *
    * @param nowMs the append time of the batch's entry
    */
-  static KafkaProducerState ofFirstBatch(BatchSequence batch, long baseOffset, long nowMs) {
+  static KafkaProducerState ofFirstBatch(
+      String ownerId, BatchSequence batch, long baseOffset, long nowMs) {
     return new KafkaProducerState(
-        batch.epoch(), batch.first() == 0, nowMs, new long[] {packSequences(batch), baseOffset});
+        ownerId,
+        batch.epoch(),
+        batch.first() == 0,
+        nowMs,
+        new long[] {packSequences(batch), baseOffset});
   }
 
   /** Validates the epoch and sequence numbers of a batch from this producer. */
@@ -116,7 +121,7 @@ final class KafkaProducerState {
   KafkaProducerState withBatch(BatchSequence batch, long baseOffset, long nowMs) {
     requireInOrder(checkSequence(batch) instanceof InOrder, batch);
     if (batch.epoch() != epoch) {
-      return ofFirstBatch(batch, baseOffset, Math.max(lastUsedMs, nowMs));
+      return ofFirstBatch(ownerId, batch, baseOffset, Math.max(lastUsedMs, nowMs));
     }
     if (baseOffset <= batches[batches.length - 1]) {
       throw new IllegalStateException(
@@ -127,13 +132,18 @@ final class KafkaProducerState {
     System.arraycopy(batches, batches.length - keptLength, newBatches, 0, keptLength);
     newBatches[keptLength] = packSequences(batch);
     newBatches[keptLength + 1] = baseOffset;
-    return new KafkaProducerState(epoch, startsAtZero, Math.max(lastUsedMs, nowMs), newBatches);
+    return new KafkaProducerState(
+        ownerId, epoch, startsAtZero, Math.max(lastUsedMs, nowMs), newBatches);
   }
 
   private static void requireInOrder(boolean isInOrder, BatchSequence batch) {
     if (!isInOrder) {
       throw new IllegalStateException("batch was appended out of order: " + batch);
     }
+  }
+
+  String ownerId() {
+    return ownerId;
   }
 
   short epoch() {
@@ -150,11 +160,6 @@ final class KafkaProducerState {
     return lastUsedMs;
   }
 
-  /** Returns the estimated heap usage. */
-  int sizeBytes() {
-    return OVERHEAD_BYTES + batches.length * Long.BYTES;
-  }
-
   private static long packSequences(BatchSequence batch) {
     return (long) batch.first() << Integer.SIZE | batch.last();
   }
@@ -164,6 +169,7 @@ final class KafkaProducerState {
    *
    * <pre>{@code
    * short epoch | long lastUsedMs | byte count | count × (int first | int last | long baseOffset)
+   * | UTF owner
    * }</pre>
    *
    * The count is negated if the epoch did not start at sequence 0 in this partition.
@@ -175,6 +181,7 @@ final class KafkaProducerState {
     for (long value : batches) {
       out.writeLong(value);
     }
+    out.writeUTF(ownerId);
   }
 
   /** Deserializes a producer's state, and verifies that its batches are contiguous. */
@@ -201,6 +208,7 @@ final class KafkaProducerState {
             "batches of producer %d are not contiguous".formatted(producerId));
       }
     }
-    return new KafkaProducerState(epoch, signedCount > 0, lastUsedMs, batches);
+    String ownerId = in.readUTF().intern();
+    return new KafkaProducerState(ownerId, epoch, signedCount > 0, lastUsedMs, batches);
   }
 }

@@ -1,5 +1,9 @@
 package io.ottla.state.producer;
 
+import io.ottla.security.authorization.Owner;
+import io.ottla.state.limit.LimitExceeded;
+import io.ottla.state.limit.StateLimits;
+import io.ottla.state.limit.UsageCounter;
 import io.ottla.state.metadata.OwnedProducerIds;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -7,11 +11,11 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the sequence numbers of one partition's Kafka producers, to detect duplicate and missing
@@ -22,10 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class KafkaProducerStates {
   private final Map<Long, KafkaProducerState> producers = new ConcurrentHashMap<>();
-  private final ProducerMemory.Account memory;
-
-  /** The total size of all producer states, as charged to {@code memory}. */
-  private long sizeBytes;
+  private final UsageCounter usage;
 
   /** An immutable snapshot of all producer states, by producer id. */
   public record Snapshot(SortedMap<Long, KafkaProducerState> producers) {
@@ -60,10 +61,10 @@ public final class KafkaProducerStates {
   }
 
   /** Creates an instance from a snapshot. */
-  public KafkaProducerStates(Snapshot snapshot, ProducerMemory.Account memory) {
-    this.memory = memory;
+  public KafkaProducerStates(Snapshot snapshot, UsageCounter usage) {
+    this.usage = usage;
     producers.putAll(snapshot.producers());
-    producers.values().forEach(producer -> adjustSize(producer.sizeBytes()));
+    producers.values().forEach(producer -> charge(producer, 1));
   }
 
   /**
@@ -93,42 +94,60 @@ public final class KafkaProducerStates {
    *
    * @param nowMs the append time of the batch's entry
    */
-  public void recordAppend(BatchSequence batch, long baseOffset, long nowMs) {
+  public void recordAppend(BatchSequence batch, Owner owner, long baseOffset, long nowMs) {
     KafkaProducerState before = producers.get(batch.producerId());
     KafkaProducerState after =
         before == null
-            ? KafkaProducerState.ofFirstBatch(batch, baseOffset, nowMs)
+            ? KafkaProducerState.ofFirstBatch(owner.id().intern(), batch, baseOffset, nowMs)
             : before.withBatch(batch, baseOffset, nowMs);
     producers.put(batch.producerId(), after);
-    adjustSize(after.sizeBytes() - sizeBytes(before));
+    if (before == null) {
+      charge(after, 1);
+    }
   }
 
-  private static int sizeBytes(@Nullable KafkaProducerState producer) {
-    return producer == null ? 0 : producer.sizeBytes();
+  /** Checks that there is space for a producer. One that already has state is never rejected. */
+  public Optional<LimitExceeded> checkLimit(long producerId, Owner owner, StateLimits limits) {
+    return contains(producerId)
+        ? Optional.empty()
+        : usage.check(limits, owner.id(), KafkaProducerState.HEAP_BYTES);
   }
 
   /** Removes a producer, if it is tracked. */
   public void remove(long producerId) {
-    adjustSize(-sizeBytes(producers.remove(producerId)));
+    KafkaProducerState removed = producers.remove(producerId);
+    if (removed != null) {
+      charge(removed, -1);
+    }
   }
 
-  /** Removes the producers whose last append was before the given time, and returns their ids. */
-  public List<Long> expireIdle(long idleBeforeMs) {
+  /**
+   * Removes the producers whose last append was before the given time, and returns their ids.
+   *
+   * @param owner if present, the producers of other owners are kept
+   */
+  public List<Long> expireIdle(long idleBeforeMs, Optional<Owner> owner) {
     List<Long> expired = new ArrayList<>();
     producers.forEach(
         (id, producer) -> {
-          if (producer.lastUsedMs() < idleBeforeMs) {
+          if (isIdle(producer, idleBeforeMs, owner)) {
             expired.add(id);
-            adjustSize(-producer.sizeBytes());
+            charge(producer, -1);
           }
         });
-    producers.keySet().removeAll(expired);
+    expired.forEach(producers::remove);
     return expired;
   }
 
   /** Returns whether {@link #expireIdle} would currently remove any producer. */
-  public boolean hasIdle(long idleBeforeMs) {
-    return producers.values().stream().anyMatch(producer -> producer.lastUsedMs() < idleBeforeMs);
+  public boolean hasIdle(long idleBeforeMs, Optional<Owner> owner) {
+    return producers.values().stream().anyMatch(producer -> isIdle(producer, idleBeforeMs, owner));
+  }
+
+  private static boolean isIdle(
+      KafkaProducerState producer, long idleBeforeMs, Optional<Owner> owner) {
+    return producer.lastUsedMs() < idleBeforeMs
+        && (owner.isEmpty() || owner.get().id().equals(producer.ownerId()));
   }
 
   /** Returns whether the producer has appended to this partition and has not expired. */
@@ -155,12 +174,12 @@ public final class KafkaProducerStates {
 
   /** Releases the charged memory when the partition is dropped. */
   public void release() {
-    adjustSize(-sizeBytes);
+    producers.values().forEach(producer -> charge(producer, -1));
   }
 
-  private void adjustSize(long deltaBytes) {
-    sizeBytes += deltaBytes;
-    memory.add(deltaBytes);
+  /** Adds a state to its owner's usage if the sign is 1, or subtracts it if the sign is -1. */
+  private void charge(KafkaProducerState producer, long sign) {
+    usage.add(producer.ownerId(), sign * KafkaProducerState.HEAP_BYTES);
   }
 
   /** Returns a snapshot of all producer states. */

@@ -1,6 +1,7 @@
 package io.ottla.state.producer;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import io.ottla.security.authorization.Owner;
 
 /**
  * Deduplicates a batch by the sequence number of an HTTP producer's request. Requests may arrive
@@ -12,17 +13,25 @@ import com.fasterxml.jackson.annotation.JsonProperty;
  *     be appended
  * @param after the request's progress after this batch
  * @param timestampMs the default timestamp for the batch's events that do not specify one
+ * @param owner the owner to which new producer state is attributed
  */
 public record SequenceDedupToken(
     @JsonProperty("producer") ProducerKey producer,
     @JsonProperty("sequence") long sequence,
     @JsonProperty("before") Mark before,
     @JsonProperty("after") Mark after,
-    @JsonProperty("timestampMs") long timestampMs)
+    @JsonProperty("timestampMs") long timestampMs,
+    @JsonProperty("owner") Owner owner)
     implements DedupToken {
+  /** Creates a token of the anonymous owner. */
+  public SequenceDedupToken(
+      ProducerKey producer, long sequence, Mark before, Mark after, long timestampMs) {
+    this(producer, sequence, before, after, timestampMs, Owner.ANONYMOUS);
+  }
+
   /** Returns a copy with the given default timestamp. */
   public SequenceDedupToken withTimestamp(long newTimestampMs) {
-    return new SequenceDedupToken(producer, sequence, before, after, newTimestampMs);
+    return new SequenceDedupToken(producer, sequence, before, after, newTimestampMs, owner);
   }
 
   /**

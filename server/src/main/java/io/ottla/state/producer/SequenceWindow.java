@@ -1,5 +1,7 @@
 package io.ottla.state.producer;
 
+import com.github.benmanes.caffeine.cache.Interner;
+import io.ottla.security.authorization.Owner;
 import io.ottla.state.producer.SequenceBlock.Item;
 import io.ottla.state.producer.SequenceCodec.DeltaBase;
 import io.ottla.state.producer.SequenceCodec.SequenceReader;
@@ -43,18 +45,30 @@ public final class SequenceWindow {
   /** The maximum number of sequences in a window. */
   static final int MAX_SEQUENCES = 1024;
 
+  /** The number of latest sequences that are never evicted to free memory. */
+  public static final int MIN_SEQUENCES = 16;
+
+  /** The heap that is reserved for a window of up to {@link #MIN_SEQUENCES} sequences. */
+  public static final int MIN_BYTES = 512;
+
   /** The initial floor, before anything has been evicted. */
   static final long NO_SEQUENCE = -1;
 
   /** The heap usage of an empty window, including its map entry. */
   static final int OVERHEAD_BYTES = 216;
 
+  /** The assumed size of an item in the first block, about twice the typical size. */
+  private static final int ITEM_BYTES = 32;
+
   private static final long HASH_MULTIPLIER = 0x9e3779b97f4a7c15L; // 2^64 / golden ratio, odd
   private static final int BOUNDARY_HASH_SHIFT = 58;
   private static final SequenceBlock[] NO_BLOCKS = {};
   private static final byte[] NO_BYTES = {};
 
-  private final ProducerMemory.Account memory;
+  /** Lets the replicas in this process share their closed blocks. */
+  private static final Interner<SequenceBlock> BLOCKS = Interner.newWeakInterner();
+
+  private final String ownerId;
   private SequenceBlock[] blocks = NO_BLOCKS;
   private int blocksBytes;
 
@@ -110,6 +124,7 @@ public final class SequenceWindow {
    */
   @SuppressWarnings("ArrayRecordComponent") // equals() is never used
   public record Snapshot(
+      String ownerId,
       SequenceBlock[] blocks,
       int evictedPrefix,
       byte[] tail,
@@ -122,11 +137,12 @@ public final class SequenceWindow {
      * Writes the snapshot in this format:
      *
      * <pre>{@code
-     * long lastUsedMs | long floor | short blocks | blocks × block | block tail
+     * UTF owner | long lastUsedMs | long floor | short blocks | blocks × block | block tail
      * block   short count | int sizeBytes | bytes                                big-endian
      * }</pre>
      */
     public void writeTo(DataOutputStream out) throws IOException {
+      out.writeUTF(ownerId);
       out.writeLong(lastUsedMs);
       out.writeLong(floor);
       out.writeShort(blocks.length);
@@ -145,6 +161,7 @@ public final class SequenceWindow {
     }
 
     public static Snapshot readFrom(DataInputStream in) throws IOException {
+      String ownerId = in.readUTF().intern();
       long lastUsedMs = in.readLong();
       long floor = in.readLong();
       SequenceBlock[] blocks = new SequenceBlock[in.readUnsignedShort()];
@@ -164,24 +181,24 @@ public final class SequenceWindow {
         throw new CorruptEntryException("sequence window is too large: count=" + count);
       }
       return new Snapshot(
-          blocks, 0, tail.bytes(), tail.sizeBytes(), tail.count(), floor, lastUsedMs);
+          ownerId, blocks, 0, tail.bytes(), tail.sizeBytes(), tail.count(), floor, lastUsedMs);
     }
   }
 
   /** Creates an empty window. */
-  public SequenceWindow(ProducerMemory.Account memory) {
-    this.memory = memory;
+  public SequenceWindow(Owner owner) {
+    this.ownerId = owner.id().intern();
   }
 
   /** Creates a window from a snapshot. */
-  public SequenceWindow(Snapshot snapshot, ProducerMemory.Account memory) {
-    this.memory = memory;
+  public SequenceWindow(Snapshot snapshot) {
+    this.ownerId = snapshot.ownerId;
     SequenceBlock[] interned = snapshot.blocks.clone();
     count = snapshot.tailCount - snapshot.evictedPrefix;
     baseFloor = snapshot.floor;
     lastSequence = snapshot.floor;
     for (int i = 0; i < interned.length; i++) {
-      interned[i] = memory.intern(interned[i]);
+      interned[i] = BLOCKS.intern(interned[i]);
       count += interned[i].count();
       lastSequence = interned[i].lastSequence();
     }
@@ -202,6 +219,11 @@ public final class SequenceWindow {
     publishedCount = count;
   }
 
+  /** Returns the id of the owner to which the window is attributed. */
+  public String ownerId() {
+    return ownerId;
+  }
+
   /** Returns the number of sequences in the window. */
   public int size() {
     return publishedCount;
@@ -217,9 +239,20 @@ public final class SequenceWindow {
     lastUsedMs = Math.max(lastUsedMs, nowMs);
   }
 
-  /** Returns the estimated heap usage, ignoring the savings from interning. */
+  /**
+   * Returns the estimated heap usage, ignoring the savings from interning. It is the same on all
+   * replicas. The first block is therefore estimated by its item count: whether it still stores
+   * evicted sequences depends on when the replica was restored.
+   */
   public long sizeBytes() {
-    return (long) OVERHEAD_BYTES + tail.length + blocksBytes;
+    if (count <= MIN_SEQUENCES) {
+      return MIN_BYTES;
+    }
+    long bytes = (long) OVERHEAD_BYTES + tailBytes + blocksBytes;
+    if (blocks.length > 0) {
+      bytes += (long) ITEM_BYTES * (blocks[0].count() - evictedPrefix) - blocks[0].sizeBytes();
+    }
+    return Math.max(MIN_BYTES, bytes);
   }
 
   /**
@@ -304,7 +337,8 @@ public final class SequenceWindow {
   /** Returns a snapshot of the window. */
   public Snapshot snapshot() {
     sharedTailBytes = tailBytes;
-    return new Snapshot(blocks, evictedPrefix, tail, tailBytes, tailCount, floor(), lastUsedMs);
+    return new Snapshot(
+        ownerId, blocks, evictedPrefix, tail, tailBytes, tailCount, floor(), lastUsedMs);
   }
 
   private void append(long sequence, SequenceProgress progress) {
@@ -356,7 +390,7 @@ public final class SequenceWindow {
   private void closeTail() {
     SequenceBlock[] newBlocks = Arrays.copyOf(blocks, blocks.length + 1);
     newBlocks[blocks.length] =
-        memory.intern(new SequenceBlock(Arrays.copyOf(tail, tailBytes), tailCount, lastSequence));
+        BLOCKS.intern(new SequenceBlock(Arrays.copyOf(tail, tailBytes), tailCount, lastSequence));
     setBlocks(newBlocks);
     clearTail();
   }
@@ -405,7 +439,7 @@ public final class SequenceWindow {
     int first = 0;
     for (int i = 0; i < items.size(); i++) {
       if (endsBlock(items.get(i).sequence()) || i + 1 == items.size()) {
-        result.add(memory.intern(SequenceBlock.of(items.subList(first, i + 1))));
+        result.add(BLOCKS.intern(SequenceBlock.of(items.subList(first, i + 1))));
         first = i + 1;
       }
     }
@@ -433,7 +467,7 @@ public final class SequenceWindow {
   private void dropEvictedPrefix() {
     if (evictedPrefix > 0) {
       SequenceBlock[] newBlocks = blocks.clone();
-      newBlocks[0] = memory.intern(blocks[0].withoutFirst(evictedPrefix));
+      newBlocks[0] = BLOCKS.intern(blocks[0].withoutFirst(evictedPrefix));
       baseFloor = floor();
       evictedPrefix = 0;
       setBlocks(newBlocks);

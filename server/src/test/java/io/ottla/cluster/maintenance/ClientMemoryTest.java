@@ -158,7 +158,7 @@ class ClientMemoryTest {
       value(publish(deployment, busyProducer, 0, "v"));
 
       TestDeployment.repeatUntil(
-          () -> new ProducerStateEviction(cluster, cluster.producerMemory(), clock).sweep(),
+          () -> new ProducerStateEviction(cluster, clock).sweep(),
           () -> cluster.producerMemory().usedBytes() < bytesBefore);
 
       assertThat(value(publish(deployment, idleProducer, 59, "v59"))).isEqualTo(newest);
@@ -226,8 +226,7 @@ class ClientMemoryTest {
       AtomicInteger entries = new AtomicInteger();
       try (var group = new CountingDataGroup(cluster.dataGroups().getFirst(), entries)) {
         ProducerStateEviction eviction =
-            new ProducerStateEviction(
-                withDataGroups(List.of(group), cluster), cluster.producerMemory(), clock);
+            new ProducerStateEviction(withDataGroups(List.of(group), cluster), clock);
         for (int i = 0; i < 5; i++) {
           eviction.sweep();
         }

@@ -210,11 +210,6 @@ final class FaultyResolver implements TopicResolver, AutoCloseable {
     }
 
     @Override
-    public int maxDedupIds() {
-      return Integer.MAX_VALUE;
-    }
-
-    @Override
     public ClusterView view() {
       if (Thread.currentThread().getName().startsWith("coordinator-")
           && nextFault.compareAndSet(Fault.COORDINATOR_ERROR, Fault.NONE)) {

@@ -118,11 +118,6 @@ final class ScriptedCluster implements FakeServingCluster, TopicResolver, AutoCl
   }
 
   @Override
-  public int maxDedupIds() {
-    return Integer.MAX_VALUE;
-  }
-
-  @Override
   public ClusterView view() {
     return metadata.view();
   }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.replication.api.Entry;
+import io.ottla.state.limit.StateUsage;
 import io.ottla.state.partition.DataCommand.Append;
 import io.ottla.state.partition.DataCommand.CreatePartition;
 import io.ottla.state.partition.DataCommand.EvictSequences;
@@ -57,7 +58,6 @@ class DataGroupCheckpointTest {
     assertThat(checkpoint(restarted)).as("seed %d", seed).isEqualTo(checkpoint(reference));
     reference.close();
     restarted.close();
-    assertThat(memory.usedBytes()).isZero();
   }
 
   /**
@@ -82,7 +82,7 @@ class DataGroupCheckpointTest {
     restored.apply(entry(new DataCommand.ExpireKafkaProducers(index + 1)));
     assertThat(DataGroupCheckpoint.read(1, checkpoint(restored)).expired().kafka().contains(9))
         .isTrue();
-    assertThat(restored.hasCapacityForKafka(TOPIC, 0, 9)).isTrue();
+    assertThat(restored.hasKafkaProducer(TOPIC, 0, 9)).isTrue();
     restored.close();
   }
 
@@ -95,32 +95,13 @@ class DataGroupCheckpointTest {
     }
     ByteBuffer batch = KafkaBatches.batch(9, 0, 0, "a");
     stateMachine.apply(entry(new Append(TOPIC, 0, batch, Optional.of(new DedupToken.OfBatch()))));
-    long heldBytes = memory.usedBytes();
+    long heldBytes = usedBytes(stateMachine);
     assertThat(heldBytes).isPositive();
 
     stateMachine.apply(entry(new DataCommand.ExpireProducers(List.of(0L, 1L, 2L))));
-    assertThat(memory.usedBytes()).isLessThan(heldBytes).isPositive();
+    assertThat(usedBytes(stateMachine)).isLessThan(heldBytes).isPositive();
     stateMachine.apply(entry(new DataCommand.DropPartition(TOPIC, 0)));
-    assertThat(memory.usedBytes()).isZero();
-    stateMachine.close();
-  }
-
-  @Test
-  void memoryLimitAdmitsOnlyExistingProducers() throws IOException {
-    ProducerMemory smallMemory = new ProducerMemory(() -> 2_000);
-    DataGroupStateMachine stateMachine = open("full", Optional.empty(), smallMemory);
-    createPartition(stateMachine);
-    long producer = 0;
-    while (stateMachine.hasCapacityFor(TOPIC, 0, ProducerKey.ofHttp(producer))) {
-      stateMachine.apply(entry(append(producer, 0)));
-      producer++;
-    }
-
-    assertThat(producer).isGreaterThan(3);
-    assertThat(smallMemory.usedBytes()).isLessThan(2_000);
-    assertThat(stateMachine.hasCapacityFor(TOPIC, 0, ProducerKey.ofHttp(0))).isTrue();
-    stateMachine.apply(entry(new DataCommand.ExpireProducers(List.of(0L, 1L, 2L))));
-    assertThat(stateMachine.hasCapacityFor(TOPIC, 0, ProducerKey.ofHttp(producer))).isTrue();
+    assertThat(usedBytes(stateMachine)).isZero();
     stateMachine.close();
   }
 
@@ -178,5 +159,9 @@ class DataGroupCheckpointTest {
   private Entry entry(DataCommand command) {
     index++;
     return new Entry(index, 1, index, DataEntryCodec.encode(List.of(command)));
+  }
+
+  private static long usedBytes(DataGroupStateMachine stateMachine) {
+    return stateMachine.usage().stream().mapToLong(StateUsage::used).sum();
   }
 }

@@ -3,6 +3,8 @@ package io.ottla.state.partition;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.replication.api.Entry;
+import io.ottla.state.limit.StateKind;
+import io.ottla.state.limit.StateLimits;
 import io.ottla.state.producer.IdDedupToken;
 import io.ottla.state.producer.IdDedupToken.Fingerprint;
 import io.ottla.state.producer.IdWindow;
@@ -31,6 +33,7 @@ class EventIdTrackerTest {
   private static final UUID TOPIC = new UUID(3, 4);
   private static final int PARTITIONS = 3;
   private static final int MAX_IDS = 200;
+  private static final int LIMIT_BYTES = MAX_IDS * IdWindow.HEAP_BYTES_PER_ID + PARTITIONS * 1024;
 
   private final long seed = Long.getLong("ottla.seed", System.nanoTime());
   private final List<Entry> journal = new ArrayList<>();
@@ -46,6 +49,7 @@ class EventIdTrackerTest {
     restarting.disk.createDirectoriesDurably(Path.of("/broker"));
     reference.restart();
     restarting.restart();
+    apply(new DataCommand.SetLimits(StateLimits.UNLIMITED.with(StateKind.EVENT_IDS, LIMIT_BYTES)));
     for (int partition = 0; partition < PARTITIONS; partition++) {
       createPartition(partition);
     }
@@ -100,9 +104,7 @@ class EventIdTrackerTest {
           model.put(ids[i], new OriginalAppend(result.appended().baseOffset() + i, nowMs));
         }
       }
-      assertThat(idCount(0) + idCount(1) + idCount(2))
-          .as("seed %d", seed)
-          .isLessThanOrEqualTo(MAX_IDS);
+      assertThat(usedBytes()).as("seed %d", seed).isLessThanOrEqualTo(LIMIT_BYTES);
     }
 
     assertThat(List.of(duplicates, evicted)).as("seed %d", seed).allMatch(count -> count > 100);
@@ -123,12 +125,12 @@ class EventIdTrackerTest {
     append(0, 1);
     nowMs += Duration.ofHours(24).toMillis();
     assertThat(append(0, 1).duplicates()).containsOnlyKeys(0);
-    assertThat(reference.memory.usedBytes()).isPositive();
+    assertThat(usedBytes()).isPositive();
 
     nowMs += EventIdTracker.GRACE_MS + 1;
     append(1, Fingerprint.NO_ID);
 
-    assertThat(reference.memory.usedBytes()).isZero();
+    assertThat(usedBytes()).isZero();
     assertThat(append(0, 1).appended()).isEqualTo(new CommandResult.Appended(1));
   }
 
@@ -166,7 +168,7 @@ class EventIdTrackerTest {
     apply(new DataCommand.DropPartition(TOPIC, 0));
     createPartition(0);
 
-    assertThat(reference.memory.usedBytes()).isZero();
+    assertThat(usedBytes()).isZero();
     assertThat(append(0, 1).duplicates()).isEmpty();
   }
 
@@ -177,8 +179,8 @@ class EventIdTrackerTest {
         reference.stateMachine.eventIdsBelow(new PartitionId(TOPIC, 0), 2).getFirst();
     append(0, LongStream.range(10, 1_000).toArray());
 
-    apply(new DataCommand.RestoreIds(TOPIC, 1, MAX_IDS, snapshot));
-    apply(new DataCommand.RestoreIds(TOPIC, 1, MAX_IDS, snapshot));
+    apply(new DataCommand.RestoreIds(TOPIC, 1, snapshot));
+    apply(new DataCommand.RestoreIds(TOPIC, 1, snapshot));
 
     assertThat(idCount(1)).isEqualTo(2);
     assertThat(append(1, 1, 2, 3).duplicates()).containsOnlyKeys(0, 1);
@@ -209,10 +211,7 @@ class EventIdTrackerTest {
     return (CommandResult.IdsChecked)
         apply(
             new DataCommand.Append(
-                TOPIC,
-                partition,
-                batch.build(),
-                Optional.of(new IdDedupToken(MAX_IDS, fingerprints))));
+                TOPIC, partition, batch.build(), Optional.of(new IdDedupToken(fingerprints))));
   }
 
   private CommandResult apply(DataCommand command) throws IOException {
@@ -221,5 +220,9 @@ class EventIdTrackerTest {
     List<CommandResult> results = reference.stateMachine.apply(entry);
     assertThat(restarting.stateMachine.apply(entry)).as("seed %d", seed).isEqualTo(results);
     return results.getFirst();
+  }
+
+  private long usedBytes() {
+    return reference.stateMachine.usage(StateKind.EVENT_IDS).used();
   }
 }

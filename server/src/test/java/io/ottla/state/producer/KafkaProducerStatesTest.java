@@ -3,6 +3,9 @@ package io.ottla.state.producer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.security.authorization.Owner;
+import io.ottla.state.limit.StateKind;
+import io.ottla.state.limit.UsageCounter;
 import io.ottla.state.producer.SequenceCheckResult.Duplicate;
 import io.ottla.state.producer.SequenceCheckResult.Expired;
 import io.ottla.state.producer.SequenceCheckResult.Fenced;
@@ -18,6 +21,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
@@ -25,10 +29,9 @@ import org.junit.jupiter.api.Test;
 class KafkaProducerStatesTest {
   private static final int MAX_SEQUENCE = Integer.MAX_VALUE;
 
-  private final ProducerMemory memory = ProducerMemory.unlimited();
-  private final ProducerMemory.Account account = memory.openAccount();
+  private final UsageCounter usage = new UsageCounter(StateKind.KAFKA_PRODUCER_STATE);
   private KafkaProducerStates producers =
-      new KafkaProducerStates(KafkaProducerStates.Snapshot.EMPTY, account);
+      new KafkaProducerStates(KafkaProducerStates.Snapshot.EMPTY, usage);
   private final ExpiredProducerIds expired = new ExpiredProducerIds();
   private long offset;
 
@@ -100,12 +103,12 @@ class KafkaProducerStatesTest {
   @Test
   void rejectsExpiredProducerUntilItBumpsEpoch() {
     append(0, 0, 10);
-    assertThat(producers.hasIdle(0)).isFalse();
-    assertThat(producers.hasIdle(1)).isTrue();
+    assertThat(producers.hasIdle(0, Optional.empty())).isFalse();
+    assertThat(producers.hasIdle(1, Optional.empty())).isTrue();
 
-    expired.addKafka(producers.expireIdle(1));
+    expired.addKafka(producers.expireIdle(1, Optional.empty()));
 
-    assertThat(memory.usedBytes()).isZero();
+    assertThat(usage.used()).isZero();
     assertThat(checkSequence(0, 10, 1)).isEqualTo(new Expired());
     append(1, 0, 1);
     assertThat(checkSequence(1, 1, 1)).isEqualTo(new InOrder());
@@ -115,7 +118,7 @@ class KafkaProducerStatesTest {
   void oldestBatchOfUnknownProducerMayStartAtAnySequence() throws IOException {
     assertThat(producers.checkSequence(batch(0, 10, 5), true, expired.kafka()))
         .isEqualTo(new InOrder());
-    producers.recordAppend(batch(0, 10, 5), offset++, 0);
+    producers.recordAppend(batch(0, 10, 5), Owner.ANONYMOUS, offset++, 0);
     append(0, 15, 1);
     restart("producer that started at a nonzero sequence");
 
@@ -125,7 +128,7 @@ class KafkaProducerStatesTest {
         .isEqualTo(new Gap());
     assertThat(producers.checkSequence(batch(1, 16, 1), true, expired.kafka()))
         .isEqualTo(new Gap());
-    expired.addKafka(producers.expireIdle(Long.MAX_VALUE));
+    expired.addKafka(producers.expireIdle(Long.MAX_VALUE, Optional.empty()));
     assertThat(producers.checkSequence(batch(0, 15, 1), true, expired.kafka()))
         .isEqualTo(new Expired());
   }
@@ -149,10 +152,10 @@ class KafkaProducerStatesTest {
     append(0, 0, 10);
 
     for (BatchSequence outOfOrder : List.of(batch(0, 11, 1), batch(0, 0, 10), batch(1, 5, 1))) {
-      assertThatThrownBy(() -> producers.recordAppend(outOfOrder, 99, 99))
+      assertThatThrownBy(() -> producers.recordAppend(outOfOrder, Owner.ANONYMOUS, 99, 99))
           .isInstanceOf(IllegalStateException.class);
     }
-    assertThatThrownBy(() -> producers.recordAppend(batch(0, 10, 1), 0, 99))
+    assertThatThrownBy(() -> producers.recordAppend(batch(0, 10, 1), Owner.ANONYMOUS, 0, 99))
         .isInstanceOf(IllegalStateException.class);
   }
 
@@ -262,7 +265,7 @@ class KafkaProducerStatesTest {
           from + count,
           () -> "seed %d step %d: %s %s".formatted(seed, currentStep, batch, result));
       if (result instanceof InOrder) {
-        producers.recordAppend(batch, offset, step);
+        producers.recordAppend(batch, Owner.ANONYMOUS, offset, step);
         if (batchEpoch > model.epoch) {
           model.epoch = batchEpoch;
           model.batches.clear();
@@ -279,15 +282,15 @@ class KafkaProducerStatesTest {
 
   private void restart(String description) throws IOException {
     byte[] saved = serialize(producers.snapshot());
-    long heldBytes = memory.usedBytes();
+    long heldBytes = usage.used();
     producers.release();
-    assertThat(memory.usedBytes()).as(description).isZero();
+    assertThat(usage.used()).as(description).isZero();
     producers =
         new KafkaProducerStates(
             KafkaProducerStates.Snapshot.readFrom(
                 new DataInputStream(new ByteArrayInputStream(saved))),
-            account);
-    assertThat(memory.usedBytes()).as(description).isEqualTo(heldBytes);
+            usage);
+    assertThat(usage.used()).as(description).isEqualTo(heldBytes);
     assertThat(serialize(producers.snapshot())).as(description).isEqualTo(saved);
   }
 
@@ -303,7 +306,7 @@ class KafkaProducerStatesTest {
 
   private void append(int epoch, int baseSequence, int count) {
     assertThat(checkSequence(epoch, baseSequence, count)).isEqualTo(new InOrder());
-    producers.recordAppend(batch(epoch, baseSequence, count), offset, offset);
+    producers.recordAppend(batch(epoch, baseSequence, count), Owner.ANONYMOUS, offset, offset);
     offset += count;
   }
 

@@ -3,6 +3,7 @@ package io.ottla.state.producer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.security.authorization.Owner;
 import io.ottla.state.producer.SequenceDedupToken.Mark;
 import io.ottla.testkit.TestScale;
 import java.io.ByteArrayInputStream;
@@ -27,7 +28,6 @@ class SequenceWindowTest {
 
   private final long seed = Long.getLong("ottla.seed", System.nanoTime());
   private final Random random = new Random(seed);
-  private final ProducerMemory.Account memory = ProducerMemory.unlimited().openAccount();
 
   /**
    * Reference model: a sorted map that evicts its lowest sequence when it exceeds the window size.
@@ -53,7 +53,7 @@ class SequenceWindowTest {
   @Test
   void retainsHighestSequencesRegardlessOfArrivalOrder() throws IOException {
     for (int run = 0; run < TestScale.of(3, 16); run++) {
-      SequenceWindow window = new SequenceWindow(memory);
+      SequenceWindow window = new SequenceWindow(Owner.ANONYMOUS);
       Model model = new Model();
       long newest = 0;
       SequenceWindow.Snapshot snapshot = window.snapshot();
@@ -83,7 +83,7 @@ class SequenceWindowTest {
         }
 
         if (random.nextInt(700) == 0) {
-          window = new SequenceWindow(deserialize(serialize(window.snapshot())), memory);
+          window = new SequenceWindow(deserialize(serialize(window.snapshot())));
         }
       }
     }
@@ -91,7 +91,7 @@ class SequenceWindowTest {
 
   @Test
   void retainsExactlyLast1024Sequences() {
-    SequenceWindow window = new SequenceWindow(memory);
+    SequenceWindow window = new SequenceWindow(Owner.ANONYMOUS);
 
     for (long sequence = 0; sequence < 10_000; sequence++) {
       window.put(sequence, randomProgress());
@@ -105,7 +105,7 @@ class SequenceWindowTest {
 
   @Test
   void evictedSequenceCannotBeReinserted() {
-    SequenceWindow window = new SequenceWindow(memory);
+    SequenceWindow window = new SequenceWindow(Owner.ANONYMOUS);
     for (long sequence = 0; sequence < 2_000; sequence++) {
       window.put(sequence, randomProgress());
     }
@@ -116,7 +116,7 @@ class SequenceWindowTest {
 
   @Test
   void corruptSnapshotThrowsOnlyCorruptEntryOrEofException() throws IOException {
-    SequenceWindow window = new SequenceWindow(memory);
+    SequenceWindow window = new SequenceWindow(Owner.ANONYMOUS);
     for (long sequence = 0; sequence < 300; sequence++) {
       window.put(sequence, singleEvent(sequence));
     }
@@ -129,7 +129,7 @@ class SequenceWindowTest {
         SequenceWindow.Snapshot restored =
             deserialize(
                 random.nextBoolean() ? corrupt : Arrays.copyOf(corrupt, corrupt.length - 1));
-        new SequenceWindow(restored, memory).find(random.nextInt(300));
+        new SequenceWindow(restored).find(random.nextInt(300));
         accepted++;
       } catch (IOException e) {
         assertThat(e).as("seed %d", seed).isInstanceOfAny(CORRUPT, EOFException.class);
@@ -146,17 +146,16 @@ class SequenceWindowTest {
     for (long sequence = 0; sequence < 1_000; sequence++) {
       sequences.add(sequence);
     }
-    SequenceWindow inOrder = new SequenceWindow(memory);
+    SequenceWindow inOrder = new SequenceWindow(Owner.ANONYMOUS);
     sequences.forEach(sequence -> inOrder.put(sequence, singleEvent(sequence)));
     Collections.shuffle(sequences, random);
-    SequenceWindow shuffled = new SequenceWindow(memory);
+    SequenceWindow shuffled = new SequenceWindow(Owner.ANONYMOUS);
     sequences.forEach(sequence -> shuffled.put(sequence, singleEvent(sequence)));
 
     assertThat(serialize(shuffled.snapshot()))
         .as("seed %d", seed)
         .isEqualTo(serialize(inOrder.snapshot()));
-    SequenceWindow restored =
-        new SequenceWindow(deserialize(serialize(inOrder.snapshot())), memory);
+    SequenceWindow restored = new SequenceWindow(deserialize(serialize(inOrder.snapshot())));
     SequenceBlock[] blocks = inOrder.snapshot().blocks();
     assertThat(blocks.length).isGreaterThan(8);
     for (int i = 0; i < blocks.length; i++) {
@@ -167,7 +166,7 @@ class SequenceWindowTest {
 
   @Test
   void storesSingleEventSequencesCompactly() {
-    SequenceWindow window = new SequenceWindow(memory);
+    SequenceWindow window = new SequenceWindow(Owner.ANONYMOUS);
     window.put(1_000_000, singleEvent(1_000_000));
     assertThat(window.sizeBytes()).isLessThan(250);
 
@@ -180,7 +179,7 @@ class SequenceWindowTest {
 
   @Test
   void memoryIsBoundedWhenNoSequenceEndsBlock() {
-    SequenceWindow window = new SequenceWindow(memory);
+    SequenceWindow window = new SequenceWindow(Owner.ANONYMOUS);
     long sequence = 0;
     for (int i = 0; i < 5_000; i++) {
       do {
@@ -196,7 +195,7 @@ class SequenceWindowTest {
   @Test
   void updatingStreamProgressDoesNotReencodeOtherSequences() throws IOException {
     for (boolean atBlockEnd : new boolean[] {false, true}) {
-      SequenceWindow window = new SequenceWindow(memory);
+      SequenceWindow window = new SequenceWindow(Owner.ANONYMOUS);
       long sequence = 0;
       for (int i = 0; i < 1_000 || endsBlock(sequence) != atBlockEnd; i++) {
         sequence++;

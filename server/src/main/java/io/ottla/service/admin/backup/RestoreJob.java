@@ -277,7 +277,7 @@ final class RestoreJob implements BackupVisitor, AutoCloseable {
     // may have ids but no events
     createPartitionIfAbsent(topic, partition, range.startOffset());
     for (IdWindow.Snapshot chunk : ids.chunksBelow(range.endOffset())) {
-      var command = new RestoreIds(topic.id(), partition, target().cluster().maxDedupIds(), chunk);
+      var command = new RestoreIds(topic.id(), partition, chunk);
       target().writer().apply(topic.groupOfPartition().get(partition), List.of(command));
     }
   }
