@@ -18,7 +18,6 @@
     <dependency><groupId>io.ottla</groupId><artifactId>ottla-client</artifactId></dependency>
     <!-- For the formats of tokens, certificates and backups, and for the server's options. -->
     <dependency><groupId>io.ottla</groupId><artifactId>ottla-server</artifactId></dependency>
-    <dependency><groupId>com.standardwebhooks</groupId><artifactId>standardwebhooks</artifactId></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-core</artifactId></dependency>
     <!-- Help and shell completion read the options of demo, bench and torture. -->

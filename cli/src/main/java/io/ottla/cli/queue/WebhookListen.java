@@ -1,10 +1,5 @@
 package io.ottla.cli.queue;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import com.standardwebhooks.Webhook;
-import com.standardwebhooks.exceptions.EmptyWebhookSecretException;
-import com.standardwebhooks.exceptions.WebhookVerificationException;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.ottla.cli.terminal.CommandFailure;
@@ -13,6 +8,8 @@ import io.ottla.cli.terminal.ExitCode;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.security.GeneralSecurityException;
+import java.time.Instant;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -49,12 +46,12 @@ public final class WebhookListen implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     try {
-      Webhook verifier = secret == null ? null : new Webhook(secret);
+      WebhookVerifier verifier = secret == null ? null : new WebhookVerifier(secret);
       var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
       HttpServer server = HttpServer.create(address, 0, "/", request -> receive(request, verifier));
       server.start();
       console.printMessage("listening at http://127.0.0.1:" + server.getAddress().getPort());
-    } catch (EmptyWebhookSecretException | IllegalArgumentException e) {
+    } catch (IllegalArgumentException e) {
       throw CommandFailure.usage(
           "--secret must be whsec_ followed by base64, and --port must be from 0 to 65535");
     } catch (IOException e) {
@@ -64,17 +61,19 @@ public final class WebhookListen implements Callable<Integer> {
     return ExitCode.OK;
   }
 
-  private void receive(HttpExchange request, @Nullable Webhook verifier) throws IOException {
+  private void receive(HttpExchange request, @Nullable WebhookVerifier verifier)
+      throws IOException {
     try (request) {
-      String body = new String(request.getRequestBody().readNBytes(MAX_BODY_BYTES), UTF_8);
+      byte[] body = request.getRequestBody().readNBytes(MAX_BODY_BYTES);
       try {
         if (verifier != null) {
-          verifier.verify(body, request.getRequestHeaders());
+          verifier.verify(request.getRequestHeaders(), body, Instant.now());
         }
-        console.printLine(body);
+        console.writeEscaped(body);
+        console.printLine("");
         console.flush();
         request.sendResponseHeaders(204, -1);
-      } catch (WebhookVerificationException e) {
+      } catch (GeneralSecurityException e) {
         console.printMessage("rejected a request: " + e.getMessage());
         request.sendResponseHeaders(401, -1);
       }
