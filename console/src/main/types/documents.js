@@ -160,7 +160,7 @@ var Lists;
 
 /**
  * @typedef {{name: string, cluster: string, topics: !Array<string>, paused: boolean, webhook: boolean, failing: boolean, dead: number,
- *   oldest_at: ?string}}
+ *   oldest_at: ?string, max_deliveries: number, retry_backoff_ms: number, retry_backoff_max_ms: number}}
  */
 var QueueDocument;
 

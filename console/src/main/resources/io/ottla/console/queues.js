@@ -2,7 +2,7 @@
 
 import { get, pathOf, send, sendJson } from './api.js';
 import { eventRef } from './event.js';
-import { age, number, pluralize } from './format.js';
+import { age, duration, number, pluralize } from './format.js';
 import { parseEvents } from './json.js';
 import { useAction, useLive } from './live.js';
 import { canManageQueue } from './permissions.js';
@@ -26,6 +26,12 @@ function queueStatus(queue) {
 }
 
 const oldestMs = (queue) => queue.oldest_at && Math.max(0, Date.now() - Date.parse(queue.oldest_at));
+
+function describeRetryPolicy(queue) {
+  const backoff = queue.retry_backoff_ms === 0 ? 'immediately' : `after ${duration(queue.retry_backoff_ms)}, doubling up to ${duration(queue.retry_backoff_max_ms)}`;
+  const retries = queue.max_deliveries > 1 ? ` Until then, it is retried ${backoff}.` : '';
+  return `An event becomes a dead letter after ${pluralize(queue.max_deliveries, 'failed attempt')}.${retries}`;
+}
 
 function PauseButton({ queue, reload }) {
   const [run, state] = useAction(() => sendJson('PATCH', pathOf('queue', queue.name), { cluster: queue.cluster, paused: !queue.paused }).then(reload));
@@ -65,6 +71,7 @@ export function Queue({ cluster, name }) {
     { title: `Queue ${name}`, actions: live.value && [h(Badge, queueStatus(live.value)), h(PauseButton, { queue: live.value, reload: live.reload })] },
     h(Loaded, { live }, (queue) => [
       h(Stats, { stats: COUNTS.map(([count, title]) => [title, number(queue[count])]) }),
+      h('p', { class: 'muted' }, describeRetryPolicy(queue)),
       h(DeadLetters, { cluster, name, count: queue.dead, canManage: canManageQueue(queue), onChange: live.reload }),
     ]),
   );

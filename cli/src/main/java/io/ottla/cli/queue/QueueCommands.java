@@ -51,6 +51,7 @@ public final class QueueCommands {
             "DEAD",
             "LEASE MS",
             "MAX DELIVERIES",
+            "BACKOFF MS",
             "OWNER",
             "TOPICS");
     for (QueueDescription queue : queues) {
@@ -64,6 +65,7 @@ public final class QueueCommands {
           queue.dead(),
           queue.leaseMs(),
           queue.maxDeliveries(),
+          queue.retryBackoffMs() + "-" + queue.retryBackoffMaxMs(),
           queue.owner(),
           String.join(" ", queue.topics()));
     }
@@ -104,8 +106,22 @@ public final class QueueCommands {
         names = "--max-deliveries",
         paramLabel = "N",
         description =
-            "Number of failed deliveries after which an event is dead-lettered. Default: 5.")
+            "Number of failed deliveries after which an event is dead-lettered. Default: 40, or 10"
+                + " if ordered.")
     private @Nullable Integer maxDeliveries;
+
+    @Option(
+        names = "--retry-backoff-ms",
+        paramLabel = "MS",
+        description =
+            "Delay before an event's first retry. It doubles with each retry. Default: 1000.")
+    private @Nullable Integer retryBackoffMs;
+
+    @Option(
+        names = "--retry-backoff-max-ms",
+        paramLabel = "MS",
+        description = "Longest delay before a retry. Default: 3600000, or 60000 if ordered.")
+    private @Nullable Integer retryBackoffMaxMs;
 
     @Option(
         names = "--ordered",
@@ -117,6 +133,8 @@ public final class QueueCommands {
       return Settings.NONE
           .with("lease_ms", leaseMs)
           .with("max_deliveries", maxDeliveries)
+          .with("retry_backoff_ms", retryBackoffMs)
+          .with("retry_backoff_max_ms", retryBackoffMaxMs)
           .with("ordered", ordered);
     }
   }

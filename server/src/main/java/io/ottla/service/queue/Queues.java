@@ -22,6 +22,7 @@ import io.ottla.state.metadata.Queue.QueueSettings;
 import io.ottla.state.metadata.Queue.QueueSource;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.metadata.Webhook;
+import io.ottla.state.queue.RetryPolicy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -303,6 +304,7 @@ public final class Queues {
             : Optional.empty();
     ServiceResult<Queue> updated =
         error.isEmpty() ? update.apply(before) : ServiceResult.rejected(error.get());
+    updated = updated.then(Queues::validateRetryPolicy);
     for (String topic : topics) {
       updated = updated.then(queue -> withTopic(cluster, queue, topic));
     }
@@ -310,6 +312,18 @@ public final class Queues {
         after ->
             replaceOrRetry(
                 cluster, before, after, () -> applyUpdate(cluster, name, topics, update)));
+  }
+
+  private static ServiceResult<Queue> validateRetryPolicy(Queue queue) {
+    RetryPolicy retry = queue.settings().retry();
+    if (retry.backoffMs() <= retry.backoffMaxMs()) {
+      return ServiceResult.ok(queue);
+    }
+    return ServiceResult.rejected(
+        ServiceError.invalid(
+            "retry_backoff_ms",
+            "retry_backoff_ms (%d) must not exceed retry_backoff_max_ms (%d)"
+                .formatted(retry.backoffMs(), retry.backoffMaxMs())));
   }
 
   /** Replaces the queue's definition, or calls {@code retry} if it was changed concurrently. */

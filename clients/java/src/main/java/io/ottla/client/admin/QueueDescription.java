@@ -13,6 +13,8 @@ import java.util.List;
  * @param state {@code paused}, {@code failing} or {@code open}
  * @param leaseMs how long an event is leased to a worker, in milliseconds
  * @param maxDeliveries the number of failed deliveries after which an event is dead-lettered
+ * @param retryBackoffMs the delay before an event's first retry, which doubles with each retry
+ * @param retryBackoffMaxMs the longest delay before a retry
  * @param newEvents the number of events that have never been delivered
  * @param inFlight the number of events that are leased to workers
  * @param waiting the number of events that are delayed or awaiting redelivery
@@ -27,6 +29,8 @@ public record QueueDescription(
     String state,
     long leaseMs,
     int maxDeliveries,
+    long retryBackoffMs,
+    long retryBackoffMaxMs,
     long newEvents,
     long inFlight,
     long waiting,
@@ -41,6 +45,8 @@ public record QueueDescription(
         fields.flag("paused") ? "paused" : fields.flag("failing") ? "failing" : "open",
         fields.number("lease_ms"),
         fields.integer("max_deliveries"),
+        fields.number("retry_backoff_ms"),
+        fields.number("retry_backoff_max_ms"),
         fields.number("new"),
         fields.number("in_flight"),
         fields.number("waiting"),

@@ -187,8 +187,9 @@ final class ShareFetch {
     for (int to = 1; isValid && session != null && to <= types.size(); to++) {
       if (to == types.size() || !types.get(to).equals(types.get(from))) {
         long end = to == types.size() ? last + 1 : first + to;
-        partitionAcks.add(
-            new Ack(ACK_TYPES.get(types.get(from)), session.leaseId, first + from, end));
+        AckType type = ACK_TYPES.get(types.get(from));
+        long delayMs = type == AckType.RELEASE ? Ack.BACK_OFF : 0;
+        partitionAcks.add(new Ack(type, session.leaseId, first + from, end, delayMs, ""));
         from = to;
       }
     }

@@ -46,7 +46,7 @@ final class GroupSettings {
     configs.put(RETRY_BACKOFF, Integer.toString(settings.retry().backoffMs()));
     configs.put(RETRY_BACKOFF_MAX, Integer.toString(settings.retry().backoffMaxMs()));
     configs.put("share.heartbeat.interval.ms", "5000");
-    configs.put("share.isolation.level", "read_uncommitted");
+    configs.put("share.isolation.level", "read_committed");
     configs.put("share.renew.acknowledge.enable", "true");
     configs.put("share.session.timeout.ms", "45000");
     return configs;

@@ -189,6 +189,27 @@ class ShareConsumersTest {
     return record;
   }
 
+  @Test
+  void isolationLevelIsReadCommitted() throws Exception {
+    setGroupConfig("share.isolation.level", "read_committed");
+
+    assertThatThrownBy(() -> setGroupConfig("share.isolation.level", "read_uncommitted"))
+        .hasMessageContaining("can only be read_committed");
+  }
+
+  @Test
+  void releasedRecordsWaitForTheConfiguredBackoff() throws Exception {
+    setGroupConfig("ottla.retry.backoff.ms", "3600000");
+    try (var consumer = consumer()) {
+      poll(consumer).forEach(record -> consumer.acknowledge(record, RELEASE));
+      assertThat(consumer.commitSync().values()).containsExactly(Optional.empty());
+
+      fixture.publish(name, 0, 4, 5);
+
+      assertThat(poll(consumer)).allMatch(record -> record.offset() >= 4);
+    }
+  }
+
   private static List<String> listShareGroups() throws Exception {
     return admin.listGroups(ListGroupsOptions.forShareGroups()).all().get().stream()
         .map(listing -> listing.groupId())
