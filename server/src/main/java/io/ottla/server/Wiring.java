@@ -339,6 +339,7 @@ final class Wiring {
    */
   void close() throws IOException {
     services.nodes().ifPresent(nodes -> nodes.quorum().stepDown());
+    services.webhooks().stop();
     deployment.endLongPolls();
     http.stop();
     kafka.close();

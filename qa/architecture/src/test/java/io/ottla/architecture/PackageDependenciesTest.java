@@ -273,7 +273,6 @@ class PackageDependenciesTest {
     "com.github.luben, storage.record http",
     "com.google.re2j, service",
     "com.nimbusds, security",
-    "com.standardwebhooks, cli",
     "io.github.bucket4j, security",
     "io.helidon, http",
     "io.prometheus, http",
@@ -288,8 +287,8 @@ class PackageDependenciesTest {
     "org.sqlite, storage.catalog",
     "org.xerial.snappy, storage.record",
     "picocli, server cli demo benchmarks torture",
-    "tools.jackson.core, platform.json security storage.archive state cluster http server client"
-        + " cli",
+    "tools.jackson.core, platform.json security storage.archive state cluster service.webhook"
+        + " http server client cli",
     "tools.jackson.databind, platform.json security storage.archive replication.rpc state cluster"
         + " http testkit demo benchmarks torture",
     "tools.jackson.dataformat, http server testkit"

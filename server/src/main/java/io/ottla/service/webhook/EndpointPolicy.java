@@ -3,8 +3,6 @@ package io.ottla.service.webhook;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.net.InetAddress;
-import java.net.URI;
-import java.net.URISyntaxException;
 import java.util.List;
 
 /**
@@ -27,8 +25,6 @@ public record EndpointPolicy(boolean allowsLoopback, List<String> allowedHosts, 
       203.0.113.0/24 224.0.0.0/3 ::/3 4000::/2 8000::/1 2001::/23 2001:db8::/32 2002::/16 3fff::/20
       """;
 
-  private static final int MAX_URL_CHARS = 2000;
-
   /** Resolves a host name to its addresses. */
   public interface Resolver {
     InetAddress[] resolve(String host) throws IOException;
@@ -45,36 +41,16 @@ public record EndpointPolicy(boolean allowsLoopback, List<String> allowedHosts, 
    * @throws IOException if the URL is malformed, cannot be resolved or is not allowed
    */
   public List<InetAddress> resolveAndValidate(String endpointUrl) throws IOException {
-    URI url = parse(endpointUrl);
-    List<InetAddress> addresses = List.of(resolver.resolve(url.getHost()));
-    if (allowedHosts.stream().anyMatch(url.getHost()::equalsIgnoreCase)
+    EndpointAddress endpoint = EndpointAddress.parse(endpointUrl);
+    List<InetAddress> addresses = List.of(resolver.resolve(endpoint.host()));
+    if (allowedHosts.stream().anyMatch(endpoint.host()::equalsIgnoreCase)
         || (allowsLoopback && addresses.stream().allMatch(InetAddress::isLoopbackAddress))
-        || (url.getScheme().equals("https")
-            && addresses.stream().allMatch(EndpointPolicy::isPublic))) {
+        || (endpoint.isTls() && addresses.stream().allMatch(EndpointPolicy::isPublic))) {
       return addresses;
     }
     throw new IOException(
         "an endpoint must use https and have a public address, unless its host is listed in the"
             + " webhook_hosts setting");
-  }
-
-  private static URI parse(String endpointUrl) throws IOException {
-    String message =
-        "an endpoint must be an ASCII URL such as https://HOST/PATH, without user info or a"
-            + " fragment";
-    try {
-      URI url = new URI(endpointUrl);
-      if (endpointUrl.length() > MAX_URL_CHARS
-          || !endpointUrl.matches("https?://[!-~&&[^#]]+")
-          || url.getHost() == null
-          || url.getRawUserInfo() != null
-          || url.getPort() > 65_535) {
-        throw new IOException(message);
-      }
-      return url;
-    } catch (URISyntaxException e) {
-      throw new IOException(message, e);
-    }
   }
 
   private static boolean isPublic(InetAddress address) {

@@ -11,7 +11,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Proxy;
 import java.net.Socket;
-import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.format.DateTimeFormatter;
@@ -61,20 +60,17 @@ public record WebhookClient(
   DeliveryAttempt post(Webhook webhook, WebhookMessage message) {
     try {
       List<InetAddress> addresses = policy.resolveAndValidate(webhook.url());
-      URI url = URI.create(webhook.url());
-      boolean isTls = url.getScheme().equals("https");
-      int port = url.getPort() >= 0 ? url.getPort() : isTls ? 443 : 80;
+      EndpointAddress endpoint = EndpointAddress.parse(webhook.url());
       var finished =
           new CompletableFuture<Boolean>()
               .completeOnTimeout(true, timeout.toMillis(), TimeUnit.MILLISECONDS);
       try {
-        Socket plainSocket = connect(addresses, port, finished);
-        Socket socket = isTls ? wrapWithTls(plainSocket, url.getHost(), port) : plainSocket;
-        socket
-            .getOutputStream()
-            .write(message.requestHeader(webhook, Instant.now()).getBytes(UTF_8));
-        socket.getOutputStream().write(message.body());
-        return readResponse(new BufferedInputStream(socket.getInputStream()));
+        Socket plainSocket = connect(addresses, endpoint.port(), finished);
+        Socket socket =
+            endpoint.isTls()
+                ? wrapWithTls(plainSocket, endpoint.host(), endpoint.port())
+                : plainSocket;
+        return exchange(socket, message.requestHeader(webhook, Instant.now()), message.body());
       } catch (IOException e) {
         throw finished.isDone()
             ? new IOException("no response within " + timeout.toSeconds() + " s", e)
@@ -85,6 +81,33 @@ public record WebhookClient(
     } catch (IOException e) {
       return new DeliveryAttempt(
           Instant.now(), 0, ServiceError.abbreviate(String.valueOf(e.getMessage())), 0);
+    }
+  }
+
+  /**
+   * Reads the response while another thread writes the request, because an endpoint may respond and
+   * disconnect without reading the body (RFC 9112, section 9.5).
+   */
+  private static DeliveryAttempt exchange(Socket socket, String header, byte[] body)
+      throws IOException {
+    InputStream in = new BufferedInputStream(socket.getInputStream());
+    var written =
+        CompletableFuture.runAsync(
+            () -> writeRequest(socket, header, body), Thread::startVirtualThread);
+    DeliveryAttempt attempt = readResponse(in);
+    if (DeliveryOutcome.of(attempt) == DeliveryOutcome.ACCEPTED) {
+      // The endpoint may still be reading. The timeout ends this wait by closing the socket.
+      written.join();
+    }
+    return attempt;
+  }
+
+  private static void writeRequest(Socket socket, String header, byte[] body) {
+    try {
+      socket.getOutputStream().write(header.getBytes(UTF_8));
+      socket.getOutputStream().write(body);
+    } catch (IOException e) {
+      // The response, or the failure to read one, determines the outcome.
     }
   }
 
@@ -123,6 +146,7 @@ public record WebhookClient(
     SSLParameters parameters = socket.getSSLParameters();
     parameters.setEndpointIdentificationAlgorithm("HTTPS");
     socket.setSSLParameters(parameters);
+    socket.startHandshake();
     return socket;
   }
 

@@ -42,7 +42,9 @@ record WebhookMessage(String id, String headers, byte[] body) {
       headers += "ottla-key: " + encoded.replace("+", "%20") + "\r\n";
     }
     ByteBuffer value = event.record().value();
-    return new WebhookMessage(id, headers, value == null ? new byte[0] : toArray(value));
+    byte[] body = value == null ? new byte[0] : toArray(value);
+    headers += "Content-Type: " + ContentTypes.of(event.record().headers(), body) + "\r\n";
+    return new WebhookMessage(id, headers, body);
   }
 
   private static byte[] toArray(ByteBuffer buffer) {
@@ -65,7 +67,6 @@ record WebhookMessage(String id, String headers, byte[] body) {
         "Host: " + url.getRawAuthority(),
         "User-Agent: Ottla",
         "Connection: close",
-        "Content-Type: application/json",
         "Content-Length: " + body.length,
         "webhook-id: " + id,
         "webhook-timestamp: " + now.getEpochSecond(),

@@ -1,6 +1,7 @@
 package io.ottla.service.webhook;
 
 import io.ottla.platform.memory.MemoryReservation;
+import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.poll.WaitingClient;
 import io.ottla.service.fetch.reader.ReadLimits;
@@ -13,7 +14,7 @@ import io.ottla.service.queue.TakeEvents.TakeRequest;
 import io.ottla.service.queue.TakeEvents.TakeResult;
 import io.ottla.service.webhook.WebhookClient.DeliveryAttempt;
 import io.ottla.state.metadata.Queue;
-import io.ottla.state.metadata.Queue.QueueSettings;
+import io.ottla.state.metadata.Webhook;
 import io.ottla.state.queue.DeliveryRange;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckType;
@@ -23,44 +24,66 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Delivers one webhook's events from the partitions whose leader is on this node. Thread-safe; all
- * mutable fields are guarded by {@code this}.
+ * Delivers one webhook's events from the partitions whose leader is on this node. Thread-safe,
+ * except that only one thread may call {@link #runOnce} and {@link #drain}. All mutable fields are
+ * guarded by {@code this}.
  */
 final class WebhookSender {
-  /**
-   * The delay after each failed delivery, following the retry schedule in the Standard Webhooks
-   * specification.
-   */
-  static final List<Integer> RETRY_DELAYS_SECONDS =
-      List.of(5, 300, 1800, 7200, 18_000, 36_000, 50_400, 72_000, 86_400);
+  static final int MAX_RECENT_ATTEMPTS = 20;
+
+  /** How long a stopping sender waits for the responses to its running requests. */
+  static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(10);
 
   private static final Logger LOG = LoggerFactory.getLogger(WebhookSender.class);
   private static final int MAX_IN_FLIGHT_REQUESTS = 10;
   private static final int MAX_IN_FLIGHT_BYTES = 256 * 1024;
-  private static final int DOWN_AFTER_FAILURES = 20;
-  static final int MAX_RECENT_ATTEMPTS = 20;
   private static final Duration PAUSE_AFTER_DOWNTIME = Duration.ofDays(5);
-  private static final Duration MAX_WAIT = Duration.ofSeconds(30);
+  private static final Duration MAX_TAKE_WAIT = Duration.ofSeconds(30);
+
+  /** How often a sender that cannot send checks whether its webhook was changed or deleted. */
+  private static final long RECHECK_INTERVAL_MS = 1000;
+
+  /**
+   * All but one in this many takes prefer untried events, so that neither they nor retries starve.
+   */
+  private static final int RETRIES_FIRST_ONE_IN = 4;
+
+  /** Completes when {@link #drain} has ended. */
+  final CompletableFuture<Done> drained = new CompletableFuture<>();
 
   private final Webhooks webhooks;
   private final ServedQueue initialQueue;
   private final Deque<DeliveryAttempt> recentAttempts = new ArrayDeque<>();
-  private int inFlightRequests;
-  private long inFlightBytes;
-  private int consecutiveFailures;
-  private long lastHealthyNanos;
-  private long nextAttemptNanos = System.nanoTime();
+  private final List<Delivery> inFlight = new ArrayList<>();
+  private CircuitBreaker breaker = newBreaker();
+  private String url;
+  private long takeCount;
+  private boolean isStopped;
+  private CompletableFuture<Done> takeCancelled = new CompletableFuture<>();
+
+  /** An event without its record, which would keep the whole batch in memory during the request. */
+  private record LeasedEvent(QueuePartition partition, DeliveryRange range, long offset) {}
+
+  /**
+   * A running request.
+   *
+   * @param breaker the breaker that admitted it, so that a late response has no effect after a
+   *     reset
+   */
+  private record Delivery(
+      WebhookMessage message, LeasedEvent event, CircuitBreaker breaker, boolean isProbe) {}
 
   WebhookSender(Webhooks webhooks, ServedQueue queue) {
     this.webhooks = webhooks;
     this.initialQueue = queue;
+    this.url = urlOf(queue.queue());
   }
 
   /**
@@ -77,130 +100,232 @@ final class WebhookSender {
     if (queue == null || freeSlots == 0) {
       return queue != null;
     }
-    var limits =
-        new ReadLimits(
-            queue.queue().settings().ordered() ? 1 : freeSlots,
-            MAX_IN_FLIGHT_BYTES,
-            MAX_WAIT,
-            new MemoryReservation(webhooks.bodyMemory));
-    var request =
-        new TakeRequest(
-            Lease.randomId(), LeaseScope.ATTEMPT, Map.of(), limits, WaitingClient.ALWAYS_CONNECTED);
+    TakeRequest request = nextTake(queue.queue().settings().ordered() ? 1 : freeSlots);
     List<CompletableFuture<?>> deliveries = new ArrayList<>();
     try {
       TakeResult result = webhooks.takeEvents.take(queue, request);
       for (QueueEvent event : result.events()) {
-        deliveries.add(
-            deliverAsync(
-                event.partition(), event.range(), event.offset(), WebhookMessage.of(event)));
+        var leased = new LeasedEvent(event.partition(), event.range(), event.offset());
+        admit(leased, WebhookMessage.of(event))
+            .ifPresentOrElse(
+                delivery -> deliveries.add(deliverAsync(delivery)),
+                () -> acknowledge(leased, AckType.RETURN, ""));
       }
-      Thread.sleep(result.error().isPresent() ? 1000 : 0);
+      Thread.sleep(result.error().isPresent() ? RECHECK_INTERVAL_MS : 0);
       return true;
     } catch (InterruptedException e) {
       return false; // the server is shutting down
     } finally {
       var _ =
           CompletableFuture.allOf(deliveries.toArray(CompletableFuture<?>[]::new))
-              .whenComplete((_, _) -> limits.memory().close());
+              .whenComplete((_, _) -> request.limits().memory().close());
     }
   }
 
   /**
-   * Returns the number of requests that may be started now. If there is no capacity or the sender
-   * is backing off, waits for up to {@link #MAX_WAIT} and returns 0.
+   * Returns the number of requests that may start now. If there is none, first waits for up to
+   * {@link #RECHECK_INTERVAL_MS}.
    */
   private synchronized int awaitCapacity() throws InterruptedException {
-    int freeSlots =
-        inFlightBytes >= MAX_IN_FLIGHT_BYTES
-            ? 0
-            : (isDown() ? 1 : MAX_IN_FLIGHT_REQUESTS) - inFlightRequests;
-    long waitNanos = freeSlots <= 0 ? MAX_WAIT.toNanos() : nextAttemptNanos - System.nanoTime();
-    TimeUnit.NANOSECONDS.timedWait(this, Math.min(waitNanos, MAX_WAIT.toNanos()));
-    return waitNanos > 0 ? 0 : freeSlots;
+    long inFlightBytes =
+        inFlight.stream().mapToLong(delivery -> delivery.message().body().length).sum();
+    int freeSlots = inFlightBytes < MAX_IN_FLIGHT_BYTES ? freeSlots() : 0;
+    if (freeSlots == 0 && !isStopped) {
+      long waitMs = inFlight.isEmpty() ? breaker.waitMs() : RECHECK_INTERVAL_MS;
+      TimeUnit.MILLISECONDS.timedWait(this, Math.min(waitMs, RECHECK_INTERVAL_MS));
+    }
+    return freeSlots;
   }
 
-  private CompletableFuture<?> deliverAsync(
-      QueuePartition partition, DeliveryRange range, long offset, WebhookMessage message) {
-    adjustInFlight(message, 1);
+  private synchronized int freeSlots() {
+    if (isStopped || breaker().waitMs() > 0) {
+      return 0;
+    }
+    return Math.max(0, (breaker.isOpen() ? 1 : MAX_IN_FLIGHT_REQUESTS) - inFlight.size());
+  }
+
+  private synchronized TakeRequest nextTake(int maxEvents) {
+    if (!isStopped) {
+      takeCancelled = new CompletableFuture<>();
+    }
+    CompletableFuture<Done> cancelled = takeCancelled;
+    WaitingClient client =
+        callback -> {
+          var _ = cancelled.thenRun(callback);
+        };
+    takeCount++;
+    // An event that has failed before may fail again, which would say nothing about the endpoint.
+    boolean prefersUntried = breaker.isOpen() || takeCount % RETRIES_FIRST_ONE_IN != 0;
+    var limits =
+        new ReadLimits(
+            maxEvents,
+            MAX_IN_FLIGHT_BYTES,
+            MAX_TAKE_WAIT,
+            new MemoryReservation(webhooks.bodyMemory));
+    return new TakeRequest(
+        Lease.randomId(), LeaseScope.ATTEMPT, Map.of(), limits, client, prefersUntried);
+  }
+
+  /** Registers a request for the event, unless a change during the take no longer allows it. */
+  private synchronized Optional<Delivery> admit(LeasedEvent event, WebhookMessage message) {
+    if (freeSlots() == 0 || !url.equals(urlOf(event.partition().queue()))) {
+      return Optional.empty();
+    }
+    var delivery = new Delivery(message, event, breaker, breaker.isOpen());
+    inFlight.add(delivery);
+    return Optional.of(delivery);
+  }
+
+  private CompletableFuture<?> deliverAsync(Delivery delivery) {
     return CompletableFuture.runAsync(
         () -> {
           try {
-            deliver(partition, range, offset, message);
+            deliver(delivery);
           } catch (RuntimeException | Error e) {
-            LOG.error("webhook delivery failed unexpectedly: name={}", partition.queue().name(), e);
+            LOG.error("webhook delivery failed unexpectedly: name={}", name(), e);
           } finally {
-            adjustInFlight(message, -1);
+            finish(delivery);
           }
         },
         Thread::startVirtualThread);
   }
 
-  private synchronized void adjustInFlight(WebhookMessage message, int delta) {
-    inFlightRequests += delta;
-    inFlightBytes += (long) delta * message.body().length;
+  private synchronized void finish(Delivery delivery) {
+    inFlight.remove(delivery);
     notifyAll();
   }
 
-  private void deliver(
-      QueuePartition partition, DeliveryRange range, long offset, WebhookMessage message) {
+  private void deliver(Delivery delivery) {
+    LeasedEvent event = delivery.event();
     DeliveryAttempt attempt =
-        webhooks.client.post(partition.queue().webhook().orElseThrow(), message);
-    AckType ackType = attempt.status() / 100 == 2 ? AckType.ACCEPT : AckType.RELEASE;
-    if (recordAttempt(attempt).compareTo(PAUSE_AFTER_DOWNTIME) > 0 || attempt.status() == 410) {
-      LOG.warn("webhook paused: name={} reason={}", partition.queue().name(), attempt.detail());
-      ackType =
-          webhooks.queues.alter(initialQueue, WebhookSender::withPaused) instanceof ServiceResult.Ok
-              ? AckType.RETURN
-              : ackType;
-    }
-    int backoffSeconds =
-        RETRY_DELAYS_SECONDS.get(Math.min(range.deliveries(), RETRY_DELAYS_SECONDS.size()) - 1);
-    long delayMs =
-        Math.max(
-            attempt.retryAfterMs(),
-            backoffSeconds * ThreadLocalRandom.current().nextLong(900, 1101));
-    var _ =
-        partition.ack(
-            List.of(
-                new Ack(ackType, range.lease(), offset, offset + 1, delayMs, attempt.detail())));
+        webhooks.client.post(event.partition().queue().webhook().orElseThrow(), delivery.message());
+    record(attempt, delivery.breaker(), delivery.isProbe());
+    DeliveryOutcome outcome = DeliveryOutcome.of(attempt);
+    boolean isReturned =
+        switch (outcome) {
+          case ACCEPTED, REJECTED -> false;
+          // Probes and retries count, or an event that is always throttled would never finish.
+          case THROTTLED -> !delivery.isProbe() && event.range().deliveries() == 1;
+          case UNAVAILABLE ->
+              delivery.breaker().downtime().compareTo(PAUSE_AFTER_DOWNTIME) > 0 && pause(attempt);
+          case GONE -> !isCurrent(delivery.breaker()) || pause(attempt);
+        };
+    AckType onFailure = isReturned ? AckType.RETURN : AckType.RELEASE;
+    acknowledge(
+        event, outcome == DeliveryOutcome.ACCEPTED ? AckType.ACCEPT : onFailure, attempt.detail());
   }
 
-  private static Queue withPaused(Queue queue) {
-    QueueSettings settings = queue.settings();
-    return queue.with(
-        new QueueSettings(
-            settings.fromMs(), settings.leaseMs(), settings.retry(), settings.ordered(), true));
+  /** If the acknowledgement fails, the event is redelivered after its lease has expired. */
+  private static void acknowledge(LeasedEvent event, AckType type, String reason) {
+    long delayMs = type == AckType.RELEASE ? Ack.BACK_OFF : 0;
+    var ack =
+        new Ack(type, event.range().lease(), event.offset(), event.offset() + 1, delayMs, reason);
+    var _ = event.partition().ack(List.of(ack));
   }
 
-  /**
-   * Records a delivery attempt, updates the backoff, and returns how long the endpoint has been
-   * down.
-   */
-  synchronized Duration recordAttempt(DeliveryAttempt attempt) {
-    recentAttempts.addFirst(attempt);
-    if (recentAttempts.size() > MAX_RECENT_ATTEMPTS) {
-      recentAttempts.removeLast();
+  /** Pauses the webhook, and returns whether that succeeded. */
+  private boolean pause(DeliveryAttempt attempt) {
+    var result =
+        webhooks.queues.alter(initialQueue, queue -> queue.with(queue.settings().withPaused(true)));
+    if (result instanceof ServiceResult.Ok) {
+      LOG.warn("webhook paused: name={} reason={}", name(), attempt.detail());
+      webhooks.resetOnAllNodes(initialQueue);
+      return true;
     }
-    consecutiveFailures = attempt.status() / 100 == 2 ? 0 : consecutiveFailures + 1;
-    // Requests that were already in flight when the endpoint went down do not increase the backoff.
-    long backoffSeconds =
-        Math.min(
-            300,
-            5L
-                << Math.clamp(
-                    consecutiveFailures - DOWN_AFTER_FAILURES - MAX_IN_FLIGHT_REQUESTS, 0, 6));
-    nextAttemptNanos =
-        System.nanoTime() + (isDown() ? TimeUnit.SECONDS.toNanos(backoffSeconds) : 0);
-    lastHealthyNanos = isDown() ? lastHealthyNanos : System.nanoTime();
+    return false;
+  }
+
+  /** Records the result of a request. If it was throttled, blocks to tell the other nodes. */
+  void record(DeliveryAttempt attempt, CircuitBreaker admittedBy, boolean isProbe) {
+    boolean wasDown;
+    boolean isDown;
+    synchronized (this) {
+      recentAttempts.addFirst(attempt);
+      if (recentAttempts.size() > MAX_RECENT_ATTEMPTS) {
+        recentAttempts.removeLast();
+      }
+      wasDown = admittedBy.isDown();
+      admittedBy.record(attempt, isProbe);
+      isDown = admittedBy.isDown();
+    }
+    if (isDown && !wasDown) {
+      LOG.warn("webhook endpoint is down: name={} reason={}", name(), attempt.detail());
+    } else if (wasDown && !isDown) {
+      LOG.info("webhook endpoint responds again: name={}", name());
+    }
+    if (DeliveryOutcome.of(attempt) == DeliveryOutcome.THROTTLED && isCurrent(admittedBy)) {
+      webhooks.throttleOtherNodes(initialQueue, admittedBy.throttledForMs());
+    }
+  }
+
+  /** Returns the breaker of the webhook's current URL. A new URL starts with a new breaker. */
+  synchronized CircuitBreaker breaker() {
+    String currentUrl =
+        initialQueue
+            .cluster()
+            .view()
+            .queue(name())
+            .flatMap(Queue::webhook)
+            .map(Webhook::url)
+            .orElse(url);
+    if (!currentUrl.equals(url)) {
+      url = currentUrl;
+      resetBreaker();
+    }
+    return breaker;
+  }
+
+  private boolean isCurrent(CircuitBreaker candidate) {
+    return candidate.equals(breaker());
+  }
+
+  /** Forgets that the endpoint was down or asked for a wait. */
+  synchronized void resetBreaker() {
+    breaker = newBreaker();
     notifyAll();
-    return Duration.ofNanos(System.nanoTime() - lastHealthyNanos);
   }
 
-  synchronized boolean isDown() {
-    return consecutiveFailures >= DOWN_AFTER_FAILURES;
+  private static CircuitBreaker newBreaker() {
+    return new CircuitBreaker(() -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
   }
 
   synchronized List<DeliveryAttempt> recentAttempts() {
     return List.copyOf(recentAttempts);
+  }
+
+  /** Prevents new requests, and ends any wait in {@link #runOnce}. Does not block. */
+  void stop() {
+    CompletableFuture<Done> cancelled;
+    synchronized (this) {
+      isStopped = true;
+      cancelled = takeCancelled;
+      notifyAll();
+    }
+    cancelled.complete(Done.DONE);
+  }
+
+  /**
+   * Waits for up to {@link #DRAIN_TIMEOUT} for the running requests. The events of those that
+   * remain are returned to the queue without using an attempt.
+   */
+  void drain() throws InterruptedException {
+    awaitResponses().forEach(delivery -> acknowledge(delivery.event(), AckType.RETURN, ""));
+    drained.complete(Done.DONE);
+  }
+
+  private synchronized List<Delivery> awaitResponses() throws InterruptedException {
+    long deadlineNanos = System.nanoTime() + DRAIN_TIMEOUT.toNanos();
+    while (!inFlight.isEmpty() && deadlineNanos - System.nanoTime() > 0) {
+      TimeUnit.NANOSECONDS.timedWait(this, deadlineNanos - System.nanoTime());
+    }
+    return List.copyOf(inFlight);
+  }
+
+  private String name() {
+    return initialQueue.queue().name();
+  }
+
+  private static String urlOf(Queue queue) {
+    return queue.webhook().orElseThrow().url();
   }
 }

@@ -3,6 +3,9 @@ package io.ottla.service.webhook;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.annotation.JsonTypeName;
+import io.ottla.cluster.api.PeerQueries;
+import io.ottla.cluster.api.PeerQueries.EmptyResponse;
+import io.ottla.cluster.api.PeerQueries.NodeCommand;
 import io.ottla.cluster.api.PeerQueries.NodeQuery;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
@@ -26,7 +29,10 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
@@ -36,6 +42,9 @@ public final class Webhooks implements AutoCloseable {
   /** The default queue settings of a webhook. The lease is longer than the request timeout. */
   public static final QueueSettings DEFAULT_SETTINGS =
       new QueueSettings(QueueSettings.LATEST, 40_000, RetryPolicy.DEFAULT, false, false);
+
+  /** Leaves the senders time to return the events of the requests that they abandon. */
+  private static final Duration CLOSE_TIMEOUT = WebhookSender.DRAIN_TIMEOUT.plusSeconds(2);
 
   final MemoryPool bodyMemory = new MemoryPool(32 << 20);
   final Queues queues;
@@ -58,13 +67,40 @@ public final class Webhooks implements AutoCloseable {
   @JsonTypeName("webhook_sender_state")
   private record SenderStateQuery(UUID webhookId) implements NodeQuery<SenderState> {}
 
-  private record SenderState(boolean isDown, List<DeliveryAttempt> recentAttempts) {}
+  private record SenderState(
+      boolean isDown, long throttledForMs, List<DeliveryAttempt> recentAttempts) {}
+
+  /** Carries a delay instead of a deadline, so that the nodes' clocks need not agree. */
+  @JsonTypeName("throttle_webhook")
+  private record ThrottleCommand(UUID webhookId, long delayMs) implements NodeCommand {}
+
+  @JsonTypeName("reset_webhook_breaker")
+  private record ResetBreakerCommand(UUID webhookId) implements NodeCommand {}
+
+  void throttleOtherNodes(ServedQueue queue, long delayMs) {
+    var _ = resolver.peerQueries().queryAll(new ThrottleCommand(queue.queue().id(), delayMs));
+  }
+
+  void resetOnAllNodes(ServedQueue queue) {
+    UUID id = queue.queue().id();
+    var _ = withSender(id, WebhookSender::resetBreaker);
+    var _ = resolver.peerQueries().queryAll(new ResetBreakerCommand(id));
+  }
+
+  private EmptyResponse withSender(UUID webhookId, Consumer<WebhookSender> action) {
+    WebhookSender sender = senders.get(webhookId);
+    if (sender != null) {
+      action.accept(sender);
+    }
+    return new EmptyResponse();
+  }
 
   private SenderState localState(UUID webhookId) {
     WebhookSender sender = senders.get(webhookId);
     return sender == null
-        ? new SenderState(false, List.of())
-        : new SenderState(sender.isDown(), sender.recentAttempts());
+        ? new SenderState(false, 0, List.of())
+        : new SenderState(
+            sender.breaker().isDown(), sender.breaker().throttledForMs(), sender.recentAttempts());
   }
 
   private Stream<SenderState> statesOnAllNodes(ServedQueue queue) {
@@ -75,13 +111,20 @@ public final class Webhooks implements AutoCloseable {
   }
 
   /**
-   * Registers the handler for state queries from other nodes, and starts the task that creates
-   * senders for new webhooks.
+   * Registers the handlers for requests from other nodes, and starts the task that creates senders
+   * for new webhooks.
    */
   public void start() {
-    resolver
-        .peerQueries()
-        .registerHandler(SenderStateQuery.class, query -> localState(query.webhookId()));
+    PeerQueries peers = resolver.peerQueries();
+    peers.registerHandler(SenderStateQuery.class, query -> localState(query.webhookId()));
+    peers.registerHandler(
+        ThrottleCommand.class,
+        command ->
+            withSender(
+                command.webhookId(), sender -> sender.breaker().throttle(command.delayMs())));
+    peers.registerHandler(
+        ResetBreakerCommand.class,
+        command -> withSender(command.webhookId(), WebhookSender::resetBreaker));
     reconciler.start(Thread.ofVirtual());
   }
 
@@ -98,21 +141,40 @@ public final class Webhooks implements AutoCloseable {
   }
 
   private WebhookSender ensureSender(ServedQueue queue) {
-    return senders.computeIfAbsent(
-        queue.queue().id(),
-        id -> {
-          WebhookSender sender =
-              new WebhookSender(
-                  this,
-                  queue.unfiltered().filtered(partition -> !partition.group().hasRemoteLeader()));
-          Loop.create(Thread.ofVirtual(), "webhook-" + id, () -> runSenderOnce(id, sender)).start();
-          return sender;
-        });
+    UUID id = queue.queue().id();
+    WebhookSender existing = senders.get(id);
+    if (existing != null) {
+      return existing;
+    }
+    var sender =
+        new WebhookSender(
+            this, queue.unfiltered().filtered(partition -> !partition.group().hasRemoteLeader()));
+    existing = senders.putIfAbsent(id, sender);
+    if (existing != null) {
+      return existing;
+    }
+    Thread.startVirtualThread(() -> startSender(queue, sender));
+    return sender;
+  }
+
+  /**
+   * Adopts a wait that the endpoint asked of other nodes, and starts the sender's loop. The sender
+   * is already registered, so it does not miss a concurrent {@link ThrottleCommand}.
+   */
+  private void startSender(ServedQueue queue, WebhookSender sender) {
+    UUID id = queue.queue().id();
+    CircuitBreaker breaker = sender.breaker();
+    try {
+      statesOnAllNodes(queue).forEach(state -> breaker.throttle(state.throttledForMs()));
+    } finally {
+      Loop.create(Thread.ofVirtual(), "webhook-" + id, () -> runSenderOnce(id, sender)).start();
+    }
   }
 
   private boolean runSenderOnce(UUID id, WebhookSender sender) throws InterruptedException {
     boolean keepRunning = sender.runOnce();
     if (!keepRunning) {
+      sender.drain();
       senders.remove(id);
     }
     return keepRunning;
@@ -146,24 +208,37 @@ public final class Webhooks implements AutoCloseable {
 
   /**
    * Sends a synthetic test message and blocks for the response. If it succeeds, normal delivery
-   * resumes to an endpoint that was down.
+   * resumes on all nodes, even if the webhook was down or throttled.
    */
   public DeliveryAttempt sendTestMessage(ServedQueue queue) {
     byte[] body = "{\"type\":\"ottla.test\"}".getBytes(UTF_8);
-    var message = new WebhookMessage("msg_test_" + UUID.randomUUID(), "", body);
+    var message =
+        new WebhookMessage(
+            "msg_test_" + UUID.randomUUID(), "Content-Type: application/json\r\n", body);
+    WebhookSender sender = ensureSender(queue);
+    CircuitBreaker breaker = sender.breaker();
     DeliveryAttempt attempt = client.post(queue.queue().webhook().orElseThrow(), message);
-    ensureSender(queue).recordAttempt(attempt);
+    sender.record(attempt, breaker, false);
+    if (DeliveryOutcome.of(attempt) == DeliveryOutcome.ACCEPTED) {
+      resetOnAllNodes(queue);
+    }
     return attempt;
   }
 
   /**
    * Returns the webhook's state: {@code paused}, {@code down} if any node considers the endpoint
-   * down, or else {@code sending}. May block to query the other nodes.
+   * down, {@code throttled} while it waits as the endpoint asked, or else {@code sending}. May
+   * block to query the other nodes.
    */
   public String state(ServedQueue queue) {
-    return queue.queue().settings().paused()
-        ? "paused"
-        : statesOnAllNodes(queue).anyMatch(SenderState::isDown) ? "down" : "sending";
+    if (queue.queue().settings().paused()) {
+      return "paused";
+    }
+    List<SenderState> states = statesOnAllNodes(queue).toList();
+    if (states.stream().anyMatch(SenderState::isDown)) {
+      return "down";
+    }
+    return states.stream().anyMatch(state -> state.throttledForMs() > 0) ? "throttled" : "sending";
   }
 
   /**
@@ -178,8 +253,25 @@ public final class Webhooks implements AutoCloseable {
         .toList();
   }
 
+  /** Starts no further requests. Does not block. */
+  public void stop() {
+    reconciler.close();
+    senders.values().forEach(WebhookSender::stop);
+  }
+
+  /**
+   * Stops, and blocks for up to 12 seconds until the results of the running requests are
+   * acknowledged, so that a restart does not repeat them.
+   */
   @Override
   public void close() {
-    reconciler.close();
+    stop();
+    var drained =
+        senders.values().stream()
+            .map(sender -> sender.drained)
+            .toArray(CompletableFuture<?>[]::new);
+    CompletableFuture.allOf(drained)
+        .completeOnTimeout(null, CLOSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+        .join();
   }
 }

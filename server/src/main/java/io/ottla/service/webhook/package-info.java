@@ -1,7 +1,7 @@
 /**
  * Webhook delivery. A webhook is a queue that the server itself consumes, posting each event to an
  * endpoint according to the Standard Webhooks specification 1.0.0. Uses one virtual thread per
- * webhook and one per request.
+ * webhook and two per request.
  */
 @NullMarked
 package io.ottla.service.webhook;

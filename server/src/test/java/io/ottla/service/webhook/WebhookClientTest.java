@@ -20,6 +20,7 @@ import java.security.cert.Certificate;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.FutureTask;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocketFactory;
@@ -165,6 +166,37 @@ class WebhookClientTest {
           .contains("matching bank.example");
       assertThat(post(new WebhookClient(LOOPBACK_POLICY), "https://shop" + urlSuffix, 1).detail())
           .contains("certification path");
+    }
+  }
+
+  @Test
+  void acceptsUnderscoreInHostName() throws IOException {
+    try (ServerSocket server = new ServerSocket(0, 1, LOOPBACK)) {
+      serveResponse(server, "HTTP/1.1 200 OK\r\n\r\n");
+      var client = new WebhookClient(LOOPBACK_POLICY);
+      String authority = "shop_web_1:" + server.getLocalPort();
+
+      assertThat(post(client, "http://" + authority, 1).detail()).isEqualTo("status 200");
+      assertThat(post(client, "https://" + authority, 1).detail()).contains("underscore");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void readsResponseThatPrecedesTheEndOfTheBody(boolean readsBody) throws Exception {
+    int bodyBytes = 16 << 20;
+    try (ServerSocket server = new ServerSocket(0, 1, LOOPBACK)) {
+      String url = "http://shop.example:" + server.getLocalPort();
+      var attempt =
+          new FutureTask<>(() -> post(new WebhookClient(LOOPBACK_POLICY), url, bodyBytes));
+      Thread.startVirtualThread(attempt);
+
+      try (Socket socket = server.accept()) {
+        socket.getOutputStream().write("HTTP/1.1 200 OK\r\n\r\n".getBytes(UTF_8));
+        socket.getInputStream().skipNBytes(readsBody ? bodyBytes : 1);
+      }
+
+      assertThat(attempt.get().detail()).isEqualTo("status 200");
     }
   }
 

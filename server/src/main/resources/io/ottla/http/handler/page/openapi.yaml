@@ -2191,12 +2191,12 @@ paths:
       summary: Create a webhook
       description: |
         The server posts the value of each event to the endpoint, signed according to Standard Webhooks 1.0.0. Requests carry the headers
-        `ottla-topic`, `ottla-delivery` and, for keys of up to 1 KiB, the percent-encoded `ottla-key`. The content type is always
-        `application/json`.
+        `ottla-topic`, `ottla-delivery` and, for keys of up to 1 KiB, the percent-encoded `ottla-key`. The content type is that of the
+        event's `content-type` header, or else `application/json`, `text/plain` or `application/octet-stream`, whichever fits the value.
 
         A `2xx` response accepts the event, and `410` pauses the webhook. Anything else is a failure, including a redirect or no response
-        within 20 s. Failed deliveries are retried after 5 s, 5 min, 30 min, and 2, 5, 10, 14, 20 and 24 h. A longer `Retry-After` is
-        honored, up to one day.
+        within 20 s. Failed deliveries are retried according to the retry policy. A `Retry-After` header on a failure delays all
+        requests of the webhook, by up to one day.
       requestBody:
         required: true
         content:
@@ -2305,7 +2305,7 @@ paths:
       tags: [Webhooks]
       summary: Send a test message
       description: |
-        Posts `{"type":"ottla.test"}` to the endpoint. If the endpoint was marked down and the test succeeds, delivery resumes immediately.
+        Posts `{"type":"ottla.test"}` to the endpoint. If the test succeeds, a webhook that is `down` or `throttled` resumes on all nodes.
       responses:
         '200':
           description: The result of the delivery attempt
@@ -4412,11 +4412,9 @@ components:
           type: integer
           minimum: 1000
           maximum: 43200000
-        max_deliveries:
-          description: 'The number of failed deliveries after which an event is dead-lettered. Default for a new queue: 5.'
-          type: integer
-          minimum: 1
-          maximum: 1000
+        max_deliveries: {$ref: '#/components/schemas/MaxDeliveries'}
+        retry_backoff_ms: {$ref: '#/components/schemas/RetryBackoffMs'}
+        retry_backoff_max_ms: {$ref: '#/components/schemas/RetryBackoffMaxMs'}
         ordered:
           description: 'Whether each partition is delivered in order, to one worker at a time. A failed event blocks the later events of its partition.'
           type: boolean
@@ -4425,6 +4423,26 @@ components:
       description: 'The identity that an object belongs to: `token:NAME`, `certificate:SUBJECT`, `provider:SUBJECT` or `anonymous`'
       type: string
       maxLength: 128
+
+    MaxDeliveries:
+      description: 'The number of failed deliveries after which an event is dead-lettered. Default: 40, or 10 if `ordered`.'
+      type: integer
+      minimum: 1
+      maximum: 1000
+
+    RetryBackoffMs:
+      description: |
+        The delay after an event's first failure, in milliseconds. It doubles with each further failure, and jitter shortens each delay by up
+        to 20%. Must not exceed `retry_backoff_max_ms`. Default: 1000.
+      type: integer
+      minimum: 0
+      maximum: 86400000
+
+    RetryBackoffMaxMs:
+      description: 'The longest delay between two deliveries, in milliseconds. Default: 3600000, or 60000 if `ordered`.'
+      type: integer
+      minimum: 0
+      maximum: 86400000
 
     QueueChange:
       type: object
@@ -4435,11 +4453,9 @@ components:
           type: integer
           minimum: 1000
           maximum: 43200000
-        max_deliveries:
-          description: 'The number of failed deliveries after which an event is dead-lettered. Default for a new queue: 5.'
-          type: integer
-          minimum: 1
-          maximum: 1000
+        max_deliveries: {$ref: '#/components/schemas/MaxDeliveries'}
+        retry_backoff_ms: {$ref: '#/components/schemas/RetryBackoffMs'}
+        retry_backoff_max_ms: {$ref: '#/components/schemas/RetryBackoffMaxMs'}
         ordered:
           description: 'Whether each partition is delivered in order, to one worker at a time. A failed event blocks the later events of its partition.'
           type: boolean
@@ -4456,7 +4472,8 @@ components:
 
     Queue:
       type: object
-      required: [name, cluster, owner, topics, lease_ms, max_deliveries, ordered, paused, webhook, new, in_flight, waiting, dead,
+      required: [name, cluster, owner, topics, lease_ms, max_deliveries, retry_backoff_ms, retry_backoff_max_ms,
+        ordered, paused, webhook, new, in_flight, waiting, dead,
         accepted, expired, oldest_at, failing, by_topic]
       properties:
         name: {type: string}
@@ -4465,6 +4482,8 @@ components:
         topics: {type: array, items: {type: string}}
         lease_ms: {type: integer}
         max_deliveries: {type: integer}
+        retry_backoff_ms: {type: integer}
+        retry_backoff_max_ms: {type: integer}
         ordered: {type: boolean}
         paused: {type: boolean}
         webhook: {type: boolean}
@@ -4519,7 +4538,7 @@ components:
         renew: {description: Leases to extend, $ref: '#/components/schemas/Leases'}
         delay_ms:
           description: |
-            The delay before released events are redelivered, in milliseconds. Default: 1 s, doubling with each delivery, up to one hour.
+            The delay before released events are redelivered, in milliseconds. Default: the delay of the queue's retry policy.
           type: integer
           format: int64
           minimum: 0
@@ -4537,7 +4556,7 @@ components:
         renew: {description: Leases to extend, $ref: '#/components/schemas/Leases'}
         delay_ms:
           description: |
-            The delay before released events are redelivered, in milliseconds. Default: 1 s, doubling with each delivery, up to one hour.
+            The delay before released events are redelivered, in milliseconds. Default: the delay of the queue's retry policy.
           type: integer
           format: int64
           minimum: 0
@@ -4601,11 +4620,9 @@ components:
         url:
           description: 'The endpoint. It must use HTTPS and a public address, unless the `webhook_hosts` setting allows its host.'
           type: string
-        max_deliveries:
-          description: 'The number of failed deliveries after which an event is dead-lettered. Default for a new webhook: 10.'
-          type: integer
-          minimum: 1
-          maximum: 1000
+        max_deliveries: {$ref: '#/components/schemas/MaxDeliveries'}
+        retry_backoff_ms: {$ref: '#/components/schemas/RetryBackoffMs'}
+        retry_backoff_max_ms: {$ref: '#/components/schemas/RetryBackoffMaxMs'}
         ordered:
           description: 'Whether each partition is delivered in order, to one worker at a time. A failed event blocks the later events of its partition.'
           type: boolean
@@ -4617,11 +4634,9 @@ components:
         url:
           description: 'The endpoint. It must use HTTPS and a public address, unless the `webhook_hosts` setting allows its host.'
           type: string
-        max_deliveries:
-          description: 'The number of failed deliveries after which an event is dead-lettered. Default for a new webhook: 10.'
-          type: integer
-          minimum: 1
-          maximum: 1000
+        max_deliveries: {$ref: '#/components/schemas/MaxDeliveries'}
+        retry_backoff_ms: {$ref: '#/components/schemas/RetryBackoffMs'}
+        retry_backoff_max_ms: {$ref: '#/components/schemas/RetryBackoffMaxMs'}
         ordered:
           description: 'Whether each partition is delivered in order, to one worker at a time. A failed event blocks the later events of its partition.'
           type: boolean
@@ -4630,7 +4645,8 @@ components:
 
     Webhook:
       type: object
-      required: [name, cluster, owner, topics, lease_ms, max_deliveries, ordered, paused, webhook, new, in_flight, waiting, dead,
+      required: [name, cluster, owner, topics, lease_ms, max_deliveries, retry_backoff_ms, retry_backoff_max_ms,
+        ordered, paused, webhook, new, in_flight, waiting, dead,
         accepted, expired, oldest_at, failing, by_topic, url, secret, state, recent_attempts]
       properties:
         name: {type: string}
@@ -4639,6 +4655,8 @@ components:
         topics: {type: array, items: {type: string}}
         lease_ms: {type: integer}
         max_deliveries: {type: integer}
+        retry_backoff_ms: {type: integer}
+        retry_backoff_max_ms: {type: integer}
         ordered: {type: boolean}
         paused: {type: boolean}
         webhook: {type: boolean}
@@ -4655,7 +4673,10 @@ components:
         by_topic: {type: object, additionalProperties: {$ref: '#/components/schemas/QueueCounts'}}
         url: {description: Visible only to operators, type: [string, 'null']}
         secret: {description: Visible only to operators, type: [string, 'null']}
-        state: {description: 'While the endpoint is `down`, requests are sent one at a time', type: string, enum: [sending, down, paused]}
+        state:
+          description: 'While `throttled`, the webhook waits as the endpoint asked. While `down`, it sends only occasional probes.'
+          type: string
+          enum: [sending, throttled, down, paused]
         recent_attempts:
           description: The last 20 delivery attempts; lost on restart or failover. Empty unless the caller may see all of the webhook's topics.
           type: array
