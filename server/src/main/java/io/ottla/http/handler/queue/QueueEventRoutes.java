@@ -89,12 +89,7 @@ public final class QueueEventRoutes {
     Fields fields = request.fields(isTake ? TAKE_FIELDS : ACK_FIELDS);
     List<ParsedAck> parsed = parseAcks(fields);
     ReadLimits limits = parseLimits(request, fields, isTake ? 1 : 0);
-    StringBuilder identity = new StringBuilder(fields.text("id").orElse(""));
-    parsed.stream()
-        .filter(item -> item.ack.type() != AckType.RENEW)
-        .map(ParsedAck::text)
-        .distinct()
-        .forEach(identity::append);
+    String identity = requestIdentity(fields, parsed);
     ServedQueue queue =
         orProblem(QueueRoutes.findQueue(services, request, fields, CONSUME).requireNotWebhook());
     Map<Long, QueueKey> keysByHash = new HashMap<>();
@@ -107,7 +102,7 @@ public final class QueueEventRoutes {
     long leaseId =
         identity.isEmpty()
             ? Lease.randomId()
-            : Lease.idForRequest(request.permissions().owner(), identity.toString());
+            : Lease.idForRequest(request.permissions().owner(), identity);
     LeaseScope scope = identity.isEmpty() ? LeaseScope.ATTEMPT : LeaseScope.REQUEST;
     TakeResult result =
         services
@@ -163,6 +158,18 @@ public final class QueueEventRoutes {
         orProblem(partition.validate(ack));
       }
     }
+  }
+
+  /** Returns the text by which retries of a request are recognized; empty if there is none. */
+  private static String requestIdentity(Fields fields, List<ParsedAck> parsed)
+      throws InvalidJsonException {
+    StringBuilder identity = new StringBuilder(fields.text("id").orElse(""));
+    parsed.stream()
+        .filter(item -> item.ack.type() != AckType.RENEW)
+        .map(ParsedAck::text)
+        .distinct()
+        .forEach(identity::append);
+    return identity.toString();
   }
 
   private static ReadLimits parseLimits(Request request, Fields fields, int defaultMaxEvents)
