@@ -223,11 +223,12 @@ public sealed interface LeaderQuery<T> extends RpcRequest<T> {
     }
   }
 
-  @JsonTypeName("approximate_offset")
-  record ApproximateOffset(PartitionId id, long timestampMs) implements ReaderQuery<OptionalLong> {
+  @JsonTypeName("histogram")
+  record Histogram(PartitionId id, List<Long> boundariesMs, int maxLookups)
+      implements ReaderQuery<Optional<List<Long>>> {
     @Override
-    public OptionalLong execute(LeaderReplica leader) throws IOException {
-      return leader.reader().approximateOffset(id.topicId(), id.partition(), timestampMs);
+    public Optional<List<Long>> execute(LeaderReplica leader) throws IOException {
+      return leader.reader().histogram(id.topicId(), id.partition(), boundariesMs, maxLookups);
     }
   }
 

@@ -1,9 +1,9 @@
 package io.ottla.cluster.forwarding;
 
 import io.ottla.cluster.api.LeaderQuery;
-import io.ottla.cluster.api.LeaderQuery.ApproximateOffset;
 import io.ottla.cluster.api.LeaderQuery.CorruptRangeAt;
 import io.ottla.cluster.api.LeaderQuery.FirstTimestamp;
+import io.ottla.cluster.api.LeaderQuery.Histogram;
 import io.ottla.cluster.api.LeaderQuery.LatestTimestamp;
 import io.ottla.cluster.api.LeaderQuery.ListSegments;
 import io.ottla.cluster.api.LeaderQuery.OffsetForTimestamp;
@@ -321,9 +321,9 @@ final class RemotePartitionReader implements PartitionReader {
   }
 
   @Override
-  public OptionalLong approximateOffset(UUID topicId, int partition, long timestampMs)
-      throws IOException {
-    return query(new ApproximateOffset(new PartitionId(topicId, partition), timestampMs));
+  public Optional<List<Long>> histogram(
+      UUID topicId, int partition, List<Long> boundariesMs, int maxLookups) throws IOException {
+    return query(new Histogram(new PartitionId(topicId, partition), boundariesMs, maxLookups));
   }
 
   @Override

@@ -22,13 +22,12 @@ import java.util.OptionalLong;
 import java.util.stream.IntStream;
 
 /**
- * Builds a histogram of a topic's events over time. The counts are approximate, because only time
- * indexes and batch headers are read. Thread-safe.
+ * Builds a histogram of a topic's events over time. The counts are approximate, because timestamps
+ * are sampled, and the offsets of aborted and compacted records are included. Thread-safe.
  */
 public final class DescribeVolume {
   /**
-   * Maximum number of offset lookups per request, excluding the first and last boundary of each
-   * partition.
+   * Maximum number of sampled offsets per request, excluding the initial ones of each partition.
    */
   private static final int MAX_LOOKUPS = 4_000;
 
@@ -138,34 +137,32 @@ public final class DescribeVolume {
       this(sinceMs, untilMs, Math.ceilDiv(untilMs - sinceMs, (long) maxBuckets));
     }
 
-    long[] boundaries() {
+    List<Long> boundaries() {
       int count = Math.toIntExact(Math.ceilDiv(untilMs - sinceMs, bucketMs));
-      long[] boundaries = new long[count + 1];
-      Arrays.setAll(boundaries, i -> Math.min(untilMs, sinceMs + i * bucketMs));
-      return boundaries;
+      return IntStream.rangeClosed(0, count)
+          .mapToObj(i -> Math.min(untilMs, sinceMs + i * bucketMs))
+          .toList();
     }
   }
 
   private static ServiceResult<Volume> countEvents(
       Topic topic, List<PartitionSource> sources, Buckets buckets) {
-    long[] boundaries = buckets.boundaries();
-    long[] counts = new long[boundaries.length - 1];
+    List<Long> boundaries = buckets.boundaries();
+    long[] counts = new long[boundaries.size() - 1];
     for (PartitionSource source : sources) {
-      Optional<long[]> offsets;
+      Optional<List<Long>> histogram;
       try {
-        offsets =
-            new OffsetInterpolator(
-                    timeMs -> source.reader.approximateOffset(topic.id(), source.partition, timeMs),
-                    boundaries)
-                .computeOffsets(MAX_LOOKUPS / sources.size());
+        histogram =
+            source.reader.histogram(
+                topic.id(), source.partition, boundaries, MAX_LOOKUPS / sources.size());
       } catch (IOException e) {
-        offsets = Optional.empty();
+        histogram = Optional.empty();
       }
-      if (offsets.isEmpty()) {
+      if (histogram.isEmpty()) {
         return noLeader(topic, source.partition);
       }
       for (int i = 0; i < counts.length; i++) {
-        counts[i] += offsets.get()[i + 1] - offsets.get()[i];
+        counts[i] += histogram.get().get(i);
       }
     }
     return ServiceResult.ok(

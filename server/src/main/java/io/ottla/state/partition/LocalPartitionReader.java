@@ -124,15 +124,12 @@ final class LocalPartitionReader implements PartitionReader, SegmentSource {
   }
 
   @Override
-  public OptionalLong approximateOffset(UUID topicId, int partition, long timestampMs)
-      throws IOException {
+  public Optional<List<Long>> histogram(
+      UUID topicId, int partition, List<Long> boundariesMs, int maxLookups) throws IOException {
     PartitionReplica replica = stateMachine.find(topicId, partition);
-    if (replica == null) {
-      return OptionalLong.empty();
-    }
-    long endOffset = replica.endOffset();
-    return OptionalLong.of(
-        replica.log().timestamps().estimateOffset(timestampMs).orElse(endOffset));
+    return replica == null
+        ? Optional.empty()
+        : Optional.of(replica.log().timestamps().histogram(boundariesMs, maxLookups));
   }
 
   @Override

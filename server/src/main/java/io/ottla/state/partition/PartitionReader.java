@@ -66,10 +66,11 @@ public interface PartitionReader {
   int epochBefore(UUID topicId, int partition, long offset);
 
   /**
-   * Estimates the offset of the first record at or after a timestamp, without reading records.
-   * Returns the log end offset if there is no such record, or empty if the partition is unknown.
+   * Estimates the number of offsets in each time bucket; see {@link
+   * io.ottla.storage.log.LogTimestamps#histogram}. Returns empty if the partition is unknown.
    */
-  OptionalLong approximateOffset(UUID topicId, int partition, long timestampMs) throws IOException;
+  Optional<List<Long>> histogram(
+      UUID topicId, int partition, List<Long> boundariesMs, int maxLookups) throws IOException;
 
   /**
    * Estimates the timestamp of the first record at or after an offset, without reading records.

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.stream.LongStream;
 
 /** Looks up offsets by timestamp, and timestamps by offset, in a partition log. Thread-safe. */
 public final class LogTimestamps {
@@ -67,7 +68,7 @@ public final class LogTimestamps {
    * records. The result lies between the start and end offsets, and is monotonic in the timestamp
    * as long as the log does not change. Corruption reduces its accuracy.
    */
-  public OptionalLong estimateOffset(long timestampMs) throws IOException {
+  OptionalLong estimateOffset(long timestampMs) throws IOException {
     return searchAsLong(
         timestampMs,
         (timestamps, startOffset) -> {
@@ -103,6 +104,48 @@ public final class LogTimestamps {
             return Optional.of(firstAppendTimeMs);
           }
         });
+  }
+
+  /**
+   * Estimates the number of offsets below the last stable offset in each time bucket; see {@link
+   * TimestampHistogram}.
+   *
+   * @param boundariesMs at least two ascending times; each bucket includes its start and excludes
+   *     its end
+   * @param maxLookups the maximum number of offsets to sample, in addition to five initial ones
+   */
+  public List<Long> histogram(List<Long> boundariesMs, int maxLookups) throws IOException {
+    long lastStableOffset = log.lastStableOffset();
+    long firstOffset = estimateOffset(boundariesMs.getFirst()).orElse(lastStableOffset);
+    // This is either the end of the time range or an outlier, so sample both of its neighbors.
+    long firstLater = estimateOffset(boundariesMs.getLast()).orElse(lastStableOffset);
+    long[] initialOffsets =
+        LongStream.of(firstOffset, firstLater - 1, firstLater, firstLater + 1, lastStableOffset - 1)
+            .filter(offset -> firstOffset <= offset && offset < lastStableOffset)
+            .sorted()
+            .distinct()
+            .toArray();
+    return new TimestampHistogram(this::interpolateTimestamp, boundariesMs)
+        .count(initialOffsets, maxLookups);
+  }
+
+  /**
+   * Estimates the timestamp at an offset. Returns -1 if all records have been deleted concurrently.
+   */
+  private long interpolateTimestamp(long offset) throws IOException {
+    return searchAsLong(
+            Long.MIN_VALUE,
+            (timestamps, startOffset) -> {
+              if (timestamps.segment().nextOffset() <= offset) {
+                return Optional.empty();
+              }
+              try {
+                return timestamps.interpolateTimestamp(Math.max(startOffset, offset));
+              } catch (CorruptBatchException e) {
+                return Optional.of(timestamps.segment().summary().firstAppendTimeMs());
+              }
+            })
+        .orElse(-1);
   }
 
   private OptionalLong searchAsLong(long timestampMs, SegmentLookup<Long> lookup)

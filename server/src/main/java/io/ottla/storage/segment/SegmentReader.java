@@ -5,6 +5,7 @@ import io.ottla.storage.record.BatchFormat;
 import io.ottla.storage.record.BatchScanner;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.RecordBatch;
+import io.ottla.storage.record.RecordScanner;
 import io.ottla.storage.record.StoredRecord;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -133,6 +134,40 @@ record SegmentReader(
 
   /** See {@link SegmentTimestamps#estimateTimestamp}. */
   OptionalLong estimateTimestamp(SegmentIndexes indexes, long offset) throws IOException {
+    return scanTo(indexes, offset).stream().mapToLong(BatchScanner::baseTimestampMs).findAny();
+  }
+
+  /**
+   * Implements {@link SegmentTimestamps#interpolateTimestamp}. Decodes a batch only if it has a
+   * timestamp after {@code maxPlausibleMs}.
+   */
+  Optional<Long> interpolateTimestamp(SegmentIndexes indexes, long offset, long maxPlausibleMs)
+      throws IOException {
+    BatchScanner batch = scanTo(indexes, offset).orElse(null);
+    if (batch == null) {
+      return Optional.empty();
+    }
+    if (batch.maxTimestampMs() > maxPlausibleMs) {
+      RecordScanner records = batch.readBatch().scanner();
+      while (records.next()) {
+        if (records.offset() >= offset) {
+          return Optional.of(records.timestampMs());
+        }
+      }
+    }
+    double fraction =
+        (double) (offset - batch.baseOffset())
+            / Math.max(1, batch.lastOffset() - batch.baseOffset());
+    return Optional.of(
+        batch.baseTimestampMs()
+            + Math.round(fraction * (batch.maxTimestampMs() - batch.baseTimestampMs())));
+  }
+
+  /**
+   * Returns a scanner positioned at the first batch that ends at or after an offset, if there is
+   * one.
+   */
+  private Optional<BatchScanner> scanTo(SegmentIndexes indexes, long offset) throws IOException {
     int entry = indexes.offsetIndex().floor(offset - baseOffset);
     long positionBytes = entry < 0 ? 0 : indexes.offsetIndex().positionBytes(entry);
     if (entry >= 0) {
@@ -145,10 +180,10 @@ record SegmentReader(
     BatchScanner scanner = new BatchScanner(file, path, positionBytes, sizeBytes);
     while (scanner.next()) {
       if (scanner.lastOffset() >= offset) {
-        return OptionalLong.of(scanner.baseTimestampMs());
+        return Optional.of(scanner);
       }
     }
-    return OptionalLong.empty();
+    return Optional.empty();
   }
 
   /**

@@ -8,6 +8,8 @@ import java.util.OptionalLong;
  * Looks up offsets by timestamp, and timestamps by offset, using a segment's indexes. Thread-safe.
  */
 public record SegmentTimestamps(Segment segment) {
+  private static final long MAX_CLOCK_SKEW_MS = 60_000;
+
   /** A lookup in the open segment file. */
   @FunctionalInterface
   private interface FileLookup<T> {
@@ -46,6 +48,16 @@ public record SegmentTimestamps(Segment segment) {
    */
   public OptionalLong estimateTimestamp(long offset) throws IOException {
     return find((reader, indexes) -> reader.estimateTimestamp(indexes, offset));
+  }
+
+  /**
+   * Estimates the timestamp at an offset by interpolating within its batch, or returns empty if
+   * there is no such batch. A batch with a timestamp in the future is decoded instead, because that
+   * timestamp would distort the estimate for all its records.
+   */
+  public Optional<Long> interpolateTimestamp(long offset) throws IOException {
+    long maxPlausibleMs = segment.summary().lastAppendTimeMs() + MAX_CLOCK_SKEW_MS;
+    return find((reader, indexes) -> reader.interpolateTimestamp(indexes, offset, maxPlausibleMs));
   }
 
   private <T> T find(FileLookup<T> lookup) throws IOException {

@@ -92,7 +92,8 @@ final class TestPartitionLogs implements PartitionReader, AutoCloseable {
   }
 
   @Override
-  public OptionalLong approximateOffset(UUID topicId, int partition, long timestampMs) {
+  public Optional<List<Long>> histogram(
+      UUID topicId, int partition, List<Long> boundariesMs, int maxLookups) {
     throw new UnsupportedOperationException();
   }
 

@@ -15,6 +15,8 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class LogTimestampsTest {
   @TempDir private Path directory;
@@ -99,5 +101,22 @@ class LogTimestampsTest {
       builder.append(timeMs + 5L * i, null, null, List.of());
     }
     return builder.build();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 10})
+  void histogramCountsRecordsAfterTimestampInTheFuture(int recordsPerBatch) throws IOException {
+    try (PartitionLog log = createLog()) {
+      RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE);
+      for (int i = 0; i < 10; i++) {
+        builder.append(i == 5 ? 4_102_444_800_000L : 1_000 + i, null, null, List.of());
+        if (builder.recordCount() == recordsPerBatch) {
+          log.append(builder.build(), 1, 1_010);
+        }
+      }
+
+      assertThat(log.timestamps().histogram(List.of(1_000L, 1_005L, 1_010L), 100))
+          .containsExactly(5L, 4L);
+    }
   }
 }

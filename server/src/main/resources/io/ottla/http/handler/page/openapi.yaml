@@ -657,7 +657,7 @@ paths:
       operationId: getVolume
       tags: [Topics]
       summary: Get a histogram of a topic's events over time
-      description: The counts are approximate, because they are computed from the time indexes without reading events.
+      description: The counts are approximate, because timestamps are sampled, and aborted and compacted records are included.
       parameters:
         - $ref: '#/components/parameters/Cluster'
         - name: partition
