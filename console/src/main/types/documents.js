@@ -32,6 +32,7 @@ var Replica;
 
 /**
  * @typedef {{partition: number, leader: ?number, replicas: !Array<number>, start_offset: number, end_offset: number,
+ *   last_stable_offset: number,
  *   replica_details: !Array<Replica>}}
  */
 var Partition;
@@ -64,7 +65,7 @@ var EventDocument;
 
 /**
  * @typedef {{events: !Array<EventDocument>, cursor: (string|undefined), scanned_events: number, remaining_events: number,
- *   next_offset: number, end_offset: number, topic_id: (string|undefined), consumer_id: (number|undefined),
+ *   next_offset: number, end_offset: number, last_stable_offset: number, topic_id: (string|undefined), consumer_id: (number|undefined),
  *   skipped: (!Array<SkippedRange>|undefined)}}
  */
 var EventsResponse;
@@ -108,7 +109,8 @@ var GroupSummary;
 var MemberDocument;
 
 /**
- * @typedef {{topic: string, partition: number, owner: ?number, position: ?number, committed: ?number, end_offset: number, lag: number}}
+ * @typedef {{topic: string, partition: number, owner: ?number, position: ?number, committed: ?number, end_offset: number,
+ *   last_stable_offset: number, lag: number}}
  */
 var GroupPartition;
 

@@ -24,8 +24,8 @@ class ClusterCommandsTest {
       CLUSTER.substring(0, CLUSTER.length() - 1)
           + """
           ,"topics":[{"name":"liked","partitions":[\
-          {"partition":0,"leader":1,"replicas":[1],"start_offset":2,"end_offset":12},\
-          {"partition":1,"leader":null,"replicas":[2],"start_offset":0,"end_offset":5}]}]}\
+          {"partition":0,"leader":1,"replicas":[1],"start_offset":2,"end_offset":12,"last_stable_offset":12},\
+          {"partition":1,"leader":null,"replicas":[2],"start_offset":0,"end_offset":5,"last_stable_offset":5}]}]}\
           """;
 
   @AutoClose private Shell shell;

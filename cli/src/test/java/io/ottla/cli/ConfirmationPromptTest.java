@@ -66,7 +66,7 @@ class ConfirmationPromptTest {
             + ","
             + broker.replace("%d", "3").replace("%s", "THIRD")
             + "],\"topics\":[{\"name\":\"t\",\"partitions\":[{\"partition\":0,\"leader\":1,"
-            + "\"replicas\":[1,2,3],\"start_offset\":0,\"end_offset\":0}]}]}";
+            + "\"replicas\":[1,2,3],\"start_offset\":0,\"end_offset\":0,\"last_stable_offset\":0}]}]}";
     shell.server.stub("GET /cluster/c", 200, cluster.replace("THIRD", "running"));
     shell.server.stub("GET /cluster/c", 200, cluster.replace("THIRD", "stopped"));
     shell.server.stub("POST /cluster/c/brokers/1/stop", 200, "{\"id\":1,\"state\":\"stopped\"}");

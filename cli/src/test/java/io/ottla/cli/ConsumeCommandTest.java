@@ -23,7 +23,11 @@ class ConsumeCommandTest {
 
   /** A copy of the topic in which partition 1 has no leader and reports a stale end offset of 6. */
   private static final String LEADERLESS_TOPIC =
-      Shell.TOPIC.replace("liked", "moved").replace("\"end_offset\":7", "\"end_offset\":6");
+      Shell.TOPIC
+          .replace("liked", "moved")
+          .replace(
+              "\"end_offset\":7,\"last_stable_offset\":7",
+              "\"end_offset\":6,\"last_stable_offset\":6");
 
   @AutoClose private Shell shell;
 
@@ -183,9 +187,6 @@ class ConsumeCommandTest {
   @Test
   void stopsAtRequestedPosition() {
     stubBothPartitions();
-    String lookupQuery = "GET /events?cluster=c1&topic=liked&max_events=1&max_bytes=1&wait_ms=0";
-    stubFetch(lookupQuery + "&partition=0&from=25", 2, eventJson(0, 1, 30, "\"c\""));
-    stubFetch(lookupQuery + "&partition=1&from=25", 7, eventJson(1, 6, 30, "\"d\""));
 
     assertThat(shell.run("consume", "liked", "--until", "@25").out()).isEqualTo("\"a\"\n\"b\"\n");
     assertThat(shell.run("consume", "liked", "-p0", "--until", "1").out()).isEqualTo("\"a\"\n");
@@ -300,15 +301,39 @@ class ConsumeCommandTest {
   }
 
   @Test
-  void retriesTimestampLookupUntilLeaderResponds() {
-    String lookupQuery =
-        "GET /events?cluster=c1&topic=liked&max_events=1&max_bytes=1&wait_ms=0&partition=1&from=25";
-    shell.server.stub(lookupQuery, 200, "{\"events\":[],\"next_offset\":5,\"leader\":false}");
-    stubFetch(lookupQuery, 7, eventJson(1, 6, 30, "6"));
+  void timeRangeSelectsEventsWhoseTimestampsAreOutOfOrder() {
+    shell.server.stub("GET /topic/mixed", 200, TOPIC_WITH_LEADERS.replace("liked", "mixed"));
+    String query = QUERY.replace("liked", "mixed").replace("wait_ms=1000", "wait_ms=0");
+    stubFetch(query + "&partition=0&from=10", 2, eventJson(0, 0, 10, "0"), eventJson(0, 1, 9, "1"));
     stubFetch(
-        QUERY + "&partition=1&offset=5", 7, eventJson(1, 5, 20, "5"), eventJson(1, 6, 30, "6"));
+        query + "&partition=1&from=10", 7, eventJson(1, 5, 25, "5"), eventJson(1, 6, 24, "6"));
 
-    assertThat(shell.run("consume", "liked", "-p1", "--until", "@25").out()).isEqualTo("5\n");
+    assertThat(shell.run("consume", "mixed", "-o", "@10", "--until", "@25"))
+        .isEqualTo(new Result(0, "0\n6\n", ""));
+  }
+
+  @Test
+  void waitsForEventsBehindOpenTransaction() {
+    String query = QUERY + "&partition=0&offset=0";
+    for (int i = 0; i < 40; i++) {
+      shell.server.stub(
+          query,
+          200,
+          "{\"events\":[],\"next_offset\":0,\"end_offset\":2,\"last_stable_offset\":0}");
+    }
+    stubFetch(query, 2, eventJson(0, 1, 10, "1"));
+
+    assertThat(shell.run("consume", "liked", "-p0"))
+        .isEqualTo(new Result(0, "1\n", "ottla: waiting for an open transaction in partition 0\n"));
+  }
+
+  @Test
+  void retriesTimestampLookupUntilLeaderResponds() {
+    String query = QUERY.replace("wait_ms=1000", "wait_ms=0") + "&partition=1&from=25";
+    shell.server.stub(query, 200, "{\"events\":[],\"next_offset\":5,\"leader\":false}");
+    stubFetch(query, 7, eventJson(1, 6, 30, "6"));
+
+    assertThat(shell.run("consume", "liked", "-p1", "-o", "@25").out()).isEqualTo("6\n");
   }
 
   @Test

@@ -15,14 +15,14 @@ class GroupCommandsTest {
       "members":[{"member_id":"7","consumer_id":7,"active":true,"topics":["liked"],\
       "assignment":[{"topic":"liked","partition":0}],"revoking":[]}],\
       "partitions":[{"topic":"liked","partition":0,"owner":7,"position":5,"committed":null,\
-      "end_offset":9,"lag":9}],"lag":9,"offsets_topic":"__consumer_offsets",\
+      "end_offset":9,"last_stable_offset":9,"lag":9}],"lag":9,"offsets_topic":"__consumer_offsets",\
       "offsets_partition":2}\
       """;
   private static final String OFFSETS =
       """
       {"group":"g1","partitions":[{"topic":"liked","partition":0,"position":null,\
-      "committed":1,"end_offset":2,"lag":1},{"topic":"liked","partition":1,"position":6,\
-      "committed":null,"end_offset":7,"lag":2}]}\
+      "committed":1,"end_offset":2,"last_stable_offset":2,"lag":1},{"topic":"liked","partition":1,"position":6,\
+      "committed":null,"end_offset":7,"last_stable_offset":7,"lag":2}]}\
       """;
   private static final String COMMITTED =
       "{\"group\":\"g1\",\"committed\":[{\"topic\":\"liked\",\"partition\":1,\"offset\":6}]}";

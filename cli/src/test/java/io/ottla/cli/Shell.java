@@ -17,9 +17,9 @@ final class Shell implements AutoCloseable {
       "retention_policies":168,"retention_bytes":-1,"segment_bytes":134217728,\
       "compression":"lz4","cleanup_policy":"delete","max_record_bytes":1048576,\
       "created_at":"2026-01-01T00:00:00Z","partitions":[{"partition":0,"leader":1,\
-      "replicas":[1],"start_offset":0,"end_offset":2,"replica_details":[{"broker":1,\
+      "replicas":[1],"start_offset":0,"end_offset":2,"last_stable_offset":2,"replica_details":[{"broker":1,\
       "directory":"d","start_offset":0,"end_offset":2,"size_bytes":77}]},\
-      {"partition":1,"leader":null,"replicas":[2,1],"start_offset":5,"end_offset":7}]}\
+      {"partition":1,"leader":null,"replicas":[2,1],"start_offset":5,"end_offset":7,"last_stable_offset":7}]}\
       """;
 
   final FakeServer server;

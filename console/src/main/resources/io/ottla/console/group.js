@@ -60,7 +60,7 @@ function Summary({ group }) {
 function columnsOf({ cluster, group, members }) {
   const active = members.filter((member) => member.active);
   const owners = new Map(active.flatMap((member) => [...member.assignment, ...member.revoking].map((each) => [keyOf(each), memberName(member)])));
-  const next = (each) => each.end_offset - each.lag;
+  const next = (each) => each.last_stable_offset - each.lag;
   const toNext = (each) => link(['topic', cluster, each.topic], { partition: each.partition, offset: next(each), event: `${each.partition}-${next(each)}`, group });
   return [
     { name: 'topic', value: (each) => each.topic, show: (each) => h('a', { href: link(['topic', cluster, each.topic]) }, each.topic) },

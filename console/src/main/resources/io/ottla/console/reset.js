@@ -45,7 +45,7 @@ async function offsetOf(cluster, topic, partition, target, value, from) {
     case 'earliest':
       return partition.start_offset;
     case 'latest':
-      return partition.end_offset;
+      return partition.last_stable_offset;
     case 'offset':
       return Number(value);
     case 'shift':

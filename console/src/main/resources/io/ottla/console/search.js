@@ -22,7 +22,7 @@ async function pageFrom({ cluster, topic, filters: { partition, offset }, cursor
   const from = Number(cursor ?? offset);
   const query = { cluster, topic, partition, offset: from, max_events: limit };
   const found = parseEvents(await (await send('GET', '/events', { query, signal })).text(), 2);
-  const remaining = Math.max(0, found.end_offset - found.next_offset);
+  const remaining = Math.max(0, found.last_stable_offset - found.next_offset);
   return { events: found.events, cursor: remaining > 0 ? String(found.next_offset) : undefined, scanned_events: found.next_offset - from, remaining_events: remaining };
 }
 

@@ -18,7 +18,7 @@ async function checkSkip({ cluster, topic, group, event: { partition, offset } }
   const { members, partitions } = await get(pathOf('group', group), { cluster }, signal);
   const progress = partitions.find((each) => each.topic === topic && each.partition === partition);
   // The next event may be past the committed offset, because retention and compaction leave gaps.
-  const start = progress ? { offset: progress.end_offset - progress.lag } : { from: 'earliest' };
+  const start = progress ? { offset: progress.last_stable_offset - progress.lag } : { from: 'earliest' };
   const { events } = await get('/events', { cluster, topic, partition, ...start, max_events: 1 }, signal);
   const next = events[0]?.offset ?? Infinity;
   if (next > offset) {

@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -74,7 +75,9 @@ public final class ConsumeCommand extends ServerCommand {
       defaultValue = "end",
       converter = ReadPosition.Converter.class,
       completionCandidates = Completions.Positions.class,
-      description = "Stop before this position; same syntax as --offset. Default: end.")
+      description =
+          "Stop before this position; same syntax as --offset. Without --group, @TIME selects"
+              + " events by timestamp, even if they are out of order. Default: end.")
   private ReadPosition end;
 
   @Option(
@@ -135,7 +138,7 @@ public final class ConsumeCommand extends ServerCommand {
     if (follow) {
       console().exitOnBrokenPipe();
     }
-    Printer printer = new Printer(console(), eventFormat(), count);
+    Printer printer = new Printer(console(), eventFormat(), count, timestampFilter());
     try (OttlaAdmin admin = new OttlaAdmin(server());
         OttlaReader reader = new OttlaReader(server())) {
       ReadContext context =
@@ -153,6 +156,18 @@ public final class ConsumeCommand extends ServerCommand {
 
   private record ReadContext(
       OttlaAdmin admin, OttlaReader reader, TopicDescription topic, Retrier retrier) {}
+
+  /**
+   * Returns the filter for a time range. Timestamps can be out of order, so no range of offsets is
+   * equivalent to it. A group cannot filter, because it would commit past the omitted events.
+   */
+  private LongPredicate timestampFilter() {
+    if (group != null || !(end instanceof ReadPosition.Timestamp(long untilMs))) {
+      return _ -> true;
+    }
+    long sinceMs = start instanceof ReadPosition.Timestamp(long startMs) ? startMs : Long.MIN_VALUE;
+    return timestampMs -> sinceMs <= timestampMs && timestampMs < untilMs;
+  }
 
   private EventFormat eventFormat() {
     byte[] nullBytes = nullText.getBytes(StandardCharsets.UTF_8);
@@ -204,8 +219,7 @@ public final class ConsumeCommand extends ServerCommand {
             .toList();
     loop.printExisting(sources);
     if (follow) {
-      Thread reporter =
-          lag ? LagReporter.start(console(), topicLag(context, printer, endOffsets)) : null;
+      Thread reporter = lag ? LagReporter.start(console(), topicLag(context, sources)) : null;
       loop.follow(sources);
       stopReporter(reporter);
     } else if (!printer.isDone() && !allHaveLeaders(partitions)) {
@@ -269,8 +283,9 @@ public final class ConsumeCommand extends ServerCommand {
   }
 
   /**
-   * Returns the exclusive offset at which to stop in each partition, capped at the partition's
-   * current end offset.
+   * Returns the exclusive offset at which to stop in each partition, capped at the partition's log
+   * end offset. With {@code --follow}, the cap is the last stable offset, so that an open
+   * transaction does not delay the other partitions.
    */
   private Map<Integer, Long> resolveEndOffsets(
       ReadContext context, List<PartitionDescription> partitions) throws InterruptedException {
@@ -278,10 +293,14 @@ public final class ConsumeCommand extends ServerCommand {
     Map<Integer, Long> endOffsets = new TreeMap<>();
     for (PartitionDescription info : partitions) {
       long offset =
-          end instanceof ReadPosition.Timestamp(long timestampMs)
-              ? context.retrier().call(() -> timeLookup.offsetAt(info.partition(), timestampMs))
-              : end.offsetIn(info);
-      endOffsets.put(info.partition(), Math.min(offset, info.endOffset()));
+          switch (end) {
+            case ReadPosition.Timestamp _ when group == null -> info.endOffset();
+            case ReadPosition.Timestamp(long timestampMs) ->
+                context.retrier().call(() -> timeLookup.offsetAt(info.partition(), timestampMs));
+            default -> end.stopOffsetIn(info);
+          };
+      endOffsets.put(
+          info.partition(), Math.min(offset, follow ? info.lastStableOffset() : info.endOffset()));
     }
     return endOffsets;
   }
@@ -294,21 +313,18 @@ public final class ConsumeCommand extends ServerCommand {
   }
 
   /**
-   * Returns a supplier that queries the server for the number of unprinted events in the selected
+   * Returns a supplier that queries the server for the number of unread events in the selected
    * partitions.
    */
-  private LongSupplier topicLag(
-      ReadContext context, Printer printer, Map<Integer, Long> endOffsets) {
-    return () ->
-        context.admin().describeTopic(context.topic().cluster(), topic).partitions().stream()
-            .filter(info -> endOffsets.containsKey(info.partition()))
-            .mapToLong(
-                info ->
-                    info.endOffset()
-                        - Math.max(
-                            endOffsets.get(info.partition()),
-                            printer.nextOffsets().getOrDefault(info.partition(), 0L)))
-            .sum();
+  private LongSupplier topicLag(ReadContext context, List<TopicConsumeLoop.Source> sources) {
+    return () -> {
+      List<PartitionDescription> partitions =
+          context.admin().describeTopic(context.topic().cluster(), topic).partitions();
+      return sources.stream()
+          .mapToLong(
+              source -> source.events().lag(partitions.get(source.partition()).lastStableOffset()))
+          .sum();
+    };
   }
 
   private int readGroup(String groupName, ReadContext context, Printer printer)

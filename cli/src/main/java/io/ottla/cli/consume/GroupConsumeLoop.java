@@ -30,6 +30,7 @@ final class GroupConsumeLoop {
   private final Map<TopicPartition, Long> uncommittedOffsets = new LinkedHashMap<>();
   private boolean allCommitted = true;
   private int emptyPolls;
+  private boolean printedAll = true;
   private @Nullable Page lastPage;
   private volatile boolean stopped;
 
@@ -67,8 +68,14 @@ final class GroupConsumeLoop {
         if (printer.isDone() || stopped) {
           break;
         }
+        String cursor = lastPage.cursor();
         lastPage = retrier.call(() -> reader.poll(request, lastPage()));
         emptyPolls = lastPage.events().isEmpty() ? emptyPolls + 1 : 0;
+        if (endOffsets == null
+            && emptyPolls > 0
+            && (emptyPolls == 1 || !Objects.equals(cursor, lastPage.cursor()))) {
+          skipGaps(assignedProgress(group));
+        }
       }
     } finally {
       commit();
@@ -99,6 +106,8 @@ final class GroupConsumeLoop {
       if (inRange && !printer.isDone()) {
         printer.print(event);
         nextOffsets.put(new TopicPartition(request.topic(), partition), offset + 1);
+      } else {
+        printedAll = false;
       }
     }
     printer.flush();
@@ -114,27 +123,63 @@ final class GroupConsumeLoop {
    */
   private boolean hasRemainingEvents(String group, Map<Integer, Long> endOffsets)
       throws InterruptedException {
-    boolean hasRemaining =
-        retrier.call(() -> admin.describeGroup(request.cluster(), group)).partitions().stream()
-            .filter(progress -> progress.topic().equals(request.topic()))
-            .filter(progress -> Objects.equals(progress.owner(), lastPage().consumerId()))
-            .anyMatch(
+    List<PartitionProgress> assigned = assignedProgress(group);
+    skipGaps(assigned);
+    List<PartitionProgress> unfinished =
+        assigned.stream()
+            .filter(
                 progress ->
-                    isBeforeEnd(progress, endOffsets.getOrDefault(progress.partition(), 0L)));
+                    isBeforeEnd(progress, endOffsets.getOrDefault(progress.partition(), 0L)))
+            .toList();
+    for (PartitionProgress progress : unfinished) {
+      if (hasOpenTransaction(progress) && lastPage().events().isEmpty()) {
+        printer.reportOpenTransaction(progress.partition());
+        emptyPolls = 0;
+      }
+    }
+    boolean hasRemaining = !unfinished.isEmpty();
     if (hasRemaining && emptyPolls > PartitionSource.MAX_EMPTY_RESPONSES) {
       throw CommandFailure.failed(
-          "a partition has unread events but polls return none; it may have no leader");
+          "a partition has unread events but polls return none; it may have no leader, or a"
+              + " transaction may have a pending offset commit for it");
     }
     return hasRemaining;
   }
 
   /**
    * Returns whether the partition has unread events below the end offset. A leaderless partition
-   * may have no position yet, so zero lag also counts as finished.
+   * may have no position yet, so zero lag also counts as finished, unless a transaction is open.
    */
   private static boolean isBeforeEnd(PartitionProgress progress, long endOffset) {
     return Objects.requireNonNullElse(progress.position(), 0L) < endOffset
-        && !Objects.equals(progress.lag(), 0L);
+        && (!Objects.equals(progress.lag(), 0L) || hasOpenTransaction(progress));
+  }
+
+  private static boolean hasOpenTransaction(PartitionProgress progress) {
+    return !Objects.equals(progress.lastStableOffset(), progress.endOffset());
+  }
+
+  private List<PartitionProgress> assignedProgress(String group) throws InterruptedException {
+    return retrier.call(() -> admin.describeGroup(request.cluster(), group)).partitions().stream()
+        .filter(progress -> progress.topic().equals(request.topic()))
+        .filter(progress -> Objects.equals(progress.owner(), lastPage().consumerId()))
+        .toList();
+  }
+
+  /**
+   * Adds the aborted or compacted offsets after the last printed event to the next commit, so that
+   * they do not remain as lag. Does nothing if a delivered event was not printed.
+   */
+  private void skipGaps(List<PartitionProgress> assigned) {
+    for (PartitionProgress progress : assigned) {
+      Long position = progress.position();
+      if (printedAll
+          && position != null
+          && !Objects.equals(progress.lag(), 0L)
+          && position > Objects.requireNonNullElse(progress.committed(), 0L)) {
+        uncommittedOffsets.put(new TopicPartition(request.topic(), progress.partition()), position);
+      }
+    }
   }
 
   private void commit() throws InterruptedException {

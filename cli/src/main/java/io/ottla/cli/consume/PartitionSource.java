@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A cursor over the events of one partition, read without a consumer group. Buffers one fetch
- * response. Not thread-safe.
+ * response. Not thread-safe, except for {@link #lag}.
  */
 final class PartitionSource {
   /** Maximum number of consecutive empty responses tolerated before the end offset is reached. */
@@ -28,7 +28,8 @@ final class PartitionSource {
   /** Start timestamp in epoch milliseconds; null once the start offset is known. */
   private @Nullable Long startTimestampMs;
 
-  private long nextOffset;
+  private volatile long nextOffset;
+  private boolean blockedByTransaction;
   private final Deque<JsonEvent> events = new ArrayDeque<>();
   private @Nullable JsonEvent current;
 
@@ -59,6 +60,11 @@ final class PartitionSource {
     return new PartitionSource(reader, retrier, partition, timestampMs, -1);
   }
 
+  /** Returns the number of offsets below the last stable offset that have not been fetched. */
+  long lag(long lastStableOffset) {
+    return Math.max(0, lastStableOffset - nextOffset);
+  }
+
   /** Returns the event selected by the last successful {@link #advance}. */
   JsonEvent current() {
     return Objects.requireNonNull(current, "call advance() first");
@@ -68,9 +74,11 @@ final class PartitionSource {
    * Moves to the next event, fetching if necessary.
    *
    * @param endOffset exclusive upper bound
+   * @param onBlocked called repeatedly while this method waits for an open transaction to end
    * @return false if no event remains below {@code endOffset}
    */
-  boolean advance(ReadRequest request, long endOffset) throws InterruptedException {
+  boolean advance(ReadRequest request, long endOffset, Runnable onBlocked)
+      throws InterruptedException {
     int emptyResponses = 0;
     while (true) {
       if (!events.isEmpty()) {
@@ -83,8 +91,13 @@ final class PartitionSource {
       if (nextOffset >= endOffset) {
         return false;
       }
+      if (blockedByTransaction) {
+        onBlocked.run();
+      }
+      long fetchOffset = nextOffset;
       events.addAll(fetch(request));
-      emptyResponses = events.isEmpty() ? emptyResponses + 1 : 0;
+      boolean isStalled = nextOffset == fetchOffset && !blockedByTransaction;
+      emptyResponses = isStalled ? emptyResponses + 1 : 0;
       if (emptyResponses > MAX_EMPTY_RESPONSES) {
         throw CommandFailure.failed(
             "partition "
@@ -100,6 +113,7 @@ final class PartitionSource {
   List<JsonEvent> fetch(ReadRequest request) throws InterruptedException {
     Page page = retrier.call(() -> read(request));
     nextOffset = page.nextOffset();
+    blockedByTransaction = page.blockedByTransaction();
     startTimestampMs = null;
     return page.events();
   }

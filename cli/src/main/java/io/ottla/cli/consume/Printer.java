@@ -3,21 +3,25 @@ package io.ottla.cli.consume;
 import io.ottla.cli.terminal.Console;
 import io.ottla.client.consumer.ConsumerRecord;
 import io.ottla.client.consumer.JsonEvent;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
-/** Prints events up to a maximum count. Not thread-safe, except for {@link #nextOffsets}. */
+/** Prints events up to a maximum count. Not thread-safe. */
 final class Printer {
   private final Console console;
   private final EventFormat format;
-  private final Map<Integer, Long> nextOffsets = new ConcurrentHashMap<>();
+
+  private final LongPredicate timestampFilter;
+  private final Set<Integer> reportedPartitions = new HashSet<>();
   private long remaining;
 
   /** The terminator of the last printed event; null if it has already been written. */
   private byte @Nullable [] pendingTerminator;
 
-  Printer(Console console, EventFormat format, long maxEvents) {
+  Printer(Console console, EventFormat format, long maxEvents, LongPredicate timestampFilter) {
+    this.timestampFilter = timestampFilter;
     this.console = console;
     this.format = format;
     this.remaining = maxEvents;
@@ -28,7 +32,21 @@ final class Printer {
     return remaining <= 0;
   }
 
+  /**
+   * Flushes the output and reports, once per partition, that an open transaction delays the rest.
+   */
+  void reportOpenTransaction(int partition) {
+    flush();
+    if (reportedPartitions.add(partition)) {
+      console.printMessage("ottla: waiting for an open transaction in partition " + partition);
+    }
+  }
+
+  /** Prints the event if its timestamp passes the filter. */
   void print(JsonEvent event) {
+    if (!timestampFilter.test(event.record().timestamp())) {
+      return;
+    }
     writePendingTerminator();
     format.print(console, event);
     ConsumerRecord record = event.record();
@@ -36,7 +54,6 @@ final class Printer {
     if (!format.isUnterminated(record)) {
       writePendingTerminator();
     }
-    nextOffsets.put(record.partition(), record.offset() + 1);
     remaining--;
   }
 
@@ -65,10 +82,5 @@ final class Printer {
       writePendingTerminator();
     }
     console.flush();
-  }
-
-  /** Returns a live map from each partition to the offset after its last printed event. */
-  Map<Integer, Long> nextOffsets() {
-    return nextOffsets;
   }
 }

@@ -11,7 +11,7 @@ sealed interface ReadPosition {
   /** The log start offset. */
   record Beginning() implements ReadPosition {}
 
-  /** The end offset, which the next event will get. */
+  /** The last stable offset as a start position, and the log end offset as a stop position. */
   record End() implements ReadPosition {}
 
   /** The last {@code count} events of each partition. */
@@ -30,11 +30,20 @@ sealed interface ReadPosition {
   default long offsetIn(PartitionDescription partition) {
     return switch (this) {
       case Beginning() -> partition.startOffset();
-      case End() -> partition.endOffset();
-      case Last(long count) -> Math.max(partition.startOffset(), partition.endOffset() - count);
+      case End() -> partition.lastStableOffset();
+      case Last(long count) ->
+          Math.max(partition.startOffset(), partition.lastStableOffset() - count);
       case Timestamp(_) -> -1;
       case Offset(long offset) -> offset;
     };
+  }
+
+  /**
+   * Like {@link #offsetIn}, but for a stop position, where the end includes every acknowledged
+   * event.
+   */
+  default long stopOffsetIn(PartitionDescription partition) {
+    return this instanceof End ? partition.endOffset() : offsetIn(partition);
   }
 
   /** Parses {@code beginning}, {@code end}, {@code -10}, {@code @time} or an offset. */

@@ -59,7 +59,13 @@ final class TopicConsumeLoop {
 
   private void advanceAndEnqueue(PriorityQueue<Source> mergeQueue, Source source)
       throws InterruptedException {
-    if (!printer.isDone() && source.events().advance(request, source.endOffset())) {
+    if (!printer.isDone()
+        && source
+            .events()
+            .advance(
+                request,
+                source.endOffset(),
+                () -> printer.reportOpenTransaction(source.partition()))) {
       mergeQueue.add(source);
     }
   }

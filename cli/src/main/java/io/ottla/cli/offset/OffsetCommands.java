@@ -277,7 +277,9 @@ public final class OffsetCommands {
                 .partitions()
                 .forEach(p -> targetOffsets.put(p.partition(), p.startOffset()));
         case "latest" ->
-            description.partitions().forEach(p -> targetOffsets.put(p.partition(), p.endOffset()));
+            description
+                .partitions()
+                .forEach(p -> targetOffsets.put(p.partition(), p.lastStableOffset()));
         default -> {
           long timestampMs = Long.parseLong(target.position);
           try (OttlaReader reader = new OttlaReader(server())) {

@@ -103,7 +103,7 @@ public final class RetentionSweeper {
   /**
    * Returns the partition's new log start offset, or empty if no records exceed the retention
    * limits. Always empty for a compact-only partition, which retains the latest record for each key
-   * indefinitely.
+   * indefinitely. The result never exceeds the last stable offset.
    *
    * @param ageMs maps an append time to its age in milliseconds
    */
@@ -112,9 +112,13 @@ public final class RetentionSweeper {
     // Read the end offset before the segments, so that concurrently appended records are retained.
     Optional<LogOffsets> offsets = reader.offsets(id.topicId(), id.partition());
     List<SegmentSummary> segments = reader.segments(id.topicId(), id.partition());
-    return config.retentionEnabled() && offsets.isPresent()
-        ? new Retention(config.retentionMs(), config.retentionBytes())
-            .newStartOffset(segments, offsets.get().logEndOffset(), ageMs)
-        : OptionalLong.empty();
+    if (!config.retentionEnabled() || offsets.isEmpty()) {
+      return OptionalLong.empty();
+    }
+    return new Retention(config.retentionMs(), config.retentionBytes())
+        .newStartOffset(segments, offsets.get().logEndOffset(), ageMs).stream()
+            .map(offset -> Math.min(offset, offsets.get().lastStableOffset()))
+            .filter(offset -> offset > offsets.get().logStartOffset())
+            .findAny();
   }
 }

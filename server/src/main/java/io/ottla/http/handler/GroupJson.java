@@ -65,6 +65,7 @@ record GroupJson(
       OptionalLong position,
       OptionalLong committed,
       long endOffset,
+      long lastStableOffset,
       long lag,
       OptionalLong lagMs) {
 
@@ -77,6 +78,7 @@ record GroupJson(
           progress.position(),
           progress.committed(),
           progress.endOffset(),
+          progress.lastStableOffset(),
           progress.lag(),
           progress.lagMs());
     }

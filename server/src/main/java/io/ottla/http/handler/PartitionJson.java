@@ -7,8 +7,8 @@ import io.ottla.service.admin.TopicDescription.PartitionDescription;
 import io.ottla.service.admin.TopicDescription.ReplicaDescription;
 import io.ottla.service.transaction.DescribeTransactions.TransactionDescription;
 import java.time.Instant;
-import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 
@@ -16,7 +16,7 @@ import java.util.OptionalInt;
  * JSON representation of a partition.
  *
  * @param replicaDetails the directory and size of each replica; omitted in a cluster description
- * @param stableOffset the last stable offset; omitted unless a transaction is open in the partition
+ * @param waitsFor omitted unless a transaction is open in the partition
  */
 record PartitionJson(
     int partition,
@@ -24,17 +24,18 @@ record PartitionJson(
     List<Integer> replicas,
     long startOffset,
     long endOffset,
+    long lastStableOffset,
     @JsonInclude(Include.NON_ABSENT) Optional<List<ReplicaDescription>> replicaDetails,
-    @JsonInclude(Include.NON_ABSENT) Optional<Long> stableOffset,
     @JsonInclude(Include.NON_ABSENT) Optional<BlockingTransactionJson> waitsFor) {
   /** The open transaction that holds back the partition's last stable offset. */
   record BlockingTransactionJson(String transactionalId, Instant since) {}
 
   /**
-   * Returns a copy with the last stable offset and the open transaction that determines it. Returns
-   * this instance if none of the transactions includes the partition.
+   * Returns a copy with the open transaction that determines the last stable offset. Returns this
+   * instance if none of the transactions includes the partition.
    */
-  PartitionJson withStableOffset(String topic, List<TransactionDescription> openTransactions) {
+  PartitionJson withBlockingTransaction(
+      String topic, List<TransactionDescription> openTransactions) {
     return openTransactions.stream()
         .flatMap(
             transaction ->
@@ -42,21 +43,21 @@ record PartitionJson(
                     .filter(
                         blocked ->
                             blocked.partition() == partition && blocked.topic().equals(topic))
-                    .map(
-                        blocked ->
-                            new PartitionJson(
-                                partition,
-                                leader,
-                                replicas,
-                                startOffset,
-                                endOffset,
-                                replicaDetails,
-                                Optional.of(Math.max(startOffset, blocked.firstOffset())),
-                                Optional.of(
-                                    new BlockingTransactionJson(
-                                        transaction.id().name(),
-                                        Instant.ofEpochMilli(transaction.id().phaseStartMs()))))))
-        .min(Comparator.comparing(candidate -> candidate.stableOffset().orElseThrow()))
+                    .map(blocked -> Map.entry(blocked.firstOffset(), transaction.id())))
+        .min(Map.Entry.comparingByKey())
+        .map(Map.Entry::getValue)
+        .map(id -> new BlockingTransactionJson(id.name(), Instant.ofEpochMilli(id.phaseStartMs())))
+        .map(
+            blocking ->
+                new PartitionJson(
+                    partition,
+                    leader,
+                    replicas,
+                    startOffset,
+                    endOffset,
+                    lastStableOffset,
+                    replicaDetails,
+                    Optional.of(blocking)))
         .orElse(this);
   }
 
@@ -79,8 +80,8 @@ record PartitionJson(
         partition.replicas(),
         partition.startOffset(),
         partition.endOffset(),
+        partition.lastStableOffset(),
         replicaDetails,
-        Optional.empty(),
         Optional.empty());
   }
 }

@@ -53,7 +53,7 @@ record TopicJson(
         Instant.ofEpochMilli(topic.createdAtMs()),
         topic.queues(),
         PartitionJson.withReplicas(topic).stream()
-            .map(partition -> partition.withStableOffset(topic.name(), openTransactions))
+            .map(partition -> partition.withBlockingTransaction(topic.name(), openTransactions))
             .toList());
   }
 }

@@ -85,6 +85,7 @@ public record Problem(
       case ErrorDetail.Protocol(String protocol) -> members.put("protocol", protocol);
       case ErrorDetail.StartOffset(long offset) -> members.put("start_offset", offset);
       case ErrorDetail.EndOffset(long offset) -> members.put("end_offset", offset);
+      case ErrorDetail.LastStableOffset(long offset) -> members.put("last_stable_offset", offset);
       case ErrorDetail.RetryAfter(int seconds) -> members.put(RETRY_AFTER, seconds);
     }
   }
@@ -208,6 +209,7 @@ public record Problem(
           TOPIC_EXISTS,
           QUEUE_EXISTS,
           GROUP_ACTIVE,
+          TRANSACTION_OPEN,
           GROUP_PROTOCOL,
           NOT_ASSIGNED,
           ALREADY_COMMITTED,

@@ -64,6 +64,7 @@ public enum ErrorCode {
   POLL_SUPERSEDED(false),
   COORDINATOR_CHANGED(true),
   BACKUP_RUNNING(true),
+  TRANSACTION_OPEN(true),
   DAMAGED_BACKUP(false),
   NOT_READY(true);
 

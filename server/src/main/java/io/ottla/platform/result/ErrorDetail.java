@@ -35,6 +35,9 @@ public sealed interface ErrorDetail {
   /** The partition's log end offset, which its next record will get. */
   record EndOffset(long offset) implements ErrorDetail {}
 
+  /** The partition's last stable offset, at which its earliest open transaction starts. */
+  record LastStableOffset(long offset) implements ErrorDetail {}
+
   /** The number of seconds, at least 1, after which the same request may succeed. */
   record RetryAfter(int seconds) implements ErrorDetail {}
 

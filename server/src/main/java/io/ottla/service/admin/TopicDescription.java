@@ -27,6 +27,7 @@ public record TopicDescription(
    * @param leader the leader's broker id; empty while there is no leader
    * @param startOffset the highest log start offset among the running replicas
    * @param endOffset the highest log end offset (exclusive) among the running replicas
+   * @param lastStableOffset the highest last stable offset among the running replicas
    */
   public record PartitionDescription(
       int partition,
@@ -34,6 +35,7 @@ public record TopicDescription(
       List<Integer> replicas,
       long startOffset,
       long endOffset,
+      long lastStableOffset,
       List<ReplicaDescription> replicaDetails) {}
 
   /**

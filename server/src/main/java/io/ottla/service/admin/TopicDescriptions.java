@@ -11,6 +11,7 @@ import io.ottla.service.admin.TopicDescription.PartitionDescription;
 import io.ottla.service.admin.TopicDescription.ReplicaDescription;
 import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Topic;
+import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.PartitionReader.LogInfo;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -89,8 +90,7 @@ final class TopicDescriptions {
     Optional<Leadership> leadership = group.leader();
     OptionalInt leader =
         leadership.isPresent() ? OptionalInt.of(leadership.get().brokerId()) : OptionalInt.empty();
-    long startOffset = 0;
-    long endOffset = 0;
+    LogOffsets offsets = new LogOffsets(0, 0, 0);
     List<ReplicaDescription> replicas = new ArrayList<>();
     List<Integer> replicaIds = new ArrayList<>();
     for (Broker broker : group.replicas()) {
@@ -113,8 +113,7 @@ final class TopicDescriptions {
           ClusterLayout.directory(cluster.identity(), broker.id())
               + "/"
               + replica.directory().toString().replace('\\', '/');
-      startOffset = Math.max(startOffset, replica.offsets().logStartOffset());
-      endOffset = Math.max(endOffset, replica.offsets().logEndOffset());
+      offsets = offsets.max(replica.offsets());
       replicas.add(
           new ReplicaDescription(
               broker.id(),
@@ -124,6 +123,12 @@ final class TopicDescriptions {
               replica.sizeBytes()));
     }
     return new PartitionDescription(
-        partition, leader, List.copyOf(replicaIds), startOffset, endOffset, List.copyOf(replicas));
+        partition,
+        leader,
+        List.copyOf(replicaIds),
+        offsets.logStartOffset(),
+        offsets.logEndOffset(),
+        offsets.lastStableOffset(),
+        List.copyOf(replicas));
   }
 }

@@ -13,17 +13,23 @@ import io.ottla.state.partition.DataCommand;
 import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionReader;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 
 /**
  * Permanently deletes the oldest events of a topic from all replicas, like {@code DeleteRecords} in
  * Kafka. Thread-safe.
  */
 public final class TrimTopic {
+  /** How long a request waits for the open transactions in the ranges that it deletes. */
+  private static final Duration TRANSACTION_WAIT = Duration.ofSeconds(2);
+
   private final Deployment deployment;
 
   public TrimTopic(Deployment deployment) {
@@ -34,23 +40,28 @@ public final class TrimTopic {
    * A request to trim a topic.
    *
    * @param partition the partition to trim; empty for all partitions
-   * @param beforeOffset the first offset to keep; empty to delete all events before the last stable
-   *     offset
+   * @param beforeOffset the first offset to keep; empty to delete all events up to the current log
+   *     end offset
    */
   public record TrimRequest(
       Optional<String> cluster, String name, OptionalInt partition, OptionalLong beforeOffset) {}
 
-  /** The offset range of a partition after trimming. The end offset is exclusive. */
-  public record TrimmedPartition(int partition, long startOffset, long endOffset) {}
+  /** The offsets of a partition after trimming; see {@link LogOffsets}. */
+  public record TrimmedPartition(
+      int partition, long startOffset, long endOffset, long lastStableOffset) {}
 
   /**
    * Trims the requested partitions and returns their new offset ranges. An offset below the current
    * start offset has no effect.
    *
-   * <p>Errors include {@code OFFSET_BEYOND_END}, {@code TOPIC_COMPACTED} for a topic that is only
-   * compacted, and {@code BACKUP_RUNNING} while a backup is reading the partition. After {@code
-   * NOT_COMMITTED}, the events may have been deleted. Partitions are trimmed one at a time, so
-   * after any error some may already be trimmed.
+   * <p>Events at or after the last stable offset are never deleted. If the request includes any, it
+   * waits up to two seconds for their transactions to end, and otherwise fails with {@code
+   * TRANSACTION_OPEN} before any partition is trimmed.
+   *
+   * <p>Other errors include {@code OFFSET_BEYOND_END}, {@code TOPIC_COMPACTED} for a topic that is
+   * only compacted, and {@code BACKUP_RUNNING} while a backup is reading the partition. After
+   * {@code NOT_COMMITTED}, the events may have been deleted. Partitions are trimmed one at a time,
+   * so after an error some may already be trimmed.
    */
   public ServiceResult<List<TrimmedPartition>> trim(TrimRequest request) {
     Optional<ServiceError> nameError = TopicRules.validateName(request.name());
@@ -66,13 +77,32 @@ public final class TrimTopic {
       Cluster cluster, Topic topic, TrimRequest request) {
     int firstPartition = request.partition().orElse(0);
     int endPartition = request.partition().isPresent() ? firstPartition + 1 : topic.partitions();
-    List<TrimmedPartition> trimmed = new ArrayList<>();
+    long deadlineNanos = System.nanoTime() + TRANSACTION_WAIT.toNanos();
+    Map<Integer, Long> newStartOffsets = new TreeMap<>();
     for (int partition = firstPartition; partition < endPartition; partition++) {
-      switch (trim(cluster, topic, partition, request.beforeOffset())) {
+      switch (newStartOffset(cluster, topic, partition, request.beforeOffset())) {
+        case ServiceResult.Ok<Long>(Long offset) -> newStartOffsets.put(partition, offset);
+        case ServiceResult.Rejected<Long>(ServiceError error) -> {
+          return ServiceResult.rejected(error);
+        }
+      }
+    }
+    for (Map.Entry<Integer, Long> target : newStartOffsets.entrySet()) {
+      if (awaitStable(cluster, topic, target.getKey(), target.getValue(), deadlineNanos)
+          instanceof ServiceResult.Rejected<?>(ServiceError error)) {
+        return ServiceResult.rejected(error);
+      }
+    }
+    List<TrimmedPartition> trimmed = new ArrayList<>();
+    for (Map.Entry<Integer, Long> target : newStartOffsets.entrySet()) {
+      switch (trimUnlessHeld(cluster, topic, target.getKey(), target.getValue())) {
         case ServiceResult.Ok<LogOffsets>(LogOffsets offsets) ->
             trimmed.add(
                 new TrimmedPartition(
-                    partition, offsets.logStartOffset(), offsets.lastStableOffset()));
+                    target.getKey(),
+                    offsets.logStartOffset(),
+                    offsets.logEndOffset(),
+                    offsets.lastStableOffset()));
         case ServiceResult.Rejected<LogOffsets>(ServiceError error) -> {
           return ServiceResult.rejected(error);
         }
@@ -81,7 +111,8 @@ public final class TrimTopic {
     return ServiceResult.ok(trimmed);
   }
 
-  private static ServiceResult<LogOffsets> trim(
+  /** Validates the request for one partition, and returns the first offset to keep. */
+  private static ServiceResult<Long> newStartOffset(
       Cluster cluster, Topic topic, int partition, OptionalLong beforeOffset) {
     if (!topic.hasPartition(partition)) {
       return ServiceResult.rejected(
@@ -98,7 +129,7 @@ public final class TrimTopic {
     if (offsets.isEmpty()) {
       return noLeader(topic, partition);
     }
-    long endOffset = offsets.get().lastStableOffset();
+    long endOffset = offsets.get().logEndOffset();
     long newStartOffset = beforeOffset.orElse(endOffset);
     if (newStartOffset > endOffset) {
       return ServiceResult.rejected(
@@ -109,6 +140,52 @@ public final class TrimTopic {
               .with(new ErrorDetail.Partition(partition))
               .with(new ErrorDetail.EndOffset(endOffset)));
     }
+    return ServiceResult.ok(newStartOffset);
+  }
+
+  /**
+   * Waits until the last stable offset has reached the given offset. It never decreases afterwards.
+   */
+  private static ServiceResult<LogOffsets> awaitStable(
+      Cluster cluster, Topic topic, int partition, long offset, long deadlineNanos) {
+    try (var waiter = cluster.waiters().register(List.of(new PartitionId(topic.id(), partition)))) {
+      while (true) {
+        Optional<LogOffsets> offsets =
+            offsets(cluster.dataGroup(topic, partition), topic, partition);
+        if (offsets.isEmpty()) {
+          return noLeader(topic, partition);
+        }
+        if (offset <= offsets.get().lastStableOffset()) {
+          return ServiceResult.ok(offsets.get());
+        }
+        long remainingNanos = deadlineNanos - System.nanoTime();
+        if (remainingNanos <= 0) {
+          return ServiceResult.rejected(transactionOpen(topic, partition, offsets.get()));
+        }
+        waiter.await(remainingNanos);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return ServiceResult.rejected(ErrorCode.NOT_READY, "the server is shutting down");
+    }
+  }
+
+  private static ServiceError transactionOpen(Topic topic, int partition, LogOffsets offsets) {
+    return ServiceError.of(
+            ErrorCode.TRANSACTION_OPEN,
+            ("nothing was deleted, because partition %d of topic %s has an open transaction at"
+                 + " offset %d; retry when it has ended, abort it, or delete only the events before"
+                 + " it")
+                .formatted(partition, topic.name(), offsets.lastStableOffset()))
+        .with(new ErrorDetail.Partition(partition))
+        .with(new ErrorDetail.EndOffset(offsets.logEndOffset()))
+        .with(new ErrorDetail.LastStableOffset(offsets.lastStableOffset()))
+        .retrySoon();
+  }
+
+  private static ServiceResult<LogOffsets> trimUnlessHeld(
+      Cluster cluster, Topic topic, int partition, long newStartOffset) {
+    DataGroup group = cluster.dataGroup(topic, partition);
     PartitionId id = new PartitionId(topic.id(), partition);
     if (!cluster.holds().beginRemoval(id)) {
       return ServiceResult.rejected(

@@ -171,7 +171,7 @@ public final class PartitionTailer implements AutoCloseable {
       // Resolve the end only on the leader. A lagging replica could end the read too early.
       if (source.filter(ReadSource::isLeader).isPresent()) {
         untilOffset =
-            StartOffsets.resolve(
+            StartOffsets.resolveEnd(
                 source.get().reader(), topic.id(), request.partition(), request.until().get());
       }
       if (untilOffset.isEmpty()) {

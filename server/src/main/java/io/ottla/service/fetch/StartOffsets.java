@@ -21,8 +21,9 @@ public final class StartOffsets {
   private StartOffsets() {}
 
   /**
-   * Resolves a start position. Returns empty if the replica is unavailable or does not have the
-   * partition.
+   * Resolves a start position. The latest position is the last stable offset, so that the reader
+   * receives open transactions in full. Returns empty if the replica is unavailable or does not
+   * have the partition.
    */
   public static OptionalLong resolve(
       PartitionReader reader, UUID topicId, int partition, StartFrom from) {
@@ -36,6 +37,17 @@ public final class StartOffsets {
       case StartFrom.At(long timestampMs) ->
           offsetForTimestamp(reader, topicId, partition, timestampMs);
     };
+  }
+
+  /**
+   * Resolves the exclusive end of a bounded read. Here the latest position is the log end offset,
+   * so that the read includes every event that has been acknowledged.
+   */
+  static OptionalLong resolveEnd(
+      PartitionReader reader, UUID topicId, int partition, StartFrom until) {
+    return until instanceof StartFrom.Latest
+        ? reader.offsets(topicId, partition).stream().mapToLong(LogOffsets::logEndOffset).findAny()
+        : resolve(reader, topicId, partition, until);
   }
 
   /**

@@ -524,6 +524,10 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     return CommandResult.DONE;
   }
 
+  /**
+   * Advances the log start offset, but never past the last stable offset. That would delete part of
+   * an open transaction, and acknowledged records that were never readable.
+   */
   private CommandResult trim(AdvanceLogStartOffset trim) throws IOException {
     PartitionReplica replica = find(trim.topicId(), trim.partition());
     if (replica == null) {
@@ -531,7 +535,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     }
     PartitionLog log = replica.log();
     if (trim.newStartOffset() > log.startOffset()) {
-      log.advanceLogStartOffset(Math.min(trim.newStartOffset(), log.endOffset()));
+      log.advanceLogStartOffset(Math.min(trim.newStartOffset(), log.lastStableOffset()));
       components.forEach(component -> component.trim(replica.metadata().id(), log.startOffset()));
     }
     return CommandResult.DONE;

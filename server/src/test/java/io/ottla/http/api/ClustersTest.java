@@ -308,7 +308,7 @@ class ClustersTest {
     assertThat(partialDeletion.toString())
         .isEqualTo(
             "{\"topic\":\"worn\",\"partitions\":[{\"partition\":1,\"start_offset\":2,"
-                + "\"end_offset\":3}]}");
+                + "\"end_offset\":3,\"last_stable_offset\":3}]}");
     assertThat(fullDeletion.get("partitions").get(0).get("start_offset").asInt()).isZero();
     assertThat(fullDeletion.get("partitions").get(1).get("start_offset").asInt()).isEqualTo(3);
     api.delete("/topic/worn/events?partition=1&before=4").problem(422, "offset_beyond_end");

@@ -287,7 +287,14 @@ class EventsTest {
     for (JsonNode partition : after.get("partitions")) {
       assertThat(partition.propertyNames())
           .containsExactly(
-              "topic", "partition", "position", "committed", "end_offset", "lag", "lag_ms");
+              "topic",
+              "partition",
+              "position",
+              "committed",
+              "end_offset",
+              "last_stable_offset",
+              "lag",
+              "lag_ms");
       assertThat(partition.get("lag").asLong()).isZero();
       assertThat(partition.get("committed")).isEqualTo(partition.get("end_offset"));
     }

@@ -92,7 +92,15 @@ class GroupsTest {
     JsonNode partition = group.get("partitions").get(0);
     assertThat(partition.propertyNames())
         .containsExactly(
-            "topic", "partition", "owner", "position", "committed", "end_offset", "lag", "lag_ms");
+            "topic",
+            "partition",
+            "owner",
+            "position",
+            "committed",
+            "end_offset",
+            "last_stable_offset",
+            "lag",
+            "lag_ms");
     assertThat(partition.get("owner").asLong()).isEqualTo(id);
     assertThat(group.get("partitions")).hasSize(3);
     assertThat(countCommits("shown", group.get("offsets_partition").asInt())).isPositive();

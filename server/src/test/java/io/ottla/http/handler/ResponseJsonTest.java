@@ -69,10 +69,10 @@ class ResponseJsonTest {
       new ConsumerMembership(7, "g \"ü\" \\ 😀", 3, List.of(LIKED_0, LIKED_1), List.of(LIKED_1));
   private static final PartitionProgress PROGRESS =
       new PartitionProgress(
-          "liked", 0, OptionalLong.of(5), OptionalLong.of(4), 9, 5, OptionalLong.of(70));
+          "liked", 0, OptionalLong.of(5), OptionalLong.of(4), 9, 9, 5, OptionalLong.of(70));
   private static final PartitionProgress NO_PROGRESS =
       new PartitionProgress(
-          "liked", 1, OptionalLong.empty(), OptionalLong.empty(), 0, 0, OptionalLong.of(0));
+          "liked", 1, OptionalLong.empty(), OptionalLong.empty(), 0, 0, 0, OptionalLong.of(0));
 
   private static String responseBody(RequestHandler handler) throws Exception {
     Request request = new Request(List.of(), Map.of(), RequestHeaders.of(Map.of()), new byte[0], 0);
@@ -99,6 +99,7 @@ class ResponseJsonTest {
                 leader,
                 List.of(1, 2),
                 3,
+                1L << 40,
                 1L << 40,
                 List.of(new ReplicaDescription(1, "c1/broker-1/topics/liked-0", 3, 9, 1024)))));
   }
@@ -199,7 +200,7 @@ class ResponseJsonTest {
             "reason":"disk\\n\\t</b>é"}],"kafka":"127.0.0.1:9092","created_at":"2025-10-09T08:53:20Z",\
             "quarantined":[{"path":"/data/c1/broker-1.set-aside-1","since":"2025-10-09T08:53:20.120Z",\
             "size_bytes":17,"reason":"older-copy"}],"topics":[{"name":"liked","partitions":[{"partition":0,\
-            "leader":2,"replicas":[1,2],"start_offset":3,"end_offset":1099511627776}]}]}
+            "leader":2,"replicas":[1,2],"start_offset":3,"end_offset":1099511627776,"last_stable_offset":1099511627776}]}]}
             """);
     assertThat(json(ClusterJson.of(cluster(Optional.of(List.of()), Optional.of(List.of())))))
         .isEqualTo(
@@ -268,7 +269,7 @@ class ResponseJsonTest {
             "cleanup_policy":"compact,delete","max_record_bytes":1000,\
             "timestamp_type":"create_time","created_at":"2025-10-09T08:53:20Z","queues":[],\
             "partitions":[{"partition":0,"leader":null,"replicas":[1,2],"start_offset":3,\
-            "end_offset":1099511627776,"replica_details":[{"broker":1,\
+            "end_offset":1099511627776,"last_stable_offset":1099511627776,"replica_details":[{"broker":1,\
             "directory":"c1/broker-1/topics/liked-0","start_offset":3,"end_offset":9,"size_bytes":1024}]}]},\
             {"topic_id":"00000000-0000-0001-0000-000000000002","name":"liked","cluster":"c1",\
             "internal":false,"num_partitions":1,"retention_policies":2.7777777777777776E-7,\
@@ -276,7 +277,7 @@ class ResponseJsonTest {
             "segment_bytes":1048576,"compression":"zstd","cleanup_policy":"compact,delete",\
             "max_record_bytes":1000,\
             "timestamp_type":"create_time","created_at":"2025-10-09T08:53:20Z","queues":[],"partitions":[{"partition":0,\
-            "leader":1,"replicas":[1,2],"start_offset":3,"end_offset":1099511627776,\
+            "leader":1,"replicas":[1,2],"start_offset":3,"end_offset":1099511627776,"last_stable_offset":1099511627776,\
             "replica_details":[{"broker":1,"directory":"c1/broker-1/topics/liked-0","start_offset":3,\
             "end_offset":9,"size_bytes":1024}]}]}]}
             """);
@@ -289,7 +290,7 @@ class ResponseJsonTest {
             "cleanup_policy":"compact,delete","max_record_bytes":1000,\
             "timestamp_type":"create_time","created_at":"2025-10-09T08:53:20Z","queues":[],\
             "partitions":[{"partition":0,"leader":1,"replicas":[1,2],"start_offset":3,\
-            "end_offset":1099511627776,"replica_details":[{"broker":1,\
+            "end_offset":1099511627776,"last_stable_offset":1099511627776,"replica_details":[{"broker":1,\
             "directory":"c1/broker-1/topics/liked-0","start_offset":3,"end_offset":9,"size_bytes":1024}]}]}
             """);
   }
@@ -411,8 +412,8 @@ class ResponseJsonTest {
             "active":false,"last_seen_at":"2025-10-09T08:53:20Z","topics":["liked","seen"],\
             "session_timeout_ms":10000,"auto_commit":true,"assignment":[],"revoking":[{"topic":"liked",\
             "partition":1}]}],"partitions":[{"topic":"liked","partition":0,"owner":7,"position":5,\
-            "committed":4,"end_offset":9,"lag":5,"lag_ms":70},{"topic":"liked","partition":1,"owner":null,\
-            "position":null,"committed":null,"end_offset":0,"lag":0,"lag_ms":0}],"lag":5,"lag_ms":70,\
+            "committed":4,"end_offset":9,"last_stable_offset":9,"lag":5,"lag_ms":70},{"topic":"liked","partition":1,"owner":null,\
+            "position":null,"committed":null,"end_offset":0,"last_stable_offset":0,"lag":0,"lag_ms":0}],"lag":5,"lag_ms":70,\
             "offsets_topic":"__consumer_offsets","offsets_partition":12}
             """);
   }
@@ -529,8 +530,8 @@ class ResponseJsonTest {
         .isEqualTo(
             """
             {"group":"g","partitions":[{"topic":"liked","partition":0,"position":5,"committed":4,\
-            "end_offset":9,"lag":5,"lag_ms":70},{"topic":"liked","partition":1,"position":null,"committed":null,\
-            "end_offset":0,"lag":0,"lag_ms":0}]}
+            "end_offset":9,"last_stable_offset":9,"lag":5,"lag_ms":70},{"topic":"liked","partition":1,"position":null,"committed":null,\
+            "end_offset":0,"last_stable_offset":0,"lag":0,"lag_ms":0}]}
             """);
   }
 

@@ -254,6 +254,23 @@ class DataGroupTransactionsTest {
   }
 
   @Test
+  void logStartOffsetNeverPassesOpenTransaction() throws IOException {
+    commitHttpTransaction(1, Map.of(1, 1));
+    Producer producer = new Producer("a");
+    producer.write(1, 1, false);
+    commitHttpTransaction(1, Map.of(1, 1));
+    PartitionReader reader = groups.get(1).reference.stateMachine.reader();
+    var deleteAll = new DataCommand.AdvanceLogStartOffset(TOPIC, 1, 3);
+
+    groups.get(1).apply(deleteAll);
+    assertThat(reader.offsets(TOPIC, 1)).contains(new LogOffsets(1, 1, 3));
+
+    producer.endTransaction(true);
+    groups.get(1).apply(deleteAll);
+    assertThat(reader.offsets(TOPIC, 1)).contains(new LogOffsets(3, 3, 3));
+  }
+
+  @Test
   void childGroupInheritsOpenTransactionsAndPendingPartsOnSplit() throws IOException {
     createPartition(2, 5);
     Producer committing = new Producer("a");

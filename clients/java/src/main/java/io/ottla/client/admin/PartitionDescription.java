@@ -12,6 +12,8 @@ import org.jspecify.annotations.Nullable;
  * @param replicas the broker ids of the replicas, preferred leader first
  * @param startOffset the log start offset
  * @param endOffset the offset that the next record will get
+ * @param lastStableOffset the exclusive end of the readable records, which is below {@code
+ *     endOffset} while a Kafka transaction is open
  * @param replicaDetails the state of each replica; empty if the response omits it
  */
 public record PartitionDescription(
@@ -20,6 +22,7 @@ public record PartitionDescription(
     List<Integer> replicas,
     long startOffset,
     long endOffset,
+    long lastStableOffset,
     List<Replica> replicaDetails) {
 
   /**
@@ -51,6 +54,7 @@ public record PartitionDescription(
         fields.integers("replicas"),
         fields.number("start_offset"),
         fields.number("end_offset"),
+        fields.number("last_stable_offset"),
         fields.objects("replica_details", Replica::of));
   }
 }

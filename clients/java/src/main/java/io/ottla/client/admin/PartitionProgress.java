@@ -12,7 +12,9 @@ import org.jspecify.annotations.Nullable;
  * @param position the next offset to be delivered; null if not yet initialized
  * @param committed the committed offset, where consuming resumes after a restart; null if none
  * @param endOffset the offset that the next record will get; null if unknown
- * @param lag the distance from the committed offset to the end offset; null if unknown
+ * @param lastStableOffset the exclusive end of the readable records, which is below {@code
+ *     endOffset} while a Kafka transaction is open; null if unknown
+ * @param lag the distance from the committed offset to the last stable offset; null if unknown
  */
 public record PartitionProgress(
     String topic,
@@ -21,6 +23,7 @@ public record PartitionProgress(
     @Nullable Long position,
     @Nullable Long committed,
     @Nullable Long endOffset,
+    @Nullable Long lastStableOffset,
     @Nullable Long lag) {
 
   static PartitionProgress of(Fields fields) {
@@ -31,6 +34,7 @@ public record PartitionProgress(
         fields.optionalNumber("position"),
         fields.optionalNumber("committed"),
         fields.optionalNumber("end_offset"),
+        fields.optionalNumber("last_stable_offset"),
         fields.optionalNumber("lag"));
   }
 }

@@ -104,7 +104,8 @@ public final class OttlaReader implements AutoCloseable {
     Request request =
         Request.get("queue", queue, "dead").query("cluster", cluster).query("cursor", cursor);
     PageParser.Parsed parsed = PageParser.read(transport.send(request).orThrow());
-    return new Page(parsed.events(), -1, -1, parsed.otherFields().optionalText("cursor"), Set.of());
+    return new Page(
+        parsed.events(), -1, false, -1, parsed.otherFields().optionalText("cursor"), Set.of());
   }
 
   /**

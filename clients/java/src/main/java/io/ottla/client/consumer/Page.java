@@ -10,6 +10,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param events the events, in order within each partition
  * @param nextOffset the next offset to read; -1 for a group poll
+ * @param blockedByTransaction whether an open Kafka transaction keeps existing events at {@code
+ *     nextOffset} from being read; false for a group poll
  * @param consumerId the member's consumer id; -1 for a partition read
  * @param cursor the cursor for the next poll; null for a partition read
  * @param owned the partitions for which the member may commit offsets; empty for a partition read
@@ -17,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 public record Page(
     List<JsonEvent> events,
     long nextOffset,
+    boolean blockedByTransaction,
     long consumerId,
     @Nullable String cursor,
     Set<TopicPartition> owned) {

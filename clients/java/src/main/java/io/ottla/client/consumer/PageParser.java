@@ -67,13 +67,28 @@ final class PageParser {
     }
     Long consumerId = otherFields.optionalNumber("consumer_id");
     return consumerId == null
-        ? new Page(List.copyOf(events), otherFields.number("next_offset"), -1, null, Set.of())
+        ? new Page(
+            List.copyOf(events),
+            otherFields.number("next_offset"),
+            isBlockedByTransaction(otherFields),
+            -1,
+            null,
+            Set.of())
         : new Page(
             List.copyOf(events),
             -1,
+            false,
             consumerId,
             otherFields.text("cursor"),
             GroupMember.ownedPartitions(otherFields));
+  }
+
+  private static boolean isBlockedByTransaction(Fields fields) {
+    Long lastStableOffset = fields.optionalNumber("last_stable_offset");
+    long nextOffset = fields.number("next_offset");
+    return lastStableOffset != null
+        && lastStableOffset <= nextOffset
+        && nextOffset < fields.number("end_offset");
   }
 
   private JsonEvent readEvent() {

@@ -28,7 +28,7 @@ class OttlaAdminTest {
       "retention_policies":168,"retention_bytes":-1,"segment_bytes":134217728,\
       "compression":"lz4","cleanup_policy":"delete","max_record_bytes":1048576,\
       "created_at":"2026-01-01T00:00:00Z","partitions":[{"partition":0,"leader":null,\
-      "replicas":[2,1],"start_offset":3,"end_offset":9,"replica_details":[{"broker":2,\
+      "replicas":[2,1],"start_offset":3,"end_offset":9,"last_stable_offset":9,"replica_details":[{"broker":2,\
       "directory":"d","start_offset":3,"end_offset":8,"size_bytes":77}]}]}\
       """;
   private static final String GROUP =
@@ -37,7 +37,7 @@ class OttlaAdminTest {
       "members":[{"member_id":"7","consumer_id":7,"active":true,"topics":["liked"],\
       "assignment":[{"topic":"liked","partition":0}],"revoking":[]}],\
       "partitions":[{"topic":"liked","partition":0,"owner":7,"position":5,"committed":null,\
-      "end_offset":9,"lag":9}],"lag":9,"offsets_topic":"__consumer_offsets",\
+      "end_offset":9,"last_stable_offset":9,"lag":9}],"lag":9,"offsets_topic":"__consumer_offsets",\
       "offsets_partition":2}\
       """;
   private static final String COMMITTED =
@@ -153,7 +153,7 @@ class OttlaAdminTest {
   void describesClusterWithTopics() {
     String topics =
         ",\"topics\":[{\"name\":\"liked\",\"partitions\":[{\"partition\":0,\"leader\":2,"
-            + "\"replicas\":[2],\"start_offset\":0,\"end_offset\":1}]}]}";
+            + "\"replicas\":[2],\"start_offset\":0,\"end_offset\":1,\"last_stable_offset\":1}]}]}";
     server.stub("GET /cluster/c1", 200, CLUSTER.substring(0, CLUSTER.length() - 1) + topics);
 
     ClusterDescription cluster = admin.describeCluster("c1");
@@ -161,7 +161,7 @@ class OttlaAdminTest {
     assertThat(cluster.topics())
         .containsExactly(
             new ClusterDescription.Topic(
-                "liked", List.of(new PartitionDescription(0, 2, List.of(2), 0, 1, List.of()))));
+                "liked", List.of(new PartitionDescription(0, 2, List.of(2), 0, 1, 1, List.of()))));
   }
 
   @Test
@@ -222,6 +222,7 @@ class OttlaAdminTest {
                 List.of(2, 1),
                 3,
                 9,
+                9,
                 List.of(new PartitionDescription.Replica(2, "d", 3, 8, 77))));
     assertThat(topic.json()).isEqualTo(TOPIC);
   }
@@ -263,21 +264,21 @@ class OttlaAdminTest {
         .containsExactly(
             new GroupDescription.Member(7, null, true, List.of(new TopicPartition("liked", 0))));
     assertThat(group.partitions())
-        .containsExactly(new PartitionProgress("liked", 0, 7L, 5L, null, 9L, 9L));
+        .containsExactly(new PartitionProgress("liked", 0, 7L, 5L, null, 9L, 9L, 9L));
   }
 
   @Test
   void fetchesGroupAndConsumerOffsets() {
     String response =
         "{\"group\":\"g1\",\"partitions\":[{\"topic\":\"liked\",\"partition\":0,"
-            + "\"position\":null,\"committed\":5,\"end_offset\":9,\"lag\":4}]}";
+            + "\"position\":null,\"committed\":5,\"end_offset\":9,\"last_stable_offset\":9,\"lag\":4}]}";
     server.stub("GET /offset?cluster=c1&group=g1&topic=liked", 200, response);
     server.stub("GET /offset?consumer_id=7", 200, response);
 
     GroupOffsets groupOffsets = admin.groupOffsets("c1", "g1", "liked");
 
     assertThat(groupOffsets.partitions())
-        .containsExactly(new PartitionProgress("liked", 0, null, null, 5L, 9L, 4L));
+        .containsExactly(new PartitionProgress("liked", 0, null, null, 5L, 9L, 9L, 4L));
     assertThat(admin.consumerOffsets(7)).isEqualTo(groupOffsets);
   }
 

@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.UUID;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ProducerState;
+import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.consumer.CommitFailedException;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -63,7 +64,7 @@ class KafkaTransactionsIT {
       assertThat(readOverKafka("read_committed")).containsExactly("1");
       assertThat(readOverKafka("read_uncommitted")).containsExactly("1", "2", "3", "4");
       JsonNode partition = api.get("/topic/" + name).expect(200).at("/partitions/0");
-      assertThat(partition.path("stable_offset").asInt()).isEqualTo(2);
+      assertThat(partition.path("last_stable_offset").asInt()).isEqualTo(2);
       assertThat(partition.at("/waits_for/transactional_id").asString()).isEqualTo(name);
       assertThat(readOverHttp(backUpAndRestoreTopic())).containsExactly("1", "4");
       api.post(
@@ -101,6 +102,52 @@ class KafkaTransactionsIT {
     api.delete(path + "&prefix=" + name.substring(0, 20)).expect(204);
     api.delete(path + "&id=" + name).expect(404);
     assertThat(readOverHttp(name)).containsExactly("1");
+  }
+
+  @Test
+  void responsesNameBothEndsWhileTransactionIsOpen() throws Exception {
+    try (var producer = beginAndSend(producer(60_000), 1)) {
+      api.post("/events", Api.object().put("topic", name).put("partition", 0).put("value", 2))
+          .expect(201);
+      api.post("/offset", Api.object().put("group", name).put("topic", name).put("to", "latest"))
+          .expect(200);
+
+      JsonNode read = api.get("/events?partition=0&offset=1&topic=" + name).expect(200);
+      JsonNode progress = api.get("/group/" + name).expect(200).at("/partitions/0");
+
+      for (JsonNode response : List.of(read, progress)) {
+        assertThat(response.required("end_offset").asInt()).isEqualTo(2);
+        assertThat(response.required("last_stable_offset").asInt()).isZero();
+      }
+      assertThat(read.has("beyond_end")).isFalse();
+      assertThat(progress.required("committed").asInt()).isZero();
+      assertThat(progress.required("lag").asInt()).isZero();
+      assertThat(
+              api.get("/topic/" + name + "/volume?buckets=1").expect(200).at("/counts/0").asInt())
+          .isZero();
+      producer.abortTransaction();
+    }
+  }
+
+  @Test
+  void deletingAllEventsDeletesNothingUntilTransactionHasEnded() throws Exception {
+    api.post("/events", Api.object().put("topic", name).put("partition", 0).put("value", 1))
+        .expect(201);
+    var partition = new TopicPartition(name, 2);
+    try (var producer = producer(60_000);
+        Admin admin = Admin.create(Map.of("bootstrap.servers", cluster.bootstrapServers()))) {
+      producer.beginTransaction();
+      producer.send(new ProducerRecord<>(name, 2, null, new byte[] {'2'})).get();
+
+      var kafkaDeletion = admin.deleteRecords(Map.of(partition, RecordsToDelete.beforeOffset(-1)));
+      JsonNode problem = api.delete("/topic/" + name + "/events").expect(409);
+
+      assertThat(problem.required("code").asString()).isEqualTo("transaction_open");
+      assertThat(problem.required("last_stable_offset").asInt()).isZero();
+      assertThat(readOverHttp(name)).containsExactly("1");
+      producer.commitTransaction();
+      assertThat(kafkaDeletion.lowWatermarks().get(partition).get().lowWatermark()).isEqualTo(1);
+    }
   }
 
   @Test

@@ -26,7 +26,8 @@ final class ReadJson {
     out.raw(",\"events\":[");
     writeEvents(out, result.topic(), result.partition(), result.records(), false, asText);
     out.raw("],\"next_offset\":").number(result.nextOffset());
-    out.raw(",\"end_offset\":").number(result.offsets().lastStableOffset());
+    out.raw(",\"end_offset\":").number(result.offsets().logEndOffset());
+    out.raw(",\"last_stable_offset\":").number(result.offsets().lastStableOffset());
     out.raw(",\"topic_id\":").string(result.topic().id().toString());
     out.raw(result.isBeyondEnd() ? ",\"beyond_end\":true" : "");
     return out.raw(result.fromLeader() ? "}" : ",\"leader\":false}");

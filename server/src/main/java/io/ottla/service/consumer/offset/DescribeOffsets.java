@@ -208,6 +208,7 @@ public final class DescribeOffsets {
         partition.partition(),
         position,
         committed,
+        offsets.logEndOffset(),
         offsets.lastStableOffset(),
         offsets.lag(lagStartOffset),
         lagStartOffset < offsets.lastStableOffset()

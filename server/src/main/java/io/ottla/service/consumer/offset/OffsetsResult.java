@@ -10,9 +10,10 @@ public record OffsetsResult(String group, List<PartitionProgress> partitions) {
    *
    * @param position the next offset to deliver; empty if the coordinator has no position
    * @param committed the committed offset; empty if nothing was committed
-   * @param endOffset the last stable offset (exclusive)
-   * @param lag the end offset minus the committed offset. The log start offset is used instead of a
-   *     committed offset that is missing or below it
+   * @param endOffset the log end offset
+   * @param lastStableOffset the exclusive end of the readable events
+   * @param lag the last stable offset minus the committed offset. The log start offset is used
+   *     instead of a committed offset that is missing or below it
    * @param lagMs the age of the oldest uncommitted event, based on the first timestamp of its
    *     batch; 0 if there is no lag, and empty if the event cannot be read
    */
@@ -22,6 +23,7 @@ public record OffsetsResult(String group, List<PartitionProgress> partitions) {
       OptionalLong position,
       OptionalLong committed,
       long endOffset,
+      long lastStableOffset,
       long lag,
       OptionalLong lagMs) {}
 }

@@ -618,16 +618,24 @@ paths:
                     items:
                       type: object
                       additionalProperties: false
-                      required: [partition, start_offset, end_offset]
+                      required: [partition, start_offset, end_offset, last_stable_offset]
                       properties:
                         partition: {type: integer}
                         start_offset: {description: The log start offset, type: integer, format: int64}
                         end_offset: {description: The offset of the next event to be appended, type: integer, format: int64}
-              example: {topic: liked, partitions: [{partition: 0, start_offset: 17, end_offset: 42}]}
+                        last_stable_offset: {$ref: '#/components/schemas/LastStableOffset'}
+              example: {topic: liked, partitions: [{partition: 0, start_offset: 17, end_offset: 42, last_stable_offset: 42}]}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/TopicNotFound'}
+        '409':
+          description: '`transaction_open`: the range includes a transaction that did not end within two seconds. Nothing was deleted.'
+          headers: {Retry-After: {$ref: '#/components/headers/Retry-After'}}
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [transaction_open]
         '422':
           description: |
             `partition_out_of_range`, `offset_beyond_end`, or `topic_compacted`: a compacted topic must retain the latest event of each key
@@ -1081,7 +1089,8 @@ paths:
           in: query
           description: |
             With `partition`: stops before the first event at or after this time, or at the current end of the partition. A bounded read
-            never waits for new events. With `follow=true`, the entire range is streamed in one response, which lacks its final HTTP chunk
+            never waits for new events, but it is not complete until the open transactions in its range have ended.
+            With `follow=true`, the entire range is streamed in one response, which lacks its final HTTP chunk
             if it is interrupted. Not supported with server-sent events.
           schema: {$ref: '#/components/schemas/StartFrom'}
         - name: consumer_id
@@ -1177,6 +1186,7 @@ paths:
                          uid: 5f1c9be27a04d863-2-0-8c41f07e}
                     next_offset: 1
                     end_offset: 1
+                    last_stable_offset: 1
                     topic_id: cf092abb-8db2-408b-b857-3137efb4e2f2
                 consumer:
                   summary: A consumer
@@ -1645,7 +1655,7 @@ paths:
                 properties:
                   group: {type: string}
                   partitions: {type: array, items: {$ref: '#/components/schemas/Progress'}}
-              example: {group: g1, partitions: [{topic: liked, partition: 1, position: 1, committed: 1, end_offset: 6, lag: 5, lag_ms: 1250}]}
+              example: {group: g1, partitions: [{topic: liked, partition: 1, position: 1, committed: 1, end_offset: 6, last_stable_offset: 6, lag: 5, lag_ms: 1250}]}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -3247,6 +3257,7 @@ components:
         partition: {description: The affected partition, type: integer}
         start_offset: {description: The offset of the oldest event of the partition, type: integer, format: int64}
         end_offset: {description: The offset of the next event to be appended to the partition, type: integer, format: int64}
+        last_stable_offset: {$ref: '#/components/schemas/LastStableOffset'}
         protocol: {description: The protocol of the group's members, type: string}
         candidates: {description: The possible values for `cluster`, type: array, items: {type: string}}
         allow: {description: The methods allowed for the path, type: array, items: {type: string}}
@@ -3739,16 +3750,14 @@ components:
 
     Partition:
       type: object
-      required: [partition, leader, replicas, start_offset, end_offset]
+      required: [partition, leader, replicas, start_offset, end_offset, last_stable_offset]
       properties:
         partition: {type: integer}
         leader: {description: The broker id of the leader; `null` if there is no leader, type: [integer, 'null']}
         replicas: {description: The ids of the brokers that have a replica, type: array, items: {type: integer}}
         start_offset: {description: The offset of the oldest event, type: integer, format: int64}
         end_offset: {description: The offset of the next event to be appended, type: integer, format: int64}
-        stable_offset:
-          description: 'The last stable offset (LSO), at which an open transaction blocks readers. Returned only by `GET /topic/{name}`.'
-          type: integer
+        last_stable_offset: {$ref: '#/components/schemas/LastStableOffset'}
         waits_for:
           description: The open transaction that holds back the last stable offset
           type: object
@@ -3992,13 +4001,14 @@ components:
 
     PartitionEvents:
       type: object
-      required: [topic, partition, events, next_offset, end_offset, topic_id]
+      required: [topic, partition, events, next_offset, end_offset, last_stable_offset, topic_id]
       properties:
         topic: {type: string}
         partition: {type: integer}
         events: {type: array, items: {$ref: '#/components/schemas/Event'}}
         next_offset: {description: The next offset to read. Offsets may have gaps., type: integer, format: int64}
         end_offset: {description: The offset of the next event to be appended to the partition, type: integer, format: int64}
+        last_stable_offset: {$ref: '#/components/schemas/LastStableOffset'}
         topic_id: {type: string, format: uuid}
         beyond_end:
           description: |
@@ -4229,16 +4239,22 @@ components:
         to: {$ref: '#/components/schemas/StartFrom'}
         cluster: {type: string}
 
+    LastStableOffset:
+      description: |
+        The exclusive end of the readable events: the first offset of the earliest open Kafka transaction, or `end_offset` if none is open
+      type: integer
+      format: int64
     Progress:
       type: object
-      required: [topic, partition, position, committed, end_offset, lag, lag_ms]
+      required: [topic, partition, position, committed, end_offset, last_stable_offset, lag, lag_ms]
       properties:
         topic: {type: string}
         partition: {type: integer}
         position: {description: The next offset to deliver; `null` if unknown, type: [integer, 'null'], format: int64}
         committed: {description: 'The committed offset; `null` if there is none', type: [integer, 'null'], format: int64}
         end_offset: {description: The offset of the next event to be appended to the partition, type: integer, format: int64}
-        lag: {description: The number of offsets between the committed offset and the end offset, type: integer, format: int64}
+        last_stable_offset: {$ref: '#/components/schemas/LastStableOffset'}
+        lag: {description: The number of offsets between the committed offset and the last stable offset, type: integer, format: int64}
         lag_ms:
           description: 'The age of the oldest uncommitted event, in milliseconds; `null` if unknown'
           type: [integer, 'null']
@@ -4293,7 +4309,7 @@ components:
           type: array
           items:
             type: object
-            required: [topic, partition, owner, position, committed, end_offset, lag, lag_ms]
+            required: [topic, partition, owner, position, committed, end_offset, last_stable_offset, lag, lag_ms]
             properties:
               owner: {description: 'The id of the assigned consumer, or `null`', type: [integer, 'null'], format: int64}
               topic: {type: string}
@@ -4301,7 +4317,8 @@ components:
               position: {description: The next offset to deliver; `null` if unknown, type: [integer, 'null'], format: int64}
               committed: {description: 'The committed offset; `null` if there is none', type: [integer, 'null'], format: int64}
               end_offset: {description: The offset of the next event to be appended to the partition, type: integer, format: int64}
-              lag: {description: The number of offsets between the committed offset and the end offset, type: integer, format: int64}
+              last_stable_offset: {$ref: '#/components/schemas/LastStableOffset'}
+              lag: {description: The number of offsets between the committed offset and the last stable offset, type: integer, format: int64}
               lag_ms:
                 description: 'The age of the oldest uncommitted event, in milliseconds; `null` if unknown'
                 type: [integer, 'null']
