@@ -4,6 +4,7 @@
 // consume SERVERS TOPIC GROUP          reads from the group's committed offsets to the end, and commits
 // read SERVERS TOPICS SETTINGS         prints topic, partition, offset and value of all records; SETTINGS is JavaScript
 // lag SERVERS TOPIC GROUP              commits offset 3 of partition 0, and deletes its records before offset 6
+// follow SERVERS TOPIC GROUP           consumes with automatic commits until it is killed, and prints the values
 // rewind SERVERS TOPIC GROUP           resets the group to the earliest offsets
 const { Kafka, logLevel } = require('kafkajs')
 
@@ -72,6 +73,13 @@ async function read () {
   await consumer.disconnect()
 }
 
+async function follow () {
+  const consumer = kafka.consumer({ groupId: last })
+  await consumer.connect()
+  await consumer.subscribe({ topics: [topic], fromBeginning: true })
+  await consumer.run({ autoCommitThreshold: 1, eachMessage: async ({ message }) => console.log(`${message.value}`) })
+}
+
 async function administer (steps) {
   const admin = kafka.admin()
   await admin.connect()
@@ -86,7 +94,7 @@ const lag = () => administer(async admin => {
 
 const rewind = () => administer(admin => admin.resetOffsets({ groupId: last, topic, earliest: true }))
 
-;({ produce, consume, read, lag, rewind })[action]().catch(error => {
+;({ produce, consume, read, follow, lag, rewind })[action]().catch(error => {
   console.error(error)
   process.exit(1)
 })

@@ -3,6 +3,7 @@
 produce SERVERS TOPIC COUNT          sends COUNT records with keys and headers
 consume SERVERS TOPIC GROUP          reads from the group's committed offsets to the end, and commits
 read    SERVERS TOPICS SETTINGS      prints topic, partition, offset and value of all records; SETTINGS is Python
+follow  SERVERS TOPIC GROUP          consumes with automatic commits until it is killed, and prints the values
 number  SERVERS TOPIC                sends 0, 1, 2... to partition 0 until standard input ends; prints how many are acknowledged
 topics  SERVERS                      prints each topic with the number of its partitions
 transact SERVERS                     commits 1 and 3 to the topic "transacted" with offsets, and aborts 2 and 4
@@ -66,6 +67,15 @@ def drain(servers, topics, group, settings):
     consumer.close()
 
 
+def follow(servers, topic, group):
+    consumer = Consumer({"bootstrap.servers": servers, "group.id": group, "auto.offset.reset": "earliest", "auto.commit.interval.ms": 200})
+    consumer.subscribe([topic])
+    while True:
+        message = consumer.poll(0.1)
+        if message is not None:
+            print(message.value().decode(), flush=True)
+
+
 def number(servers, topic):
     fatal = []
     settings = {
@@ -122,4 +132,5 @@ def transact(servers):
 
 
 if __name__ == "__main__":
-    {"produce": produce, "consume": consume, "read": read, "number": number, "topics": topics, "transact": transact}[sys.argv[1]](*sys.argv[2:])
+    actions = (produce, consume, read, follow, number, topics, transact)
+    {action.__name__: action for action in actions}[sys.argv[1]](*sys.argv[2:])

@@ -2,6 +2,7 @@
 //
 // produce SERVERS TOPIC COUNT          sends COUNT records with keys and headers
 // consume SERVERS TOPIC GROUP          reads from the group's committed offsets to the end, and commits
+// follow SERVERS TOPIC GROUP           consumes with automatic commits until it is killed, and prints the values
 const { Admin, Consumer, Producer, stringDeserializers, stringSerializers } = require('@platformatic/kafka')
 
 const [action, servers, topic, last] = process.argv.slice(2)
@@ -31,7 +32,14 @@ async function consume () {
   await consumer.close(true)
 }
 
-({ produce, consume })[action]().catch(error => {
+async function follow () {
+  const consumer = new Consumer({ ...client, groupId: last, deserializers: stringDeserializers, autocommit: true })
+  for await (const message of await consumer.consume({ topics: [topic], mode: 'earliest' })) {
+    console.log(message.value)
+  }
+}
+
+({ produce, consume, follow })[action]().catch(error => {
   console.error(error)
   process.exit(1)
 })

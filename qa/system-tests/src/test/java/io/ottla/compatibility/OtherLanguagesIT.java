@@ -2,6 +2,7 @@ package io.ottla.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.system.kafka.Clients;
 import io.ottla.testkit.Api;
 import io.ottla.testkit.KafkaCluster;
 import java.io.BufferedReader;
@@ -14,6 +15,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -203,5 +205,46 @@ class OtherLanguagesIT {
                 .expect(200)
                 .findValuesAsString("committed"))
         .containsExactly("3");
+  }
+
+  @ParameterizedTest
+  @MethodSource("clients")
+  void clientAdvancesPastAbortedRecordsAtEndOfPartition(ReferenceClient client) throws Exception {
+    String name = "aborted-" + client.name();
+    cluster.createTopic(name, 1);
+    cluster.api().post("/events", Api.object().put("topic", name).put("value", 1)).expect(201);
+    try (var producer = Clients.producer(cluster, Map.of("transactional.id", name))) {
+      producer.initTransactions();
+      producer.beginTransaction();
+      for (int i = 0; i < 3; i++) {
+        producer.send(new ProducerRecord<>(name, new byte[] {'0'})).get();
+      }
+      producer.abortTransaction();
+    }
+
+    Process consumer = client.start("follow", cluster.bootstrapServers(), name, name);
+    try {
+      Awaitility.await()
+          .atMost(Duration.ofMinutes(1))
+          .untilAsserted(
+              () ->
+                  assertThat(
+                          cluster
+                              .api()
+                              .get("/offset?group=" + name)
+                              .body()
+                              .findValuesAsString("committed"))
+                      .containsExactly("4"));
+      cluster.api().post("/events", Api.object().put("topic", name).put("value", 2)).expect(201);
+
+      // Debian's kafka-python supports only read_uncommitted.
+      List<String> expected =
+          client.name().equals("kafka_python")
+              ? List.of("1", "0", "0", "0", "2")
+              : List.of("1", "2");
+      assertThat(consumer.inputReader().lines().limit(expected.size())).isEqualTo(expected);
+    } finally {
+      consumer.destroyForcibly().waitFor();
+    }
   }
 }

@@ -10,6 +10,7 @@ import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionRead;
 import io.ottla.storage.record.Compression;
+import io.ottla.storage.record.ControlBatch;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
@@ -155,8 +156,10 @@ final class BatchCollector {
   }
 
   /**
-   * The batches of one read that go into the response. Leading empty batches are dropped if records
-   * follow, because some clients advance from the last record instead of the last batch.
+   * The batches of one read that go into the response. Some clients advance and commit by record
+   * rather than by batch, and would never get past a batch that an abort or a compaction has
+   * emptied. Leading and trailing empty batches are therefore dropped, and a read that has no other
+   * batches yields one {@link ControlBatch}.
    *
    * @param recordCount the number of records at or after the fetch offset
    * @param nextOffset the offset after the last batch
@@ -167,17 +170,22 @@ final class BatchCollector {
       long recordCount = 0;
       long nextOffset = offset;
       int leadingEmptyBytes = 0;
+      int trailingEmptyBytes = 0;
+      RecordBatch lastBatch = null;
       boolean hasZstd = false;
       for (RecordBatch batch : RecordBatches.iterate(buffer)) {
         recordCount += Math.min(batch.recordCount(), batch.nextOffset() - offset);
         leadingEmptyBytes += recordCount == 0 ? batch.sizeBytes() : 0;
+        trailingEmptyBytes = batch.recordCount() == 0 ? trailingEmptyBytes + batch.sizeBytes() : 0;
+        lastBatch = batch;
         nextOffset = batch.nextOffset();
         hasZstd |= batch.compression() == Compression.ZSTD;
       }
       ByteBuffer bytes =
-          recordCount == 0
-              ? buffer
-              : buffer.slice(leadingEmptyBytes, buffer.limit() - leadingEmptyBytes);
+          recordCount == 0 && lastBatch != null
+              ? ControlBatch.replacing(lastBatch)
+              : buffer.slice(
+                  leadingEmptyBytes, buffer.limit() - leadingEmptyBytes - trailingEmptyBytes);
       return new CollectedBatches(bytes, recordCount, nextOffset, hasZstd);
     }
 
