@@ -19,6 +19,7 @@ final class RecordFilter {
   private final EventFilter filter;
   private final Optional<BytePattern> key;
   private final Optional<BytePattern> text;
+  private final boolean textMayBeEscaped;
 
   /** The header filter up to its first colon. Every matching record contains these bytes. */
   private final Optional<BytePattern> headerPrefix;
@@ -27,6 +28,7 @@ final class RecordFilter {
     this.filter = filter;
     this.key = filter.key().map(BytePattern::new);
     this.text = filter.text().map(BytePattern::new);
+    this.textMayBeEscaped = filter.text().filter(JsonEscapes::mayBeEscaped).isPresent();
     this.headerPrefix = filter.header().map(RecordFilter::prefixOf);
   }
 
@@ -45,7 +47,10 @@ final class RecordFilter {
 
   /** Returns false if a required byte pattern occurs nowhere in the batch's records. */
   boolean mayMatch(RecordScanner records) {
-    return occursIn(key, records) && occursIn(text, records) && occursIn(headerPrefix, records);
+    return occursIn(key, records)
+        && (occursIn(text, records)
+            || needsDecoding(records.array(), records.recordsStart(), records.recordsEnd()))
+        && occursIn(headerPrefix, records);
   }
 
   private static boolean occursIn(Optional<BytePattern> pattern, RecordScanner records) {
@@ -69,7 +74,7 @@ final class RecordFilter {
     }
     if (text.isPresent()
         && !(record.hasValue()
-            && text.get().occursIn(bytes, record.valueStart(), record.valueEnd()))) {
+            && containsText(text.get(), bytes, record.valueStart(), record.valueEnd()))) {
       return false;
     }
     if (filter.header().isPresent() && !hasHeader(record.recordHeaders(), filter.header().get())) {
@@ -78,6 +83,22 @@ final class RecordFilter {
     return filter.value().isEmpty()
         || (record.hasValue()
             && filter.value().get().matches(bytes, record.valueStart(), record.valueEnd()));
+  }
+
+  /** Returns whether a value contains the text, either literally or with JSON escape sequences. */
+  private boolean containsText(BytePattern pattern, byte[] bytes, int from, int to) {
+    if (pattern.occursIn(bytes, from, to)) {
+      return true;
+    }
+    if (!needsDecoding(bytes, from, to)) {
+      return false;
+    }
+    byte[] decoded = JsonEscapes.decode(bytes, from, to);
+    return pattern.occursIn(decoded, 0, decoded.length);
+  }
+
+  private boolean needsDecoding(byte[] bytes, int from, int to) {
+    return textMayBeEscaped && JsonEscapes.mayOccurIn(bytes, from, to);
   }
 
   /**

@@ -173,4 +173,17 @@ class SearchTest {
     api.post("/topic", "{\"name\":\"again\"}").ok(201);
     api.get("/search?topic=again&cursor=" + cursor).problem(404, "topic_not_found");
   }
+
+  @Test
+  void findsTextThatIsEscapedInJson() {
+    api.post("/topic", "{\"name\":\"escaped\"}").ok(201);
+    String value = "\\u65e5\\u672C \\ud83d\\ude00 a\\/b \\\"q\\\" \\\\u00e9";
+    api.post("/events", "{\"topic\":\"escaped\",\"value\":{\"text\":\"" + value + "\"}}").ok(201);
+    String search = "/search?topic=escaped&text=";
+
+    for (String text : List.of("日本", "😀", "a/b", "\"q\"", "\\u65e5")) {
+      assertThat(api.get(search + urlEncode(text)).ok(200).get("events")).as(text).hasSize(1);
+    }
+    assertThat(api.get(search + urlEncode("é")).ok(200).get("events")).isEmpty();
+  }
 }

@@ -1286,7 +1286,7 @@ paths:
           schema: {type: string}
         - name: text
           in: query
-          description: Matches events whose value contains this text, encoded as UTF-8
+          description: Matches events whose value contains this text, as UTF-8 or with JSON escape sequences for its special characters
           schema: {type: string}
         - name: header
           in: query
