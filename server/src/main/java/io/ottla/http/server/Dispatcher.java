@@ -90,6 +90,7 @@ final class Dispatcher {
   private volatile boolean stopping;
 
   private final NodeRouter router;
+  private final KafkaClientDetector kafkaClients;
 
   /**
    * Creates a dispatcher for one listener.
@@ -113,6 +114,7 @@ final class Dispatcher {
     this.maxBodyBytes = maxBodyBytes;
     this.streams = streams;
     this.router = new NodeRouter(hostCheck);
+    this.kafkaClients = new KafkaClientDetector(router::clusters);
     this.bodyContext =
         new StreamingRequestBody.BodyContext(
             requestPool, slowClients.limits().idleTimeout(), () -> stopping);
@@ -129,6 +131,10 @@ final class Dispatcher {
   /** Sets the status that the readiness probe reports during startup. */
   void setStartupStatus(String status) {
     startupStatus = status;
+  }
+
+  KafkaClientDetector kafkaClients() {
+    return kafkaClients;
   }
 
   /** Returns the router that decides which node handles a request. */

@@ -101,7 +101,8 @@ final class HttpConnection implements ServerConnection {
     dispatcher.counts().addConnections(1);
     HeadReader headReader = new HeadReader(context.dataReader());
     try {
-      boolean keepAlive = true;
+      boolean keepAlive =
+          !dispatcher.kafkaClients().detect(context.dataReader(), context.remotePeer().address());
       while (keepAlive && (disconnectDetector == null || disconnectDetector.awaitInput())) {
         String requestLine = headReader.readRequestLine();
         keepAlive =

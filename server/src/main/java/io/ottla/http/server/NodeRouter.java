@@ -52,6 +52,11 @@ final class NodeRouter {
     clusters = servedClusters;
   }
 
+  /** Returns the served clusters, of which there are none during startup. */
+  List<ServingCluster> clusters() {
+    return clusters.get();
+  }
+
   /**
    * Brings the cached metadata of all clusters up to date. A cluster whose metadata group has no
    * leader keeps its last known view.

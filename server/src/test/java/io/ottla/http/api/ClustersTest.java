@@ -5,6 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.http.api.Api.Response;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -385,6 +387,18 @@ class ClustersTest {
   private static List<Path> files() throws IOException {
     try (Stream<Path> files = Files.list(server.directory())) {
       return files.sorted().toList();
+    }
+  }
+
+  @Test
+  void kafkaClientAtHttpPortIsDisconnectedWithoutResponse() throws IOException {
+    byte[] apiVersionsRequest = {0, 0, 0, 10, 0, 18, 0, 0, 0, 0, 0, 1, 0, 0};
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
+      socket.setSoTimeout(30_000);
+
+      socket.getOutputStream().write(apiVersionsRequest);
+
+      assertThat(socket.getInputStream().read()).isEqualTo(-1);
     }
   }
 }

@@ -1,0 +1,62 @@
+package io.ottla.http.server;
+
+import io.helidon.common.buffers.DataReader;
+import io.ottla.cluster.api.BrokerEndpoint;
+import io.ottla.cluster.api.ServingCluster;
+import java.net.SocketAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Detects Kafka clients that connect to the HTTP port. They must get no response, because they
+ * would read "HTTP" as a frame size of 1.2 GB and run out of memory. Thread-safe.
+ */
+final class KafkaClientDetector {
+  private static final Logger LOG = LoggerFactory.getLogger(KafkaClientDetector.class);
+  private static final Duration WARNING_INTERVAL = Duration.ofMinutes(1);
+  private static final int MIN_FRAME_BYTES = 8;
+  private static final int MAX_FIRST_FRAME_BYTES = 0xffff;
+
+  private final Supplier<List<ServingCluster>> clusters;
+  private final AtomicLong nextWarningNanos = new AtomicLong(System.nanoTime());
+
+  KafkaClientDetector(Supplier<List<ServingCluster>> clusters) {
+    this.clusters = clusters;
+  }
+
+  /**
+   * Returns whether a connection starts with the size of a Kafka request, and if so, logs the Kafka
+   * addresses at most once a minute. Waits for input, but consumes none.
+   */
+  boolean detect(DataReader input, SocketAddress client) {
+    if (input.lookup() != 0 || input.available() < Integer.BYTES) {
+      return false;
+    }
+    int frameBytes = input.getBuffer(Integer.BYTES).readInt32();
+    if (frameBytes < MIN_FRAME_BYTES || frameBytes > MAX_FIRST_FRAME_BYTES) {
+      return false;
+    }
+    long nowNanos = System.nanoTime();
+    long dueNanos = nextWarningNanos.get();
+    if (nowNanos - dueNanos >= 0
+        && nextWarningNanos.compareAndSet(dueNanos, nowNanos + WARNING_INTERVAL.toNanos())) {
+      LOG.warn(
+          "a Kafka client connected to the HTTP port: client={} kafkaAddresses={}",
+          client,
+          kafkaAddresses());
+    }
+    return true;
+  }
+
+  private List<String> kafkaAddresses() {
+    return clusters.get().stream()
+        .flatMap(cluster -> cluster.endpoints().stream())
+        .filter(BrokerEndpoint::isReachable)
+        .map(BrokerEndpoint::address)
+        .toList();
+  }
+}
