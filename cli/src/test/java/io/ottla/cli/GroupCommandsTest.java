@@ -181,4 +181,12 @@ class GroupCommandsTest {
     assertThat(result.exitCode()).isEqualTo(2);
     assertThat(result.err()).isEqualTo("ottla: liked has no partition 9\n");
   }
+
+  @Test
+  void deletesOffsetsOfOneTopic() {
+    shell.server.stub("DELETE /offset?group=g1&topic=liked", 204, "");
+
+    assertThat(shell.run("offset", "delete", "-g", "g1", "-t", "liked", "--yes").out())
+        .contains("deleted the offsets of group g1 in topic liked");
+  }
 }

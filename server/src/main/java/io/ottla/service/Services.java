@@ -32,6 +32,7 @@ import io.ottla.service.consumer.kafka.GroupMembership;
 import io.ottla.service.consumer.kafka.GroupOffsets;
 import io.ottla.service.consumer.kafka.TopicPatterns;
 import io.ottla.service.consumer.offset.CommitOffsets;
+import io.ottla.service.consumer.offset.DeleteOffsets;
 import io.ottla.service.consumer.offset.DescribeOffsets;
 import io.ottla.service.consumer.offset.SeekConsumer;
 import io.ottla.service.consumer.poll.PollEvents;
@@ -352,6 +353,10 @@ public final class Services implements AutoCloseable {
 
   public DeleteGroup deleteGroup(Permissions permissions) {
     return new DeleteGroup(directoryFor(permissions, OPERATE), coordinators);
+  }
+
+  public DeleteOffsets deleteOffsets(Permissions permissions) {
+    return new DeleteOffsets(directoryFor(permissions, CONSUME), coordinators);
   }
 
   /**

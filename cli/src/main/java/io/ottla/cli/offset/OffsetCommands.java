@@ -5,6 +5,7 @@ import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
+import io.ottla.cli.terminal.Confirmation;
 import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.Table;
@@ -35,7 +36,11 @@ public final class OffsetCommands {
 
   /** Creates the subcommands, bound to the given console. */
   public static List<Object> subcommands(Console console) {
-    return List.of(new OffsetShow(console), new OffsetCommit(console), new OffsetReset(console));
+    return List.of(
+        new OffsetShow(console),
+        new OffsetCommit(console),
+        new OffsetReset(console),
+        new OffsetDelete(console));
   }
 
   @Command(name = "show", description = "Shows the offsets and lag of a group or a consumer.")
@@ -292,6 +297,42 @@ public final class OffsetCommands {
         }
       }
       return targetOffsets;
+    }
+  }
+
+  @Command(
+      name = "delete",
+      description = "Deletes a group's committed offsets in a topic that it no longer reads.")
+  static final class OffsetDelete extends AdminCommand {
+    @Option(
+        names = {"-g", "--group"},
+        required = true,
+        paramLabel = "GROUP",
+        completionCandidates = Completions.Groups.class,
+        description = "Group name.")
+    private String group;
+
+    @Option(
+        names = {"-t", "--topic"},
+        required = true,
+        paramLabel = "TOPIC",
+        completionCandidates = Completions.Topics.class,
+        description = "Topic name.")
+    private String topic;
+
+    @Mixin private ClusterOption cluster;
+    @Mixin private Confirmation confirmation;
+
+    OffsetDelete(Console console) {
+      super(console);
+    }
+
+    @Override
+    protected int run(OttlaAdmin admin) {
+      String offsets = "the offsets of group " + group + " in topic " + topic;
+      confirm(confirmation, () -> "delete " + offsets + "?");
+      admin.deleteOffsets(cluster.name(), group, topic);
+      return reportSuccess("deleted " + offsets);
     }
   }
 }

@@ -26,7 +26,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 
-/** Routes that commit, reset and describe offsets. Thread-safe. */
+/** Routes that commit, reset, delete and describe offsets. Thread-safe. */
 public final class OffsetRoutes {
   private static final Set<String> COMMIT_FIELDS =
       Set.of("consumer_id", "cursor", "offsets", "group", "topic", "to", "cluster");
@@ -44,6 +44,7 @@ public final class OffsetRoutes {
   public List<Route> routes() {
     return List.of(
         Route.of("POST", "/offset", this::commit).onAnyNode().requires(CONSUME),
+        Route.of("DELETE", "/offset", this::delete).onAnyNode().requires(CONSUME),
         Route.listing("/offset", this::describe).onAnyNode().requires(DESCRIBE));
   }
 
@@ -68,6 +69,19 @@ public final class OffsetRoutes {
     CommitResult result =
         orProblem(services.commitOffsets(request.permissions()).commit(commitRequest));
     return Reply.json(200, new CommitJson(result.consumerId(), result.group(), result.committed()));
+  }
+
+  /** {@code DELETE /offset}: deletes a group's committed offsets in one topic. */
+  private Reply delete(Request request) throws InvalidJsonException, ProblemException {
+    Fields fields = request.fields(Set.copyOf(GROUP_FIELDS));
+    orProblem(
+        services
+            .deleteOffsets(request.permissions())
+            .delete(
+                fields.text("cluster"),
+                fields.requiredText("group"),
+                fields.requiredText("topic")));
+    return Reply.noContent();
   }
 
   private static CommitRequest parseConsumerCommit(Fields fields, long consumerId)

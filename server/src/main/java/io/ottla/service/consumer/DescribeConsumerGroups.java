@@ -136,7 +136,8 @@ public final class DescribeConsumerGroups {
       return ServiceResult.rejected(authorizationError.get());
     }
     CoordinatorRuntime runtime = coordinators.runtimeFor(cluster, name);
-    return DescribeOffsets.readPositions(runtime, cluster, name, DescribeOffsets::partitionsOf)
+    return DescribeOffsets.readPositions(
+            runtime, cluster, name, DescribeOffsets::consumedPartitions)
         .then(positions -> describeWithProgress(cluster, runtime, positions));
   }
 

@@ -40,8 +40,8 @@ public final class GroupLags {
 
   /**
    * Returns a group's lag in events, by topic name. Covers the topics that its members subscribe to
-   * and those in which it has committed offsets. A lag is empty if a partition of the topic is
-   * unavailable.
+   * and those in which it has committed offsets, unless it {@link Group#hasLeft has left} them. A
+   * lag is empty if a partition of the topic is unavailable.
    */
   public Map<String, OptionalLong> lagByTopic(Group group) {
     Map<UUID, Long> byTopic = new HashMap<>();
@@ -57,6 +57,7 @@ public final class GroupLags {
     byTopic.forEach(
         (topicId, lag) ->
             view.topic(topicId)
+                .filter(topic -> !group.hasLeft(topic.name()))
                 .ifPresent(
                     topic ->
                         byName.put(

@@ -87,7 +87,7 @@ public final class TimeLagSampler implements AutoCloseable {
 
   private static void measure(ServingCluster cluster, Group group, Map<LagKey, Long> samples) {
     Map<TopicPartition, OptionalLong> partitions = new HashMap<>();
-    DescribeOffsets.partitionsOf(group)
+    DescribeOffsets.consumedPartitions(group)
         .forEach(partition -> partitions.put(partition, OptionalLong.empty()));
     if (DescribeOffsets.progress(
             cluster, new GroupPositions(group, partitions), AuthorizationContext.UNLIMITED)

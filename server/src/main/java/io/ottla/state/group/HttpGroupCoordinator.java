@@ -12,6 +12,7 @@ import io.ottla.state.group.decision.Decision;
 import io.ottla.state.group.decision.ExistingTopics;
 import io.ottla.state.group.decision.GroupDraft;
 import io.ottla.state.group.decision.GroupError;
+import io.ottla.state.group.decision.GroupExpiration;
 import io.ottla.state.group.decision.GroupMemoryLimit;
 import io.ottla.state.group.decision.GroupOverlay;
 import io.ottla.state.group.decision.LogBounds;
@@ -476,6 +477,7 @@ public final class HttpGroupCoordinator {
     for (Group group : groupsToCheck) {
       GroupDraft draft = new GroupDraft(group);
       expiration.expireIfEmpty(draft, nowMs);
+      GroupExpiration.expireLeftTopics(draft, nowMs, expiration.ageMs());
       List<Savepoint> savepoints = new ArrayList<>();
       for (Member member : group.members().values()) {
         if (member.active() && sessions.isExpired(group, member.id(), nowMs)) {

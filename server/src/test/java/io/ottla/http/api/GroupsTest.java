@@ -247,4 +247,27 @@ class GroupsTest {
     }
     return commits;
   }
+
+  @Test
+  void topicThatGroupHasLeftHasNoLagAndItsOffsetsCanBeDeleted() {
+    api.post("/topic", "{\"cluster\":\"c1\",\"name\":\"kept\",\"partitions\":1}").ok(201);
+    api.post("/topic", "{\"cluster\":\"c1\",\"name\":\"left\",\"partitions\":1}").ok(201);
+    String join = "{\"group\":\"moving\",\"from\":\"latest\",\"topics\":[%s]}";
+    JsonNode first = api.post("/consumer", join.formatted("\"kept\",\"left\"")).ok(201);
+    api.post("/events", "{\"topic\":\"left\",\"value\":1}").ok(201);
+    api.delete("/offset?group=moving&topic=left").problem(409, "group_active");
+    api.delete("/consumer/" + first.get("consumer_id"));
+    assertThat(api.get("/group/moving?cluster=c1").ok(200).get("lag").asInt()).isEqualTo(1);
+
+    JsonNode second = api.post("/consumer", join.formatted("\"kept\"")).ok(201);
+
+    assertThat(api.get("/group/moving?cluster=c1").ok(200).get("lag").asInt()).isZero();
+    assertThat(api.get("/metrics").text()).doesNotContainPattern("group_lag\\{.*\"left\"");
+    assertThat(api.delete("/offset?group=moving&topic=left").status()).isEqualTo(204);
+    assertThat(api.get("/offset?group=moving&cluster=c1").ok(200).findValuesAsString("topic"))
+        .containsExactly("kept");
+    api.delete("/consumer/" + second.get("consumer_id"));
+    api.delete("/group/moving?cluster=c1");
+    api.delete("/offset?group=moving&topic=left").problem(404, "group_not_found");
+  }
 }

@@ -85,6 +85,8 @@ class PermissionsTest {
       POST /offset {"consumer_id":1} | or
       POST /offset {"group":"billing","topic":"orders","to":"earliest"} | or
       POST /offset {"group":"else","topic":"orders","to":"earliest"} | o
+      DELETE /offset?group=billing&topic=orders | or
+      DELETE /offset?group=else&topic=orders | o
       GET /offset?consumer_id=1 | odr
       GET /offset?group=billing&topic=orders | odr
       POST /consumer {"topics":["orders"],"group":"billing"} | or
@@ -288,6 +290,7 @@ class PermissionsTest {
             "POST /consumer/" + foreignConsumer + "/heartbeat",
             "GET /consumer/" + foreignConsumer,
             "GET /offset?group=shop&topic=orders",
+            "DELETE /offset?group=shop&topic=orders",
             "GET /events?wait_ms=0&topic=orders&consumer_id=" + ownConsumer,
             "GET /events?wait_ms=0&topic=other&consumer_id=" + foreignConsumer,
             "DELETE /consumer/" + foreignConsumer)) {

@@ -338,6 +338,21 @@ public final class OttlaAdmin implements AutoCloseable {
   }
 
   /**
+   * Deletes a consumer group's committed offsets in a topic to which no active member subscribes.
+   *
+   * @param cluster the cluster name; may be null if unambiguous
+   * @param group the group name
+   * @param topic the topic name
+   */
+  public void deleteOffsets(@Nullable String cluster, String group, String topic) {
+    send(
+        Request.delete("offset")
+            .query("cluster", cluster)
+            .query("group", group)
+            .query("topic", topic));
+  }
+
+  /**
    * {@return the offsets and lag of a consumer group in a topic, by partition}
    *
    * @param cluster the cluster name; may be null if unambiguous

@@ -32,6 +32,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.UUID;
 import java.util.function.Function;
 
 /** Describes the positions, committed offsets and lag of consumers and groups. Thread-safe. */
@@ -101,7 +102,7 @@ public final class DescribeOffsets {
   /**
    * Returns all partitions of the group's subscribed topics, plus those with a committed offset.
    */
-  public static Set<TopicPartition> partitionsOf(Group group) {
+  private static Set<TopicPartition> partitionsOf(Group group) {
     Set<TopicPartition> partitions = new TreeSet<>(group.offsets().keySet());
     group
         .header()
@@ -116,6 +117,17 @@ public final class DescribeOffsets {
                             partitions.add(new TopicPartition(topic.id(), i));
                           }
                         }));
+    return partitions;
+  }
+
+  /**
+   * Returns the partitions that count towards a group's lag, which excludes the topics that it has
+   * left.
+   */
+  public static Set<TopicPartition> consumedPartitions(Group group) {
+    Set<UUID> leftTopics = group.leftTopics();
+    Set<TopicPartition> partitions = partitionsOf(group);
+    partitions.removeIf(partition -> leftTopics.contains(partition.topicId()));
     return partitions;
   }
 

@@ -230,6 +230,7 @@ public final class ClassicCoordinator {
     deleted.forEach(
         (partition, offset) ->
             draft.add(new GroupRecord.OffsetRemoved(name, partition, offset.topic())));
+    GroupExpiration.removeUnusedTopics(draft, partitions.values());
     long sequence = groups.stage(draft);
     return new Decision<>(
         draft.records(), sequence, new Decision.Granted<>(new Ready<>(List.copyOf(retained))));

@@ -1,9 +1,12 @@
 package io.ottla.state.group.model;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.UUID;
 
 /**
  * The state of a consumer group, produced by applying its records in order. Immutable.
@@ -74,6 +77,31 @@ public record Group(
    */
   public Optional<CommittedOffset> offset(TopicPartition partition) {
     return Optional.ofNullable(offsets.get(partition)).filter(commit -> commit.offset() >= 0);
+  }
+
+  /**
+   * Returns whether the group has members, and all of them subscribe only to other topics. Inactive
+   * members count, so that a crashed consumer does not hide its lag. An empty subscription may be
+   * one that the server cannot parse, and so may include any topic.
+   */
+  public boolean hasLeft(String topic) {
+    return !members.isEmpty()
+        && members.values().stream()
+            .map(member -> member.subscription().topics())
+            .noneMatch(topics -> topics.isEmpty() || topics.contains(topic));
+  }
+
+  /**
+   * Returns the ids of the topics that the group has subscribed to or committed offsets in, but
+   * {@link #hasLeft}.
+   */
+  public Set<UUID> leftTopics() {
+    Map<UUID, String> names = new TreeMap<>();
+    offsets.forEach((partition, offset) -> names.put(partition.topicId(), offset.topic()));
+    header.ifPresent(
+        present -> present.topics().forEach((id, topic) -> names.put(id, topic.name())));
+    names.values().removeIf(topic -> !hasLeft(topic));
+    return names.keySet();
   }
 
   public boolean hasActiveMembers() {

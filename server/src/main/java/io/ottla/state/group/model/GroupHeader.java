@@ -86,6 +86,18 @@ public record GroupHeader(
    * @param initialPartitionCount the partition count when the group first subscribed, or 0 if the
    *     topic was created later; partitions added since are read from the beginning, regardless of
    *     the subscription's start position
+   * @param unsubscribedSinceMs when the group was first found to have left the topic (see {@link
+   *     Group#hasLeft}); 0 if it has not
    */
-  public record GroupTopic(UUID id, String name, int partitions, int initialPartitionCount) {}
+  public record GroupTopic(
+      UUID id, String name, int partitions, int initialPartitionCount, long unsubscribedSinceMs) {
+    /** Creates a topic that a member subscribes to. */
+    public GroupTopic(UUID id, String name, int partitions, int initialPartitionCount) {
+      this(id, name, partitions, initialPartitionCount, 0);
+    }
+
+    public GroupTopic withUnsubscribedSince(long sinceMs) {
+      return new GroupTopic(id, name, partitions, initialPartitionCount, sinceMs);
+    }
+  }
 }

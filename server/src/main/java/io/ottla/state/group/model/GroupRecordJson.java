@@ -172,12 +172,16 @@ public final class GroupRecordJson {
     }
     ArrayNode topics = node.putArray("topics");
     for (GroupTopic topic : header.topics().values()) {
-      topics
-          .addObject()
-          .put("topic", topic.name())
-          .put("topic_id", topic.id().toString())
-          .put("partitions", topic.partitions())
-          .put("first_partitions", topic.initialPartitionCount());
+      ObjectNode entry =
+          topics
+              .addObject()
+              .put("topic", topic.name())
+              .put("topic_id", topic.id().toString())
+              .put("partitions", topic.partitions())
+              .put("first_partitions", topic.initialPartitionCount());
+      if (topic.unsubscribedSinceMs() != 0) {
+        entry.put("unsubscribed_since", topic.unsubscribedSinceMs());
+      }
     }
     return putUnknownFields(node.put("metadata", header.metadata()), header.unknownFields());
   }
@@ -191,7 +195,11 @@ public final class GroupRecordJson {
       topics.put(
           id,
           new GroupTopic(
-              id, internedString(entry.required("topic")), partitions, initialPartitionCount));
+              id,
+              internedString(entry.required("topic")),
+              partitions,
+              initialPartitionCount,
+              entry.path("unsubscribed_since").longValue(0)));
     }
     return new GroupHeader(
         internedString(node.required("protocol")),

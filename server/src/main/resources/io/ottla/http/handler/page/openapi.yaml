@@ -1626,6 +1626,35 @@ paths:
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
+    delete:
+      operationId: deleteOffsets
+      tags: [Offsets]
+      summary: Delete a group's committed offsets in a topic
+      description: The group may have active members, as long as none of them subscribes to the topic.
+      parameters:
+        - {name: group, in: query, required: true, schema: {type: string}, example: g1}
+        - {name: topic, in: query, required: true, schema: {type: string}, example: liked}
+        - $ref: '#/components/parameters/Cluster'
+      responses:
+        '204': {description: The group has no committed offsets in the topic}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404':
+          description: '`cluster_not_found`, `group_not_found` or `topic_not_found`'
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [cluster_not_found, group_not_found, topic_not_found]
+        '409':
+          description: '`group_active`: an active member subscribes to the topic'
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [group_active]
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
     get:
       operationId: getOffsets
       tags: [Offsets]

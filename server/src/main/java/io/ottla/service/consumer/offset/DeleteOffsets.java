@@ -1,0 +1,66 @@
+package io.ottla.service.consumer.offset;
+
+import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.api.TopicResolver;
+import io.ottla.platform.result.Done;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.coordinator.GroupCoordinators;
+import io.ottla.state.group.classic.KafkaGroupError;
+import io.ottla.state.group.classic.KafkaGroupReply;
+import io.ottla.state.group.model.TopicPartition;
+import io.ottla.state.metadata.Topic;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * Deletes a group's committed offsets in one topic, under the rules of Kafka's OffsetDelete
+ * (KIP-496). Thread-safe.
+ */
+public final class DeleteOffsets {
+  private final TopicResolver resolver;
+  private final GroupCoordinators coordinators;
+
+  /** Creates the service with a resolver that is restricted to what the principal may consume. */
+  public DeleteOffsets(TopicResolver resolver, GroupCoordinators coordinators) {
+    this.resolver = resolver;
+    this.coordinators = coordinators;
+  }
+
+  /**
+   * Deletes the offsets, if there are any. Fails with {@code GROUP_ACTIVE} if an active member
+   * subscribes to the topic.
+   */
+  public ServiceResult<Done> delete(Optional<String> cluster, String group, String topic) {
+    return resolver
+        .topicForGroup(cluster, topic, Optional.of(group))
+        .then(found -> delete(found.cluster(), group, found.topic()));
+  }
+
+  private ServiceResult<Done> delete(ServingCluster cluster, String group, Topic topic) {
+    SortedMap<TopicPartition, String> partitions = new TreeMap<>();
+    for (int i = 0; i < topic.partitions(); i++) {
+      partitions.put(new TopicPartition(topic.id(), i), topic.name());
+    }
+    return coordinators
+        .runtimeFor(cluster, group)
+        .decide(context -> context.classic().deleteOffsets(group, partitions, context.nowMs()))
+        .then(
+            granted ->
+                switch (granted.value()) {
+                  case KafkaGroupReply.Ready(List<TopicPartition> retained)
+                      when retained.isEmpty() ->
+                      ServiceResult.ok(Done.DONE);
+                  case KafkaGroupReply.Rejected(KafkaGroupError error)
+                      when error == KafkaGroupError.UNKNOWN_GROUP ->
+                      ServiceResult.rejected(DescribeOffsets.groupNotFound(cluster, group));
+                  default ->
+                      ServiceResult.rejected(
+                          ErrorCode.GROUP_ACTIVE,
+                          "an active member of group %s subscribes to topic %s; stop it first"
+                              .formatted(group, topic.name()));
+                });
+  }
+}
