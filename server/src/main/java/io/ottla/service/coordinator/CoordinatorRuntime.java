@@ -365,7 +365,11 @@ public final class CoordinatorRuntime {
       }
       activeCoordinator =
           new ActiveCoordinator(
-              term, new Coordinators(leader.groups(), cluster.groupMemoryLimit()));
+              term,
+              new Coordinators(
+                  leader.groups(),
+                  cluster.groupMemoryLimit(),
+                  leader.transactions().openTransactions()::partitionsWithPendingOffsets));
     }
     LOG.debug(
         "group coordinator activated: cluster={} group={} term={}",

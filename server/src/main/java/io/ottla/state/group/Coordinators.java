@@ -38,11 +38,14 @@ public final class Coordinators {
    *
    * @param applied the group state produced by the applied records
    * @param memoryLimit limits the heap usage of groups
+   * @param unstableOffsets the offsets from which HTTP consumers must not start yet
    */
-  public Coordinators(GroupView applied, GroupMemoryLimit memoryLimit) {
+  public Coordinators(
+      GroupView applied, GroupMemoryLimit memoryLimit, UnstableOffsets unstableOffsets) {
     GroupOverlay groups = new GroupOverlay(applied, memoryLimit);
     this.classic = new ClassicCoordinator(groups, memoryLimit);
-    this.http = new HttpGroupCoordinator(applied, groups, memoryLimit, classic::isInUse);
+    this.http =
+        new HttpGroupCoordinator(applied, groups, memoryLimit, classic::isInUse, unstableOffsets);
     this.consumer =
         new ConsumerCoordinator(
             groups, memoryLimit, new ProtocolConverter(groups, classic::isInUse));

@@ -45,8 +45,8 @@ public sealed interface GroupReply {
    * @param positions the next offset of each assigned partition that has a position
    * @param leaderEpochs the leader epoch of each position; before the first read, the caller must
    *     check for truncation with {@link io.ottla.state.group.decision.LogBounds#validatedOffset}
-   * @param unresolvedStarts the start policy of each assigned partition without a position; the
-   *     caller resolves these to offsets and passes them to {@link
+   * @param unresolvedStarts the start policy of each assigned partition without a position or an
+   *     unstable offset; the caller resolves these to offsets and passes them to {@link
    *     HttpGroupCoordinator#initializePositions}
    */
   record PollPlan(

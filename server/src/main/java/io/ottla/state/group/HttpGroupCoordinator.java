@@ -25,6 +25,7 @@ import io.ottla.state.group.model.GroupView;
 import io.ottla.state.group.model.Member;
 import io.ottla.state.group.model.TopicPartition;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -63,6 +64,7 @@ public final class HttpGroupCoordinator {
   private final GroupView applied;
   private final GroupMemoryLimit memoryLimit;
   private final ProtocolConverter converter;
+  private final UnstableOffsets unstableOffsets;
   private final Sessions sessions = new Sessions();
   private final RebalanceTracker rebalances = new RebalanceTracker();
 
@@ -75,7 +77,12 @@ public final class HttpGroupCoordinator {
 
   /** Creates a coordinator with a limit on the heap usage of groups. */
   public HttpGroupCoordinator(GroupView applied, GroupMemoryLimit memoryLimit) {
-    this(applied, new GroupOverlay(applied, memoryLimit), memoryLimit, _ -> false);
+    this(
+        applied,
+        new GroupOverlay(applied, memoryLimit),
+        memoryLimit,
+        _ -> false,
+        UnstableOffsets.NONE);
   }
 
   /**
@@ -88,7 +95,9 @@ public final class HttpGroupCoordinator {
       GroupView applied,
       GroupOverlay groups,
       GroupMemoryLimit memoryLimit,
-      Predicate<String> usedByOtherProtocol) {
+      Predicate<String> usedByOtherProtocol,
+      UnstableOffsets unstableOffsets) {
+    this.unstableOffsets = unstableOffsets;
     this.applied = applied;
     this.groups = groups;
     this.memoryLimit = memoryLimit;
@@ -151,6 +160,7 @@ public final class HttpGroupCoordinator {
    */
   public Decision<PollPlan> poll(
       GroupRequest.Poll request, ExistingTopics topics, LogBounds bounds, long nowMs) {
+    Set<TopicPartition> unstable = refreshOffsets(request.group());
     GroupDraft draft = converter.httpDraft(request.group(), nowMs);
     Optional<Member> existing = draft.group().member(request.memberId());
     Optional<GroupError> error = GroupChecks.validatePoll(draft.group(), existing, request);
@@ -198,7 +208,8 @@ public final class HttpGroupCoordinator {
     session.keepActiveUntil(nowMs + request.maxWaitMs());
     Member updated = draft.group().member(request.memberId()).orElseThrow();
     session.removeStalePositions(updated);
-    PollPlan plan = Polls.createPlan(draft.group(), updated, session, sessions.beginPoll(session));
+    PollPlan plan =
+        Polls.createPlan(draft.group(), updated, session, sessions.beginPoll(session), unstable);
     return grant(draft, plan, List.of(savepoint));
   }
 
@@ -208,6 +219,7 @@ public final class HttpGroupCoordinator {
    */
   public Decision<PollPlan> initializePositions(
       PollPlan plan, Map<TopicPartition, Long> offsets, LogBounds bounds, long nowMs) {
+    Set<TopicPartition> unstable = refreshOffsets(plan.group());
     GroupDraft draft = groups.draft(plan.group());
     Optional<Member> member = draft.group().member(plan.memberId());
     Optional<Session> session = sessions.findIfCurrent(plan);
@@ -215,10 +227,22 @@ public final class HttpGroupCoordinator {
       return Decision.denied(GroupChecks.stalePollError(plan, member));
     }
     Savepoint savepoint = sessions.savepoint(plan.group(), plan.memberId());
-    Polls.initializePositions(draft, member.get(), session.get(), plan, offsets, bounds, nowMs);
+    Map<TopicPartition, Long> starts = new HashMap<>(offsets);
+    starts.keySet().removeAll(unstable);
+    Polls.initializePositions(draft, member.get(), session.get(), plan, starts, bounds, nowMs);
     PollPlan updatedPlan =
-        Polls.createPlan(draft.group(), member.get(), session.get(), plan.pollId());
+        Polls.createPlan(draft.group(), member.get(), session.get(), plan.pollId(), unstable);
     return grant(draft, updatedPlan, List.of(savepoint));
+  }
+
+  /**
+   * Picks up the offsets that transactions have committed, and returns the partitions in which they
+   * still may.
+   */
+  private Set<TopicPartition> refreshOffsets(String group) {
+    Set<TopicPartition> unstable = unstableOffsets.partitionsOf(group);
+    groups.refreshOffsets(group);
+    return unstable;
   }
 
   /**

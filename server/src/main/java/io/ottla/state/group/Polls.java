@@ -89,9 +89,11 @@ final class Polls {
 
   /**
    * Returns the partitions and offsets that the member may read. Partitions without a position
-   * start at the group's committed offset, if there is one.
+   * start at the group's committed offset, if there is one. While that offset is unstable they are
+   * left out, because the member would process the events of the open transaction again.
    */
-  static PollPlan createPlan(Group group, Member member, Session session, long pollId) {
+  static PollPlan createPlan(
+      Group group, Member member, Session session, long pollId, Set<TopicPartition> unstable) {
     Membership membership = Membership.of(group.generation(), member);
     SortedMap<TopicPartition, Long> positions = new TreeMap<>();
     SortedMap<TopicPartition, Integer> leaderEpochs = new TreeMap<>();
@@ -101,6 +103,9 @@ final class Polls {
         .forEach(
             (partition, ownership) -> {
               Optional<Position> position = session.position(member, partition);
+              if (position.isEmpty() && unstable.contains(partition)) {
+                return;
+              }
               if (position.isEmpty() && group.offset(partition).isPresent()) {
                 CommittedOffset committed = group.offset(partition).orElseThrow();
                 session.resumeAt(

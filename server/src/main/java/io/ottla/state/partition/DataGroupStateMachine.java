@@ -304,6 +304,10 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     return partitions.get(new PartitionId(topicId, partition));
   }
 
+  PartitionAppender appender() {
+    return appender;
+  }
+
   PartitionDirectories directories() {
     return directories;
   }

@@ -159,7 +159,7 @@ public final class DataGroupTransactions implements StateComponent {
       case PauseCommits pause ->
           pausedUntilMs = pause.durationMs() == 0 ? 0 : entry.appendTimeMs() + pause.durationMs();
       case ApplyStep step -> result = applyStep(step, entry);
-      case StageOffsets stage -> result = stageOffsets(stage);
+      case StageOffsets stage -> result = stageOffsets(stage, entry);
       case EndTransaction end -> endTransaction(end, entry);
       case RequestConfirmation request -> result = sendConfirmation(request, entry);
       case ConfirmOpen(long producerId, long number) ->
@@ -333,7 +333,7 @@ public final class DataGroupTransactions implements StateComponent {
     return null;
   }
 
-  private CommandResult stageOffsets(StageOffsets command) {
+  private CommandResult stageOffsets(StageOffsets command, Entry entry) {
     TransactionResult result =
         openTransactions.checkWrite(command.producer().producerId(), command.transactionNumber());
     if (result != DONE) {
@@ -341,7 +341,7 @@ public final class DataGroupTransactions implements StateComponent {
     }
     return store(
         findOrCreate(command.owner(), command.producer(), command.transactionNumber())
-            .with(command.offsets()));
+            .with(command.offsets().withStagedIndex(entry.index())));
   }
 
   private CommandResult store(OpenTransaction transaction) {
@@ -377,10 +377,7 @@ public final class DataGroupTransactions implements StateComponent {
       }
       for (PendingOffsets offsets :
           end.commit() ? transaction.pendingOffsets() : List.<PendingOffsets>of()) {
-        applyOrEnqueue(
-            new TransactionPart(
-                transaction.owner(), group, TransactionPart.ANY_GROUP_COUNT, offsets.commands()),
-            entry);
+        stateMachine.appender().commitOffsets(offsets, entry);
       }
       forwardToChildren(
           transaction.owner(), List.of(OfTransaction.of(end)), transaction.groupCount(), entry);

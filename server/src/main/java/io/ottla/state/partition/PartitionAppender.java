@@ -1,7 +1,10 @@
 package io.ottla.state.partition;
 
 import io.ottla.replication.api.Entry;
+import io.ottla.state.group.model.GroupRecord;
+import io.ottla.state.group.model.GroupRecordJson;
 import io.ottla.state.group.model.GroupTable;
+import io.ottla.state.group.model.TopicPartition;
 import io.ottla.state.metadata.Names;
 import io.ottla.state.partition.DataCommand.Append;
 import io.ottla.state.partition.DataCommand.AppendAt;
@@ -9,16 +12,22 @@ import io.ottla.state.partition.DataCommand.RestoreIds;
 import io.ottla.state.producer.DedupToken;
 import io.ottla.state.producer.IdDedupToken;
 import io.ottla.state.producer.IdWindow;
+import io.ottla.state.transaction.OpenTransactions.PendingOffsets;
 import io.ottla.storage.record.BatchPatch;
+import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.Delay;
 import io.ottla.storage.record.RecordBatch;
+import io.ottla.storage.record.RecordBatchBuilder;
 import io.ottla.storage.record.StoredRecord;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 
 /**
  * Applies the commands that append to a partition: deduplicates each batch, writes it to the log,
@@ -98,19 +107,63 @@ final class PartitionAppender {
       state.queues().addDelay(append.topicId(), append.partition(), baseOffset, delay);
     }
     if (replica.topicName().equals(Names.CONSUMER_OFFSETS)) {
-      applyToGroups(batch);
+      applyToGroups(batch, Long.MAX_VALUE);
     }
     listener.onAppend(append.topicId(), append.partition(), replica.endOffset());
     return new CommandResult.Appended(
         baseOffset, usesLogAppendTime ? entry.appendTimeMs() : RecordBatch.NO_LOG_APPEND_TIME);
   }
 
-  private void applyToGroups(RecordBatch batch) throws IOException {
+  /**
+   * Appends the offset commits of a committed transaction, except those that have been superseded.
+   */
+  void commitOffsets(PendingOffsets offsets, Entry entry) throws IOException {
+    for (DataCommand command : DataEntryCodec.decode(offsets.commands())) {
+      commitOffsets((Append) command, offsets, entry);
+    }
+  }
+
+  private void commitOffsets(Append append, PendingOffsets offsets, Entry entry)
+      throws IOException {
+    PartitionReplica replica = state.find(append.topicId(), append.partition());
+    if (replica == null || offsets.partitions().isEmpty()) {
+      return;
+    }
+    RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE);
+    for (StoredRecord record : RecordBatch.wrap(append.batch()).records()) {
+      if (GroupRecordJson.decode(Objects.requireNonNull(record.key()), record.value())
+              instanceof GroupRecord.OffsetSet commit
+          && offsets.partitions().contains(commit.partition())) {
+        builder.append(record.timestampMs(), record.key(), record.value(), record.headers());
+      }
+    }
+    ByteBuffer batch = builder.build();
+    replica.log().append(batch, (int) entry.term(), entry.appendTimeMs());
+    applyToGroups(RecordBatch.wrap(batch), offsets.stagedIndex());
+    listener.onAppend(append.topicId(), append.partition(), replica.endOffset());
+  }
+
+  /**
+   * Applies group records. Their offset commits supersede the pending ones that were staged below
+   * {@code supersedeBeforeIndex}.
+   */
+  private void applyToGroups(RecordBatch batch, long supersedeBeforeIndex) throws IOException {
     List<GroupTable.KeyValue> records = new ArrayList<>(batch.recordCount());
     for (StoredRecord record : batch.records()) {
       records.add(new GroupTable.KeyValue(record.key(), record.value()));
     }
-    state.groups().apply(records);
+    for (var group : state.groups().apply(records).entrySet()) {
+      Set<TopicPartition> committed = new HashSet<>();
+      for (GroupRecord record : group.getValue()) {
+        if (record instanceof GroupRecord.OffsetSet commit) {
+          committed.add(commit.partition());
+        }
+      }
+      state
+          .transactions()
+          .openTransactions()
+          .supersedeOffsets(group.getKey(), committed, supersedeBeforeIndex);
+    }
   }
 
   /**

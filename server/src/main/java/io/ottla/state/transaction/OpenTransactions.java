@@ -7,13 +7,17 @@ import io.ottla.state.limit.LimitExceeded;
 import io.ottla.state.limit.StateLimits;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import java.nio.ByteBuffer;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +37,12 @@ public final class OpenTransactions {
   private static final int PENDING_PARTITION_BYTES = 100;
 
   private final SortedMap<Long, OpenTransaction> open = new TreeMap<>();
+
+  /**
+   * The producers that have pending offsets, by consumer group. Every poll and commit looks here.
+   */
+  private final Map<String, SortedSet<Long>> producersByGroup = new HashMap<>();
+
   private final TransactionUsage usage;
   private final TransactionFences fences;
 
@@ -65,6 +75,10 @@ public final class OpenTransactions {
           pendingOffsets);
     }
 
+    private OpenTransaction withPendingOffsets(List<PendingOffsets> offsets) {
+      return new OpenTransaction(owner, producer, transactionNumber, groupCount, writes, offsets);
+    }
+
     public OpenTransaction with(PendingOffsets offsets) {
       return new OpenTransaction(
           owner,
@@ -88,12 +102,32 @@ public final class OpenTransactions {
   /**
    * A consumer group's offset commits that take effect only if the transaction commits.
    *
+   * @param partitions the partitions in which no newer commit has superseded them
    * @param commands the entry payload that appends them to {@code __consumer_offsets}
+   * @param stagedIndex the journal index at which they were stored, which orders them among the
+   *     commits of other transactions; 0 until then
    */
   public record PendingOffsets(
       @JsonProperty("group") String group,
       @JsonProperty("partitions") SortedSet<TopicPartition> partitions,
-      @JsonProperty("commands") ByteBuffer commands) {
+      @JsonProperty("commands") ByteBuffer commands,
+      @JsonProperty("staged_index") long stagedIndex) {
+
+    /** Creates offset commits that have not been stored yet. */
+    public PendingOffsets(String group, SortedSet<TopicPartition> partitions, ByteBuffer commands) {
+      this(group, partitions, commands, 0);
+    }
+
+    public PendingOffsets withStagedIndex(long index) {
+      return new PendingOffsets(group, partitions, commands, index);
+    }
+
+    private PendingOffsets without(Set<TopicPartition> superseded) {
+      SortedSet<TopicPartition> remaining = new TreeSet<>(partitions);
+      remaining.removeAll(superseded);
+      return new PendingOffsets(group, remaining, commands, stagedIndex);
+    }
+
     private long heapBytes() {
       return PENDING_COMMIT_BYTES
           + commands.remaining()
@@ -160,20 +194,40 @@ public final class OpenTransactions {
   }
 
   private void put(OpenTransaction transaction) {
-    charge(open.put(transaction.producer().producerId(), transaction), -1);
+    long producerId = transaction.producer().producerId();
+    remove(producerId);
+    open.put(producerId, transaction);
     charge(transaction, 1);
+    for (PendingOffsets offsets : transaction.pendingOffsets()) {
+      producersByGroup.computeIfAbsent(offsets.group(), _ -> new TreeSet<>()).add(producerId);
+    }
   }
 
   /** Removes the producer's open transaction, which the caller must then fence. */
   public synchronized void remove(long producerId) {
-    charge(open.remove(producerId), -1);
+    OpenTransaction removed = open.remove(producerId);
+    if (removed == null) {
+      return;
+    }
+    charge(removed, -1);
+    for (PendingOffsets offsets : removed.pendingOffsets()) {
+      producersByGroup.computeIfPresent(
+          offsets.group(),
+          (_, producers) -> {
+            producers.remove(producerId);
+            return producers.isEmpty() ? null : producers;
+          });
+    }
   }
 
-  private void charge(@Nullable OpenTransaction transaction, int sign) {
-    if (transaction != null) {
-      usage.open().add(transaction.owner().id(), sign * openBytes(transaction));
-      usage.pendingOffsets().add(transaction.owner().id(), sign * pendingOffsetBytes(transaction));
-    }
+  private synchronized List<OpenTransaction> withPendingOffsetsOf(String group) {
+    SortedSet<Long> producers = producersByGroup.get(group);
+    return producers == null ? List.of() : producers.stream().map(open::get).toList();
+  }
+
+  private void charge(OpenTransaction transaction, int sign) {
+    usage.open().add(transaction.owner().id(), sign * openBytes(transaction));
+    usage.pendingOffsets().add(transaction.owner().id(), sign * pendingOffsetBytes(transaction));
   }
 
   private static long openBytes(@Nullable OpenTransaction transaction) {
@@ -197,11 +251,32 @@ public final class OpenTransactions {
    * transaction.
    */
   public Set<TopicPartition> partitionsWithPendingOffsets(String group) {
-    return all().stream()
+    return withPendingOffsetsOf(group).stream()
         .flatMap(transaction -> transaction.pendingOffsets().stream())
         .filter(offsets -> offsets.group().equals(group))
         .flatMap(offsets -> offsets.partitions().stream())
         .collect(Collectors.toSet());
+  }
+
+  /**
+   * Discards the pending offset commits that a newer commit has superseded. As in Kafka, commits
+   * are ordered by when they were stored, and not by when their transactions end.
+   *
+   * @param beforeIndex only offsets that were staged below this journal index are discarded
+   */
+  public synchronized void supersedeOffsets(
+      String group, Set<TopicPartition> partitions, long beforeIndex) {
+    Predicate<PendingOffsets> isOlder =
+        offsets -> offsets.group().equals(group) && offsets.stagedIndex() < beforeIndex;
+    for (OpenTransaction transaction : withPendingOffsetsOf(group)) {
+      if (transaction.pendingOffsets().stream().anyMatch(isOlder)) {
+        put(
+            transaction.withPendingOffsets(
+                transaction.pendingOffsets().stream()
+                    .map(offsets -> isOlder.test(offsets) ? offsets.without(partitions) : offsets)
+                    .toList()));
+      }
+    }
   }
 
   /** Loads the output of {@link #all} into this instance, which must be empty. */

@@ -42,7 +42,8 @@ final class KafkaGroupTestContext implements ExistingTopics {
   private long lastId;
 
   GroupTable table = new GroupTable();
-  Coordinators coordinators = new Coordinators(table, GroupMemoryLimit.UNLIMITED);
+  Coordinators coordinators =
+      new Coordinators(table, GroupMemoryLimit.UNLIMITED, UnstableOffsets.NONE);
 
   /** Incremented on each failover or rejected proposal, so that tests can detect stale tickets. */
   int term;
@@ -129,7 +130,7 @@ final class KafkaGroupTestContext implements ExistingTopics {
   void failOver() {
     pending.clear();
     coordinators.shutdown();
-    coordinators = new Coordinators(table, GroupMemoryLimit.UNLIMITED);
+    coordinators = new Coordinators(table, GroupMemoryLimit.UNLIMITED, UnstableOffsets.NONE);
     appliedUpTo = 0;
     term++;
   }

@@ -284,6 +284,52 @@ class KafkaTransactionsIT {
     }
   }
 
+  @Test
+  @SuppressWarnings("removal") // Only this constructor creates a commit without a member id.
+  void pendingOffsetsDelayHttpConsumerAndNeverReplaceNewerCommit() throws Exception {
+    var group = new ConsumerGroupMetadata(name);
+    var secondPartition = new TopicPartition(name, 1);
+    var thirdPartition = new TopicPartition(name, 2);
+    try (var older = producer(60_000);
+        var newer = Clients.producer(cluster, Map.of("transactional.id", name + "-newer"));
+        Admin admin = Admin.create(Map.of("bootstrap.servers", cluster.bootstrapServers()))) {
+      newer.initTransactions();
+      beginAndSend(older, 1).commitTransaction();
+      beginAndSend(older, 2).commitTransaction();
+      older.beginTransaction();
+      var one = new OffsetAndMetadata(1);
+      older.sendOffsetsToTransaction(
+          Map.of(firstPartition, one, secondPartition, one, thirdPartition, one), group);
+      admin
+          .alterConsumerGroupOffsets(name, Map.of(secondPartition, new OffsetAndMetadata(2)))
+          .all()
+          .get();
+      newer.beginTransaction();
+      newer.sendOffsetsToTransaction(Map.of(thirdPartition, new OffsetAndMetadata(2)), group);
+      newer.commitTransaction();
+      await().atMost(TIMEOUT).until(() -> committedOffsets().size() == 2);
+
+      JsonNode blocked =
+          api.get("/events?auto_commit=false&topic=" + name + "&group=" + name).expect(200);
+      older.commitTransaction();
+
+      assertThat(blocked.get("events")).isEmpty();
+      String poll = "/events?consumer_id=" + blocked.get("consumer_id");
+      assertThat(
+              await()
+                  .atMost(TIMEOUT)
+                  .until(
+                      () -> api.get(poll).expect(200).findValuesAsString("value"),
+                      values -> !values.isEmpty()))
+          .containsExactly("2");
+      assertThat(committedOffsets()).containsExactly("1", "2", "2");
+    }
+  }
+
+  private List<String> committedOffsets() throws Exception {
+    return api.get("/offset?group=" + name).expect(200).findValuesAsString("committed");
+  }
+
   private KafkaProducer<byte[], byte[]> producer(int timeoutMs) {
     var producer =
         Clients.producer(

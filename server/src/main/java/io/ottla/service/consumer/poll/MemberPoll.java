@@ -49,7 +49,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MemberPoll implements AutoCloseable {
   /**
-   * Maximum wait while the initial position of a partition is unresolved because it has no leader.
+   * Maximum wait while the initial position of a partition is unresolved because it has no leader
+   * or its committed offset is unstable.
    */
   private static final Duration POSITION_RETRY_BACKOFF = Duration.ofMillis(250);
 
@@ -338,7 +339,8 @@ public final class MemberPoll implements AutoCloseable {
    * retries the lookup.
    */
   public boolean hasUnresolvedPositions() {
-    return !grantedPlan.value().unresolvedStarts().isEmpty();
+    PollPlan plan = grantedPlan.value();
+    return plan.positions().size() < plan.membership().assigned().size();
   }
 
   /**

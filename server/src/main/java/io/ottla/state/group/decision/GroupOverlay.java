@@ -1,10 +1,13 @@
 package io.ottla.state.group.decision;
 
 import io.ottla.state.group.model.Group;
+import io.ottla.state.group.model.GroupRecord;
 import io.ottla.state.group.model.GroupView;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 
@@ -32,8 +35,13 @@ public final class GroupOverlay implements GroupView {
    * The state of a group once all decisions up to {@code sequence} are applied.
    *
    * @param heapDeltaBytes the total change in heap usage from those decisions
+   * @param records the records of the decisions that are not applied yet, by sequence; mutable
    */
-  private record PendingGroup(Group group, long sequence, long heapDeltaBytes) {}
+  private record PendingGroup(
+      Group group,
+      long sequence,
+      long heapDeltaBytes,
+      NavigableMap<Long, List<GroupRecord>> records) {}
 
   @Override
   public Optional<Group> group(String name) {
@@ -56,6 +64,25 @@ public final class GroupOverlay implements GroupView {
     return merged.values();
   }
 
+  /**
+   * Recomputes the offsets of a group with pending decisions from the applied state. Kafka
+   * transactions commit offsets without a decision, so the overlay would otherwise hide them.
+   */
+  public void refreshOffsets(String name) {
+    PendingGroup pending = pendingGroups.get(name);
+    if (pending == null) {
+      return;
+    }
+    Group replayed =
+        appliedGroup(name).with(pending.records().values().stream().flatMap(List::stream).toList());
+    Group refreshed =
+        new Group(name, pending.group().header(), pending.group().members(), replayed.offsets());
+    pendingGroups.put(
+        name,
+        new PendingGroup(
+            refreshed, pending.sequence(), pending.heapDeltaBytes(), pending.records()));
+  }
+
   /** Starts a draft from the group's latest state, or from an empty group if it does not exist. */
   public GroupDraft draft(String name) {
     return new GroupDraft(group(name).orElse(Group.empty(name)));
@@ -75,7 +102,10 @@ public final class GroupOverlay implements GroupView {
       memoryLimit.addPendingBytes(heapDeltaBytes);
       PendingGroup previous = pendingGroups.get(name);
       long totalDeltaBytes = heapDeltaBytes + (previous == null ? 0 : previous.heapDeltaBytes());
-      pendingGroups.put(name, new PendingGroup(draft.group(), sequence, totalDeltaBytes));
+      NavigableMap<Long, List<GroupRecord>> records =
+          previous == null ? new TreeMap<>() : previous.records();
+      records.put(sequence, draft.records());
+      pendingGroups.put(name, new PendingGroup(draft.group(), sequence, totalDeltaBytes, records));
     }
     PendingGroup pending = pendingGroups.get(name);
     return pending == null ? 0 : pending.sequence();
@@ -90,6 +120,7 @@ public final class GroupOverlay implements GroupView {
         .values()
         .removeIf(
             pending -> {
+              pending.records().headMap(appliedSequence, true).clear();
               boolean isApplied = pending.sequence() <= appliedSequence;
               if (isApplied) {
                 memoryLimit.addPendingBytes(-pending.heapDeltaBytes());

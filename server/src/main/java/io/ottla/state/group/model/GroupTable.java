@@ -60,10 +60,11 @@ public final class GroupTable implements GroupView {
   /**
    * Applies a batch of records in order.
    *
+   * @return the decoded records, by group
    * @throws GroupRecordException if a record is malformed, or has a known type but an unsupported
    *     version; the table is left unchanged
    */
-  public void apply(List<KeyValue> records) throws GroupRecordException {
+  public Map<String, List<GroupRecord>> apply(List<KeyValue> records) throws GroupRecordException {
     Map<String, List<GroupRecord>> byGroup = new LinkedHashMap<>();
     List<GroupRecord.Unknown> unrecognized = new ArrayList<>();
     for (KeyValue record : records) {
@@ -79,6 +80,7 @@ public final class GroupTable implements GroupView {
     }
     byGroup.forEach(this::applyToGroup);
     unrecognized.forEach(this::applyUnknown);
+    return byGroup;
   }
 
   private void applyToGroup(String name, List<GroupRecord> records) {
