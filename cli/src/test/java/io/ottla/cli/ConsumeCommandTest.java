@@ -485,6 +485,24 @@ class ConsumeCommandTest {
     assertThat(shell.run("consume", "liked", "-g", "g")).isEqualTo(new Result(0, "6\n", ""));
   }
 
+  @Test
+  void memberCommitsPastAbortedRecords() {
+    stubPoll(POLL_QUERY + "&group=g&from=earliest&auto_commit=false", "c1");
+    shell.server.stub(
+        "GET /group/g?cluster=c1",
+        200,
+"""
+{"group":"g","cluster":"c1","state":"stable","generation":1,"members":[],"partitions":[
+{"topic":"liked","partition":0,"owner":9,"position":2,"committed":1,"lag":1}],
+"lag":1,"offsets_topic":"o","offsets_partition":0}
+""");
+    shell.server.stub("POST /offset", 200, "{\"group\":\"g\",\"committed\":[]}");
+    shell.server.stub("DELETE /consumer/9", 204, "");
+
+    assertThat(shell.run("consume", "liked", "-g", "g")).isEqualTo(new Result(0, "", ""));
+    assertThat(shell.server.received().get(3).body()).contains("\"partition\":0,\"offset\":2");
+  }
+
   /** Enqueues a group description with the given position for partition 1. */
   private void stubGroupPosition(int position) {
     String group =

@@ -186,7 +186,7 @@ class GroupCommandsTest {
   void deletesOffsetsOfOneTopic() {
     shell.server.stub("DELETE /offset?group=g1&topic=liked", 204, "");
 
-    assertThat(shell.run("offset", "delete", "-g", "g1", "-t", "liked", "--yes").out())
+    assertThat(shell.run("offset", "delete", "-g", "g1", "-t", "liked", "--yes").err())
         .contains("deleted the offsets of group g1 in topic liked");
   }
 }

@@ -175,7 +175,7 @@ final class GroupConsumeLoop {
       Long position = progress.position();
       if (printedAll
           && position != null
-          && !Objects.equals(progress.lag(), 0L)
+          && Objects.requireNonNullElse(progress.lag(), 0L) > 0
           && position > Objects.requireNonNullElse(progress.committed(), 0L)) {
         uncommittedOffsets.put(new TopicPartition(request.topic(), progress.partition()), position);
       }

@@ -21,7 +21,7 @@ import java.util.concurrent.Executors;
 public final class StartUpTraining {
   private static final String PARTITION =
       """
-      {"partition":0,"leader":1,"replicas":[1],"start_offset":0,"end_offset":1,\
+      {"partition":0,"leader":1,"replicas":[1],"start_offset":0,"end_offset":1,"last_stable_offset":1,\
       "replica_details":[{"broker":1,"directory":"c1/broker-1/topics/t-0","start_offset":0,\
       "end_offset":1,"size_bytes":80}]}\
       """;
@@ -51,7 +51,7 @@ public final class StartUpTraining {
   private static final String OFFSETS =
       """
       {"group":"g","partitions":[{"topic":"t","partition":0,"position":1,"committed":1,\
-      "end_offset":1,"lag":0}]}\
+      "end_offset":1,"last_stable_offset":1,"lag":0}]}\
       """;
   private static final String EVENTS =
       """

@@ -2,7 +2,6 @@ package io.ottla.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.system.kafka.Clients;
 import io.ottla.testkit.Api;
 import io.ottla.testkit.KafkaCluster;
 import java.io.BufferedReader;
@@ -15,7 +14,9 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -213,7 +214,10 @@ class OtherLanguagesIT {
     String name = "aborted-" + client.name();
     cluster.createTopic(name, 1);
     cluster.api().post("/events", Api.object().put("topic", name).put("value", 1)).expect(201);
-    try (var producer = Clients.producer(cluster, Map.of("transactional.id", name))) {
+    Map<String, Object> settings =
+        Map.of("bootstrap.servers", cluster.bootstrapServers(), "transactional.id", name);
+    try (var producer =
+        new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer())) {
       producer.initTransactions();
       producer.beginTransaction();
       for (int i = 0; i < 3; i++) {
