@@ -163,7 +163,7 @@ class ClientTest(unittest.TestCase):
         self.ottla.work("q", handle, stop=stop)
 
         self.assertEqual(seen, [0, 1, 1, 2])
-        self.assertEqual([server.request("/queue/q")[count] for count in ("accepted", "dead", "waiting")], [2, 1, 1])
+        self.assertEqual([server.request("/queue/q")[count] for count in ("accepted", "dead", "retrying")], [2, 1, 1])
         self.assertRaises(OttlaError, self.ottla.work, "none", handle)
 
     def test_reads_events_as_they_were_published(self):

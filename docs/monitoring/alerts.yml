@@ -189,8 +189,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The oldest unacknowledged event of queue {{ $labels.queue }} is {{ $value | humanizeDuration }} old.
-          description: GET /queue/{{ $labels.queue }} shows whether it is paused or failing. Check that its workers are running, and add more if they are saturated.
+          summary: The oldest unfinished event of queue {{ $labels.queue }} has been due for {{ $value | humanizeDuration }}.
+          description: GET /queue/{{ $labels.queue }} shows whether it is paused or blocked, and its recent failures. Check that its workers are running, and add more if they are saturated.
 
       - alert: OttlaLongRunningTransaction
         expr: ottla_transaction_oldest_seconds > 300
@@ -218,6 +218,24 @@ groups:
         annotations:
           summary: Queue {{ $labels.queue }} has {{ $value }} dead letters.
           description: Check the failure reasons (GET /queue/{{ $labels.queue }}/dead). Redrive or discard the events before retention deletes them.
+
+      - alert: OttlaQueueEventsExpired
+        expr: increase(ottla_queue_outcomes_total{outcome="expired"}[1h]) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: Events were removed from their topic before queue {{ $labels.queue }} finished them.
+          description: Check that its workers are running, and raise the topic's retention. The server log names the topic.
+
+      - alert: OttlaQueueEventsDropped
+        expr: increase(ottla_queue_outcomes_total{outcome="dropped"}[1h]) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: Queue {{ $labels.queue }} has dropped dead letters or unfinished events at the queue_state limit.
+          description: Pause the queue until its workers succeed, discard dead letters, or raise --memory. The events are still in their topic.
 
       - alert: OttlaCertificateExpiringSoon
         expr: ottla_certificate_expiry_timestamp_seconds - time() < 14 * 86400

@@ -161,8 +161,9 @@ var ProblemDocument;
 var Lists;
 
 /**
- * @typedef {{name: string, cluster: string, topics: !Array<string>, paused: boolean, webhook: boolean, failing: boolean, dead: number,
- *   oldest_at: ?string, max_deliveries: number, retry_backoff_ms: number, retry_backoff_max_ms: number}}
+ * @typedef {{name: string, cluster: string, topics: !Array<string>, paused: boolean, webhook: boolean, retrying: number, dead: number,
+ *   oldest_at: ?string, max_deliveries: number, retry_backoff_ms: number, retry_backoff_max_ms: number,
+ *   blocked_by: !Array<{deliveries: number, due_at: ?string}>, recent_failures: !Array<{at: string, reason: string}>}}
  */
 var QueueDocument;
 

@@ -11,7 +11,8 @@ import { link } from './route.js';
 import { clusterColumn, Rows, Table } from './table.js';
 import { Badge, Dialog, ErrorNotice, Form, Loaded, Section, Stats, View } from './ui.js';
 
-const COUNTS = [['new', 'New'], ['in_flight', 'In flight'], ['waiting', 'Waiting'], ['dead', 'Dead']];
+const COUNTS = [['new', 'New'], ['in_flight', 'In flight'], ['scheduled', 'Scheduled'], ['retrying', 'Retrying'], ['dead', 'Dead']];
+const LOSSES = [['expired', 'Expired'], ['dropped', 'Dropped']];
 const MAX_DEAD_LETTERS = 50;
 const VALUE_CHARS = 60;
 
@@ -19,8 +20,11 @@ function queueStatus(queue) {
   if (queue.paused) {
     return { tone: 'idle', text: 'Paused' };
   }
-  if (queue.failing || queue.dead > 0) {
-    return { tone: 'warning', text: queue.failing ? 'Failing' : 'Dead letters' };
+  if (queue.blocked_by.length > 0) {
+    return { tone: 'warning', text: 'Blocked' };
+  }
+  if (queue.dead > 0 || queue.retrying > 0) {
+    return { tone: 'warning', text: queue.dead > 0 ? 'Dead letters' : 'Retrying' };
   }
   return { tone: 'good', text: 'Enabled' };
 }
@@ -70,11 +74,43 @@ export function Queue({ cluster, name }) {
     View,
     { title: `Queue ${name}`, actions: live.value && [h(Badge, queueStatus(live.value)), h(PauseButton, { queue: live.value, reload: live.reload })] },
     h(Loaded, { live }, (queue) => [
-      h(Stats, { stats: COUNTS.map(([count, title]) => [title, number(queue[count])]) }),
+      h(Stats, { stats: [...COUNTS, ...LOSSES.filter(([count]) => queue[count] > 0)].map(([count, title]) => [title, number(queue[count])]) }),
       h('p', { class: 'muted' }, describeRetryPolicy(queue)),
+      queue.blocked_by.length > 0 && h(BlockingEvents, { queue }),
+      queue.recent_failures.length > 0 && h(RecentFailures, { queue }),
       h(DeadLetters, { cluster, name, count: queue.dead, canManage: canManageQueue(queue), onChange: live.reload }),
     ]),
   );
+}
+
+const nameOf = (event) => `${event.topic} ${event.partition} / ${event.offset}`;
+
+function eventColumn(cluster) {
+  return { name: 'event', value: nameOf, show: (event) => h('a', { href: link(['topic', cluster, event.topic], { event: eventRef(event) }) }, nameOf(event)) };
+}
+
+function BlockingEvents({ queue }) {
+  const columns = [
+    eventColumn(queue.cluster),
+    { name: 'deliveries', isNumber: true, value: (event) => event.deliveries },
+    { name: 'due', value: (event) => event.due_at ?? 'now' },
+  ];
+  return h(
+    Section,
+    { title: 'Blocking events' },
+    h(Rows, { label: 'Blocking events', columns, rows: queue.blocked_by, keyOf: nameOf }),
+    h('p', { class: 'muted' }, 'Later events of these partitions wait. Run ottla queue discard to skip an event.'),
+  );
+}
+
+function RecentFailures({ queue }) {
+  const reasonOf = (failure) => failure.reason;
+  const columns = [
+    eventColumn(queue.cluster),
+    { name: 'age', isMinor: true, value: (failure) => age(Math.max(0, Date.now() - Date.parse(failure.at))) },
+    { name: 'reason', value: reasonOf },
+  ];
+  return h(Section, { title: 'Recent failures' }, h(Rows, { label: 'Recent failures', columns, rows: queue.recent_failures, keyOf: reasonOf }));
 }
 
 function DeadLetters({ cluster, name, count, canManage, onChange }) {
@@ -90,9 +126,8 @@ function DeadLetters({ cluster, name, count, canManage, onChange }) {
     onChange();
   });
   const button = (text, onClick) => canManage && h('button', { type: 'button', onClick }, text);
-  const nameOf = (event) => `${event.topic} ${event.partition} / ${event.offset}`;
   const columns = [
-    { name: 'event', value: nameOf, show: (event) => h('a', { href: link(['topic', cluster, event.topic], { event: eventRef(event) }) }, nameOf(event)) },
+    eventColumn(cluster),
     { name: 'value', isMinor: true, value: (event) => event.value, show: (event) => h('code', null, event.value?.slice(0, VALUE_CHARS) ?? 'bytes') },
     { name: 'deliveries', isNumber: true, isMinor: true, value: (event) => event.delivery },
     { name: 'reason', value: (event) => event.reason },

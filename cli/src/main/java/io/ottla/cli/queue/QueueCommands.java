@@ -17,6 +17,7 @@ import io.ottla.client.consumer.JsonEvent;
 import io.ottla.client.consumer.OttlaReader;
 import io.ottla.client.consumer.Page;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -36,7 +37,8 @@ public final class QueueCommands {
         new QueueAlter(console),
         new QueueDelete(console),
         new QueueDeadLetters(console),
-        new QueueRedrive(console));
+        new QueueRedrive(console),
+        new QueueDiscard(console));
   }
 
   private static Table table(List<QueueDescription> queues) {
@@ -47,8 +49,11 @@ public final class QueueCommands {
             "STATE",
             "NEW",
             "IN FLIGHT",
-            "WAITING",
+            "SCHEDULED",
+            "RETRYING",
             "DEAD",
+            "EXPIRED",
+            "DROPPED",
             "LEASE MS",
             "MAX DELIVERIES",
             "BACKOFF MS",
@@ -61,8 +66,11 @@ public final class QueueCommands {
           queue.state(),
           queue.newEvents(),
           queue.inFlight(),
-          queue.waiting(),
+          queue.scheduled(),
+          queue.retrying(),
           queue.dead(),
+          queue.expired(),
+          queue.dropped(),
           queue.leaseMs(),
           queue.maxDeliveries(),
           queue.retryBackoffMs() + "-" + queue.retryBackoffMaxMs(),
@@ -70,6 +78,31 @@ public final class QueueCommands {
           String.join(" ", queue.topics()));
     }
     return table;
+  }
+
+  private static void printFailures(QueueDescription queue, Console console) {
+    if (!queue.blockedBy().isEmpty()) {
+      Table table = new Table("BLOCKED TOPIC", "PARTITION", "OFFSET", "DELIVERIES", "DUE");
+      for (QueueDescription.BlockingEvent event : queue.blockedBy()) {
+        table.addRow(
+            event.topic(),
+            event.partition(),
+            event.offset(),
+            event.deliveries(),
+            Objects.toString(event.dueAt(), "now"));
+      }
+      console.printLine("");
+      table.print(console);
+    }
+    if (!queue.recentFailures().isEmpty()) {
+      Table table = new Table("FAILED AT", "TOPIC", "PARTITION", "OFFSET", "REASON");
+      for (QueueDescription.Failure failure : queue.recentFailures()) {
+        String reason = failure.reason().replaceAll("\\p{Cc}", " ");
+        table.addRow(failure.at(), failure.topic(), failure.partition(), failure.offset(), reason);
+      }
+      console.printLine("");
+      table.print(console);
+    }
   }
 
   /** Base class of the subcommands that operate on one queue. */
@@ -88,6 +121,7 @@ public final class QueueCommands {
         console().printLine(queue.json());
       } else {
         table(List.of(queue)).print(console());
+        printFailures(queue, console());
       }
       return ExitCode.OK;
     }
@@ -275,6 +309,36 @@ public final class QueueCommands {
         } while (cursor != null);
       }
       return ExitCode.OK;
+    }
+  }
+
+  @Command(
+      name = "discard",
+      description = "Discards a dead letter, or an event that blocks an ordered queue.")
+  static final class QueueDiscard extends QueueSubcommand {
+    @Parameters(index = "1", paramLabel = "TOPIC", description = "The event's topic.")
+    private String topic;
+
+    @Parameters(index = "2", paramLabel = "PARTITION", description = "The event's partition.")
+    private int partition;
+
+    @Parameters(index = "3", paramLabel = "OFFSET", description = "The event's offset.")
+    private long offset;
+
+    @Mixin private Confirmation confirmation;
+
+    QueueDiscard(Console console) {
+      super(console);
+    }
+
+    @Override
+    protected int run(OttlaAdmin admin) {
+      String event = "offset %d of %s-%d".formatted(offset, topic, partition);
+      confirm(confirmation, () -> "discard " + event + " from queue " + name + "?");
+      if (!admin.discard(cluster.name(), name, topic, partition, offset)) {
+        throw CommandFailure.usage(event + " is not a dead letter and does not block the queue");
+      }
+      return reportSuccess("discarded " + event);
     }
   }
 

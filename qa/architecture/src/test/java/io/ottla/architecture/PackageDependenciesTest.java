@@ -59,7 +59,7 @@ class PackageDependenciesTest {
           allow("replication.rpc", "platform.json security"),
           allow("state.limit", "platform.result"),
           allow("state.group", "security.authorization state.limit"),
-          allow("state.queue", "storage.record state.limit"),
+          allow("state.queue", "state.limit storage.record"),
           allow(
               "state.metadata",
               "state.limit storage.topic",

@@ -31,7 +31,8 @@ class QueuePageIT {
     console.click("Pause steered");
     assertThat(console.rows("Queues")).containsText("Paused");
     console.link("steered").click();
-    assertThat(console.text("<b>no markup</b>")).hasCount(4);
+    assertThat(console.text("<b>no markup</b>")).hasCount(5);
+    assertThat(console.rows("Recent failures")).hasCount(1);
 
     console.button("Redrive").first().click();
     assertThat(console.rows("Dead letters")).hasCount(3);

@@ -3,6 +3,7 @@ package io.ottla.cluster.api;
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.replication.rpc.RpcRequest;
 import io.ottla.state.group.model.GroupTable;
+import io.ottla.state.limit.LimitExceeded;
 import io.ottla.state.partition.DataGroupTransactions;
 import io.ottla.state.partition.LeaderReplica;
 import io.ottla.state.partition.OffsetLookup;
@@ -64,6 +65,20 @@ public sealed interface LeaderQuery<T> extends RpcRequest<T> {
       return leader.configs().entrySet().stream()
           .filter(entry -> entry.getKey().topicId().equals(topicId))
           .collect(Collectors.toMap(entry -> entry.getKey().partition(), Map.Entry::getValue));
+    }
+  }
+
+  /** Checks whether a topic may schedule more events in the group. The result is advisory. */
+  @JsonTypeName("check_schedule")
+  record CheckSchedule(UUID topicId, long events) implements LeaderQuery<Optional<LimitExceeded>> {
+    @Override
+    public Optional<LimitExceeded> execute(LeaderReplica leader) {
+      return leader.queues().checkSchedule(topicId, events);
+    }
+
+    @Override
+    public boolean needsReadBarrier() {
+      return false;
     }
   }
 

@@ -4,9 +4,11 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.state.queue.DeliveryRange;
 import io.ottla.state.queue.QueueCommand.Ack;
-import io.ottla.state.queue.QueueState;
+import io.ottla.state.queue.QueueState.Failure;
 import io.ottla.state.queue.QueueState.QueueCounts;
+import io.ottla.state.queue.QueueView;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * A read-only query of a queue's state in one partition. It can be sent to a remote leader.
@@ -16,7 +18,7 @@ import java.util.List;
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
 public sealed interface QueueQuery<T> {
-  T execute(QueueState.View state);
+  T execute(QueueView state);
 
   /**
    * Returns whether the result is only a scheduling hint for a worker. A hint needs no read
@@ -33,7 +35,7 @@ public sealed interface QueueQuery<T> {
   @JsonTypeName("due_events")
   record DueEvents(long limit) implements QueueQuery<Long> {
     @Override
-    public Long execute(QueueState.View state) {
+    public Long execute(QueueView state) {
       return state.estimateDueEvents(limit);
     }
   }
@@ -42,7 +44,7 @@ public sealed interface QueueQuery<T> {
   @JsonTypeName("time_until_due")
   record UntilDueMs() implements QueueQuery<Long> {
     @Override
-    public Long execute(QueueState.View state) {
+    public Long execute(QueueView state) {
       return state.timeUntilDueMs();
     }
   }
@@ -51,7 +53,7 @@ public sealed interface QueueQuery<T> {
   @JsonTypeName("has_untried")
   record HasUntried() implements QueueQuery<Boolean> {
     @Override
-    public Boolean execute(QueueState.View state) {
+    public Boolean execute(QueueView state) {
       return state.hasUntried();
     }
   }
@@ -60,7 +62,7 @@ public sealed interface QueueQuery<T> {
   @JsonTypeName("holds_lease")
   record HoldsLease(long lease) implements QueueQuery<Boolean> {
     @Override
-    public Boolean execute(QueueState.View state) {
+    public Boolean execute(QueueView state) {
       return state.hasLease(lease);
     }
   }
@@ -69,17 +71,34 @@ public sealed interface QueueQuery<T> {
   @JsonTypeName("awaits_ack")
   record AwaitsAck(Ack ack) implements QueueQuery<Boolean> {
     @Override
-    public Boolean execute(QueueState.View state) {
+    public Boolean execute(QueueView state) {
       return state.isAwaitingAck(ack);
     }
   }
 
-  /** Estimates the first unfinished offset, ignoring events delayed by their producer. */
-  @JsonTypeName("first_overdue")
-  record FirstOverdue() implements QueueQuery<Long> {
+  /** Finds the offsets of the unfinished events that may have been due the longest. */
+  @JsonTypeName("oldest_due")
+  record OldestDue() implements QueueQuery<List<Long>> {
     @Override
-    public Long execute(QueueState.View state) {
-      return state.firstOverdue();
+    public List<Long> execute(QueueView state) {
+      return state.oldestDueOffsets();
+    }
+  }
+
+  /**
+   * The result of {@link DescribeFailures}.
+   *
+   * @param recent the latest failure for each of the latest reasons, newest first
+   * @param blocking the event that blocks an ordered queue's partition
+   */
+  record Failures(List<Failure> recent, Optional<DeliveryRange> blocking) {}
+
+  /** Finds the recent failures and the blocking event. */
+  @JsonTypeName("describe_failures")
+  record DescribeFailures() implements QueueQuery<Failures> {
+    @Override
+    public Failures execute(QueueView state) {
+      return new Failures(state.recentFailures(), state.blockingEvent());
     }
   }
 
@@ -87,7 +106,7 @@ public sealed interface QueueQuery<T> {
   @JsonTypeName("first_unfinished")
   record FirstUnfinished() implements QueueQuery<Long> {
     @Override
-    public Long execute(QueueState.View state) {
+    public Long execute(QueueView state) {
       return state.firstUnfinished();
     }
   }
@@ -95,7 +114,7 @@ public sealed interface QueueQuery<T> {
   @JsonTypeName("dead_letters")
   record DeadLettersFrom(long offset) implements QueueQuery<List<DeliveryRange>> {
     @Override
-    public List<DeliveryRange> execute(QueueState.View state) {
+    public List<DeliveryRange> execute(QueueView state) {
       return state.deadLettersFrom(offset);
     }
   }
@@ -103,7 +122,7 @@ public sealed interface QueueQuery<T> {
   @JsonTypeName("count_events")
   record CountEvents() implements QueueQuery<QueueCounts> {
     @Override
-    public QueueCounts execute(QueueState.View state) {
+    public QueueCounts execute(QueueView state) {
       return state.counts();
     }
   }

@@ -150,21 +150,6 @@ public interface ServingCluster {
   GroupMemoryLimit groupMemoryLimit();
 
   /**
-   * Returns the fraction of this process's queue memory that would be in use after adding the given
-   * number of delivery ranges to each replica. A value of 1 means full.
-   */
-  double queueMemoryUsed(int additionalRanges);
-
-  /**
-   * Returns whether there is memory for the given number of additional ranges of delayed events.
-   * They are limited to half of the queue memory, because each queue copies the ranges that it
-   * reaches.
-   */
-  default boolean hasMemoryForDelays(int rangeCount) {
-    return queueMemoryUsed(rangeCount) < 0.5;
-  }
-
-  /**
    * Returns whether all nodes are known to support the transaction formats. No transaction exists
    * until they do. Never blocks.
    */

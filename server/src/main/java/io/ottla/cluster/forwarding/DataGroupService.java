@@ -7,8 +7,6 @@ import io.ottla.cluster.forwarding.PartitionChangeTracker.PartitionChanges;
 import io.ottla.cluster.forwarding.PartitionChangeTracker.PartitionChangesRequest;
 import io.ottla.cluster.forwarding.PartitionReadRequest.ReadResponse;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
-import io.ottla.state.partition.CommandResult;
-import io.ottla.state.partition.DataCommand;
 import io.ottla.state.partition.DataEntryCodec;
 import io.ottla.state.partition.LeaderReplica;
 import io.ottla.state.partition.PartitionRead;
@@ -16,9 +14,6 @@ import io.ottla.state.partition.PartitionReader;
 import io.ottla.storage.record.CorruptBatchException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
-import java.util.Iterator;
-import java.util.List;
 import java.util.Optional;
 
 /** Handles requests that other nodes forward to the local leader of a data group. Thread-safe. */
@@ -41,49 +36,10 @@ final class DataGroupService extends LeaderService {
     dispatcher.registerSubtypes(LeaderQuery.class, this::query);
   }
 
-  /**
-   * Enforces the leader's memory limits, which the forwarding node cannot check. Appends that
-   * exceed them are rejected individually, and the other commands are submitted.
-   */
   @Override
   ProposalOutcome handleProposal(long term, ByteBuffer payload) throws IOException {
     DataGroup dataGroup = cluster.dataGroup(group.number());
-    List<DataCommand> admitted = new ArrayList<>();
-    List<Optional<CommandResult>> rejections = new ArrayList<>();
-    for (DataCommand command : DataEntryCodec.decode(payload)) {
-      rejections.add(
-          command instanceof DataCommand.Append append
-              ? dataGroup.localLeader().flatMap(leader -> checkMemory(leader, append))
-              : Optional.empty());
-      if (rejections.getLast().isEmpty()) {
-        admitted.add(command);
-      }
-    }
-    ProposalOutcome outcome = dataGroup.accumulator().submitInTerm(term, admitted);
-    if (outcome instanceof ProposalOutcome.Applied(long index, List<?> results)) {
-      Iterator<?> appliedResults = results.iterator();
-      return new ProposalOutcome.Applied(
-          index,
-          rejections.stream()
-              .map(rejection -> rejection.orElseGet(() -> (CommandResult) appliedResults.next()))
-              .toList());
-    }
-    return outcome;
-  }
-
-  private Optional<CommandResult> checkMemory(LeaderReplica leader, DataCommand.Append append) {
-    int delayCount = append.delays().size();
-    if (delayCount > 0
-        && !(cluster.hasMemoryForDelays(delayCount)
-            && leader
-                .queues()
-                .hasCapacityForDelays(append.topicId(), append.partition(), delayCount))) {
-      return Optional.of(
-          new CommandResult.NotAppended(
-              CommandResult.Reason.TOO_MANY_DELAYED,
-              "the memory limit for delayed events is reached"));
-    }
-    return Optional.empty();
+    return dataGroup.accumulator().submitInTerm(term, DataEntryCodec.decode(payload));
   }
 
   private LeaderReplica localLeader() throws IOException {

@@ -58,6 +58,7 @@ public final class Reconciler implements AutoCloseable {
   private final ServingCluster cluster;
   private final Loop loop;
   private final WakeupSignal wakeupSignal;
+  private final QueueLossLog queueLosses = new QueueLossLog();
   private final Object monitor = new Object();
   private boolean closed; // guarded by monitor
   private long completedPasses; // guarded by monitor
@@ -204,6 +205,7 @@ public final class Reconciler implements AutoCloseable {
     if (leader.isEmpty() || leadership.isEmpty() || !cluster.isViewCurrent()) {
       return;
     }
+    queueLosses.logChanges(cluster.name(), cluster.view(), group.number(), leader.get().queues());
     Map<PartitionId, PartitionConfig> actual = leader.get().configs();
     List<DataCommand> commands = diffPartitions(group.number(), actual, cluster.view());
     if (commands.stream().anyMatch(DataCommand.DropPartition.class::isInstance)) {
@@ -293,7 +295,8 @@ public final class Reconciler implements AutoCloseable {
         if (topic.groupOfPartition().get(partition) == group) {
           desired.put(
               new QueueKey(topic.id(), partition, source.id()),
-              new QueueCommand.Open(source.startOffset(topic, partition), false));
+              new QueueCommand.Open(
+                  source.startOffset(topic, partition), false, source.scheduledAfterMs()));
         }
       }
     }

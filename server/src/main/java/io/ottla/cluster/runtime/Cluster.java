@@ -32,7 +32,6 @@ import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.DataGroupStateMachine;
 import io.ottla.state.partition.PartitionDirectories;
 import io.ottla.state.producer.ProducerMemory;
-import io.ottla.state.queue.QueueTable;
 import io.ottla.storage.catalog.CatalogSnapshot;
 import io.ottla.storage.segment.OpenFileCache;
 import java.io.IOException;
@@ -309,12 +308,6 @@ public final class Cluster implements ServingCluster {
 
   public ProducerMemory producerMemory() {
     return context.clientMemory().producerMemory();
-  }
-
-  @Override
-  public double queueMemoryUsed(int additionalRanges) {
-    long replicas = mode.localReplicasPerGroup();
-    return producerMemory().queueUtilization(replicas * additionalRanges * QueueTable.RANGE_BYTES);
   }
 
   @Override

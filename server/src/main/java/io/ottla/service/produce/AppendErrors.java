@@ -80,7 +80,6 @@ record AppendErrors(ServingCluster cluster, Topic topic) {
     return switch (outcome.reason()) {
       case NO_LEADER, TERM_CHANGED -> retriable(ErrorCode.NO_LEADER, detail).notAppended();
       case OVERLOADED -> retriable(ErrorCode.OVERLOADED, detail).notAppended();
-      case TOO_MANY_DELAYED -> retriable(ErrorCode.TOO_MANY_DELAYED, detail).notAppended();
       case DISK_FULL -> retriable(ErrorCode.DISK_FULL, detail).notAppended();
       case TIMED_OUT, FAILED -> retriable(ErrorCode.NOT_COMMITTED, detail).notAppended();
       case CLOSED -> retriable(ErrorCode.NOT_READY, detail).notAppended();

@@ -93,21 +93,10 @@ final class AppendSender {
    */
   List<@Nullable CommandResult> send() {
     long startNanos = System.nanoTime();
-    int requestDelays = 0;
     for (int index = 0; index < pending.length; index++) {
       Optional<String> diskFullReason = dataGroup(index).diskFullReason();
       if (diskFullReason.isPresent()) {
         outcomes[index] = new NotAppended(Reason.DISK_FULL, diskFullReason.get());
-        return Arrays.asList(outcomes);
-      }
-      int appendDelays = appends.get(index).delays().size();
-      requestDelays += appendDelays;
-      if (appendDelays > 0 && !hasCapacityForDelays(index, appendDelays, requestDelays)) {
-        outcomes[index] =
-            new NotAppended(
-                Reason.TOO_MANY_DELAYED,
-                "the limit on delayed events (per partition, or by heap size) has been reached;"
-                    + " retry later");
         return Arrays.asList(outcomes);
       }
     }
@@ -131,23 +120,6 @@ final class AppendSender {
     metrics.latencyNanos().addSince(startNanos);
     recordTraffic();
     return Arrays.asList(outcomes);
-  }
-
-  /**
-   * Checks the limits on delayed events. Without a local leader, only the memory limit is checked,
-   * which is the one that protects the process.
-   */
-  private boolean hasCapacityForDelays(int index, int appendDelays, int requestDelays) {
-    return cluster.hasMemoryForDelays(requestDelays)
-        && dataGroup(index)
-            .localLeader()
-            .map(
-                leader ->
-                    leader
-                        .queues()
-                        .hasCapacityForDelays(
-                            topic.id(), appends.get(index).partition(), appendDelays))
-            .orElse(true);
   }
 
   private void recordTraffic() {
@@ -298,7 +270,6 @@ final class AppendSender {
             case NO_LEADER, TERM_CHANGED -> true;
             case NO_SUCH_PARTITION -> cluster.view().topic(topic.id()).isPresent();
             case OVERLOADED,
-                TOO_MANY_DELAYED,
                 DISK_FULL,
                 TOO_LARGE,
                 INVALID_BATCH,

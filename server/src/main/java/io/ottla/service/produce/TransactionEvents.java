@@ -1,6 +1,7 @@
 package io.ottla.service.produce;
 
 import io.ottla.cluster.api.DataGroup;
+import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
 import io.ottla.cluster.append.Event;
@@ -10,12 +11,14 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Owner;
 import io.ottla.service.produce.ProduceEvents.ProduceMetrics;
+import io.ottla.state.limit.LimitExceeded;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.DataCommand;
 import io.ottla.state.partition.DataEntryCodec;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.producer.SequenceDedupToken.Mark;
+import io.ottla.state.queue.QueueTable;
 import io.ottla.state.transaction.TransactionOutbox.TransactionPart;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -39,7 +42,7 @@ public final class TransactionEvents {
   private final ProduceMetrics metrics;
   private final Map<String, Topic> topics = new HashMap<>();
   private final Map<PartitionId, List<Event>> eventsByPartition = new LinkedHashMap<>();
-  private final Map<PartitionId, DataCommand> appends = new LinkedHashMap<>();
+  private final Map<PartitionId, DataCommand.Append> appends = new LinkedHashMap<>();
   private Mark mark = new Mark(0, 0);
 
   /** An event and the name of its destination topic. */
@@ -78,7 +81,6 @@ public final class TransactionEvents {
     }
     Map<UUID, Topic> topicsById =
         topics.values().stream().collect(Collectors.toMap(Topic::id, topic -> topic));
-    int delayCount = 0;
     for (PartitionId id : eventsByPartition.keySet()) {
       Topic topic = topicsById.get(id.topicId());
       var payload =
@@ -93,15 +95,8 @@ public final class TransactionEvents {
               Optional.empty(),
               payload.delays());
       appends.put(id, append);
-      delayCount += append.delays().size();
     }
-    return delayCount > 0 && !cluster.hasMemoryForDelays(delayCount)
-        ? ServiceResult.rejected(
-            ServiceError.of(
-                    ErrorCode.TOO_MANY_DELAYED,
-                    "the memory limit for delayed events has been reached; retry later")
-                .retrySoon())
-        : ServiceResult.ok(this);
+    return ServiceResult.ok(this);
   }
 
   private ServiceResult<Topic> validate(TopicEvent topicEvent) {
@@ -168,6 +163,10 @@ public final class TransactionEvents {
       }
       byGroup.computeIfAbsent(group.number(), _ -> new ArrayList<>()).add(appends.get(id));
     }
+    Optional<LimitExceeded> exceeded = checkScheduledEvents(view);
+    if (exceeded.isPresent()) {
+      return ServiceResult.rejected(cluster.reject(exceeded.get()));
+    }
     int dataGroupCount = view.identity().orElseThrow().dataGroupCount();
     return ServiceResult.ok(
         byGroup.entrySet().stream()
@@ -179,6 +178,34 @@ public final class TransactionEvents {
                         dataGroupCount,
                         DataEntryCodec.encode(entry.getValue())))
             .toList());
+  }
+
+  /**
+   * Checks the limit on scheduled events in each data group. Concurrent requests can still exhaust
+   * it. The events are then appended without being indexed, and each queue defers them when it
+   * reads them.
+   */
+  private Optional<LimitExceeded> checkScheduledEvents(ClusterView view) {
+    record TopicInGroup(UUID topicId, int group) {}
+    Map<TopicInGroup, Long> counts = new LinkedHashMap<>();
+    appends.forEach(
+        (id, append) -> {
+          long count = QueueTable.countDueAfter(append.delays(), cluster.clock().millis());
+          if (count > 0) {
+            int group =
+                view.topic(id.topicId()).orElseThrow().groupOfPartition().get(id.partition());
+            counts.merge(new TopicInGroup(id.topicId(), group), count, Long::sum);
+          }
+        });
+    for (var entry : counts.entrySet()) {
+      var query = new LeaderQuery.CheckSchedule(entry.getKey().topicId(), entry.getValue());
+      Optional<LimitExceeded> exceeded =
+          cluster.dataGroup(entry.getKey().group()).queryLeader(query).orElse(Optional.empty());
+      if (exceeded.isPresent()) {
+        return exceeded;
+      }
+    }
+    return Optional.empty();
   }
 
   /**

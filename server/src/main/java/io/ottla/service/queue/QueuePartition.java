@@ -15,14 +15,18 @@ import io.ottla.state.partition.CommandResult;
 import io.ottla.state.partition.DataCommand;
 import io.ottla.state.partition.LeaderReplica;
 import io.ottla.state.partition.PartitionId;
+import io.ottla.state.partition.PartitionRead;
 import io.ottla.state.partition.PartitionReader;
 import io.ottla.state.queue.QueueCommand;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckAndTake;
 import io.ottla.state.queue.QueueCommand.QueueRules;
-import io.ottla.state.queue.QueueState;
 import io.ottla.state.queue.QueueState.AckAndTakeResult;
 import io.ottla.state.queue.QueueTable.QueueKey;
+import io.ottla.storage.record.DueTime;
+import io.ottla.storage.record.RecordBatch;
+import io.ottla.storage.record.RecordBatches;
+import io.ottla.storage.record.RecordScanner;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.List;
@@ -77,13 +81,33 @@ public record QueuePartition(
   }
 
   /**
-   * Returns the approximate timestamp of the oldest unfinished event, ignoring events delayed by
-   * their producer. Empty if there is none or it cannot be read.
+   * Returns approximately when the oldest unfinished event became due, in epoch milliseconds. Empty
+   * if there is none or it cannot be read.
    */
   public OptionalLong oldestPendingTimestampMs() {
+    return query(new QueueQuery.OldestDue()).orElse(List.of()).stream()
+        .flatMapToLong(offset -> dueSinceMs(offset).stream())
+        .min();
+  }
+
+  /** Returns the later of an event's timestamp and its due time. */
+  private OptionalLong dueSinceMs(long offset) {
     try {
-      long offset = query(new QueueQuery.FirstOverdue()).orElse(QueueState.NEVER);
-      return reader(offset).firstTimestampMs(key.topicId(), key.partition(), offset);
+      PartitionReader reader = reader(offset);
+      if (reader.read(key.topicId(), key.partition(), offset, 1)
+          instanceof PartitionRead.Batches read) {
+        for (RecordBatch batch : RecordBatches.iterate(read.bytes())) {
+          RecordScanner records = batch.scanner();
+          while (records.next()) {
+            if (records.offset() == offset) {
+              return OptionalLong.of(
+                  Math.max(records.timestampMs(), DueTime.of(records.recordHeaders())));
+            }
+          }
+        }
+      }
+      // An aborted record stands for the events behind it.
+      return reader.firstTimestampMs(key.topicId(), key.partition(), offset);
     } catch (IOException e) {
       return OptionalLong.empty();
     }

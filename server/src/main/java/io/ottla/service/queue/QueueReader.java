@@ -11,12 +11,13 @@ import io.ottla.service.fetch.reader.RecordCollector;
 import io.ottla.state.queue.DeliveryRange;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckType;
+import io.ottla.state.queue.QueueView;
 import io.ottla.storage.record.CorruptBatchException;
+import io.ottla.storage.record.DueTime;
 import io.ottla.storage.record.StoredRecord;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the events at the offsets tracked by a queue's state. Thread-safe. */
@@ -62,12 +63,19 @@ public final class QueueReader {
         i++) {
       QueuePartition partition = queue.partitions().get(i);
       long firstOffset = i == firstPartitionIndex ? offset : 0;
-      Optional<List<DeliveryRange>> ranges =
-          partition.query(new QueueQuery.DeadLettersFrom(firstOffset));
-      if (ranges.isEmpty()) {
-        return ServiceResult.rejected(partition.unavailable());
+      boolean hasMore = true;
+      while (hasMore && reader.stopReason == null) {
+        List<DeliveryRange> ranges =
+            partition.query(new QueueQuery.DeadLettersFrom(firstOffset)).orElse(null);
+        if (ranges == null) {
+          return ServiceResult.rejected(partition.unavailable());
+        }
+        for (DeliveryRange range : ranges) {
+          reader.read(partition, range);
+          firstOffset = range.end();
+        }
+        hasMore = ranges.size() == QueueView.MAX_DEAD_RANGES;
       }
-      ranges.get().forEach(range -> reader.read(partition, range));
     }
     return reader.toResult();
   }
@@ -86,13 +94,16 @@ public final class QueueReader {
      */
     @Nullable ServiceError stopReason;
 
+    /** Whether an event of an ordered queue was deferred, so that later ones must wait. */
+    boolean isBlocked;
+
     RangeReader(ReadLimits limits) {
       collector = new RecordCollector(limits.maxEvents(), limits.maxBytes(), limits.memory());
     }
 
     void read(QueuePartition partition, DeliveryRange range) {
       long offset = range.first();
-      while (offset < range.end() && stopReason == null) {
+      while (offset < range.end() && stopReason == null && !isBlocked) {
         try {
           offset = readBatch(partition, range, offset);
         } catch (CorruptBatchException e) {
@@ -122,6 +133,9 @@ public final class QueueReader {
       while (offset < range.end()
           && index < records.size()
           && records.get(index).offset() == offset) {
+        if (deferIfNotDue(partition, range, records.get(index))) {
+          return offset + 1;
+        }
         if (!collector.tryAdd(records.get(index))) {
           stopReason = RecordCollector.memoryExhaustedError();
           return offset;
@@ -133,6 +147,19 @@ public final class QueueReader {
         unreadAcks.add(new Ack(AckType.SKIP, range.lease(), firstOffset, ++offset));
       }
       return offset;
+    }
+
+    private boolean deferIfNotDue(
+        QueuePartition partition, DeliveryRange range, StoredRecord record) {
+      long leasedAtMs = range.dueMs() - partition.rules().leaseMs();
+      long delayMs = DueTime.of(record.headers()) - leasedAtMs;
+      if (range.lease() == 0 || delayMs <= 0) {
+        return false;
+      }
+      unreadAcks.add(
+          new Ack(AckType.DEFER, range.lease(), record.offset(), record.offset() + 1, delayMs, ""));
+      isBlocked = partition.rules().ordered();
+      return true;
     }
 
     ServiceResult<List<QueueEvent>> toResult() {

@@ -31,22 +31,12 @@ public record ServedQueue(
     Queue queue,
     List<QueuePartition> partitions,
     Predicate<QueuePartition> filter) {
-  /**
-   * Maximum number of delivered but unfinished events per partition. The same limit applies
-   * separately to dead letters.
-   */
-  public static final int PARTITION_CAPACITY = 10_000;
-
-  /**
-   * The reduced capacity while queue memory is exhausted. It is not zero, so that one queue cannot
-   * stall the others.
-   */
-  private static final int LOW_MEMORY_CAPACITY = 4;
+  /** The maximum number of events that one request may take or acknowledge. */
+  public static final int MAX_EVENTS_PER_REQUEST = 10_000;
 
   static ServedQueue of(ServingCluster cluster, Queue queue, Predicate<QueuePartition> filter) {
     QueueSettings settings = queue.settings();
-    int capacity = cluster.queueMemoryUsed(0) < 1 ? PARTITION_CAPACITY : LOW_MEMORY_CAPACITY;
-    var rules = new QueueRules(settings.leaseMs(), settings.retry(), settings.ordered(), capacity);
+    var rules = new QueueRules(settings.leaseMs(), settings.retry(), settings.ordered());
     List<QueuePartition> partitions = new ArrayList<>();
     for (QueueSource source : queue.sources()) {
       Topic topic = cluster.view().topic(source.topic()).orElse(null);
@@ -129,6 +119,14 @@ public record ServedQueue(
                 ServiceResult.ok(results.stream().reduce(QueueCounts.NONE, QueueCounts::plus)));
   }
 
+  /**
+   * Returns the failures of each partition, in the order of {@link #partitions}, or an error if any
+   * has no leader.
+   */
+  public ServiceResult<List<QueueQuery.Failures>> failures() {
+    return queryAll(new QueueQuery.DescribeFailures());
+  }
+
   private <T> ServiceResult<List<T>> queryAll(QueueQuery<T> query) {
     Function<QueuePartition, Optional<T>> lookup = batchedQuery(query);
     List<T> results = new ArrayList<>();
@@ -166,10 +164,7 @@ public record ServedQueue(
     };
   }
 
-  /**
-   * Returns the approximate timestamp of the oldest unfinished event, ignoring events delayed by
-   * their producer. Empty if there is none.
-   */
+  /** Returns approximately when the oldest unfinished event became due. Empty if there is none. */
   public Optional<Instant> oldestPendingTime() {
     return partitions.stream()
         .flatMap(

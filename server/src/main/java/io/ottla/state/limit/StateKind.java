@@ -92,14 +92,16 @@ public enum StateKind {
       ErrorCode.TOO_MANY_GROUPS,
       "delete unused consumer groups"),
 
-  /** The leases, retries and dead letters of queues. */
+  /**
+   * The leases, retries and dead letters of queues. The largest holder's are evicted at the limit.
+   */
   QUEUE_STATE(
       "queue_state",
       Scope.DATA_GROUP,
       Unit.BYTES,
       HolderType.QUEUE,
       ErrorCode.TOO_MANY_QUEUES,
-      "retry or discard dead letters, or delete the queue"),
+      "redrive or discard dead letters, or delete the queue"),
 
   /** The due times of scheduled events. */
   SCHEDULED_EVENTS(

@@ -146,8 +146,6 @@ public sealed interface CommandResult {
     TERM_CHANGED,
     /** Too many bytes are queued. Retriable after a short backoff. */
     OVERLOADED,
-    /** The partition has reached its limit on delayed events. */
-    TOO_MANY_DELAYED,
     /** Too many of the group's brokers have full disks. Retriable once space is freed. */
     DISK_FULL,
     /** The append exceeds the maximum entry size, even on its own and compressed. */

@@ -1,13 +1,12 @@
 package io.ottla.state.partition;
 
-import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.UsageReport;
 import io.ottla.state.queue.QueueTable;
 import java.io.IOException;
 import java.util.Set;
 import java.util.function.Supplier;
 
-/** The queues and delayed events of a data group, as a {@link StateComponent}. */
+/** The queues and scheduled events of a data group, as a {@link StateComponent}. */
 record DataGroupQueues(QueueTable table) implements StateComponent {
   @Override
   public Tag tag() {
@@ -43,6 +42,6 @@ record DataGroupQueues(QueueTable table) implements StateComponent {
 
   @Override
   public void reportUsage(UsageReport report) {
-    report.add(StateKind.QUEUE_STATE, "", table.heapBytes());
+    table.reportUsage(report);
   }
 }

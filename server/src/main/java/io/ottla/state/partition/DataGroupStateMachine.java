@@ -109,7 +109,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
   private final DataGroupProducers producers;
   private final DataGroupTransactions transactions;
   private final EventIdTracker eventIds;
-  private final DataGroupQueues queues = new DataGroupQueues(new QueueTable());
+  private final DataGroupQueues queues = new DataGroupQueues(new QueueTable(limits::get));
   private final List<StateComponent> components;
 
   /**
@@ -344,7 +344,6 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     for (StateComponent component : components) {
       component.restore(saved.componentSection(component.tag()));
     }
-    memory.setQueueBytes(queues.table().heapBytes());
   }
 
   private boolean isInUse(String directoryName) {
@@ -365,7 +364,6 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     for (DataCommand command : commands) {
       results.add(apply(command, entry, results.size()));
     }
-    memory.setQueueBytes(queues.table().heapBytes());
     return Collections.unmodifiableList(results);
   }
 
@@ -402,6 +400,13 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
               ? dropSplitCheckpoints()
               : CommandResult.DONE;
     };
+  }
+
+  /** Applies a command of a committed transaction. */
+  CommandResult applyCommitted(DataCommand command, Entry entry) throws IOException {
+    return command instanceof Append append
+        ? appender.appendCommitted(append, entry)
+        : apply(command, entry, 0);
   }
 
   /**

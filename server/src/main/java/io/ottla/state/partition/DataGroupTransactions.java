@@ -231,7 +231,7 @@ public final class DataGroupTransactions implements StateComponent {
     }
     List<DataCommand> unapplied = new ArrayList<>();
     for (DataCommand command : DataEntryCodec.decode(part.commands())) {
-      if (stateMachine.apply(command, entry, 0).equals(CommandResult.NO_SUCH_PARTITION)) {
+      if (stateMachine.applyCommitted(command, entry).equals(CommandResult.NO_SUCH_PARTITION)) {
         unapplied.add(command);
       }
     }

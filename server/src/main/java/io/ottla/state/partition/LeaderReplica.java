@@ -8,9 +8,9 @@ import io.ottla.state.partition.DataCommand.EvictSequences;
 import io.ottla.state.partition.DataCommand.ExpireKafkaProducers;
 import io.ottla.state.producer.IdWindow;
 import io.ottla.state.queue.QueueCommand.QueueRules;
-import io.ottla.state.queue.QueueState;
 import io.ottla.state.queue.QueueTable;
 import io.ottla.state.queue.QueueTable.QueueKey;
+import io.ottla.state.queue.QueueView;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -65,7 +65,7 @@ public interface LeaderReplica {
    *     in it
    */
   default <T> Optional<T> queryQueue(
-      QueueKey key, QueueRules rules, long clockMs, Function<QueueState.View, T> query) {
+      QueueKey key, QueueRules rules, long clockMs, Function<QueueView, T> query) {
     return reader()
         .offsets(key.topicId(), key.partition())
         .flatMap(offsets -> queues().query(key, rules, clockMs, offsets.lastStableOffset(), query));

@@ -12,6 +12,7 @@ import io.ottla.state.partition.DataCommand.RestoreIds;
 import io.ottla.state.producer.DedupToken;
 import io.ottla.state.producer.IdDedupToken;
 import io.ottla.state.producer.IdWindow;
+import io.ottla.state.queue.QueueTable;
 import io.ottla.state.transaction.OpenTransactions.PendingOffsets;
 import io.ottla.storage.record.BatchPatch;
 import io.ottla.storage.record.Compression;
@@ -28,6 +29,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Applies the commands that append to a partition: deduplicates each batch, writes it to the log,
@@ -52,6 +55,17 @@ final class PartitionAppender {
   }
 
   CommandResult append(Append append, Entry entry) throws IOException {
+    return append(
+        append, entry, checkSchedule(append.topicId(), append.delays(), entry.appendTimeMs()));
+  }
+
+  /**
+   * Appends a batch, unless it is a duplicate or is rejected.
+   *
+   * @param overLimit the result for a batch that is not a duplicate, or null to append it
+   */
+  private CommandResult append(Append append, Entry entry, @Nullable CommandResult overLimit)
+      throws IOException {
     PartitionReplica replica = state.find(append.topicId(), append.partition());
     if (replica == null) {
       return CommandResult.NO_SUCH_PARTITION;
@@ -64,6 +78,9 @@ final class PartitionAppender {
     }
     CommandResult error =
         producers.checkAppend(replica, append.dedupToken(), batch, entry.appendTimeMs());
+    if (error == null && !(append.dedupToken().orElse(null) instanceof IdDedupToken)) {
+      error = overLimit;
+    }
     if (error == null && append.dedupToken().isPresent()) {
       error =
           producers
@@ -87,11 +104,28 @@ final class PartitionAppender {
     Map<Integer, IdWindow.IdEntry> duplicates = eventIds.findDuplicates(partition, token);
     CommandResult.Appended appended = null;
     if (duplicates.isEmpty()) {
+      if (overLimit != null) {
+        return overLimit;
+      }
       appended = write(replica, append, batch, entry);
       eventIds.recordAppend(partition, token, appended, entry.appendTimeMs());
     }
     return new CommandResult.IdsChecked(
         appended, duplicates, eventIds.windowMs(partition, entry.appendTimeMs()));
+  }
+
+  /** Appends a committed transaction's batch, which a limit can no longer reject. */
+  CommandResult appendCommitted(Append append, Entry entry) throws IOException {
+    return append(append, entry, null);
+  }
+
+  /** Returns the error if the events that are due after the given time do not fit in the index. */
+  private @Nullable CommandResult checkSchedule(UUID topicId, List<Delay> delays, long afterMs) {
+    return state
+        .queues()
+        .checkSchedule(topicId, QueueTable.countDueAfter(delays, afterMs))
+        .map(CommandResult.OverLimit::new)
+        .orElse(null);
   }
 
   private CommandResult.Appended write(
@@ -103,8 +137,8 @@ final class PartitionAppender {
             : append.batch();
     long baseOffset = replica.log().append(bytes, (int) entry.term(), entry.appendTimeMs());
     producers.recordAppend(replica, append.dedupToken(), batch, baseOffset, entry.appendTimeMs());
-    for (Delay delay : append.delays()) {
-      state.queues().addDelay(append.topicId(), append.partition(), baseOffset, delay);
+    if (!append.delays().isEmpty()) {
+      state.queues().schedule(append.topicId(), append.partition(), baseOffset, append.delays());
     }
     if (replica.topicName().equals(Names.CONSUMER_OFFSETS)) {
       applyToGroups(batch, Long.MAX_VALUE);
@@ -184,10 +218,15 @@ final class PartitionAppender {
       return CommandResult.offsetGap(replica.endOffset());
     }
     if (replica.endOffset() == append.baseOffset()) {
-      replica.log().append(append.batch(), (int) entry.term(), entry.appendTimeMs());
-      for (Delay delay : append.delays()) {
-        state.queues().addDelay(append.topicId(), append.partition(), append.baseOffset(), delay);
+      CommandResult overLimit = checkSchedule(append.topicId(), append.delays(), Long.MIN_VALUE);
+      if (overLimit != null) {
+        return overLimit;
       }
+      replica.log().append(append.batch(), (int) entry.term(), entry.appendTimeMs());
+      state
+          .queues()
+          .scheduleRestored(
+              append.topicId(), append.partition(), append.baseOffset(), append.delays());
       listener.onAppend(append.topicId(), append.partition(), replica.endOffset());
     }
     return new CommandResult.Appended(append.baseOffset());

@@ -1,36 +1,59 @@
 package io.ottla.state.queue;
 
+import java.util.Comparator;
+import java.util.List;
+
 /**
  * A range of consecutive events in one partition that have the same delivery state. Immutable.
  *
  * @param first the first offset, inclusive
  * @param end the end offset, exclusive
  * @param deliveries the number of deliveries since the events were published or redriven
- * @param dueMs when the events become available for delivery or redelivery, on the {@link
- *     QueueTable} clock
+ * @param dueMs when the events become available or their lease expires, on the {@link QueueTable}
+ *     clock
  * @param lease the lease that holds the events, or 0 if they are not leased
- * @param isLastAttempt whether the events are dead-lettered if the current delivery fails
  * @param reason why the events were dead-lettered; empty for all other events
  */
 public record DeliveryRange(
-    long first,
-    long end,
-    int deliveries,
-    long dueMs,
-    long lease,
-    boolean isLastAttempt,
-    String reason) {
+    long first, long end, int deliveries, long dueMs, long lease, String reason) {
+  static final Comparator<DeliveryRange> BY_OFFSET = (a, b) -> Long.compare(a.first, b.first);
+  static final Comparator<DeliveryRange> BY_DUE =
+      (a, b) ->
+          a.dueMs == b.dueMs ? Long.compare(a.first, b.first) : Long.compare(a.dueMs, b.dueMs);
+
   static DeliveryRange unleased(long first, long end, int deliveries, long dueMs) {
-    return new DeliveryRange(first, end, deliveries, dueMs, 0, false, "");
+    return new DeliveryRange(first, end, deliveries, dueMs, 0, "");
   }
 
   public long count() {
     return end - first;
   }
 
-  /** Returns the intersection of this range with {@code [from, to)}. */
+  /** Returns the intersection with {@code [from, to)}, whose count is positive if there is one. */
   DeliveryRange slice(long from, long to) {
     return new DeliveryRange(
-        Math.max(first, from), Math.min(end, to), deliveries, dueMs, lease, isLastAttempt, reason);
+        Math.max(first, from), Math.min(end, to), deliveries, dueMs, lease, reason);
+  }
+
+  DeliveryRange withoutLeaseOrReason() {
+    return unleased(first, end, deliveries, dueMs);
+  }
+
+  /**
+   * Adds this range to a list, or extends the last range if that is adjacent and in equal state.
+   */
+  void appendTo(List<DeliveryRange> ranges) {
+    DeliveryRange last = ranges.isEmpty() ? null : ranges.getLast();
+    if (last != null
+        && last.end == first
+        && last.deliveries == deliveries
+        && last.dueMs == dueMs
+        && last.lease == lease
+        && last.reason.equals(reason)) {
+      ranges.set(
+          ranges.size() - 1, new DeliveryRange(last.first, end, deliveries, dueMs, lease, reason));
+    } else {
+      ranges.add(this);
+    }
   }
 }

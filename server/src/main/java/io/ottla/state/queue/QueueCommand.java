@@ -19,8 +19,16 @@ public sealed interface QueueCommand {
   /**
    * Initializes the queue state to start at an offset. Existing state is kept unless {@code
    * isReset} is true. Kind 1.
+   *
+   * @param scheduledAfterMs scheduled events below the offset are also delivered if they are due
+   *     after this time, in epoch milliseconds; {@link QueueState#NEVER} for none
    */
-  record Open(long offset, boolean isReset) implements QueueCommand {}
+  record Open(long offset, boolean isReset, long scheduledAfterMs) implements QueueCommand {
+    /** Creates a command that excludes all events below the offset. */
+    public Open(long offset, boolean isReset) {
+      this(offset, isReset, QueueState.NEVER);
+    }
+  }
 
   /** Deletes the queue state. Kind 2. */
   record Close() implements QueueCommand {}
@@ -51,17 +59,16 @@ public sealed interface QueueCommand {
   /**
    * The queue settings under which a command is applied. They are part of the journal entry, so
    * that all replicas use the same values.
-   *
-   * @param capacity the limit on delivered but unfinished events, and separately on dead letters
    */
-  record QueueRules(int leaseMs, RetryPolicy retry, boolean ordered, int capacity) {}
+  record QueueRules(int leaseMs, RetryPolicy retry, boolean ordered) {}
 
   /**
    * Acknowledges the events in {@code [first, end)} that are held by the given lease.
    *
    * @param lease the lease id, or 0 to address dead letters
-   * @param delayMs the delay before released events are redelivered, or {@link #BACK_OFF}
-   * @param reason the failure reason to record if the events are dead-lettered
+   * @param delayMs the delay before released or deferred events are redelivered, or {@link
+   *     #BACK_OFF}
+   * @param reason why released or rejected events failed
    */
   record Ack(AckType type, long lease, long first, long end, long delayMs, String reason) {
     /** Selects the delay of the queue's {@link RetryPolicy}. */
@@ -95,14 +102,21 @@ public sealed interface QueueCommand {
 
     /** Makes the events available again at once, and does not count the delivery. */
     RETURN,
-    /** The log no longer contains events at these offsets. */
+
+    /** The log has no readable events at these offsets, because their transaction was aborted. */
     SKIP,
 
     /** Returns dead letters to the queue and resets their delivery count. */
     REDRIVE,
 
-    /** Removes dead letters permanently. */
-    DISCARD;
+    /** Removes dead letters, or the {@link QueueView#blockingEvent} if it is the whole range. */
+    DISCARD,
+
+    /**
+     * Postpones events that turned out not to be due when they were read, and does not count the
+     * delivery. This happens if their due times did not fit in the index.
+     */
+    DEFER;
 
     private static final List<AckType> BY_CODE = List.of(values());
   }
@@ -115,6 +129,7 @@ public sealed interface QueueCommand {
               out.writeByte(1);
               out.writeLong(open.offset());
               out.writeBoolean(open.isReset());
+              out.writeLong(open.scheduledAfterMs());
             }
             case Close _ -> out.writeByte(2);
             case AckAndTake command -> write(command, out);
@@ -129,7 +144,6 @@ public sealed interface QueueCommand {
     out.writeInt(command.rules().retry().backoffMs());
     out.writeInt(command.rules().retry().backoffMaxMs());
     out.writeBoolean(command.rules().ordered());
-    out.writeInt(command.rules().capacity());
     out.writeLong(command.lease());
     out.writeInt(command.maxEvents());
     out.writeBoolean(command.isRetry());
@@ -151,12 +165,12 @@ public sealed interface QueueCommand {
     bytes.get(bytes.position(), copy);
     DataInput in = new DataInputStream(new ByteArrayInputStream(copy));
     return switch (in.readByte()) {
-      case 1 -> new Open(in.readLong(), in.readBoolean());
+      case 1 -> new Open(in.readLong(), in.readBoolean(), in.readLong());
       case 2 -> new Close();
       case 3 -> {
         int leaseMs = in.readInt();
         var retry = new RetryPolicy(in.readInt(), in.readInt(), in.readInt());
-        var rules = new QueueRules(leaseMs, retry, in.readBoolean(), in.readInt());
+        var rules = new QueueRules(leaseMs, retry, in.readBoolean());
         yield new AckAndTake(
             rules, in.readLong(), in.readInt(), in.readBoolean(), in.readBoolean(), readAcks(in));
       }

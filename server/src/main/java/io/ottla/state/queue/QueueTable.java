@@ -1,5 +1,14 @@
 package io.ottla.state.queue;
 
+import static io.ottla.state.queue.QueueState.NEVER;
+
+import io.ottla.state.limit.LimitExceeded;
+import io.ottla.state.limit.StateKind;
+import io.ottla.state.limit.StateLimits;
+import io.ottla.state.limit.UsageCounter;
+import io.ottla.state.limit.UsageReport;
+import io.ottla.state.queue.DueIndex.Position;
+import io.ottla.state.queue.QueueCommand.AckAndTake;
 import io.ottla.state.queue.QueueCommand.QueueRules;
 import io.ottla.state.queue.QueueState.AckAndTakeResult;
 import io.ottla.storage.record.Delay;
@@ -11,48 +20,58 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /**
- * The queue states and producer-delayed events of one data group replica. Thread-safe; modified
- * only by the apply thread.
+ * The queue states and due-time indexes of one data group replica. Thread-safe; modified only by
+ * the apply thread.
  *
  * <p>The table's clock is the append time of the last applied entry, which never decreases.
  *
  * <h2>Checkpoint format</h2>
  *
  * <pre>{@code
- * int count | count × (key | state) | int count | count × (key | delayed ranges)
- * key     long topicId msb, lsb | int partition | long sourceId (0 for delays)
- * state   long nextOffset, consecutiveFailures, accepted, failed, expired
- *         | ranges undelivered, leased, waiting, dead
- * ranges  int count | count × the components of a DeliveryRange
+ * long clockMs | long limitBytes
+ * | int count | count × (key | QueueState) | int count | count × (key | DueIndex)
+ * key   long topicId msb, lsb | int partition | long sourceId (0 for an index)
  * }</pre>
  */
 public final class QueueTable {
-  /** The maximum number of delayed ranges per partition. */
-  public static final int MAX_DELAYED_RANGES = 100_000;
+  /** The interval at which entries that no queue needs any more are removed from the indexes. */
+  private static final long SWEEP_INTERVAL_MS = 5000;
 
-  /** The heap usage of one delayed range. */
-  public static final int RANGE_BYTES = DeliveryRangeSet.RANGE_BYTES;
+  /** How long restored entries are kept after they elapse, if no queue opens the partition. */
+  private static final long RESTORE_RETENTION_MS = 86_400_000;
 
-  private static final long GRACE_MS = 1000;
-  private static final DeliveryRangeSet NO_DELAYS = new DeliveryRangeSet();
+  /** How long restored entries are still kept once the first queue has opened the partition. */
+  private static final long RESTORE_GRACE_MS = 60_000;
+
+  private static final DueIndex EMPTY_INDEX = new DueIndex();
   private static final Comparator<QueueKey> ORDER =
       Comparator.comparing(QueueKey::topicId)
           .thenComparingInt(QueueKey::partition)
           .thenComparingLong(QueueKey::sourceId);
 
-  private final Map<QueueKey, QueueState> states = new HashMap<>();
-  private final Map<QueueKey, DeliveryRangeSet> delays = new HashMap<>();
-  private long nowMs;
+  private final Supplier<StateLimits> limits;
+  private final NavigableMap<QueueKey, QueueState> states = new TreeMap<>(ORDER);
+  private final QueueMemory memory = new QueueMemory(states);
 
-  private long stateBytes;
+  /** The indexes that have entries. */
+  private final SortedMap<QueueKey, DueIndex> indexes = new TreeMap<>(ORDER);
+
+  private final UsageCounter indexUsage = new UsageCounter(StateKind.SCHEDULED_EVENTS);
+  private long nowMs;
 
   /**
    * Identifies the state of one queue in one partition.
@@ -60,30 +79,86 @@ public final class QueueTable {
    * @param sourceId the id of the queue's subscription to the topic
    */
   public record QueueKey(UUID topicId, int partition, long sourceId) {
-    private QueueKey delaysKey() {
-      return new QueueKey(topicId, partition, 0);
+    private QueueKey withSource(long id) {
+      return new QueueKey(topicId, partition, id);
     }
   }
 
-  /** Advances the clock to an entry's append time, and removes the delays that have elapsed. */
-  public synchronized void advanceTo(long appendTimeMs) {
-    nowMs = appendTimeMs;
-    for (DeliveryRangeSet ranges : delays.values()) {
-      for (DeliveryRange range = ranges.firstDue();
-          range != null && range.dueMs() <= nowMs;
-          range = ranges.firstDue()) {
-        ranges.remove(range);
-      }
+  /** The cumulative numbers of events that a queue has lost; see {@link QueueState.QueueCounts}. */
+  public record Losses(long expired, long dropped) {
+    Losses plus(Losses other) {
+      return new Losses(expired + other.expired, dropped + other.dropped);
     }
-    delays.values().removeIf(ranges -> ranges.size() == 0);
+  }
+
+  /** Receives the entries of a due-time index. */
+  public interface ScheduledVisitor {
+    /** Called with an event's offset, and its due time in epoch milliseconds. */
+    void visit(long offset, long dueMs);
   }
 
   /**
-   * Returns whether any delay elapsed at least a grace period before {@code clockMs}, so that
-   * applying an entry would free memory.
+   * Creates an empty table.
+   *
+   * @param limits provides the group's replicated limits, without blocking
+   */
+  public QueueTable(Supplier<StateLimits> limits) {
+    this.limits = limits;
+  }
+
+  /** Advances the clock to an entry's append time, and sweeps the indexes if that is due. */
+  public synchronized void advanceTo(long appendTimeMs) {
+    boolean isSweepDue = sweepTimeMs(appendTimeMs) > nowMs;
+    // After a split, the inherited clock can be ahead. An empty table has no checkpointed clock.
+    nowMs = isEmpty() ? appendTimeMs : Math.max(nowMs, appendTimeMs);
+    memory.setLimit(limits.get().of(StateKind.QUEUE_STATE));
+    if (isSweepDue) {
+      List.copyOf(indexes.keySet()).forEach(this::sweep);
+    }
+  }
+
+  private static long sweepTimeMs(long clockMs) {
+    return clockMs - clockMs % SWEEP_INTERVAL_MS;
+  }
+
+  private void sweep(QueueKey key) {
+    if (indexOf(key).retainedUntilMs <= nowMs) {
+      updateIndex(key, index -> index.removeIf(nowMs, isUnneeded(key, nowMs)));
+    }
+  }
+
+  /** Returns a test for elapsed entries that no queue has skipped and has yet to take. */
+  private Predicate<Position> isUnneeded(QueueKey key, long clockMs) {
+    List<DeliveryCursor> lagging =
+        statesOf(key).values().stream()
+            .map(state -> state.cursor)
+            .filter(cursor -> cursor.hasDueSkipped(indexOf(key), clockMs))
+            .toList();
+    return entry -> {
+      for (DeliveryCursor cursor : lagging) {
+        if (cursor.isSkipped(entry)) {
+          return false;
+        }
+      }
+      return true;
+    };
+  }
+
+  /**
+   * Returns whether applying any entry at {@code clockMs} would free the earliest entry of an
+   * index.
    */
   public synchronized boolean hasElapsedDelays(long clockMs) {
-    return delays.values().stream().anyMatch(ranges -> ranges.countDue(clockMs - GRACE_MS, 1) > 0);
+    return sweepTimeMs(clockMs) > nowMs
+        && indexes.keySet().stream().anyMatch(key -> canFreeEarliest(key, clockMs));
+  }
+
+  private boolean canFreeEarliest(QueueKey key, long clockMs) {
+    DueIndex index = indexOf(key);
+    Position earliest = index.earliestAfter(Position.START, 0, NEVER);
+    return earliest != null
+        && Math.max(earliest.dueMs(), index.retainedUntilMs) <= clockMs
+        && isUnneeded(key, clockMs).test(earliest);
   }
 
   /**
@@ -91,25 +166,53 @@ public final class QueueTable {
    *
    * @param startOffset the partition's log start offset
    * @param endOffset the exclusive end of the deliverable offsets
-   * @return the result of a {@link QueueCommand.AckAndTake}; empty for other commands, or if the
-   *     queue is not open
+   * @return the result of an {@link AckAndTake}; empty for other commands, or if the queue is not
+   *     open
    */
   public synchronized Optional<AckAndTakeResult> apply(
       QueueKey key, QueueCommand command, long startOffset, long endOffset) {
-    Optional<AckAndTakeResult> result = Optional.empty();
-    stateBytes -= heapBytes(key);
     switch (command) {
-      case QueueCommand.Open(long offset, boolean isReset) -> {
-        if (isReset || !states.containsKey(key)) {
-          states.put(key, new QueueState(Math.clamp(offset, startOffset, endOffset)));
-        }
+      case QueueCommand.Open open -> open(key, open, startOffset, endOffset);
+      case QueueCommand.Close _ -> close(key);
+      case AckAndTake ackAndTake -> {
+        return query(
+            key, ackAndTake.rules(), nowMs, endOffset, view -> update(key, view, ackAndTake));
       }
-      case QueueCommand.Close _ -> states.remove(key);
-      case QueueCommand.AckAndTake ackAndTake ->
-          result =
-              query(key, ackAndTake.rules(), nowMs, endOffset, state -> state.apply(ackAndTake));
     }
-    stateBytes += heapBytes(key);
+    return Optional.empty();
+  }
+
+  private void open(QueueKey key, QueueCommand.Open open, long startOffset, long endOffset) {
+    if (states.containsKey(key) && !open.isReset()) {
+      return;
+    }
+    close(key);
+    long offset = Math.clamp(open.offset(), startOffset, endOffset);
+    DeliveryCursor cursor =
+        open.scheduledAfterMs() == NEVER
+            ? new DeliveryCursor(offset, offset, Position.START)
+            : new DeliveryCursor(
+                startOffset, offset, Position.endOf(Math.min(open.scheduledAfterMs(), nowMs)));
+    states.put(key, new QueueState(cursor));
+    // The partition's other queues may be opened by the following entries.
+    updateIndex(
+        key,
+        index -> index.retainedUntilMs = Math.min(index.retainedUntilMs, nowMs + RESTORE_GRACE_MS));
+  }
+
+  private void close(QueueKey key) {
+    QueueState state = states.remove(key);
+    if (state != null) {
+      memory.release(key, state);
+    }
+  }
+
+  private AckAndTakeResult update(QueueKey key, QueueView view, AckAndTake command) {
+    QueueUpdate update = new QueueUpdate(view, command, memory.roundsRetryTimes(view.state));
+    memory.release(key, view.state);
+    AckAndTakeResult result = update.apply();
+    memory.charge(key, view.state);
+    memory.enforceLimit();
     return result;
   }
 
@@ -120,126 +223,188 @@ public final class QueueTable {
    * @return the query's result, or empty if the queue is not open in the partition
    */
   public synchronized <T> Optional<T> query(
-      QueueKey key,
-      QueueRules rules,
-      long clockMs,
-      long endOffset,
-      Function<QueueState.View, T> query) {
-    DeliveryRangeSet delayed = delays.getOrDefault(key.delaysKey(), NO_DELAYS);
-    long queryTimeMs = Math.max(nowMs, clockMs);
-    return Optional.ofNullable(states.get(key))
-        .map(state -> query.apply(state.new View(rules, queryTimeMs, endOffset, delayed)));
-  }
-
-  /**
-   * Delays the delivery of records in the batch that was just appended. Applies to all current and
-   * future queues.
-   */
-  public synchronized void addDelay(UUID topicId, int partition, long baseOffset, Delay delay) {
-    DeliveryRangeSet ranges =
-        delays.computeIfAbsent(new QueueKey(topicId, partition, 0), _ -> new DeliveryRangeSet());
-    long dueMs = delay.dueMs();
-    long first = baseOffset + delay.first();
-    DeliveryRange previous = ranges.ceiling(first - 1);
-    if (previous != null && previous.dueMs() == dueMs) {
-      ranges.remove(previous);
-      first = previous.first();
+      QueueKey key, QueueRules rules, long clockMs, long endOffset, Function<QueueView, T> query) {
+    QueueState state = states.get(key);
+    if (state == null) {
+      return Optional.empty();
     }
-    ranges.add(DeliveryRange.unleased(first, baseOffset + delay.end(), 0, dueMs));
+    long timeMs = Math.max(nowMs, clockMs);
+    return Optional.of(
+        query.apply(
+            new QueueView(
+                state, indexOf(key), rules, timeMs, endOffset, memory.maxLeasedRanges(state))));
   }
 
-  /** Returns whether the partition can hold the given number of additional delayed ranges. */
-  public synchronized boolean hasCapacityForDelays(
-      UUID topicId, int partition, int additionalRanges) {
-    DeliveryRangeSet existing = delays.getOrDefault(new QueueKey(topicId, partition, 0), NO_DELAYS);
-    return existing.size() + additionalRanges <= MAX_DELAYED_RANGES;
+  /** Counts the events that are due after the given time, in epoch milliseconds. */
+  public static long countDueAfter(List<Delay> delays, long timeMs) {
+    long count = 0;
+    for (Delay delay : delays) {
+      count += delay.dueMs() > timeMs ? delay.end() - delay.first() : 0;
+    }
+    return count;
   }
 
-  /** Receives the offsets and due times of scheduled events. */
-  @FunctionalInterface
-  public interface ScheduledVisitor {
-    void visit(long offset, long dueMs);
+  /** Returns why a topic cannot schedule this many more events, or empty if it can. */
+  public Optional<LimitExceeded> checkSchedule(UUID topicId, long events) {
+    return events == 0
+        ? Optional.empty()
+        : indexUsage.check(limits.get(), topicId.toString(), events * DueIndex.ENTRY_BYTES);
   }
 
   /**
-   * Visits the first event of each of a partition's delayed ranges, while the table's lock is held.
+   * Indexes the future due times of the batch that was just appended, for all current and future
+   * queues. Does nothing if they exceed the limit, which only a committed transaction's events can
+   * do; see {@link QueueCommand.AckType#DEFER}.
+   *
+   * @param delays in ascending order of their records
    */
+  public synchronized void schedule(
+      UUID topicId, int partition, long baseOffset, List<Delay> delays) {
+    long events = countDueAfter(delays, nowMs);
+    if (events > 0 && checkSchedule(topicId, events).isEmpty()) {
+      updateIndex(
+          new QueueKey(topicId, partition, 0),
+          index -> addDueAfter(nowMs, index, baseOffset, delays));
+    }
+  }
+
+  /**
+   * Indexes all due times of a restored batch. Those that elapse before the topic's queues are
+   * opened are kept for them. The caller must have checked the limit.
+   */
+  public synchronized void scheduleRestored(
+      UUID topicId, int partition, long baseOffset, List<Delay> delays) {
+    updateIndex(
+        new QueueKey(topicId, partition, 0),
+        index -> {
+          addDueAfter(Long.MIN_VALUE, index, baseOffset, delays);
+          index.retainedUntilMs = nowMs + RESTORE_RETENTION_MS;
+        });
+  }
+
+  private static void addDueAfter(
+      long timeMs, DueIndex index, long baseOffset, List<Delay> delays) {
+    for (Delay delay : delays) {
+      for (int i = delay.first(); i < delay.end() && delay.dueMs() > timeMs; i++) {
+        index.add(baseOffset + i, delay.dueMs());
+      }
+    }
+  }
+
+  /** Visits a partition's scheduled events, and some that have elapsed, while holding the lock. */
   public synchronized void forEachScheduled(UUID topicId, int partition, ScheduledVisitor visitor) {
-    delays
-        .getOrDefault(new QueueKey(topicId, partition, 0), NO_DELAYS)
-        .within(0, Long.MAX_VALUE)
-        .forEach(range -> visitor.visit(range.first(), range.dueMs()));
+    indexOf(new QueueKey(topicId, partition, 0))
+        .forEach(entry -> visitor.visit(entry.offset(), entry.dueMs()));
+  }
+
+  private DueIndex indexOf(QueueKey key) {
+    return indexes.getOrDefault(key.withSource(0), EMPTY_INDEX);
+  }
+
+  private void updateIndex(QueueKey key, Consumer<DueIndex> update) {
+    DueIndex index = indexes.computeIfAbsent(key.withSource(0), _ -> new DueIndex());
+    long bytesBefore = index.heapBytes();
+    update.accept(index);
+    indexUsage.add(key.topicId().toString(), index.heapBytes() - bytesBefore);
+    if (index.heapBytes() == 0) {
+      indexes.remove(key.withSource(0));
+    }
+  }
+
+  /** Returns the states of all queues in a key's partition. */
+  private Map<QueueKey, QueueState> statesOf(QueueKey key) {
+    return states.subMap(
+        key.withSource(Long.MIN_VALUE), true, key.withSource(Long.MAX_VALUE), true);
   }
 
   /** Removes the state of the events below a partition's new log start offset. */
   public synchronized void trim(UUID topicId, int partition, long startOffset) {
     QueueKey partitionKey = new QueueKey(topicId, partition, 0);
-    delays.getOrDefault(partitionKey, NO_DELAYS).removeBelow(startOffset);
-    for (QueueKey key : states.keySet()) {
-      if (key.delaysKey().equals(partitionKey)) {
-        stateBytes -= heapBytes(key);
-        states.get(key).trim(startOffset);
-        stateBytes += heapBytes(key);
-      }
-    }
+    statesOf(partitionKey)
+        .forEach(
+            (key, state) -> {
+              memory.release(key, state);
+              state.trim(indexOf(key), startOffset);
+              memory.charge(key, state);
+            });
+    updateIndex(
+        partitionKey, index -> index.removeIf(NEVER, entry -> entry.offset() < startOffset));
   }
 
-  /** Removes all queue states and delays of a deleted partition. */
+  /** Removes the queue states and the index of a deleted partition. */
   public synchronized void drop(UUID topicId, int partition) {
-    trim(topicId, partition, QueueState.NEVER);
-    states.keySet().removeIf(key -> key.topicId().equals(topicId) && key.partition() == partition);
+    List.copyOf(statesOf(new QueueKey(topicId, partition, 0)).keySet()).forEach(this::close);
+    trim(topicId, partition, NEVER);
   }
 
   /**
-   * Removes the matching queue states and delays, and returns them as a serialized table for a
+   * Removes the matching queue states and indexes, and returns them as a serialized table for a
    * child group.
    */
   public synchronized byte[] splitOff(Predicate<QueueKey> isTransferred) {
-    QueueTable childTable = new QueueTable();
+    QueueTable child = new QueueTable(limits);
+    child.nowMs = nowMs;
+    child.memory.limitBytes = memory.limitBytes;
     for (QueueKey key : states.keySet().stream().filter(isTransferred).toList()) {
-      stateBytes -= heapBytes(key);
-      childTable.states.put(key, states.remove(key));
+      child.states.put(key, states.get(key));
+      close(key);
     }
-    for (QueueKey key : delays.keySet().stream().filter(isTransferred).toList()) {
-      childTable.delays.put(key, delays.remove(key));
+    for (QueueKey key : indexes.keySet().stream().filter(isTransferred).toList()) {
+      indexUsage.add(key.topicId().toString(), -indexOf(key).heapBytes());
+      child.indexes.put(key, indexes.remove(key));
     }
-    return childTable.toBytes();
+    return child.toBytes();
   }
 
   public synchronized Set<QueueKey> keys() {
     return Set.copyOf(states.keySet());
   }
 
-  /** Returns the estimated heap usage of all ranges. */
-  public synchronized long heapBytes() {
-    return stateBytes
-        + (delays.isEmpty()
-            ? 0
-            : delays.values().stream().mapToLong(DeliveryRangeSet::heapBytes).sum());
+  /** Returns the losses of the subscriptions that have any, summed over their partitions. */
+  public synchronized Map<Long, Losses> lossesBySource() {
+    Map<Long, Losses> losses = new HashMap<>();
+    states.forEach(
+        (key, state) -> {
+          if (state.expired > 0 || state.dropped > 0) {
+            losses.merge(key.sourceId(), new Losses(state.expired, state.dropped), Losses::plus);
+          }
+        });
+    return losses;
   }
 
-  private long heapBytes(QueueKey key) {
-    QueueState state = states.get(key);
-    return state == null ? 0 : state.heapBytes();
+  /** Adds the usage of queue state and of scheduled events to a report. */
+  public synchronized void reportUsage(UsageReport report) {
+    memory.usage.reportTo(report);
+    indexUsage.reportTo(report);
+  }
+
+  /** Returns the estimated heap usage of queue state and scheduled events together. */
+  public synchronized long heapBytes() {
+    return memory.usage.used() + indexUsage.used();
+  }
+
+  private boolean isEmpty() {
+    return states.isEmpty() && indexes.isEmpty();
   }
 
   /**
    * Serializes the table, identically on every replica. Returns an empty array if there are no
-   * queues and no delays.
+   * queues and no scheduled events.
    */
   public synchronized byte[] toBytes() {
-    return states.isEmpty() && delays.isEmpty() ? new byte[0] : encode(this::writeTo);
+    return isEmpty() ? new byte[0] : encode(this::writeTo);
   }
 
   private void writeTo(DataOutputStream out) throws IOException {
-
+    out.writeLong(nowMs);
+    out.writeLong(memory.limitBytes);
     out.writeInt(states.size());
-    for (QueueKey key : states.keySet().stream().sorted(ORDER).toList()) {
-      states.get(key).writeTo(writeKey(key, out));
+    for (var entry : states.entrySet()) {
+      entry.getValue().writeTo(writeKey(entry.getKey(), out));
     }
-    out.writeInt(delays.size());
-    for (QueueKey key : delays.keySet().stream().sorted(ORDER).toList()) {
-      delays.get(key).writeTo(writeKey(key, out));
+    out.writeInt(indexes.size());
+    for (var entry : indexes.entrySet()) {
+      entry.getValue().writeTo(writeKey(entry.getKey(), out));
     }
   }
 
@@ -249,14 +414,16 @@ public final class QueueTable {
       return;
     }
     DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes));
-
+    nowMs = in.readLong();
+    memory.limitBytes = in.readLong();
     for (int remaining = in.readInt(); remaining > 0; remaining--) {
       states.put(readKey(in), QueueState.readFrom(in));
     }
     for (int remaining = in.readInt(); remaining > 0; remaining--) {
-      delays.computeIfAbsent(readKey(in), _ -> new DeliveryRangeSet()).readFrom(in);
+      indexes.put(readKey(in), DueIndex.readFrom(in));
     }
-    stateBytes = states.values().stream().mapToLong(QueueState::heapBytes).sum();
+    states.forEach(memory::charge);
+    indexes.forEach((key, index) -> indexUsage.add(key.topicId().toString(), index.heapBytes()));
   }
 
   private static DataOutputStream writeKey(QueueKey key, DataOutputStream out) throws IOException {

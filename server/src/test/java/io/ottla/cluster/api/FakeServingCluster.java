@@ -71,11 +71,6 @@ public interface FakeServingCluster extends ServingCluster {
   }
 
   @Override
-  default double queueMemoryUsed(int additionalRanges) {
-    return 0;
-  }
-
-  @Override
   default boolean transactionsEnabled() {
     return true;
   }

@@ -10,6 +10,7 @@ import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -107,12 +108,54 @@ class QueuesTest {
   }
 
   @Test
+  void returnedEventKeepsItsAttempts() {
+    createQueue(1, ",'max_deliveries':1");
+    publish("{'value':1}");
+
+    assertThat(ack("'return':" + take("").get("lease"))).isEmpty();
+
+    assertThat(counts()).isEqualTo("new=1");
+    assertThat(take("").at("/events/0/delivery").asInt()).isOne();
+  }
+
+  @Test
+  void descriptionShowsFailureReasonAndBlockingEventsCanBeDiscarded() {
+    createQueue(1, ",'ordered':true");
+    publish("[{'value':0},{'value':1,'delay_ms':3600000},{'value':2}]");
+    ack("'reason':'typo','delay_ms':3600000,'release':" + take("").get("lease"));
+
+    assertThat(api.get(path).ok(200).at("/recent_failures/0/reason").asString()).isEqualTo("typo");
+    assertThat(api.delete(path + "/dead").ok(200).get("count").asInt()).isZero();
+    for (int offset = 0; offset < 2; offset++) {
+      assertThat(api.get(path).ok(200).at("/blocked_by/0/offset").asInt()).isEqualTo(offset);
+      String selection = "{'events':[{'topic':'$','partition':0,'offset':" + offset + "}]}";
+      assertThat(send("DELETE", path + "/dead", selection).ok(200).get("count").asInt()).isOne();
+    }
+
+    assertThat(api.get(path).ok(200).get("blocked_by")).isEmpty();
+    assertThat(values(take(""))).containsExactly(2);
+  }
+
+  @Test
+  void ageOfScheduledEventStartsWhenItIsDue() {
+    createQueue(1, "");
+    publish("{'value':0,'delay_ms':3600000}");
+    assertThat(api.get(path).ok(200).get("oldest_at").isNull()).isTrue();
+
+    publish("{'value':1,'delay_ms':100}");
+    long dueMs = take("'wait_ms':30000").at("/events/0/due_at_ms").asLong();
+
+    assertThat(Instant.parse(api.get(path).ok(200).get("oldest_at").asString()))
+        .isEqualTo(Instant.ofEpochMilli(dueMs));
+  }
+
+  @Test
   void delaysApplyToQueuesOnly() {
     createQueue(1, "");
     publish(
         "{'events':[{'value':0,'delay_ms':3600000},{'value':1},{'value':2,'delay_ms':3600000,'id':'a'}]}");
     publish("{'value':2,'delay_ms':3600000,'id':'a'}");
-    assertThat(counts()).isEqualTo("new=1 waiting=2");
+    assertThat(counts()).isEqualTo("new=1 scheduled=2");
     JsonNode job = take("'max_events':9");
     long beforeMs = deployment.clusterTimeMs();
     publish("{'value':3,'delay_ms':300}");
@@ -123,20 +166,7 @@ class QueuesTest {
     assertThat(deployment.clusterTimeMs() - beforeMs).isGreaterThanOrEqualTo(300);
     assertThat(List.of(values(job), values(delayedJob))).containsExactly(List.of(1), List.of(3));
     assertThat(values(api.get("/events?partition=0&topic=" + name).ok(200))).hasSize(4);
-    assertThat(counts()).isEqualTo("in_flight=1 waiting=3");
-  }
-
-  @Test
-  void rejectsEntireBatchThatExceedsDelayedEventLimit() {
-    createQueue(1, "");
-    String delayedEvents =
-        "{'events':[" + "{'delay_ms':3600000},{'delay_ms':7200000},".repeat(30_000) + "{}]}";
-    publish(delayedEvents);
-
-    send("POST", "/events?topic=" + name, delayedEvents).problem(429, "too_many_delayed");
-
-    assertThat(counts()).isEqualTo("new=1 waiting=60000");
-    assertThat(api.delete("/topic/" + name).status()).isEqualTo(204);
+    assertThat(counts()).isEqualTo("in_flight=1 scheduled=2 retrying=1");
   }
 
   @Test
@@ -265,14 +295,14 @@ class QueuesTest {
       int leader = api.get("/topic/" + name).ok(200).findValue("leader").asInt();
       send("POST", "/cluster/main/brokers/" + leader + "/stop", "{'mode':'crash'}").ok(200);
       await().atMost(EmbeddedNodes.TIMEOUT).until(() -> api.get(path).status() == 200);
-      assertThat(counts()).isEqualTo("new=1 in_flight=1 waiting=1 dead=1");
+      assertThat(counts()).isEqualTo("new=1 in_flight=1 scheduled=1 dead=1");
     }
     try (EmbeddedDeployment dedicated = EmbeddedDeployment.open(directory)) {
       api = dedicated.api();
       await().atMost(EmbeddedNodes.TIMEOUT).until(() -> api.get(path).status() == 200);
       assertThat(values(take("'id':'w'"))).containsExactly(1);
       assertThat(values(take("'max_events':9,'accept':" + job.get("lease")))).containsExactly(3);
-      assertThat(counts()).isEqualTo("in_flight=1 waiting=1 dead=1 accepted=1");
+      assertThat(counts()).isEqualTo("in_flight=1 scheduled=1 dead=1 accepted=1");
     }
   }
 
@@ -297,7 +327,7 @@ class QueuesTest {
   /** Returns the queue's non-zero counts as space-separated {@code name=count} pairs. */
   private String counts() {
     JsonNode queue = api.get(path).ok(200);
-    return Stream.of("new", "in_flight", "waiting", "dead", "accepted", "expired")
+    return Stream.of("new", "in_flight", "scheduled", "retrying", "dead", "accepted", "expired")
         .filter(count -> queue.get(count).asLong() != 0)
         .map(count -> count + "=" + queue.get(count))
         .collect(Collectors.joining(" "));

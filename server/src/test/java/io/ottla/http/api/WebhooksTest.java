@@ -159,7 +159,7 @@ class WebhooksTest {
         assertThat(counts.get("in_flight").asInt()).isLessThanOrEqualTo(10);
         assertThat(counts.get("new").asInt())
             .isGreaterThan(20)
-            .isEqualTo(60 - counts.get("in_flight").asInt() - counts.get("waiting").asInt());
+            .isEqualTo(60 - counts.get("in_flight").asInt() - counts.get("retrying").asInt());
       }
     }
   }

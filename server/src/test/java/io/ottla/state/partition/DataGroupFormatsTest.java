@@ -228,10 +228,10 @@ class DataGroupFormatsTest {
 
   private static List<DataCommand> commandsWithQueues() {
     QueueKey key = new QueueKey(ORDERS, 0, 9);
-    QueueRules rules = new QueueRules(30_000, new RetryPolicy(5, 1000, 3_600_000), false, 10_000);
+    QueueRules rules = new QueueRules(30_000, new RetryPolicy(5, 1000, 3_600_000), false);
     List<Ack> acks = new ArrayList<>();
     for (String ackType :
-        "ACCEPT RELEASE REJECT RENEW RETURN SKIP REDRIVE DISCARD".split(" ", -1)) {
+        "ACCEPT RELEASE REJECT RENEW RETURN SKIP REDRIVE DISCARD DEFER".split(" ", -1)) {
       acks.add(new Ack(AckType.valueOf(ackType), 7, acks.size(), acks.size() + 1L, 500, "why"));
     }
     ByteBuffer batch = KafkaBatches.batch(8, 0, 0, "a", "b", "c", "d", "e", "f", "g");

@@ -3,6 +3,9 @@ package io.ottla.state.partition;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.replication.api.Entry;
+import io.ottla.security.authorization.Owner;
+import io.ottla.state.limit.StateKind;
+import io.ottla.state.limit.StateLimits;
 import io.ottla.state.queue.DeliveryRange;
 import io.ottla.state.queue.QueueCommand;
 import io.ottla.state.queue.QueueCommand.Ack;
@@ -10,16 +13,22 @@ import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.QueueRules;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.state.queue.RetryPolicy;
+import io.ottla.state.transaction.TransactionCommand.ApplyParts;
+import io.ottla.state.transaction.TransactionOutbox.OutboxEntry;
+import io.ottla.state.transaction.TransactionOutbox.PartSequence;
+import io.ottla.state.transaction.TransactionOutbox.TransactionPart;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.Delay;
 import io.ottla.storage.record.RecordBatchBuilder;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class DataGroupQueuesTest {
@@ -33,8 +42,8 @@ class DataGroupQueuesTest {
   private final RestartableReplica crashing = new RestartableReplica(journal);
   private long nowMs = 1_800_000_000_000L;
 
-  @Test
-  void replicasStayIdenticalAcrossPowerFailuresAndClockJumps() throws IOException {
+  @BeforeEach
+  void createQueue() throws IOException {
     crashing.disk.createDirectoriesDurably(Path.of("/broker"));
     reference.restart();
     crashing.restart();
@@ -42,6 +51,51 @@ class DataGroupQueuesTest {
         new DataCommand.CreatePartition(
             TOPIC, "t", 0, new PartitionConfig(1 << 20, 86_400_000, -1, -1, false)));
     apply(new DataCommand.OfQueue(KEY, new QueueCommand.Open(0, false)));
+  }
+
+  @Test
+  void applyRejectsScheduledEventsBeyondTheLimitUntilOthersAreDue() throws IOException {
+    apply(new DataCommand.SetLimits(StateLimits.UNLIMITED.with(StateKind.SCHEDULED_EVENTS, 1000)));
+    DataCommand.Append append = scheduledAppend(60, nowMs + 60_000);
+
+    assertThat(apply(append)).isEqualTo(new CommandResult.Appended(0));
+    assertThat(apply(append)).isInstanceOf(CommandResult.OverLimit.class);
+    assertThat(apply(new DataCommand.AppendAt(TOPIC, 0, 60, append.batch(), append.delays())))
+        .isInstanceOf(CommandResult.OverLimit.class);
+    assertThat(apply(scheduledAppend(60, nowMs))).isEqualTo(new CommandResult.Appended(60));
+
+    nowMs += 60_000;
+    assertThat(apply(scheduledAppend(60, nowMs + 1))).isEqualTo(new CommandResult.Appended(120));
+  }
+
+  @Test
+  void committedTransactionIsAppendedWithoutExceedingTheLimit() throws IOException {
+    apply(new DataCommand.SetLimits(StateLimits.UNLIMITED.with(StateKind.SCHEDULED_EVENTS, 100)));
+    ByteBuffer commands = DataEntryCodec.encode(List.of(scheduledAppend(60, nowMs + 60_000)));
+    var part =
+        new OutboxEntry(
+            new PartSequence(1, 1, 0),
+            nowMs,
+            false,
+            new TransactionPart(Owner.ANONYMOUS, reference.group, 3, commands));
+
+    apply(DataCommand.OfTransaction.of(new ApplyParts(2, List.of(part))));
+
+    assertThat(reference.stateMachine.find(TOPIC, 0).endOffset()).isEqualTo(60);
+    assertThat(reference.stateMachine.queues().heapBytes()).isZero();
+  }
+
+  private static DataCommand.Append scheduledAppend(int events, long dueMs) {
+    RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE);
+    for (int i = 0; i < events; i++) {
+      batch.append(500, null, null, List.of());
+    }
+    return new DataCommand.Append(
+        TOPIC, 0, batch.build(), Optional.empty(), List.of(new Delay(0, events, dueMs)));
+  }
+
+  @Test
+  void replicasStayIdenticalAcrossPowerFailuresAndClockJumps() throws IOException {
     List<DeliveryRange> leased = List.of();
     long deliveredRanges = 0;
     for (int step = 1; step <= 1500; step++) {
@@ -62,7 +116,7 @@ class DataGroupQueuesTest {
               .toList();
       var command =
           new QueueCommand.AckAndTake(
-              new QueueRules(1000, new RetryPolicy(3, 1000, 3_600_000), false, 10_000),
+              new QueueRules(1000, new RetryPolicy(3, 1000, 3_600_000), false),
               step,
               3,
               false,
@@ -83,7 +137,7 @@ class DataGroupQueuesTest {
     RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE);
     batch.append(500, null, null, List.of());
     List<Delay> delays =
-        random.nextBoolean() ? List.of() : List.of(new Delay(0, 1, 1 + random.nextInt(5000)));
+        random.nextBoolean() ? List.of() : List.of(new Delay(0, 1, nowMs + random.nextInt(5000)));
     apply(new DataCommand.Append(TOPIC, 0, batch.build(), Optional.empty(), delays));
   }
 

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 class QueueCommandTest {
   @Test
   void rejectsUnknownAckType() {
-    var rules = new QueueRules(1_000, new RetryPolicy(1, 1000, 3_600_000), false, 10);
+    var rules = new QueueRules(1_000, new RetryPolicy(1, 1000, 3_600_000), false);
     int typePosition = new AckAndTake(rules, 0, 0, false, List.of()).toBytes().length;
     byte[] bytes =
         new AckAndTake(rules, 0, 0, false, List.of(new Ack(AckType.ACCEPT, 1, 0, 1))).toBytes();

@@ -1,5 +1,7 @@
 package io.ottla.state.queue;
 
+import io.ottla.state.limit.StateKind;
+import io.ottla.state.limit.StateLimits;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckAndTake;
 import io.ottla.state.queue.QueueCommand.AckType;
@@ -23,7 +25,8 @@ import java.util.stream.Stream;
 /**
  * Runs a random sequence of operations on a queue and checks it against a per-offset reference
  * model. Workers acknowledge late, retry requests and use stale leases. For one seed in 16, a
- * second replica repeatedly restarts from its checkpoint.
+ * second replica repeatedly restarts from its checkpoint. For one in 8, another queue on the same
+ * partition fills the limit on queue state. For one in 3, ordering is switched on and off.
  *
  * <p>A violation throws an {@link AssertionError} whose message starts with the name of the
  * invariant.
@@ -31,17 +34,26 @@ import java.util.stream.Stream;
 public final class QueueModel implements Runnable {
   private static final int STEPS = 2000;
   private static final QueueKey KEY = new QueueKey(new UUID(1, 2), 0, 7);
+  private static final QueueKey NEIGHBOR = new QueueKey(KEY.topicId(), 0, 8);
+  private static final long LIMIT_BYTES = 200_000;
+  private static final StateLimits LIMITS =
+      StateLimits.UNLIMITED.with(StateKind.QUEUE_STATE, LIMIT_BYTES);
   private static final AckType[] ACK_TYPES = AckType.values();
 
   private final long seed;
   private final SplittableRandom random;
-  private final QueueRules rules;
-  private final QueueTable table = new QueueTable();
+  private QueueRules rules;
+  private final QueueTable table = new QueueTable(() -> LIMITS);
   private final List<EventState> events = new ArrayList<>();
   private final List<DeliveryRange> deliveredRanges = new ArrayList<>();
   private QueueTable replica;
   private long nowMs = 1_000_000;
   private int startOffset;
+
+  /** Whether the previous take omitted a due first delivery, or a due retry. */
+  private boolean omittedFirstDeliveries;
+
+  private boolean omittedRetries;
 
   /** All events below this offset are finished. */
   private int firstUnfinished;
@@ -58,13 +70,9 @@ public final class QueueModel implements Runnable {
   public QueueModel(long seed) {
     this.seed = seed;
     random = new SplittableRandom(seed);
-    rules =
-        new QueueRules(
-            1000,
-            new RetryPolicy(random.nextInt(1, 7), 1000, 3_600_000),
-            random.nextInt(4) == 0,
-            random.nextInt(1, 24));
-    replica = seed % 16 == 0 ? new QueueTable() : null;
+    var retry = new RetryPolicy(random.nextInt(1, 7), 1000, 3_600_000);
+    rules = new QueueRules(1000, retry, random.nextInt(4) == 0);
+    replica = seed % 16 == 0 ? new QueueTable(() -> LIMITS) : null;
   }
 
   /**
@@ -82,10 +90,14 @@ public final class QueueModel implements Runnable {
   public void run() {
     forEachReplica(queues -> queues.advanceTo(nowMs));
     forEachReplica(queues -> queues.apply(KEY, new QueueCommand.Open(0, false), 0, 0));
+    forEachReplica(queues -> queues.apply(NEIGHBOR, new QueueCommand.Open(0, false), 0, 0));
     for (int step = 0; step < STEPS; step++) {
       int action = random.nextInt(200);
       if (action < 30) {
         publish();
+        if (seed % 8 == 0) {
+          runNeighbor();
+        }
       } else if (action < 60) {
         advanceClock(random.nextInt(action == 30 ? 4_000_000 : 700));
       } else if (action < 120) {
@@ -100,9 +112,17 @@ public final class QueueModel implements Runnable {
         trim();
       } else {
         checkCounts();
+        rules = new QueueRules(rules.leaseMs(), rules.retry(), rules.ordered() ^ (seed % 3 == 0));
       }
     }
     drain();
+  }
+
+  /** Takes events for the other queue, and rejects its previous ones with a very long reason. */
+  private void runNeighbor() {
+    Ack reject = new Ack(AckType.REJECT, 1, 0, Long.MAX_VALUE, 0, "x".repeat(8000) + nowMs);
+    var command = new AckAndTake(rules, 1, 2, false, List.of(reject));
+    forEachReplica(queues -> queues.apply(NEIGHBOR, command, startOffset, events.size()));
   }
 
   private DeliveryRange pickRecentDelivery() {
@@ -112,13 +132,9 @@ public final class QueueModel implements Runnable {
 
   private void publish() {
     int count = random.nextInt(1, 4);
-    long delayMs = random.nextInt(6) == 0 ? random.nextInt(1, 4) * 1500L : 0;
-    if (delayMs > 0) {
-      forEachReplica(
-          queues ->
-              queues.addDelay(
-                  KEY.topicId(), 0, events.size(), new Delay(0, count, nowMs + delayMs)));
-    }
+    long delayMs = random.nextInt(4) == 0 ? random.nextInt(1, 8) * 1500L : 0;
+    List<Delay> delays = List.of(new Delay(0, count, nowMs + delayMs));
+    forEachReplica(queues -> queues.schedule(KEY.topicId(), 0, events.size(), delays));
     for (int i = 0; i < count; i++) {
       events.add(new EventState());
       events.getLast().dueMs = nowMs + delayMs;
@@ -144,7 +160,9 @@ public final class QueueModel implements Runnable {
             && liveEvents()
                 .anyMatch(
                     event ->
-                        event.lease == lease && event.deliveries < rules.retry().maxDeliveries());
+                        event.lease == lease
+                            && event.deliveries < rules.retry().maxDeliveries()
+                            && isStillLeased(events.indexOf(event)));
     boolean wasDue = inspect(state -> state.estimateDueEvents(1)) > 0;
     List<DeliveryRange> delivered =
         apply(new AckAndTake(rules, lease, remaining, isRetry, List.of())).delivered();
@@ -155,6 +173,7 @@ public final class QueueModel implements Runnable {
     check(
         !delivered.isEmpty() || inspect(state -> state.estimateDueEvents(1)) == 0,
         "progress: events are reported as due but a take returned none");
+    checkProgress(delivered, isRetry);
     for (DeliveryRange range : delivered) {
       for (EventState event : eventsIn(range)) {
         boolean isRepeated = isRetry && event.lease == lease;
@@ -166,6 +185,7 @@ public final class QueueModel implements Runnable {
             "exclusion: an event was delivered before it was due");
         check(isRepeated || !mustRepeat, "repetition: a retried take returned different events");
         check(++event.deliveries == range.deliveries(), "deliveries: wrong delivery count");
+        check(event.deliveries <= rules.retry().maxDeliveries(), "deliveries: too many");
         check(--remaining >= 0, "bounds: a take returned more events than requested");
         event.lease = lease;
         event.dueMs = nowMs + rules.leaseMs();
@@ -182,6 +202,35 @@ public final class QueueModel implements Runnable {
     return delivered;
   }
 
+  /**
+   * Checks that an unordered queue delivers what is due, and starves neither retries nor first
+   * deliveries.
+   */
+  private void checkProgress(List<DeliveryRange> delivered, boolean isRetry) {
+    boolean applies = !rules.ordered() && !isRetry;
+    boolean omitsFirstDeliveries =
+        applies
+            && delivered.stream().noneMatch(range -> range.deliveries() == 1)
+            && liveEvents().anyMatch(this::isDueFirstDelivery);
+    boolean omitsRetries =
+        applies
+            && delivered.stream().noneMatch(range -> range.deliveries() > 1)
+            && liveEvents()
+                .anyMatch(
+                    event -> event.deliveries > 0 && event.lease == 0 && event.dueMs <= nowMs);
+    check(
+        !delivered.isEmpty() || !(omitsFirstDeliveries || omitsRetries),
+        "progress: a take returned nothing although an event was due");
+    check(!(omitsFirstDeliveries && omittedFirstDeliveries), "fairness: first deliveries starve");
+    check(!(omitsRetries && omittedRetries), "fairness: retries starve");
+    omittedFirstDeliveries = omitsFirstDeliveries;
+    omittedRetries = omitsRetries;
+  }
+
+  private boolean isDueFirstDelivery(EventState event) {
+    return event.deliveries == 0 && event.dueMs <= nowMs;
+  }
+
   private void ack(DeliveryRange delivery, AckType ackType) {
     DeliveryRange range =
         random.nextBoolean()
@@ -190,11 +239,21 @@ public final class QueueModel implements Runnable {
     boolean targetsDeadLetters = ackType == AckType.REDRIVE || ackType == AckType.DISCARD;
     long lease = targetsDeadLetters ? 0 : range.lease();
     long delayMs = random.nextInt(3) * 500L;
+    boolean isDelayed = ackType == AckType.RELEASE || ackType == AckType.DEFER;
+    boolean isUncounted = ackType == AckType.RETURN || ackType == AckType.DEFER;
+    boolean discardsBlocking =
+        ackType == AckType.DISCARD
+            && range.count() == 1
+            && inspect(QueueView::blockingEvent)
+                .filter(blocking -> blocking.first() == range.first())
+                .isPresent();
     long expected = 0;
     for (int offset = (int) range.first(); offset < range.end(); offset++) {
       EventState event = events.get(offset);
       if (!event.isFinished
-          && (targetsDeadLetters ? event.isDead : event.lease == lease && isStillLeased(offset))) {
+          && (targetsDeadLetters
+              ? event.isDead || discardsBlocking
+              : event.lease == lease && isStillLeased(offset))) {
         expected++;
         event.isFinished =
             ackType == AckType.ACCEPT || ackType == AckType.SKIP || ackType == AckType.DISCARD;
@@ -202,12 +261,8 @@ public final class QueueModel implements Runnable {
         event.isRejected = ackType == AckType.REJECT;
         event.lease = ackType == AckType.RENEW ? lease : 0;
         event.dueMs =
-            nowMs
-                + (ackType == AckType.RENEW
-                    ? rules.leaseMs()
-                    : ackType == AckType.RELEASE ? delayMs : 0);
-        event.deliveries =
-            targetsDeadLetters ? 0 : event.deliveries - (ackType == AckType.RETURN ? 1 : 0);
+            nowMs + (ackType == AckType.RENEW ? rules.leaseMs() : isDelayed ? delayMs : 0);
+        event.deliveries = targetsDeadLetters ? 0 : event.deliveries - (isUncounted ? 1 : 0);
       }
     }
     long settled =
@@ -218,22 +273,13 @@ public final class QueueModel implements Runnable {
   }
 
   /**
-   * Returns whether the event is still leased. After its last delivery, an event can lose its lease
-   * without becoming a dead letter if the dead-letter capacity is exhausted, so the model has to
-   * probe the queue.
+   * Returns whether the event is still leased. A take may end an expired lease without delivering
+   * the event, so the model has to ask the queue.
    */
   private boolean isStillLeased(int offset) {
     EventState event = events.get(offset);
-    return event.deliveries < rules.retry().maxDeliveries()
-        || table
-            .apply(
-                KEY,
-                ackCommand(new Ack(AckType.DISCARD, event.lease, offset, offset + 1L)),
-                startOffset,
-                events.size())
-            .orElseThrow()
-            .staleAcks()
-            .isEmpty();
+    Ack probe = new Ack(AckType.ACCEPT, event.lease, offset, offset + 1L);
+    return event.dueMs > nowMs || inspect(view -> view.leaseHoldsAll(probe));
   }
 
   private AckAndTake ackCommand(Ack ack) {
@@ -250,7 +296,7 @@ public final class QueueModel implements Runnable {
             "replicas: results differ");
         if (random.nextInt(50) == 0) {
           byte[] checkpoint = replica.toBytes();
-          replica = new QueueTable();
+          replica = new QueueTable(() -> LIMITS);
           replica.load(checkpoint);
           advanceClock(0);
           check(Arrays.equals(replica.toBytes(), table.toBytes()), "replicas: checkpoints differ");
@@ -273,31 +319,36 @@ public final class QueueModel implements Runnable {
   }
 
   private void checkCounts() {
-    QueueCounts counts = inspect(QueueState.View::counts);
+    QueueCounts counts = inspect(QueueView::counts);
     check(
-        liveEvents().count() == counts.ready() + counts.inFlight() + counts.waiting(),
+        liveEvents().count() == counts.unfinished() && counts.dropped() == 0,
         "completeness: event counts differ from the model");
-    check(counts.dead() <= rules.capacity(), "bounds: too many dead letters");
     check(
-        rules.ordered()
-            || liveEvents().filter(event -> event.deliveries > 0).count() <= rules.capacity(),
-        "bounds: too many unfinished events");
+        liveEvents().filter(this::isDueFirstDelivery).count() == counts.ready(),
+        "completeness: wrong number of events that are due");
+    check(
+        table.heapBytes() <= LIMIT_BYTES + (long) DueIndex.ENTRY_BYTES * events.size(),
+        "bounds: the state exceeds its limit");
   }
 
-  /** Accepts all remaining events, discards all dead letters, and checks that no state is left. */
+  /**
+   * Runs a worker that always fails some events. It must receive all others, and the failing ones
+   * must become dead letters. No state may be left after the topic is emptied.
+   */
   private void drain() {
     checkCounts();
     for (int emptyTakes = 0; emptyTakes < 4; emptyTakes++) {
-      advanceClock(4_000_000);
+      advanceClock(8_000_000);
       for (DeliveryRange range : take(random.nextLong() | 1, false)) {
-        apply(ackCommand(new Ack(AckType.ACCEPT, range.lease(), range.first(), range.end())));
-        eventsIn(range).forEach(event -> event.isFinished = true);
+        for (long offset = range.first(); offset < range.end(); offset++) {
+          ack(range.slice(offset, offset + 1), offset % 32 < 12 ? AckType.RELEASE : AckType.ACCEPT);
+        }
         emptyTakes = 0;
       }
     }
     check(liveEvents().findAny().isEmpty(), "progress: an event was never delivered");
-    apply(ackCommand(new Ack(AckType.DISCARD, 0, 0, Long.MAX_VALUE)));
-    check(table.heapBytes() == 0, "progress: delivery ranges remain after draining");
+    forEachReplica(queues -> queues.trim(KEY.topicId(), 0, events.size()));
+    check(table.heapBytes() == 0, "bounds: state remains after draining");
   }
 
   private Stream<EventState> liveEvents() {
@@ -312,7 +363,7 @@ public final class QueueModel implements Runnable {
     return events.subList((int) range.first(), (int) range.end());
   }
 
-  private <T> T inspect(Function<QueueState.View, T> query) {
+  private <T> T inspect(Function<QueueView, T> query) {
     return table.query(KEY, rules, nowMs, events.size(), query).orElseThrow();
   }
 

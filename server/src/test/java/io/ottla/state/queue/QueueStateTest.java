@@ -1,220 +1,330 @@
 package io.ottla.state.queue;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.ottla.state.limit.StateKind;
+import io.ottla.state.limit.StateLimits;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckAndTake;
 import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.QueueRules;
+import io.ottla.state.queue.QueueState.AckAndTakeResult;
 import io.ottla.state.queue.QueueState.QueueCounts;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.storage.record.Delay;
-import java.io.File;
-import java.net.URL;
-import java.net.URLClassLoader;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Function;
-import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class QueueStateTest {
-  private static final QueueKey KEY = new QueueKey(new UUID(1, 2), 0, 7);
+  private static final UUID TOPIC = new UUID(1, 2);
+  private static final long HOUR_MS = 3_600_000;
+  private static final long DAY_MS = 24 * HOUR_MS;
 
-  private final QueueTable table = new QueueTable();
-  private QueueRules rules =
-      new QueueRules(1000, new RetryPolicy(5, 1000, 3_600_000), false, 10_000);
-  private long nowMs;
+  private StateLimits limits = StateLimits.UNLIMITED.with(StateKind.QUEUE_STATE, 2 << 20);
+  private final QueueTable table = new QueueTable(() -> limits);
+  private QueueRules rules = new QueueRules(1000, RetryPolicy.DEFAULT, false);
+  private long nowMs = 1_800_000_000_000L;
+  private long endOffset;
+  private long lastLease;
+  private final Worker worker = new Worker(1);
 
-  /**
-   * Runs the model in a separate JVM, because the test JVM has the optimizing JIT compiler
-   * disabled.
-   */
-  @Test
-  @Timeout(600)
-  void invariantsHoldForTenMillionRandomSteps() throws Exception {
-    String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-    String classPath =
-        Path.of(codeLocation(DeliveryRange.class).toURI())
-            + File.pathSeparator
-            + Path.of(codeLocation(QueueModel.class).toURI());
-    String seed = Long.getLong("ottla.seed", System.nanoTime()).toString();
-    Process process =
-        new ProcessBuilder(
-                java,
-                "-XX:+UseSerialGC",
-                "-cp",
-                classPath,
-                QueueModel.class.getName(),
-                seed,
-                "10000000")
-            .redirectErrorStream(true)
-            .start();
-    try {
-      assertThat(process.waitFor()).as(process.inputReader(UTF_8).readAllAsString()).isZero();
-    } finally {
-      process.destroyForcibly();
-    }
-  }
-
-  /**
-   * Mutation test: compiles {@code QueueState} with one seeded bug, and expects the model to report
-   * the given invariant.
-   */
-  @Tag("slow")
-  @ParameterizedTest
-  @CsvSource(
-      delimiter = '~',
-      textBlock =
-          """
-          completeness ~ case RETURN -> requeue(range, range.deliveries() - 1, 0); ~ case RETURN -> {}
-          exclusion    ~ nowMs + rules.leaseMs() ~ nowMs + rules.leaseMs() / 2
-          finality     ~ accepted += range.count(); ~ requeue(range, range.deliveries(), 0);
-          ownership    ~ if (range.lease() == ack.lease()) ~ if (true)
-          deliveries   ~ case REDRIVE -> requeue(range, 0, ~ case REDRIVE -> requeue(range, 1,
-          repetition   ~ if (command.isRetry() && ~ if (false &&
-          progress     ~ nextOffset < endOffset && ~ nextOffset + 1 < endOffset &&
-          bounds       ~ leased.eventCount() + waiting.eventCount()) ~ leased.eventCount())
-          replicas     ~ state.consecutiveFailures = in.readLong(); ~ in.readLong();
-          order        ~ waiting.ceiling(0), ~ leased.ceiling(0),
-          """)
-  void modelDetectsSeededBug(
-      String invariant, String original, String mutation, @TempDir Path directory)
-      throws Exception {
-    String source = Files.readString(Path.of("src/main/java/io/ottla/state/queue/QueueState.java"));
-    assertThat(source).containsOnlyOnce(original);
-    Path file =
-        Files.writeString(
-            directory.resolve("QueueState.java"),
-            source.replace(original, mutation).replaceAll("import .*Nullable;|@Nullable", ""));
-    String classPath = Path.of(codeLocation(DeliveryRange.class).toURI()).toString();
-    assertThat(
-            ToolProvider.getSystemJavaCompiler()
-                .run(
-                    null,
-                    null,
-                    null,
-                    "-cp",
-                    classPath,
-                    "-d",
-                    directory.toString(),
-                    file.toString()))
-        .isZero();
-
-    List<String> violations = new ArrayList<>();
-    URL[] classPathUrls = {
-      directory.toUri().toURL(), codeLocation(DeliveryRange.class), codeLocation(QueueModel.class)
-    };
-    try (URLClassLoader loader = new URLClassLoader(classPathUrls, null)) {
-      var constructor = loader.loadClass(QueueModel.class.getName()).getConstructor(long.class);
-      for (long seed = 0; seed < 20; seed++) {
-        violations.add(
-            String.valueOf(catchThrowable(((Runnable) constructor.newInstance(seed))::run)));
-      }
-    }
-    assertThat(violations)
-        .anyMatch(violation -> violation.contains("AssertionError: " + invariant));
-  }
-
-  private static URL codeLocation(Class<?> type) {
-    return type.getProtectionDomain().getCodeSource().getLocation();
-  }
-
-  /**
-   * During the outage, workers either release their events or let the leases expire. No event may
-   * be dead-lettered, even after the workers recover.
-   */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void longOutageDoesNotDeadLetterEvents(boolean releases) {
-    for (int day = 0; day < 20; day++) {
-      processNextDay(_ -> releases ? AckType.RELEASE : AckType.RENEW);
+  void consecutivePoisonEventsAreDeadLetteredAfterExactlyMaxDeliveries(boolean ordered) {
+    rules = new QueueRules(1000, new RetryPolicy(5, 1000, 60_000), ordered);
+    endOffset = 50;
+
+    for (int hour = 0; hour < 100; hour++) {
+      advance(HOUR_MS);
+      worker.process(1, range -> range.first() < 20 ? AckType.RELEASE : AckType.ACCEPT);
     }
-    assertThat(counts().failing()).isTrue();
 
-    processNextDay(_ -> AckType.ACCEPT);
+    assertThat(worker.counts()).isEqualTo(new QueueCounts(0, 0, 0, 0, 20, 30, 100, 0, 0, 0));
+  }
 
-    assertThat(counts()).isEqualTo(new QueueCounts(0, 0, 0, 0, 200, 20 * 200, 0, false));
+  @ParameterizedTest
+  @CsvSource({"RELEASE, 10100", "REJECT, 33000"})
+  void failedEventsDoNotBlockLaterOnes(AckType failure, int failedEvents) {
+    endOffset = failedEvents + 30;
+
+    worker.process(10, range -> range.first() < failedEvents ? failure : AckType.ACCEPT);
+
+    assertThat(worker.counts().accepted()).isEqualTo(30);
+    assertThat(worker.counts().dead() + worker.counts().retrying()).isEqualTo(failedEvents);
+  }
+
+  /** During the outage, workers either release their events or let the leases expire. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void defaultPolicyOutlastsOutageOfTwentyHours(boolean releases) {
+    endOffset = 20;
+    for (int minute = 0; minute < 20 * 60; minute++) {
+      advance(60_000);
+      worker.process(10, _ -> releases ? AckType.RELEASE : AckType.RENEW);
+    }
+
+    advance(HOUR_MS);
+    worker.process(10, _ -> AckType.ACCEPT);
+
+    assertThat(worker.counts().accepted()).isEqualTo(20);
   }
 
   @ParameterizedTest
   @CsvSource({"false, 5", "true, 5", "false, 80", "true, 80"})
   void deadLettersOnlyThePoisonEventOfFailingBatch(boolean ordered, int maxDeliveries) {
-    rules = new QueueRules(1000, new RetryPolicy(maxDeliveries, 1000, 3_600_000), ordered, 10_000);
+    rules = new QueueRules(1000, new RetryPolicy(maxDeliveries, 1000, 3_600_000), ordered);
+    endOffset = 200;
 
     for (int day = 0; day < maxDeliveries + 2; day++) {
-      processNextDay(range -> range.first() == 0 ? AckType.RELEASE : AckType.ACCEPT);
+      advance(DAY_MS);
+      worker.process(100, range -> range.first() == 0 ? AckType.RELEASE : AckType.ACCEPT);
     }
 
-    assertThat(List.of(counts().accepted(), counts().dead())).containsExactly(199L, 1L);
+    assertThat(worker.counts().accepted()).isEqualTo(199);
+    assertThat(worker.counts().dead()).isOne();
   }
 
-  /**
-   * The leader checks the memory limit only between entries, so a single entry must not allocate
-   * much.
-   */
   @Test
-  void takesSkipDelayedEventsIncrementallyWithBoundedAllocation() {
-    for (int offset = 0; offset < 10_000; offset++) {
-      table.addDelay(KEY.topicId(), 0, offset, new Delay(0, 1, 1000L + offset % 2));
-    }
-    table.apply(KEY, new QueueCommand.Open(0, false), 0, 10_001);
-    List<DeliveryRange> delivered = new ArrayList<>();
+  void loweredMaxDeliveriesAppliesToRetryingEvents() {
+    endOffset = 1;
+    worker.process(1, _ -> AckType.RELEASE);
+    advance(HOUR_MS);
 
-    for (int take = 0; take < 100; take++) {
-      long beforeBytes = table.heapBytes();
-      delivered.addAll(
-          table
-              .apply(KEY, new AckAndTake(rules, 1, 1, false, List.of()), 0, 10_001)
-              .orElseThrow()
-              .delivered());
-      assertThat(table.heapBytes() - beforeBytes).isLessThan(50_000);
-    }
+    rules = new QueueRules(1000, new RetryPolicy(1, 0, 0), false);
 
-    assertThat(delivered).extracting(DeliveryRange::first).containsExactly(10_000L);
+    assertThat(worker.take(1)).isEmpty();
+    assertThat(worker.counts().dead()).isOne();
   }
 
-  /**
-   * Advances the clock by one day, then takes and acknowledges every range that is due. The
-   * partition has 200 events.
-   */
-  private void processNextDay(Function<DeliveryRange, AckType> ackTypeOf) {
-    nowMs += 86_400_000;
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void takeStopsAtLastStableOffsetBeforeScheduledEvent(boolean ordered) {
+    rules = new QueueRules(1000, RetryPolicy.DEFAULT, ordered);
+    table.schedule(TOPIC, 0, 5, List.of(new Delay(0, 1, nowMs + 1)));
+    endOffset = 2;
+
+    assertThat(worker.take(10)).extracting(DeliveryRange::end).containsExactly(2L);
+  }
+
+  @Test
+  void fiveQueuesShareOneIndexAndDeliverEachEventAtItsDueTime() {
+    int events = 50_000;
+    for (long i = 0; i < events; i++) {
+      schedule(HOUR_MS + i * 7919 % events);
+    }
+    endOffset += 3;
+    var workers = List.of(worker, new Worker(2), new Worker(3), new Worker(4), new Worker(5));
+
+    workers.forEach(each -> each.process(10, _ -> AckType.ACCEPT));
+
+    assertThat(table.heapBytes()).isEqualTo(10L * events);
+    advance(HOUR_MS - 1);
+    for (int due = 0; due < 10; due++) {
+      for (Worker each : workers) {
+        each.process(10, _ -> AckType.ACCEPT);
+        assertThat(each.counts().accepted()).isEqualTo(3 + due);
+        assertThat(each.counts().scheduled()).isEqualTo(events - due);
+      }
+      advance(1);
+    }
+  }
+
+  @Test
+  void abandonedQueueKeepsOnlyTheEntriesThatItHadSkipped() {
+    schedule(HOUR_MS);
+    assertThat(worker.take(1)).isEmpty();
+
+    for (int i = 0; i < 100; i++) {
+      schedule(HOUR_MS);
+      advance(DAY_MS);
+    }
+
+    assertThat(table.heapBytes()).isEqualTo(DueIndex.ENTRY_BYTES);
+    worker.process(10, _ -> AckType.ACCEPT);
+    assertThat(worker.counts().accepted()).isEqualTo(101);
+    assertThat(table.hasElapsedDelays(nowMs + HOUR_MS)).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void queueThatStartsAfterRestoredEventsReceivesTheScheduledOnes(boolean ordered) {
+    rules = new QueueRules(1000, RetryPolicy.DEFAULT, ordered);
+    var open = new QueueCommand.Open(10, true, nowMs);
+    table.scheduleRestored(
+        TOPIC, 0, 0, List.of(new Delay(2, 3, nowMs + 1), new Delay(5, 6, nowMs + DAY_MS)));
+    endOffset = 10;
+    advance(HOUR_MS);
+
+    table.apply(worker.key, open, 0, endOffset);
+
+    assertThat(worker.take(10)).extracting(DeliveryRange::first).containsExactly(2L);
+    assertThat(worker.counts().scheduled()).isOne();
+  }
+
+  @Test
+  void retentionAndAbortedRecordsAreCountedSeparately() {
+    endOffset = 3;
+    schedule(HOUR_MS);
+    worker.process(3, _ -> AckType.SKIP);
+    endOffset++;
+
+    table.trim(TOPIC, 0, endOffset);
+
+    assertThat(worker.counts()).isEqualTo(new QueueCounts(0, 0, 0, 0, 0, 0, 0, 2, 3, 0));
+    assertThat(table.heapBytes()).isZero();
+  }
+
+  @Test
+  void oldReasonsAreEvictedBeforeAnyDeadLetter() {
+    setLimit(64_000);
+    endOffset = 2000;
+
+    for (int offset = 0; offset < endOffset; offset++) {
+      long lease = worker.take(1).getFirst().lease();
+      worker.ack(new Ack(AckType.REJECT, lease, offset, offset + 1L, 0, "x".repeat(196) + offset));
+    }
+
+    List<DeliveryRange> dead = worker.inspect(view -> view.deadLettersFrom(0));
+    assertThat(worker.counts().dead()).isEqualTo(2000);
+    assertThat(dead.getFirst().reason()).isEmpty();
+    assertThat(dead.getLast().reason()).endsWith("1999");
+  }
+
+  @Test
+  void onlyTheLargestQueueDropsEventsAtTheLimitAndItStillMakesProgress() {
+    setLimit(8000);
+    Worker small = new Worker(2);
+    endOffset = 200;
+    small.process(1, QueueStateTest::failEveryOther);
+
+    endOffset = 6000;
+    worker.process(1, QueueStateTest::failEveryOther);
+    small.process(100, _ -> AckType.ACCEPT);
+
+    QueueCounts counts = worker.counts();
+    assertThat(counts.accepted()).isEqualTo(3000);
+    assertThat(counts.dropped()).isPositive().isEqualTo(3000 - counts.retrying());
+    assertThat(small.counts()).isEqualTo(new QueueCounts(0, 0, 0, 100, 0, 5900, 100, 0, 0, 0));
+    assertThat(table.heapBytes()).isLessThanOrEqualTo(8000);
+  }
+
+  @Test
+  void loweredLimitDropsNothing() {
+    endOffset = 2000;
+    worker.process(1, QueueStateTest::failEveryOther);
+
+    setLimit(2000);
+    advance(HOUR_MS);
+    worker.process(1, _ -> AckType.RELEASE);
+
+    assertThat(worker.counts().retrying()).isEqualTo(1000);
+  }
+
+  @Test
+  void leasesOfOneQueueAreBoundedAndLeaveSpaceForAnother() {
+    setLimit(64_000);
+    Worker other = new Worker(2);
+    endOffset = 10_000;
+    long lease = worker.take(2000).getFirst().lease();
+
+    for (int offset = 0; offset < 2000; offset += 2) {
+      worker.ack(new Ack(AckType.ACCEPT, lease, offset, offset + 1L));
+      worker.take(1);
+      assertThat(table.heapBytes()).isLessThanOrEqualTo(64_000);
+    }
+
+    assertThat(worker.take(1)).isEmpty();
+    assertThat(worker.counts().dropped()).isZero();
+    assertThat(other.take(1000)).extracting(DeliveryRange::count).containsExactly(1000L);
+  }
+
+  @Tag("slow")
+  @Test
+  void twoMebibytesHoldThreeHundredThousandScatteredFailures() {
+    endOffset = 600_000;
+
+    worker.process(1, QueueStateTest::failEveryOther);
+
+    assertThat(worker.counts().retrying()).isEqualTo(300_000);
+  }
+
+  /** One delivery fails every millisecond, and half of them are retries. */
+  @Tag("slow")
+  @Test
+  void twoMebibytesHoldOutageOverBacklogOfOneMillion() {
+    endOffset = 1_000_000;
+
+    for (int i = 0; i < 2_000_000; i++) {
+      advance(1);
+      worker.take(1).forEach(range -> worker.ack(ackOf(AckType.RELEASE, range)));
+    }
+
+    assertThat(worker.counts().retrying()).isEqualTo(1_000_000);
+  }
+
+  private static AckType failEveryOther(DeliveryRange range) {
+    return range.first() % 2 == 0 ? AckType.RELEASE : AckType.ACCEPT;
+  }
+
+  private static Ack ackOf(AckType type, DeliveryRange range) {
+    return new Ack(type, range.lease(), range.first(), range.end(), Ack.BACK_OFF, "");
+  }
+
+  private void setLimit(long bytes) {
+    limits = limits.with(StateKind.QUEUE_STATE, bytes);
+    advance(0);
+  }
+
+  private void advance(long ms) {
+    nowMs += ms;
     table.advanceTo(nowMs);
-    table.apply(KEY, new QueueCommand.Open(0, false), 0, 200);
-    List<Ack> acks = List.of();
-    do {
-      acks =
-          table
-              .apply(KEY, new AckAndTake(rules, nowMs, 100, false, acks), 0, 200)
-              .orElseThrow()
-              .delivered()
-              .stream()
-              .map(
-                  range ->
-                      new Ack(
-                          ackTypeOf.apply(range),
-                          nowMs,
-                          range.first(),
-                          range.end(),
-                          Ack.BACK_OFF,
-                          ""))
-              .toList();
-    } while (!acks.isEmpty());
   }
 
-  private QueueCounts counts() {
-    return table.query(KEY, rules, nowMs, 200, QueueState.View::counts).orElseThrow();
+  private void schedule(long delayMs) {
+    table.schedule(TOPIC, 0, endOffset++, List.of(new Delay(0, 1, nowMs + delayMs)));
+  }
+
+  /** The only worker of a queue that starts at offset 0. */
+  private final class Worker {
+    final QueueKey key;
+
+    Worker(long sourceId) {
+      key = new QueueKey(TOPIC, 0, sourceId);
+      advance(0);
+      table.apply(key, new QueueCommand.Open(0, false), 0, endOffset);
+    }
+
+    /** Takes and acknowledges events until none is due. */
+    void process(int maxEvents, Function<DeliveryRange, AckType> ackTypeOf) {
+      for (var ranges = take(maxEvents); !ranges.isEmpty(); ranges = take(maxEvents)) {
+        ranges.forEach(range -> ack(ackOf(ackTypeOf.apply(range), range)));
+      }
+    }
+
+    List<DeliveryRange> take(int maxEvents) {
+      return apply(new AckAndTake(rules, ++lastLease, maxEvents, false, List.of())).delivered();
+    }
+
+    void ack(Ack ack) {
+      apply(new AckAndTake(rules, 0, 0, false, List.of(ack)));
+    }
+
+    AckAndTakeResult apply(AckAndTake command) {
+      return table.apply(key, command, 0, endOffset).orElseThrow();
+    }
+
+    QueueCounts counts() {
+      return inspect(QueueView::counts);
+    }
+
+    <T> T inspect(Function<QueueView, T> query) {
+      return table.query(key, rules, nowMs, endOffset, query).orElseThrow();
+    }
   }
 }

@@ -192,6 +192,23 @@ public final class OttlaAdmin implements AutoCloseable {
   }
 
   /**
+   * Discards a dead letter, or an event that blocks an ordered queue. It remains in its topic.
+   *
+   * @param cluster the cluster name; may be null if unambiguous
+   * @param queue the queue name
+   * @param topic the event's topic
+   * @param partition the event's partition
+   * @param offset the event's offset
+   * @return false if the event is neither a dead letter nor blocking, and so was not discarded
+   */
+  public boolean discard(
+      @Nullable String cluster, String queue, String topic, int partition, long offset) {
+    Map<String, Object> event = Map.of("topic", topic, "partition", partition, "offset", offset);
+    Request request = Request.delete("queue", queue, "dead").field("events", List.of(event));
+    return send(request.query("cluster", cluster)).number("count") > 0;
+  }
+
+  /**
    * Creates a topic and waits until all its partitions are writable.
    *
    * @param cluster the cluster name; null to use the only cluster, or to create {@code main} if

@@ -185,12 +185,24 @@ public final class GetMetrics implements RequestHandler {
               totals.ready(),
               "in_flight",
               totals.inFlight(),
-              "waiting",
-              totals.waiting(),
+              "scheduled",
+              totals.scheduled(),
+              "retrying",
+              totals.retrying(),
               "dead",
               totals.dead())
           .forEach((state, count) -> scrape.add(Metric.QUEUE_EVENTS, count, cluster, name, state));
-      Map.of("accepted", totals.accepted(), "failed", totals.failed(), "expired", totals.expired())
+      Map.of(
+              "accepted",
+              totals.accepted(),
+              "failed",
+              totals.failed(),
+              "expired",
+              totals.expired(),
+              "aborted",
+              totals.aborted(),
+              "dropped",
+              totals.dropped())
           .forEach(
               (outcome, count) -> scrape.add(Metric.QUEUE_OUTCOMES, count, cluster, name, outcome));
       long ageSeconds =

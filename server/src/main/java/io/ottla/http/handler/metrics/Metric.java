@@ -41,21 +41,21 @@ enum Metric {
   QUEUE_EVENTS(
       GAUGE,
       "ottla_queue_events",
-      "Events of a queue or webhook that are new, in_flight, waiting or dead.",
+      "Events of a queue or webhook that are new, in_flight, scheduled, retrying or dead.",
       "cluster",
       "queue",
       "state"),
   QUEUE_OLDEST(
       GAUGE,
       "ottla_queue_oldest_seconds",
-      "Approximate age of the oldest unprocessed event, based on its timestamp.",
+      "Approximate time since the oldest unfinished event became due.",
       "cluster",
       "queue"),
   QUEUE_OUTCOMES(
       COUNTER,
       "ottla_queue_outcomes_total",
-      "Queue events by outcome: accepted, failed, or expired (removed by retention or part of an"
-          + " aborted transaction).",
+      "Queue events by outcome: accepted, failed, expired (removed from the topic unfinished),"
+          + " aborted (part of an aborted transaction) or dropped (at the queue_state limit).",
       "cluster",
       "queue",
       "outcome"),

@@ -201,7 +201,7 @@ public final class QueueEventRoutes {
           acks.add(new ParsedAck(text, lease, ack));
           eventCount += ack.end() - ack.first();
         }
-        if (acks.size() > MAX_ACKS || eventCount > ServedQueue.PARTITION_CAPACITY) {
+        if (acks.size() > MAX_ACKS || eventCount > ServedQueue.MAX_EVENTS_PER_REQUEST) {
           throw fields.invalid(
               name, "exceeds the limit of 2,000 leases or 10,000 events per request");
         }
@@ -272,7 +272,10 @@ public final class QueueEventRoutes {
 
   record CountJson(long count) {}
 
-  /** Redrives or discards the listed dead letters, or all of them if {@code events} is absent. */
+  /**
+   * Redrives or discards the listed dead letters, or all of them if {@code events} is absent. The
+   * event that blocks an ordered queue can be listed for discarding too.
+   */
   private Reply settleDeadLetters(Request request, AckType ackType)
       throws InvalidJsonException, ProblemException {
     Fields fields = request.fields(Set.of("cluster", "events"));

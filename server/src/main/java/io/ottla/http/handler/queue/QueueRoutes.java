@@ -68,6 +68,7 @@ public final class QueueRoutes {
       boolean webhook,
       String owner,
       @JsonUnwrapped CountsJson sums,
+      @JsonUnwrapped FailuresJson failures,
       Map<String, CountsJson> byTopic) {
     static QueueJson of(ServedQueue servedQueue) throws ProblemException {
       Map<String, CountsJson> byTopic = new LinkedHashMap<>();
@@ -89,6 +90,7 @@ public final class QueueRoutes {
           queue.webhook().isPresent(),
           queue.owner().id(),
           CountsJson.of(servedQueue),
+          FailuresJson.of(servedQueue),
           byTopic);
     }
   }
@@ -96,23 +98,27 @@ public final class QueueRoutes {
   record CountsJson(
       @JsonProperty("new") long fresh,
       long inFlight,
-      long waiting,
+      long scheduled,
+      long retrying,
       long dead,
       long accepted,
       long expired,
-      Optional<Instant> oldestAt,
-      boolean failing) {
+      long aborted,
+      long dropped,
+      Optional<Instant> oldestAt) {
     static CountsJson of(ServedQueue queue) throws ProblemException {
       QueueCounts counts = orProblem(queue.counts());
       return new CountsJson(
           counts.ready(),
           counts.inFlight(),
-          counts.waiting(),
+          counts.scheduled(),
+          counts.retrying(),
           counts.dead(),
           counts.accepted(),
           counts.expired(),
-          queue.oldestPendingTime(),
-          counts.failing());
+          counts.aborted(),
+          counts.dropped(),
+          queue.oldestPendingTime());
     }
   }
 

@@ -232,7 +232,7 @@ final class ProduceResponses {
           broker.cluster().view().topic(topic.id()).isPresent()
               ? Errors.NOT_LEADER_OR_FOLLOWER
               : Errors.UNKNOWN_TOPIC_OR_PARTITION;
-      case OVERLOADED, TOO_MANY_DELAYED, TIMED_OUT, FAILED -> Errors.REQUEST_TIMED_OUT;
+      case OVERLOADED, TIMED_OUT, FAILED -> Errors.REQUEST_TIMED_OUT;
       case DISK_FULL -> Errors.KAFKA_STORAGE_ERROR;
       case TOO_LARGE -> Errors.MESSAGE_TOO_LARGE;
       case INVALID_BATCH, DOES_NOT_APPLY -> Errors.INVALID_RECORD;

@@ -96,7 +96,7 @@ final class ShareFetch {
         !request.isRenewAck() && request.shareSessionEpoch() != ShareSession.FINAL_EPOCH;
     var limits =
         new ReadLimits(
-            acquires ? Math.clamp(request.maxRecords(), 0, ServedQueue.PARTITION_CAPACITY) : 0,
+            acquires ? Math.clamp(request.maxRecords(), 0, ServedQueue.MAX_EVENTS_PER_REQUEST) : 0,
             Math.clamp(request.maxBytes(), 1, FetchBatches.MAX_PARTITION_BYTES),
             Duration.ofMillis(Math.clamp(request.maxWaitMs(), 0, FetchBatches.MAX_WAIT.toMillis())),
             new MemoryReservation(responseMemory));
@@ -177,7 +177,7 @@ final class ShareFetch {
             && first <= last
             && last < Long.MAX_VALUE
             && (types.size() == 1 || types.size() == last - first + 1)
-            && partitionAcks.size() + types.size() <= 2 * ServedQueue.PARTITION_CAPACITY
+            && partitionAcks.size() + types.size() <= 2 * ServedQueue.MAX_EVENTS_PER_REQUEST
             && types.stream().allMatch(type -> type >= 0 && type < ACK_TYPES.size());
     if (!isValid) {
       error = Errors.INVALID_REQUEST;
@@ -249,7 +249,8 @@ final class ShareFetch {
     if (!result.events().isEmpty()) {
       putRecords(result.events(), responseFor(result.events().getFirst().partition().id()));
     }
-    if (epoch == ShareSession.FINAL_EPOCH || subscribed.size() > ServedQueue.PARTITION_CAPACITY) {
+    if (epoch == ShareSession.FINAL_EPOCH
+        || subscribed.size() > ServedQueue.MAX_EVENTS_PER_REQUEST) {
       replaceSession(Optional.empty());
     }
   }

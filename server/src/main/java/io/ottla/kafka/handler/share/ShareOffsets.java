@@ -75,10 +75,7 @@ final class ShareOffsets {
       Topic topic, ServedQueue queue) {
     var topicResponse = new DescribeShareGroupOffsetsResponseTopic();
     for (QueuePartition partition : queue.forTopic(topic).partitions()) {
-      var lag =
-          partition
-              .query(new QueueQuery.CountEvents())
-              .map(counts -> counts.ready() + counts.inFlight() + counts.waiting());
+      var lag = partition.query(new QueueQuery.CountEvents()).map(counts -> counts.unfinished());
       var partitionResponse =
           new DescribeShareGroupOffsetsResponsePartition().setLag(lag.orElse(-1L));
       partitionResponse.setStartOffset(

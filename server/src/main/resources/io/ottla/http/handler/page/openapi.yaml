@@ -2177,6 +2177,7 @@ paths:
       operationId: discardDeadLetters
       tags: [Queues]
       summary: Discard dead letters without deleting them from their topic
+      description: Also discards an event from the queue's `blocked_by`, if it is listed in `events`.
       requestBody:
         content:
           application/json:
@@ -4519,8 +4520,8 @@ components:
     Queue:
       type: object
       required: [name, cluster, owner, topics, lease_ms, max_deliveries, retry_backoff_ms, retry_backoff_max_ms,
-        ordered, paused, webhook, new, in_flight, waiting, dead,
-        accepted, expired, oldest_at, failing, by_topic]
+        ordered, paused, webhook, new, in_flight, scheduled, retrying, dead, accepted, expired, aborted, dropped,
+        oldest_at, recent_failures, blocked_by, by_topic]
       properties:
         name: {type: string}
         cluster: {type: string}
@@ -4533,16 +4534,18 @@ components:
         ordered: {type: boolean}
         paused: {type: boolean}
         webhook: {type: boolean}
-        new: {description: Events that have never been delivered, type: integer, format: int64}
+        new: {description: Events that are due for their first delivery, type: integer, format: int64}
         in_flight: {description: Events that are currently leased to a worker, type: integer, format: int64}
-        waiting: {description: Events that are delayed or awaiting redelivery, type: integer, format: int64}
+        scheduled: {description: Events that are not yet due, type: integer, format: int64}
+        retrying: {description: Events that have failed and await redelivery, type: integer, format: int64}
         dead: {description: Dead letters, type: integer, format: int64}
         accepted: {description: Total number of accepted events, type: integer, format: int64}
-        expired: {description: Unacknowledged or dead-lettered events that were deleted by retention, type: integer, format: int64}
-        oldest_at: {description: Approximate timestamp of the oldest unacknowledged event, type: [string, 'null']}
-        failing:
-          description: Whether dead-lettering is suspended after 50 consecutive failures. It resumes when an event is accepted.
-          type: boolean
+        expired: {description: Unfinished events and dead letters removed by retention or deletion, type: integer, format: int64}
+        aborted: {description: Skipped records of aborted transactions, type: integer, format: int64}
+        dropped: {description: Unfinished events and dead letters evicted at the `queue_state` limit, type: integer, format: int64}
+        oldest_at: {description: Approximately when the oldest unfinished event became due, type: [string, 'null']}
+        recent_failures: {$ref: '#/components/schemas/RecentFailures'}
+        blocked_by: {$ref: '#/components/schemas/BlockingEvents'}
         by_topic: {type: object, additionalProperties: {$ref: '#/components/schemas/QueueCounts'}}
 
     Queues:
@@ -4553,18 +4556,45 @@ components:
 
     QueueCounts:
       type: object
-      required: [new, in_flight, waiting, dead, accepted, expired, oldest_at, failing]
+      required: [new, in_flight, scheduled, retrying, dead, accepted, expired, aborted, dropped, oldest_at]
       properties:
-        new: {description: Events that have never been delivered, type: integer, format: int64}
+        new: {description: Events that are due for their first delivery, type: integer, format: int64}
         in_flight: {description: Events that are currently leased to a worker, type: integer, format: int64}
-        waiting: {description: Events that are delayed or awaiting redelivery, type: integer, format: int64}
+        scheduled: {description: Events that are not yet due, type: integer, format: int64}
+        retrying: {description: Events that have failed and await redelivery, type: integer, format: int64}
         dead: {description: Dead letters, type: integer, format: int64}
         accepted: {description: Total number of accepted events, type: integer, format: int64}
-        expired: {description: Unacknowledged or dead-lettered events that were deleted by retention, type: integer, format: int64}
-        oldest_at: {description: Approximate timestamp of the oldest unacknowledged event, type: [string, 'null']}
-        failing:
-          description: Whether dead-lettering is suspended after 50 consecutive failures. It resumes when an event is accepted.
-          type: boolean
+        expired: {description: Unfinished events and dead letters removed by retention or deletion, type: integer, format: int64}
+        aborted: {description: Skipped records of aborted transactions, type: integer, format: int64}
+        dropped: {description: Unfinished events and dead letters evicted at the `queue_state` limit, type: integer, format: int64}
+        oldest_at: {description: Approximately when the oldest unfinished event became due, type: [string, 'null']}
+
+    RecentFailures:
+      description: The latest failed delivery for each of the last five distinct reasons, newest first
+      type: array
+      items:
+        type: object
+        required: [topic, partition, offset, delivery, at, reason]
+        properties:
+          topic: {type: string}
+          partition: {type: integer}
+          offset: {type: integer, format: int64}
+          delivery: {description: 'The number of the delivery, starting at 1', type: integer}
+          at: {description: When the failure was recorded, type: string}
+          reason: {description: Empty if the worker gave no reason, type: string}
+
+    BlockingEvents:
+      description: For each partition of an ordered queue, the first unfinished event if it has failed or is not yet due
+      type: array
+      items:
+        type: object
+        required: [topic, partition, offset, deliveries, due_at]
+        properties:
+          topic: {type: string}
+          partition: {type: integer}
+          offset: {type: integer, format: int64}
+          deliveries: {description: The number of deliveries so far, type: integer}
+          due_at: {description: The time of the next delivery; null if the event is due or in flight, type: [string, 'null']}
 
     Leases: {description: A lease or a list of leases, type: [string, array], items: {type: string}}
 
@@ -4589,7 +4619,7 @@ components:
           format: int64
           minimum: 0
           maximum: 2592000000
-        reason: {description: The failure reason to show in the list of dead letters, type: string, maxLength: 200}
+        reason: {description: The failure reason to show in `recent_failures` and with dead letters, type: string, maxLength: 200}
 
     AckRequest:
       type: object
@@ -4607,7 +4637,7 @@ components:
           format: int64
           minimum: 0
           maximum: 2592000000
-        reason: {description: The failure reason to show in the list of dead letters, type: string, maxLength: 200}
+        reason: {description: The failure reason to show in `recent_failures` and with dead letters, type: string, maxLength: 200}
 
     AckResponse:
       type: object
@@ -4692,8 +4722,8 @@ components:
     Webhook:
       type: object
       required: [name, cluster, owner, topics, lease_ms, max_deliveries, retry_backoff_ms, retry_backoff_max_ms,
-        ordered, paused, webhook, new, in_flight, waiting, dead,
-        accepted, expired, oldest_at, failing, by_topic, url, secret, state, recent_attempts]
+        ordered, paused, webhook, new, in_flight, scheduled, retrying, dead, accepted, expired, aborted, dropped,
+        oldest_at, recent_failures, blocked_by, by_topic, url, secret, state, recent_attempts]
       properties:
         name: {type: string}
         cluster: {type: string}
@@ -4706,16 +4736,18 @@ components:
         ordered: {type: boolean}
         paused: {type: boolean}
         webhook: {type: boolean}
-        new: {description: Events that have never been delivered, type: integer, format: int64}
+        new: {description: Events that are due for their first delivery, type: integer, format: int64}
         in_flight: {description: Events that are currently leased to a worker, type: integer, format: int64}
-        waiting: {description: Events that are delayed or awaiting redelivery, type: integer, format: int64}
+        scheduled: {description: Events that are not yet due, type: integer, format: int64}
+        retrying: {description: Events that have failed and await redelivery, type: integer, format: int64}
         dead: {description: Dead letters, type: integer, format: int64}
         accepted: {description: Total number of accepted events, type: integer, format: int64}
-        expired: {description: Unacknowledged or dead-lettered events that were deleted by retention, type: integer, format: int64}
-        oldest_at: {description: Approximate timestamp of the oldest unacknowledged event, type: [string, 'null']}
-        failing:
-          description: Whether dead-lettering is suspended after 50 consecutive failures. It resumes when an event is accepted.
-          type: boolean
+        expired: {description: Unfinished events and dead letters removed by retention or deletion, type: integer, format: int64}
+        aborted: {description: Skipped records of aborted transactions, type: integer, format: int64}
+        dropped: {description: Unfinished events and dead letters evicted at the `queue_state` limit, type: integer, format: int64}
+        oldest_at: {description: Approximately when the oldest unfinished event became due, type: [string, 'null']}
+        recent_failures: {$ref: '#/components/schemas/RecentFailures'}
+        blocked_by: {$ref: '#/components/schemas/BlockingEvents'}
         by_topic: {type: object, additionalProperties: {$ref: '#/components/schemas/QueueCounts'}}
         url: {description: Visible only to operators, type: [string, 'null']}
         secret: {description: Visible only to operators, type: [string, 'null']}

@@ -4,7 +4,6 @@ import java.io.DataInput;
 import java.io.DataOutput;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -13,22 +12,18 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** A set of disjoint delivery ranges, indexed by offset and by due time. Not thread-safe. */
-final class DeliveryRangeSet {
-  static final Comparator<DeliveryRange> BY_DUE =
-      (a, b) ->
-          a.dueMs() == b.dueMs()
-              ? Long.compare(a.first(), b.first())
-              : Long.compare(a.dueMs(), b.dueMs());
-
-  /** The heap usage of one range, including its nodes in both trees. */
-  static final int RANGE_BYTES = 170;
+/**
+ * A set of disjoint, leased delivery ranges, indexed by offset and by expiry time. Unlike a {@link
+ * PackedRangeSet}, it favors speed over size, because every delivery modifies it. Not thread-safe.
+ */
+final class LeasedRangeSet {
+  /** The heap usage of one range, including its nodes in all three collections. */
+  static final int RANGE_BYTES = 220;
 
   private final TreeMap<Long, DeliveryRange> byOffset = new TreeMap<>();
-  private final TreeSet<DeliveryRange> byDue = new TreeSet<>(BY_DUE);
+  private final TreeSet<DeliveryRange> byDue = new TreeSet<>(DeliveryRange.BY_DUE);
   private final Map<Long, Integer> rangeCountByLease = new HashMap<>();
   private long eventCount;
-  private long heapBytes;
 
   void add(DeliveryRange range) {
     DeliveryRange next = ceiling(range.first());
@@ -66,7 +61,6 @@ final class DeliveryRangeSet {
 
   private void updateTotals(DeliveryRange range, int sign) {
     eventCount += sign * range.count();
-    heapBytes += sign * (RANGE_BYTES + 2L * range.reason().length());
     rangeCountByLease.merge(range.lease(), sign, (a, b) -> a + b == 0 ? null : a + b);
   }
 
@@ -80,11 +74,6 @@ final class DeliveryRangeSet {
       entry = byOffset.higherEntry(offset);
     }
     return entry == null ? null : entry.getValue();
-  }
-
-  boolean overlaps(long first, long end) {
-    DeliveryRange range = ceiling(first);
-    return range != null && range.first() < end;
   }
 
   /** Returns the ranges that overlap {@code [first, end)}, clipped to that interval. */
@@ -133,7 +122,7 @@ final class DeliveryRangeSet {
   }
 
   long heapBytes() {
-    return heapBytes;
+    return (long) size() * RANGE_BYTES;
   }
 
   void writeTo(DataOutput out) throws IOException {
@@ -144,8 +133,6 @@ final class DeliveryRangeSet {
       out.writeInt(range.deliveries());
       out.writeLong(range.dueMs());
       out.writeLong(range.lease());
-      out.writeBoolean(range.isLastAttempt());
-      out.writeUTF(range.reason());
     }
   }
 
@@ -153,13 +140,7 @@ final class DeliveryRangeSet {
     for (int remaining = in.readInt(); remaining > 0; remaining--) {
       add(
           new DeliveryRange(
-              in.readLong(),
-              in.readLong(),
-              in.readInt(),
-              in.readLong(),
-              in.readLong(),
-              in.readBoolean(),
-              in.readUTF()));
+              in.readLong(), in.readLong(), in.readInt(), in.readLong(), in.readLong(), ""));
     }
   }
 }

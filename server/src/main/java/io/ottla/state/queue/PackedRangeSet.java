@@ -1,0 +1,328 @@
+package io.ottla.state.queue;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.ottla.storage.record.CorruptBatchException;
+import io.ottla.storage.record.Varint;
+import java.io.DataInput;
+import java.io.DataOutput;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A set of disjoint, unleased delivery ranges, indexed by offset and by due time. The ranges are
+ * delta-encoded in immutable pages, so that one takes about 6 to 10 bytes. Not thread-safe.
+ *
+ * <h2>Format in memory and in checkpoints</h2>
+ *
+ * <pre>{@code
+ * int pages | pages × (int sizeBytes | ranges)
+ * range   varint (first - previous end) << 2 | flags, varint count
+ *         if flag 1: varint deliveries, varint dueMs - previous dueMs
+ *         if flag 2: varint reasonBytes, reason in UTF-8
+ * }</pre>
+ *
+ * <p>An absent field equals that of the previous range in the page.
+ */
+final class PackedRangeSet {
+  private static final int MAX_PAGE_RANGES = 128;
+
+  /** A smaller page is merged with a neighbor, if it has one. */
+  private static final int MIN_PAGE_RANGES = 48;
+
+  /** The heap usage of a page without its encoded ranges, including its nodes in both trees. */
+  private static final int PAGE_BYTES = 230;
+
+  private static final int MAX_RANGE_BYTES_WITHOUT_REASON = 40;
+  private static final int HAS_STATE = 1;
+  private static final int HAS_REASON = 2;
+  private static final int FLAG_BITS = 2;
+  private static final DeliveryRange PAGE_START = DeliveryRange.unleased(0, 0, 0, 0);
+
+  private final TreeMap<Long, Page> byOffset = new TreeMap<>();
+
+  /** The pages, keyed by their range that is due first. */
+  private final TreeMap<DeliveryRange, Page> byDue = new TreeMap<>(DeliveryRange.BY_DUE);
+
+  private long eventCount;
+  private long heapBytes;
+
+  void add(DeliveryRange range) {
+    addAll(List.of(range));
+  }
+
+  /** Adds ranges, which must be in offset order and must not overlap any stored range. */
+  void addAll(List<DeliveryRange> added) {
+    int next = 0;
+    while (next < added.size()) {
+      Page page = pageNear(added.get(next).first());
+      Long nextPageOffset = page == null ? null : byOffset.higherKey(page.first);
+      List<DeliveryRange> ranges = page == null ? new ArrayList<>() : unlink(page).ranges();
+      do {
+        ranges.add(added.get(next++));
+      } while (next < added.size()
+          && (nextPageOffset == null || added.get(next).first() < nextPageOffset));
+      store(ranges);
+    }
+  }
+
+  /** Removes the events in {@code [first, end)}, and returns how many there were. */
+  long remove(long first, long end) {
+    long countBefore = eventCount;
+    List<DeliveryRange> kept = new ArrayList<>();
+    for (Page page : new ArrayList<>(overlapping(first, end))) {
+      for (DeliveryRange range : unlink(page).ranges()) {
+        if (range.first() < first) {
+          kept.add(range.slice(0, first));
+        }
+        if (range.end() > end) {
+          kept.add(range.slice(end, range.end()));
+        }
+      }
+    }
+    store(kept);
+    return countBefore - eventCount;
+  }
+
+  /** Returns the lowest ranges that overlap {@code [first, end)}, clipped to that interval. */
+  List<DeliveryRange> within(long first, long end, int maxRanges) {
+    List<DeliveryRange> slices = new ArrayList<>();
+    for (Page page : overlapping(first, end)) {
+      for (DeliveryRange range : page.ranges()) {
+        if (range.first() < end && first < range.end()) {
+          slices.add(range.slice(first, end));
+          if (slices.size() == maxRanges) {
+            return slices;
+          }
+        }
+      }
+    }
+    return slices;
+  }
+
+  boolean overlaps(long first, long end) {
+    return !within(first, end, 1).isEmpty();
+  }
+
+  @Nullable DeliveryRange lowest() {
+    return byOffset.isEmpty() ? null : byOffset.firstEntry().getValue().ranges().getFirst();
+  }
+
+  @Nullable DeliveryRange firstDue() {
+    return byDue.isEmpty() ? null : byDue.firstKey();
+  }
+
+  /** Counts the events that are due. Stops early once the count reaches or exceeds the limit. */
+  long countDue(long nowMs, long limit) {
+    long due = 0;
+    for (Page page : byDue.values()) {
+      if (page.firstDue.dueMs() > nowMs || due >= limit) {
+        break;
+      }
+      for (DeliveryRange range : page.ranges()) {
+        due += range.dueMs() <= nowMs ? range.count() : 0;
+      }
+    }
+    return due;
+  }
+
+  /** Clears the reasons in the lowest page that has any, and returns whether there was one. */
+  boolean evictReasons() {
+    Optional<Page> page =
+        byOffset.values().stream().filter(candidate -> candidate.hasReasons).findFirst();
+    if (page.isPresent()) {
+      List<DeliveryRange> ranges = unlink(page.get()).ranges();
+      ranges.replaceAll(DeliveryRange::withoutLeaseOrReason);
+      store(ranges);
+    }
+    return page.isPresent();
+  }
+
+  /** Removes the page with the fewest events, if there is a page, and returns their number. */
+  long evictEvents() {
+    Page smallest = null;
+    for (Page page : byOffset.values()) {
+      if (smallest == null || page.eventCount < smallest.eventCount) {
+        smallest = page;
+      }
+    }
+    return smallest == null ? 0 : unlink(smallest).eventCount;
+  }
+
+  long eventCount() {
+    return eventCount;
+  }
+
+  long heapBytes() {
+    return heapBytes;
+  }
+
+  /** Returns the last page that starts at or below an offset, or else the first page, or null. */
+  private @Nullable Page pageNear(long offset) {
+    if (byOffset.isEmpty()) {
+      return null;
+    }
+    return Objects.requireNonNullElseGet(byOffset.floorEntry(offset), byOffset::firstEntry)
+        .getValue();
+  }
+
+  private Collection<Page> overlapping(long first, long end) {
+    Page page = pageNear(first);
+    if (page == null || page.first >= end || first >= end) {
+      return List.of();
+    }
+    return byOffset.subMap(page.first, page.end > first, end, false).values();
+  }
+
+  /** Stores ranges, which must all lie between two adjacent pages. Modifies the list. */
+  private void store(List<DeliveryRange> ranges) {
+    List<DeliveryRange> merged = coalesce(ranges);
+    Page neighbor = merged.isEmpty() ? null : pageNear(merged.getFirst().first());
+    if (neighbor != null && merged.size() < MIN_PAGE_RANGES) {
+      merged.addAll(unlink(neighbor).ranges());
+      merged = coalesce(merged);
+    }
+    int from = 0;
+    for (int pages = Math.ceilDiv(merged.size(), MAX_PAGE_RANGES); pages > 0; pages--) {
+      int to = from + (merged.size() - from) / pages;
+      link(new Page(merged.subList(from, to)));
+      from = to;
+    }
+  }
+
+  private static List<DeliveryRange> coalesce(List<DeliveryRange> ranges) {
+    ranges.sort(DeliveryRange.BY_OFFSET);
+    List<DeliveryRange> merged = new ArrayList<>(ranges.size());
+    ranges.forEach(range -> range.appendTo(merged));
+    return merged;
+  }
+
+  private void link(Page page) {
+    byOffset.put(page.first, page);
+    byDue.put(page.firstDue, page);
+    eventCount += page.eventCount;
+    heapBytes += PAGE_BYTES + page.bytes.length;
+  }
+
+  private Page unlink(Page page) {
+    byOffset.remove(page.first);
+    byDue.remove(page.firstDue);
+    eventCount -= page.eventCount;
+    heapBytes -= PAGE_BYTES + page.bytes.length;
+    return page;
+  }
+
+  void writeTo(DataOutput out) throws IOException {
+    out.writeInt(byOffset.size());
+    for (Page page : byOffset.values()) {
+      out.writeInt(page.bytes.length);
+      out.write(page.bytes);
+    }
+  }
+
+  void readFrom(DataInput in) throws IOException {
+    for (int remaining = in.readInt(); remaining > 0; remaining--) {
+      byte[] bytes = new byte[in.readInt()];
+      in.readFully(bytes);
+      link(new Page(decode(bytes)));
+    }
+  }
+
+  private static byte[] encode(List<DeliveryRange> ranges, int reasonChars) {
+    byte[] out = new byte[ranges.size() * MAX_RANGE_BYTES_WITHOUT_REASON + 3 * reasonChars];
+    int position = 0;
+    DeliveryRange previous = PAGE_START;
+    for (DeliveryRange range : ranges) {
+      long gap = range.first() - previous.end();
+      if (gap < 0 || range.count() <= 0) {
+        throw new IllegalStateException("range is empty or overlaps another: " + range);
+      }
+      boolean hasState =
+          range.deliveries() != previous.deliveries() || range.dueMs() != previous.dueMs();
+      boolean hasReason = !range.reason().equals(previous.reason());
+      int flags = (hasState ? HAS_STATE : 0) | (hasReason ? HAS_REASON : 0);
+      position = Varint.put(out, position, (gap << FLAG_BITS) | flags);
+      position = Varint.put(out, position, range.count());
+      if (hasState) {
+        position = Varint.put(out, position, range.deliveries());
+        position = Varint.put(out, position, range.dueMs() - previous.dueMs());
+      }
+      if (hasReason) {
+        byte[] reason = range.reason().getBytes(UTF_8);
+        position = Varint.put(out, position, reason.length);
+        System.arraycopy(reason, 0, out, position, reason.length);
+        position += reason.length;
+      }
+      previous = range;
+    }
+    return Arrays.copyOf(out, position);
+  }
+
+  private static List<DeliveryRange> decode(byte[] bytes) throws CorruptBatchException {
+    List<DeliveryRange> ranges = new ArrayList<>();
+    ByteBuffer in = ByteBuffer.wrap(bytes);
+    long end = 0;
+    int deliveries = 0;
+    long dueMs = 0;
+    String reason = "";
+    while (in.hasRemaining()) {
+      long header = Varint.read(in);
+      long first = end + (header >>> FLAG_BITS);
+      end = first + Varint.read(in);
+      if ((header & HAS_STATE) != 0) {
+        deliveries = (int) Varint.read(in);
+        dueMs += Varint.read(in);
+      }
+      if ((header & HAS_REASON) != 0) {
+        int reasonBytes = (int) Varint.read(in);
+        reason = new String(bytes, in.position(), reasonBytes, UTF_8);
+        in.position(in.position() + reasonBytes);
+      }
+      ranges.add(new DeliveryRange(first, end, deliveries, dueMs, 0, reason));
+    }
+    return ranges;
+  }
+
+  /** At least one encoded range, and a summary that answers most queries. Immutable. */
+  private static final class Page {
+    final long first;
+    final long end;
+    final long eventCount;
+    final DeliveryRange firstDue;
+    final boolean hasReasons;
+    final byte[] bytes;
+
+    Page(List<DeliveryRange> ranges) {
+      long events = 0;
+      int reasonChars = 0;
+      for (DeliveryRange range : ranges) {
+        events += range.count();
+        reasonChars += range.reason().length();
+      }
+      first = ranges.getFirst().first();
+      end = ranges.getLast().end();
+      eventCount = events;
+      firstDue = Collections.min(ranges, DeliveryRange.BY_DUE).withoutLeaseOrReason();
+      hasReasons = reasonChars > 0;
+      bytes = encode(ranges, reasonChars);
+    }
+
+    /** Returns the ranges in a new, modifiable list. */
+    List<DeliveryRange> ranges() {
+      try {
+        return decode(bytes);
+      } catch (CorruptBatchException e) {
+        throw new IllegalStateException("cannot decode a page: first=" + first, e);
+      }
+    }
+  }
+}

@@ -1,0 +1,132 @@
+package io.ottla.state.queue;
+
+import io.ottla.state.limit.FairShare;
+import io.ottla.state.limit.StateKind;
+import io.ottla.state.limit.UsageCounter;
+import io.ottla.state.queue.QueueState.Eviction;
+import io.ottla.state.queue.QueueTable.QueueKey;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * Keeps the queue states of one replica within the limit on {@link StateKind#QUEUE_STATE}. Guarded
+ * by the lock of the {@link QueueTable}.
+ *
+ * <p>A failure cannot be rejected, and must not stop other deliveries. So state is evicted at the
+ * limit, from the queue that uses the most. A queue that uses no more than an equal share of what
+ * guaranteed leases leave therefore loses nothing, whatever the others do. Only leases are limited
+ * in advance, since they end without help.
+ */
+final class QueueMemory {
+  /** The limit divided by this value is shared out for leases. */
+  private static final int LEASE_DIVISOR = 3;
+
+  /** The limit divided by this value may be used before retry times are rounded. */
+  private static final int EXACT_DIVISOR = 4;
+
+  final UsageCounter usage = new UsageCounter(StateKind.QUEUE_STATE);
+  private final SortedMap<QueueKey, QueueState> states;
+  private long leasedRanges;
+
+  /** The limit in effect. It is checkpointed. */
+  long limitBytes;
+
+  QueueMemory(SortedMap<QueueKey, QueueState> states) {
+    this.states = states;
+  }
+
+  /** Sets the limit. A lower limit takes effect as the state shrinks, so it evicts nothing. */
+  void setLimit(long newLimitBytes) {
+    long withHeadroom = usage.used() + usage.used() / 2;
+    limitBytes = Math.max(newLimitBytes, Math.min(limitBytes, withHeadroom));
+  }
+
+  /** Counts a state that was added or modified. */
+  void charge(QueueKey key, QueueState state) {
+    usage.add(holder(key), state.heapBytes());
+    leasedRanges += state.leased.size();
+  }
+
+  /** Stops counting a state that is about to be modified or removed. */
+  void release(QueueKey key, QueueState state) {
+    usage.add(holder(key), -state.heapBytes());
+    leasedRanges -= state.leased.size();
+  }
+
+  private static String holder(QueueKey key) {
+    return Long.toString(key.sourceId());
+  }
+
+  /**
+   * Returns how many ranges a state may lease: its guaranteed number, or more if there is space.
+   */
+  long maxLeasedRanges(QueueState state) {
+    long held = state.leased.size();
+    return Math.max(
+        guaranteedLeasedRanges(),
+        held + FairShare.available(held, leasedRanges, sharedLeasedRanges()));
+  }
+
+  private long sharedLeasedRanges() {
+    return limitBytes / LEASE_DIVISOR / LeasedRangeSet.RANGE_BYTES;
+  }
+
+  private long guaranteedLeasedRanges() {
+    return Math.max(1, sharedLeasedRanges() / states.size());
+  }
+
+  boolean roundsRetryTimes(QueueState state) {
+    long exactBytes = limitBytes / EXACT_DIVISOR;
+    return usage.used() > exactBytes && state.retrying.heapBytes() > exactBytes / states.size();
+  }
+
+  /** Evicts state until the limit is met, or only guaranteed leases are left. */
+  void enforceLimit() {
+    boolean hasEvicted = true;
+    while (hasEvicted && usage.used() > limitBytes) {
+      hasEvicted = evictFromLargestQueue();
+    }
+  }
+
+  private boolean evictFromLargestQueue() {
+    SortedMap<Long, List<QueueKey>> bySource = new TreeMap<>();
+    states.forEach(
+        (key, state) -> {
+          if (state.heapBytes() > 0) {
+            bySource.computeIfAbsent(key.sourceId(), _ -> new ArrayList<>()).add(key);
+          }
+        });
+    return evictFrom(
+        Collections.max(bySource.values(), Comparator.comparingLong(this::evictableBytes)));
+  }
+
+  private long evictableBytes(List<QueueKey> partitions) {
+    long bytes = 0;
+    for (QueueKey key : partitions) {
+      QueueState state = states.get(key);
+      long guaranteed = Math.min(state.leased.size(), guaranteedLeasedRanges());
+      bytes += state.heapBytes() - guaranteed * LeasedRangeSet.RANGE_BYTES;
+    }
+    return bytes;
+  }
+
+  private boolean evictFrom(List<QueueKey> partitions) {
+    partitions.sort(Comparator.comparingLong(key -> -states.get(key).heapBytes()));
+    for (Eviction type : Eviction.values()) {
+      for (QueueKey key : partitions) {
+        QueueState state = states.get(key);
+        release(key, state);
+        boolean hasEvicted = state.evict(type, guaranteedLeasedRanges());
+        charge(key, state);
+        if (hasEvicted) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+}

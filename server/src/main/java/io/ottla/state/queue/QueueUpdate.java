@@ -1,0 +1,280 @@
+package io.ottla.state.queue;
+
+import io.ottla.state.queue.QueueCommand.Ack;
+import io.ottla.state.queue.QueueCommand.AckAndTake;
+import io.ottla.state.queue.QueueCommand.QueueRules;
+import io.ottla.state.queue.QueueState.AckAndTakeResult;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+
+/**
+ * Applies one {@link AckAndTake} to a {@link QueueState}. Used once, by the apply thread.
+ *
+ * <p>While an unordered queue has both retries and first deliveries due, its takes begin with each
+ * in turn, so that neither starves the other.
+ */
+final class QueueUpdate {
+  /**
+   * From this delivery attempt onwards, events are delivered individually, so that a poison event
+   * does not cause others to fail.
+   */
+  private static final int FIRST_UNBATCHED_DELIVERY = 3;
+
+  /** The maximum number of ranges that a take examines, or that a redrive decodes at once. */
+  private static final int MAX_STEPS = 1000;
+
+  /** The smallest unit to which retry times are rounded. */
+  private static final long MIN_ROUNDING_MS = 1024;
+
+  private static final String LEASE_EXPIRED = "no worker finished it";
+  private static final String NO_ATTEMPTS_LEFT = "it has no delivery attempts left";
+
+  private final QueueView view;
+  private final QueueState state;
+  private final QueueRules rules;
+  private final long nowMs;
+  private final AckAndTake command;
+
+  /** Whether retry times are rounded up, so that the ranges of adjacent events coalesce. */
+  private final boolean roundsRetryTimes;
+
+  /** The ranges leased by this take. They belong to no range set until it completes. */
+  private final List<DeliveryRange> delivered = new ArrayList<>();
+
+  /** The number of events that this take may still deliver. */
+  private long remaining;
+
+  QueueUpdate(QueueView view, AckAndTake command, boolean roundsRetryTimes) {
+    this.view = view;
+    this.state = view.state;
+    this.rules = view.rules;
+    this.nowMs = view.nowMs;
+    this.command = command;
+    this.roundsRetryTimes = roundsRetryTimes;
+    this.remaining = command.maxEvents();
+  }
+
+  AckAndTakeResult apply() {
+    List<Ack> staleAcks = command.acks().stream().filter(view::isStale).toList();
+    List<Long> settledCounts = new ArrayList<>();
+    command.acks().forEach(ack -> settledCounts.add(settle(ack)));
+    if (command.isRetry() && view.hasLease(command.lease())) {
+      repeatTake();
+    }
+    if (delivered.isEmpty()) {
+      take();
+    }
+    delivered.sort(DeliveryRange.BY_OFFSET);
+    delivered.forEach(state.leased::add);
+    return new AckAndTakeResult(settledCounts, staleAcks, delivered);
+  }
+
+  /** Applies an acknowledgement, and returns the number of events that it affected. */
+  private long settle(Ack ack) {
+    return switch (ack.type()) {
+      case ACCEPT -> endLease(ack, range -> state.accepted += range.count());
+      case RELEASE -> endLease(ack, range -> release(range, ack));
+      case REJECT -> endLease(ack, range -> reject(range, ack.reason()));
+      case RENEW ->
+          endLease(ack, range -> state.leased.add(leased(range, range.deliveries(), ack.lease())));
+      case RETURN -> endLease(ack, range -> requeue(range, range.deliveries() - 1, 0));
+      case DEFER ->
+          endLease(ack, range -> requeue(range, range.deliveries() - 1, nowMs + ack.delayMs()));
+      case SKIP -> endLease(ack, range -> state.aborted += range.count());
+      case REDRIVE -> redrive(ack.first(), ack.end());
+      case DISCARD -> discard(ack.first(), ack.end());
+    };
+  }
+
+  private long endLease(Ack ack, Consumer<DeliveryRange> outcome) {
+    long count = 0;
+    for (DeliveryRange range : state.leased.within(ack.first(), ack.end())) {
+      if (range.lease() == ack.lease()) {
+        state.leased.remove(range);
+        outcome.accept(range);
+        count += range.count();
+      }
+    }
+    return count;
+  }
+
+  private void release(DeliveryRange range, Ack ack) {
+    if (isExhausted(range)) {
+      reject(range, ack.reason());
+    } else {
+      state.recordFailure(range, ack.reason(), nowMs);
+      retryAfter(range, ack.delayMs() == Ack.BACK_OFF ? backoffMs(range) : ack.delayMs());
+    }
+  }
+
+  private void reject(DeliveryRange range, String reason) {
+    state.recordFailure(range, reason, nowMs);
+    state.deadLetter(range, reason);
+  }
+
+  private boolean isExhausted(DeliveryRange range) {
+    return range.deliveries() >= rules.retry().maxDeliveries();
+  }
+
+  private long backoffMs(DeliveryRange range) {
+    // Adjacent events can coalesce only if they have the same jitter.
+    long seed = roundsRetryTimes ? 0 : range.first() ^ range.lease();
+    return rules.retry().delayMs(range.deliveries(), seed);
+  }
+
+  private void retryAfter(DeliveryRange range, long delayMs) {
+    long unitMs = roundsRetryTimes ? Math.max(MIN_ROUNDING_MS, Long.highestOneBit(delayMs / 2)) : 1;
+    requeue(range, range.deliveries(), Math.ceilDiv(nowMs + delayMs, unitMs) * unitMs);
+  }
+
+  private void requeue(DeliveryRange range, int deliveries, long dueMs) {
+    state
+        .waitingAfter(deliveries)
+        .add(DeliveryRange.unleased(range.first(), range.end(), deliveries, dueMs));
+  }
+
+  private long redrive(long first, long end) {
+    long count = 0;
+    List<DeliveryRange> ranges = state.dead.within(first, end, MAX_STEPS);
+    while (!ranges.isEmpty()) {
+      count += state.dead.remove(first, ranges.getLast().end());
+      ranges.replaceAll(range -> DeliveryRange.unleased(range.first(), range.end(), 0, 0));
+      state.untried.addAll(ranges);
+      ranges = state.dead.within(first, end, MAX_STEPS);
+    }
+    return count;
+  }
+
+  private long discard(long first, long end) {
+    DeliveryRange blocking = view.blockingEvent().orElse(null);
+    if (blocking != null && blocking.first() == first && blocking.end() == end) {
+      remove(blocking);
+      return 1;
+    }
+    return state.dead.remove(first, end);
+  }
+
+  /** Delivers the events of a take again, because its response was lost. */
+  private void repeatTake() {
+    for (DeliveryRange range : state.leased.within(0, QueueState.NEVER)) {
+      if (range.lease() == command.lease() && (isFull() || !deliver(range, false))) {
+        return;
+      }
+    }
+  }
+
+  private void take() {
+    boolean prefersRetries = !command.prefersUntried() && !state.lastTakeBeganWithRetry;
+    boolean canContinue = true;
+    for (int step = 0; canContinue && step < MAX_STEPS && !isFull(); step++) {
+      if (rules.ordered()) {
+        canContinue = deliverLowest();
+      } else if (prefersRetries) {
+        canContinue = deliverRetry() || deliverUntried();
+      } else {
+        canContinue = deliverUntried() || deliverRetry();
+      }
+    }
+    if (!delivered.isEmpty()) {
+      state.lastTakeBeganWithRetry = delivered.getFirst().deliveries() > 1;
+    }
+  }
+
+  private boolean isFull() {
+    return remaining <= 0 || delivered.size() >= QueueState.MAX_RANGES_PER_TAKE;
+  }
+
+  private boolean canAddLease() {
+    return state.leased.size() + delivered.size() < view.maxLeasedRanges;
+  }
+
+  private boolean deliverLowest() {
+    // Expired leases further ahead must not prevent the delivery of the first range.
+    boolean mayDeliver = delivered.isEmpty() ? state.leased.lastDueMs() <= nowMs : canAddLease();
+    DeliveryRange range = mayDeliver ? view.ifDue(view.lowestUnfinished()) : null;
+    return range != null && deliver(range, true);
+  }
+
+  private boolean deliverRetry() {
+    DeliveryRange range = view.ifDue(canAddLease() ? view.nextRetry() : state.leased.firstDue());
+    return range != null && deliver(range, true);
+  }
+
+  private boolean deliverUntried() {
+    if (!canAddLease()) {
+      return false;
+    }
+    DeliveryRange requeued = view.ifDue(state.untried.firstDue());
+    if (requeued != null) {
+      return deliver(requeued, true);
+    }
+    DeliveryRange range = state.cursor.takeDue(view.index, view.endOffset, nowMs, remaining);
+    if (range != null) {
+      lease(range);
+    }
+    return range != null;
+  }
+
+  /**
+   * Leases a prefix of a range, unless the range must be dead-lettered or must back off first.
+   *
+   * @param backsOff whether an unacknowledged delivery is followed by the retry policy's delay. The
+   *     duration of the lease counts toward that delay
+   * @return whether anything changed
+   */
+  private boolean deliver(DeliveryRange range, boolean backsOff) {
+    if (isExhausted(range)) {
+      removeForRetry(range);
+      state.deadLetter(range, range.lease() != 0 ? LEASE_EXPIRED : NO_ATTEMPTS_LEFT);
+      return true;
+    }
+    if (backsOff && range.lease() != 0) {
+      long delayMs = range.dueMs() - rules.leaseMs() + backoffMs(range) - nowMs;
+      if (delayMs > 0) {
+        removeForRetry(range);
+        retryAfter(range, delayMs);
+        return true;
+      }
+    }
+    int delivery = range.deliveries() + 1;
+    if (delivery > 1
+        && delivery >= Math.min(FIRST_UNBATCHED_DELIVERY, rules.retry().maxDeliveries())) {
+      if (!delivered.isEmpty()) {
+        return false;
+      }
+      remaining = 1;
+    }
+    DeliveryRange prefix = range.slice(0, range.first() + remaining);
+    removeForRetry(prefix);
+    lease(prefix);
+    return true;
+  }
+
+  /** Removes a range. If it is still leased, that delivery has failed. */
+  private void removeForRetry(DeliveryRange range) {
+    remove(range);
+    if (range.lease() != 0) {
+      state.recordFailure(range, LEASE_EXPIRED, nowMs);
+    }
+  }
+
+  /** Removes a range from the set that holds it, or else from the front of the cursor. */
+  private void remove(DeliveryRange range) {
+    if (range.lease() != 0) {
+      state.leased.remove(range);
+    } else if (state.waitingAfter(range.deliveries()).remove(range.first(), range.end()) == 0) {
+      state.cursor.takeLowest(range);
+    }
+  }
+
+  private void lease(DeliveryRange range) {
+    leased(range, range.deliveries() + 1, command.lease()).appendTo(delivered);
+    remaining -= range.count();
+  }
+
+  private DeliveryRange leased(DeliveryRange range, int deliveries, long lease) {
+    return new DeliveryRange(
+        range.first(), range.end(), deliveries, nowMs + rules.leaseMs(), lease, "");
+  }
+}

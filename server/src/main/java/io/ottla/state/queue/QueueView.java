@@ -1,0 +1,244 @@
+package io.ottla.state.queue;
+
+import static io.ottla.state.queue.QueueState.NEVER;
+
+import io.ottla.state.queue.DueIndex.Position;
+import io.ottla.state.queue.QueueCommand.Ack;
+import io.ottla.state.queue.QueueCommand.AckType;
+import io.ottla.state.queue.QueueCommand.QueueRules;
+import io.ottla.state.queue.QueueState.Failure;
+import io.ottla.state.queue.QueueState.QueueCounts;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A {@link QueueState} evaluated at a given time and under given rules. No method has side effects.
+ * Valid only while the lock of the {@link QueueTable} is held.
+ */
+public final class QueueView {
+  /** The maximum number of dead letter ranges that one query returns. */
+  public static final int MAX_DEAD_RANGES = 1000;
+
+  final QueueState state;
+  final DueIndex index;
+  final QueueRules rules;
+  final long nowMs;
+
+  /** The exclusive end of the deliverable offsets, which is the last stable offset. */
+  final long endOffset;
+
+  /** The number of leased ranges at which takes stop. At least 1. */
+  final long maxLeasedRanges;
+
+  QueueView(
+      QueueState state,
+      DueIndex index,
+      QueueRules rules,
+      long nowMs,
+      long endOffset,
+      long maxLeasedRanges) {
+    this.state = state;
+    this.index = index;
+    this.rules = rules;
+    this.nowMs = nowMs;
+    this.endOffset = endOffset;
+    this.maxLeasedRanges = maxLeasedRanges;
+  }
+
+  /** Returns whether no event in the acknowledgement's range is leased, retrying or dead. */
+  public boolean isFinished(Ack ack) {
+    return ack.end() <= state.cursor.nextOffset()
+        && !isStale(ack)
+        && state.leased.within(ack.first(), ack.end()).isEmpty();
+  }
+
+  /** Returns whether the lease holds any event. */
+  public boolean hasLease(long lease) {
+    return state.leased.hasLease(lease);
+  }
+
+  /** Returns whether the acknowledgement's lease still holds every event in its range. */
+  public boolean leaseHoldsAll(Ack ack) {
+    long held = 0;
+    for (DeliveryRange range : state.leased.within(ack.first(), ack.end())) {
+      held += range.lease() == ack.lease() ? range.count() : 0;
+    }
+    return held == ack.end() - ack.first();
+  }
+
+  /**
+   * Returns whether the acknowledgement covers an unfinished event that its lease does not hold.
+   */
+  boolean isStale(Ack ack) {
+    if (leaseHoldsAll(ack)) {
+      return false;
+    }
+    return state.untried.overlaps(ack.first(), ack.end())
+        || state.retrying.overlaps(ack.first(), ack.end())
+        || (ack.type() != AckType.REJECT && state.dead.overlaps(ack.first(), ack.end()))
+        || state.leased.within(ack.first(), ack.end()).stream()
+            .anyMatch(range -> range.lease() != ack.lease());
+  }
+
+  /**
+   * Returns whether the acknowledgement would end the lease on its first event, which means that it
+   * is not a duplicate. Always false for a renewal.
+   */
+  public boolean isAwaitingAck(Ack ack) {
+    DeliveryRange range = ack.type() == AckType.RENEW ? null : state.leased.ceiling(ack.first());
+    return range != null && range.first() <= ack.first() && range.lease() == ack.lease();
+  }
+
+  /** Returns whether an unordered queue has an event that is due for its first delivery. */
+  public boolean hasUntried() {
+    return !rules.ordered() && countReady(1) > 0;
+  }
+
+  /** Returns the time until a take can make progress, which is zero or negative if it can now. */
+  public long timeUntilDueMs() {
+    if (rules.ordered()) {
+      return Math.max(dueMs(lowestUnfinished()), state.leased.lastDueMs()) - nowMs;
+    }
+    if (state.leased.size() >= maxLeasedRanges) {
+      return dueMs(state.leased.firstDue()) - nowMs;
+    }
+    if (state.cursor.nextOffset() < endOffset) {
+      return 0;
+    }
+    Position skipped = state.cursor.earliestSkipped(index);
+    long untriedDueMs =
+        Math.min(skipped == null ? NEVER : skipped.dueMs(), dueMs(state.untried.firstDue()));
+    return Math.min(untriedDueMs, dueMs(nextRetry())) - nowMs;
+  }
+
+  /** Estimates how many workers could each receive an event now, up to {@code limit}. */
+  public long estimateDueEvents(long limit) {
+    if (timeUntilDueMs() > 0) {
+      return 0;
+    }
+    if (rules.ordered() || limit == 1) {
+      return 1;
+    }
+    long due = countReady(limit);
+    due += state.leased.countDue(nowMs, limit - due);
+    due += state.retrying.countDue(nowMs, limit - due);
+    return Math.clamp(due, 1, limit);
+  }
+
+  /** Counts the events that are due for their first delivery. May stop early at the limit. */
+  private long countReady(long limit) {
+    long ready =
+        state.cursor.countBelow(index, endOffset)
+            - state.cursor.countScheduled(index, endOffset, nowMs);
+    return ready + state.untried.countDue(nowMs, limit - ready);
+  }
+
+  /** Returns the retrying or leased range that is due or expires first, or null. */
+  @Nullable DeliveryRange nextRetry() {
+    return min(DeliveryRange.BY_DUE, state.leased.firstDue(), state.retrying.firstDue());
+  }
+
+  /** Returns the lowest range that is neither finished nor dead-lettered, or null. */
+  @Nullable DeliveryRange lowestUnfinished() {
+    return min(
+        DeliveryRange.BY_OFFSET,
+        state.leased.ceiling(0),
+        state.retrying.lowest(),
+        state.untried.lowest(),
+        state.cursor.lowest(index, endOffset));
+  }
+
+  /** Returns the offset below which all events are finished or dead-lettered. */
+  public long firstUnfinished() {
+    DeliveryRange range = lowestUnfinished();
+    return range == null ? state.cursor.nextOffset() : range.first();
+  }
+
+  /** Returns the first unfinished event of an ordered queue, if it has failed or is not due. */
+  public Optional<DeliveryRange> blockingEvent() {
+    DeliveryRange range = rules.ordered() ? lowestUnfinished() : null;
+    if (range == null) {
+      return Optional.empty();
+    }
+    boolean isBlocking =
+        range.lease() != 0
+            ? range.deliveries() > 1
+            : range.deliveries() > 0 || range.dueMs() > nowMs;
+    return isBlocking ? Optional.of(range.slice(0, range.first() + 1)) : Optional.empty();
+  }
+
+  /**
+   * Returns the offsets of up to three unfinished events, one of which has probably been due the
+   * longest. Events that are not yet due for their first delivery are left out.
+   */
+  public List<Long> oldestDueOffsets() {
+    List<Long> offsets = new ArrayList<>();
+    DeliveryRange taken =
+        min(
+            DeliveryRange.BY_OFFSET,
+            state.leased.ceiling(0),
+            state.retrying.lowest(),
+            ifDue(state.untried.firstDue()));
+    if (taken != null) {
+      offsets.add(taken.first());
+    }
+    Position skipped = state.cursor.earliestSkipped(index);
+    if (skipped != null && skipped.dueMs() <= nowMs) {
+      offsets.add(skipped.offset());
+    }
+    long next =
+        index.skipWhile(entry -> entry.dueMs() > nowMs, state.cursor.nextOffset(), endOffset);
+    if (next < endOffset) {
+      offsets.add(next);
+    }
+    return offsets;
+  }
+
+  /** Returns the first {@value #MAX_DEAD_RANGES} ranges of dead letters at or after an offset. */
+  public List<DeliveryRange> deadLettersFrom(long offset) {
+    return state.dead.within(offset, NEVER, MAX_DEAD_RANGES);
+  }
+
+  /** Returns the latest failure for each of the latest reasons, newest first. */
+  public List<Failure> recentFailures() {
+    return List.copyOf(state.recentFailures.reversed());
+  }
+
+  public QueueCounts counts() {
+    long ready = countReady(NEVER);
+    long expiredLeases = state.leased.countDue(nowMs, NEVER);
+    return new QueueCounts(
+        ready,
+        state.leased.eventCount() - expiredLeases,
+        state.cursor.countBelow(index, endOffset) + state.untried.eventCount() - ready,
+        state.retrying.eventCount() + expiredLeases,
+        state.dead.eventCount(),
+        state.accepted,
+        state.failed,
+        state.expired,
+        state.aborted,
+        state.dropped);
+  }
+
+  @Nullable DeliveryRange ifDue(@Nullable DeliveryRange range) {
+    return dueMs(range) <= nowMs ? range : null;
+  }
+
+  private static long dueMs(@Nullable DeliveryRange range) {
+    return range == null ? NEVER : range.dueMs();
+  }
+
+  private static @Nullable DeliveryRange min(
+      Comparator<DeliveryRange> order, @Nullable DeliveryRange... ranges) {
+    DeliveryRange min = null;
+    for (DeliveryRange range : ranges) {
+      if (range != null && (min == null || order.compare(range, min) < 0)) {
+        min = range;
+      }
+    }
+    return min;
+  }
+}

@@ -1,0 +1,76 @@
+package io.ottla.service.queue;
+
+import static io.ottla.cluster.runtime.TestDeployment.value;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.cluster.runtime.TestDeployment;
+import io.ottla.security.authorization.Action;
+import io.ottla.security.authorization.Permissions;
+import io.ottla.service.Services;
+import io.ottla.service.consumer.poll.WaitingClient;
+import io.ottla.service.fetch.reader.ReadLimits;
+import io.ottla.service.queue.TakeEvents.LeaseScope;
+import io.ottla.service.queue.TakeEvents.TakeRequest;
+import io.ottla.state.metadata.Queue.QueueSettings;
+import io.ottla.state.partition.DataCommand;
+import io.ottla.state.queue.RetryPolicy;
+import io.ottla.storage.record.Compression;
+import io.ottla.storage.record.DueTime;
+import io.ottla.storage.record.RecordBatchBuilder;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class TakeEventsTest {
+  @Test
+  void defersScheduledEventThatIsMissingFromTheIndex(@TempDir Path dataDir) throws Exception {
+    try (var deployment = TestDeployment.open(dataDir);
+        var services = Services.of(deployment.deployment(), InstantSource.system())) {
+      deployment.createCluster("c1", 1);
+      deployment.createTopic("t", 1);
+      ServedQueue unordered = createQueue(services, false);
+      ServedQueue ordered = createQueue(services, true);
+      QueuePartition partition = ordered.partitions().getFirst();
+      long nowMs = System.currentTimeMillis();
+      RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE);
+      batch.append(nowMs, null, null, List.of());
+      batch.append(nowMs, null, null, DueTime.set(List.of(), nowMs + 3_600_000));
+      batch.append(nowMs, null, null, List.of());
+      var append =
+          new DataCommand.Append(
+              partition.topic().id(), 0, batch.build(), Optional.empty(), List.of());
+
+      partition.group().accumulator().submitAndAwait(List.of(append));
+
+      assertThat(take(services, unordered)).containsExactly(0L, 2L);
+      assertThat(take(services, ordered)).containsExactly(0L);
+      assertThat(value(unordered.counts()).scheduled()).isOne();
+      assertThat(value(ordered.counts()).ready()).isOne();
+    }
+  }
+
+  private static ServedQueue createQueue(Services services, boolean ordered) {
+    var settings =
+        new QueueSettings(QueueSettings.EARLIEST, 30_000, RetryPolicy.DEFAULT, ordered, false);
+    return value(
+        services
+            .queues(Permissions.ALL, Action.OPERATE)
+            .create(Optional.empty(), "q-" + ordered, List.of("t"), settings, Optional.empty())
+            .then(ServedQueue::awaitReady));
+  }
+
+  private static List<Long> take(Services services, ServedQueue queue) throws InterruptedException {
+    var limits = new ReadLimits(10, 1 << 20, Duration.ZERO);
+    var request =
+        new TakeRequest(
+            Lease.randomId(), LeaseScope.ATTEMPT, Map.of(), limits, WaitingClient.ALWAYS_CONNECTED);
+    return services.takeEvents().take(queue, request).events().stream()
+        .map(QueueEvent::offset)
+        .toList();
+  }
+}

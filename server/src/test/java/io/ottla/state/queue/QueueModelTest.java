@@ -1,0 +1,127 @@
+package io.ottla.state.queue;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import java.io.File;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class QueueModelTest {
+  @Test
+  void invariantsHoldForRandomSteps() {
+    long firstSeed = Long.getLong("ottla.seed", System.nanoTime());
+    for (int i = 0; i < 64; i++) {
+      new QueueModel(firstSeed + i).run();
+    }
+  }
+
+  /**
+   * Runs the model in a separate JVM, because the test JVM has the optimizing JIT compiler
+   * disabled.
+   */
+  @Tag("slow")
+  @Test
+  @Timeout(600)
+  void invariantsHoldForTenMillionRandomSteps() throws Exception {
+    String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+    String classPath =
+        Path.of(codeLocation(DeliveryRange.class).toURI())
+            + File.pathSeparator
+            + Path.of(codeLocation(QueueModel.class).toURI());
+    String seed = Long.getLong("ottla.seed", System.nanoTime()).toString();
+    Process process =
+        new ProcessBuilder(
+                java,
+                "-XX:+UseSerialGC",
+                "-cp",
+                classPath,
+                QueueModel.class.getName(),
+                seed,
+                "10000000")
+            .redirectErrorStream(true)
+            .start();
+    try {
+      assertThat(process.waitFor()).as(process.inputReader(UTF_8).readAllAsString()).isZero();
+    } finally {
+      process.destroyForcibly();
+    }
+  }
+
+  /**
+   * Mutation test: compiles one class with one seeded bug, and expects the model to report the
+   * given invariant.
+   */
+  @Tag("slow")
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '~',
+      textBlock =
+          """
+          completeness ~ QueueUpdate ~ range -> requeue(range, range.deliveries() - 1, 0) ~ range -> {}
+          exclusion    ~ QueueUpdate ~ nowMs + rules.leaseMs() ~ nowMs + rules.leaseMs() / 2
+          finality     ~ QueueUpdate ~ state.accepted += range.count() ~ requeue(range, 1, 0)
+          ownership    ~ QueueUpdate ~ if (range.lease() == ack.lease()) ~ if (true)
+          deliveries   ~ QueueUpdate ~ range.deliveries() >= rules ~ range.deliveries() > rules
+          repetition   ~ QueueUpdate ~ if (command.isRetry() && ~ if (false &&
+          progress     ~ DeliveryCursor ~ return takeDue(index, endOffset, nowMs, maxEvents) ~ return null
+          fairness     ~ QueueUpdate ~ !state.lastTakeBeganWithRetry ~ true
+          fairness     ~ QueueUpdate ~ !state.lastTakeBeganWithRetry ~ false
+          bounds       ~ QueueTable ~ memory.enforceLimit(); ~ ;
+          replicas     ~ QueueState ~ state.failed = in.readLong(); ~ in.readLong();
+          order        ~ QueueUpdate ~ if (rules.ordered()) { ~ if (rules.ordered() && delivered.isEmpty()) {
+          """)
+  void modelDetectsSeededBug(
+      String invariant, String type, String original, String mutation, @TempDir Path directory)
+      throws Exception {
+    String source = Files.readString(Path.of("src/main/java/io/ottla/state/queue", type + ".java"));
+    assertThat(source).containsOnlyOnce(original);
+    Path file =
+        Files.writeString(
+            directory.resolve(type + ".java"),
+            source.replace(original, mutation).replaceAll("import .*Nullable;|@Nullable", ""));
+    String classPath = Path.of(codeLocation(DeliveryRange.class).toURI()).toString();
+    assertThat(
+            ToolProvider.getSystemJavaCompiler()
+                .run(
+                    null,
+                    null,
+                    null,
+                    "-cp",
+                    classPath,
+                    "-d",
+                    directory.toString(),
+                    file.toString()))
+        .isZero();
+
+    List<String> violations = new ArrayList<>();
+    URL[] classPathUrls = {
+      directory.toUri().toURL(), codeLocation(DeliveryRange.class), codeLocation(QueueModel.class)
+    };
+    try (URLClassLoader loader = new URLClassLoader(classPathUrls, null)) {
+      var constructor = loader.loadClass(QueueModel.class.getName()).getConstructor(long.class);
+      for (long seed = 0; seed < 40; seed++) {
+        violations.add(
+            String.valueOf(catchThrowable(((Runnable) constructor.newInstance(seed))::run)));
+      }
+    }
+    assertThat(violations)
+        .anyMatch(violation -> violation.contains("AssertionError: " + invariant));
+  }
+
+  private static URL codeLocation(Class<?> type) {
+    return type.getProtectionDomain().getCodeSource().getLocation();
+  }
+}
