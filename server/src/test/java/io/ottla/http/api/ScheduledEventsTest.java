@@ -160,6 +160,7 @@ class ScheduledEventsTest {
     publish("{'value':4}").ok(201);
 
     assertThat(values(take())).containsExactly(4);
+    assertThat(api.get("/queue/" + name).ok(200).get("scheduled").asInt()).isOne();
     assertThat(restored.at("/continued_queues/0").asString()).isEqualTo(name);
     assertThat(restored.propertyNames()).doesNotContain("missing_queues", "replayed_queues");
   }
