@@ -269,5 +269,7 @@ class GroupsTest {
     api.delete("/consumer/" + second.get("consumer_id"));
     api.delete("/group/moving?cluster=c1");
     api.delete("/offset?group=moving&topic=left").problem(404, "group_not_found");
+    api.delete("/topic/kept");
+    api.delete("/topic/left");
   }
 }
