@@ -9,6 +9,7 @@ import io.ottla.cluster.runtime.Deployment;
 import io.ottla.http.handler.metrics.KafkaStats;
 import io.ottla.http.server.HttpServer;
 import io.ottla.http.wire.head.AllowedOrigins;
+import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.security.authentication.AuthenticatorChain;
@@ -51,6 +52,7 @@ final class EmbeddedDeployment implements AutoCloseable {
     TokenFile tokens = new TokenFile(new SystemDisk(), dataDirectory.resolve("tokens.json"));
     return open(
         dataDirectory,
+        new SystemDisk(),
         reserve,
         new HttpServer.Config("127.0.0.1", 0)
             .withSecurity(
@@ -61,23 +63,31 @@ final class EmbeddedDeployment implements AutoCloseable {
                     AllowedOrigins.of("127.0.0.1"))));
   }
 
+  /** Opens a deployment on the given disk, without token routes. */
+  static EmbeddedDeployment open(Path dataDirectory, Disk disk) throws IOException {
+    return open(
+        dataDirectory, disk, DiskReserve.automatic(), new HttpServer.Config("127.0.0.1", 0));
+  }
+
   /** Opens a deployment with the given security configuration. */
   static EmbeddedDeployment open(Path dataDirectory, HttpServer.Security security)
       throws IOException {
     return open(
         dataDirectory,
+        new SystemDisk(),
         DiskReserve.automatic(),
         new HttpServer.Config("127.0.0.1", 0).withSecurity(security));
   }
 
   private static EmbeddedDeployment open(
-      Path dataDirectory, DiskReserve reserve, HttpServer.Config config) throws IOException {
+      Path dataDirectory, Disk disk, DiskReserve reserve, HttpServer.Config config)
+      throws IOException {
     return new EmbeddedDeployment(
         Deployment.open(
             new Deployment.Config(
                 List.of(dataDirectory),
                 new ServerAddress("127.0.0.1", 8080, KafkaAddress.withoutDefaultPort("127.0.0.1")),
-                new SystemDisk(),
+                disk,
                 InstantSource.system(),
                 new BrokerSettings(
                     replicationSettings(), 100, 50, Duration.ofMillis(50), Duration.ofMillis(50)),

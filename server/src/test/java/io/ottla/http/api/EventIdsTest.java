@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.state.metadata.Topic;
+import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -245,6 +247,111 @@ class EventIdsTest {
           .hasSize(40)
           .allSatisfy((number, offset) -> assertThat(offset).isEqualTo((long) number));
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"{'id':'o-#','value':#}", "{'id':'o-#','key':'k#','value':#}"})
+  void idsSurviveAddedPartitions(String template) {
+    createTopic("'partitions':3");
+    List<String> events = new ArrayList<>();
+
+    for (int partitions = 4; partitions <= 6; partitions++) {
+      for (int i = 0; i < 20; i++) {
+        events.add(template.replace("#", Integer.toString(events.size())));
+      }
+      String batch = "{'events':" + events + "}";
+      JsonNode original = publish(batch).ok(201);
+      setPartitions(partitions);
+      JsonNode retry = publish(batch).ok(201);
+
+      assertThat(retry.findValues("repeated")).hasSameSizeAs(events);
+      assertThat(retry.findValues("partition")).isEqualTo(original.findValues("partition"));
+      assertThat(retry.findValues("offset")).isEqualTo(original.findValues("offset"));
+      assertThat(retry.get("id_window_ms").asLong()).isEqualTo(86_400_000);
+    }
+    publish(String.join("\n", events), NDJSON).ok(201);
+    for (String event : events.subList(0, 10)) {
+      publish(event.replace("'value':", "'value':1")).problem(422, "id_reused");
+    }
+    assertThat(readValues()).hasSameSizeAs(events);
+  }
+
+  @Test
+  void idWindowEndsAtTheOldestRecordedExpansion() {
+    createTopic("'partitions':1");
+    for (int added = 1; added <= Topic.MAX_EXPANSIONS + 1; added++) {
+      setPartitions(1 + added);
+    }
+
+    assertThat(publish("{'id':'a','value':1}").ok(201).get("id_window_ms").asLong())
+        .isLessThan(86_400_000);
+  }
+
+  @Test
+  void retryDoesNotBringBackADeletedEvent() {
+    createTopic("'partitions':1");
+    publish("{'id':'a','value':1}").ok(201);
+    api.delete("/topic/" + topic + "/events").ok(200);
+
+    assertThat(publish("{'id':'a','value':1}").ok(201).has("repeated")).isTrue();
+    assertThat(readValues()).isEmpty();
+  }
+
+  @Test
+  void uidIsTheSameInEveryKindOfRead() {
+    createTopic("'partitions':1");
+    publish("{'events':[{'value':1},{'value':1}]}").ok(201);
+    api.post("/queue", json("{'name':'#','topics':['#'],'from':'earliest'}".replace("#", topic)))
+        .ok(201);
+    String fetch = "/events?partition=0&topic=" + topic;
+
+    List<String> uids = readUids();
+
+    assertThat(uids).hasSize(2).doesNotHaveDuplicates();
+    assertThat(
+            List.of(
+                api.get(fetch),
+                api.getAs("application/x-ndjson", fetch),
+                api.get("/search?topic=" + topic),
+                api.post("/queue/" + topic + "/take?max_events=2&wait_ms=30000", "{}")))
+        .allSatisfy(response -> assertThat(response.text()).contains(uids));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"create_time", "log_append_time"})
+  void uidSurvivesRestoresAndIsNotReusedWithItsOffset(String timestampType) throws IOException {
+    createTopic("'partitions':1,'timestamp_type':'" + timestampType + "'");
+    String event = "{'value':1,'timestamp':9}";
+    publish(event).ok(201);
+
+    for (int restores = 0; restores < 2; restores++) {
+      List<String> backedUp = readUids();
+      byte[] backup = downloadBackup();
+      publish(event).ok(201);
+      String lost = readUids().getLast();
+      api.delete("/topic/" + topic);
+      api.post("/restore", backup, "Content-Type", "application/x-tar").ok(201);
+      publish(event).ok(201);
+
+      assertThat(readUids())
+          .hasSize(backedUp.size() + 1)
+          .containsAll(backedUp)
+          .doesNotContain(lost);
+    }
+  }
+
+  private byte[] downloadBackup() throws IOException {
+    try (var in = server.url().resolve("/cluster/c1/backup?topics=" + topic).toURL().openStream()) {
+      return in.readAllBytes();
+    }
+  }
+
+  private List<String> readUids() {
+    return readEvents().findValuesAsString("uid");
+  }
+
+  private void setPartitions(int partitions) {
+    api.send("PATCH", "/topic/" + topic, json("{'partitions':" + partitions + "}")).ok(200);
   }
 
   /**

@@ -1,10 +1,12 @@
 package io.ottla.http.api;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
@@ -89,6 +91,121 @@ class TransactionsTest {
   }
 
   @Test
+  void idempotencyKeyCommitsConcurrentRetriesOnce() {
+    String request = "'events':[{'topic':'#-a','value':1,'delay_ms':5},{'topic':'#-a','value':2}]";
+
+    var attempts =
+        IntStream.range(0, 8)
+            .mapToObj(
+                _ ->
+                    CompletableFuture.supplyAsync(
+                        () -> transactWithKey("k", request).ok(201).has("repeated"),
+                        Thread::startVirtualThread))
+            .toList();
+    assertThat(attempts.stream().map(CompletableFuture::join)).containsOnlyOnce(false);
+    deployment.api().send("PATCH", "/topic/" + name + "-a", "{\"partitions\":5}").ok(200);
+
+    assertThat(transactWithKey("k", request).ok(201).toString())
+        .contains("\"repeated\":true", "\"id_window_ms\":86400000");
+    transactWithKey("k", request.replace("'value':2", "'value':3")).problem(422, "id_reused");
+    transactWithKey("k", request.replace("#-a", "#")).problem(422, "id_reused");
+    assertThat(publishedValues()).containsExactlyInAnyOrder("1", "2");
+  }
+
+  @Test
+  void idempotencyKeyAppliesToEveryKindOfInput() {
+    String cursor = poll(false);
+    String offsets = cursor.replaceAll("'cursor'.*", "'offsets':[{'partition':0,'offset':1}]");
+    Map<String, String> inputs =
+        new TreeMap<>(Map.of("cursor", cursor, "lease", take(), "offsets", offsets));
+
+    inputs.forEach(
+        (key, input) -> {
+          String request = input + "," + EVENTS;
+          assertThat(transactWithKey(key, request).ok(201).has("repeated")).isFalse();
+          assertThat(transactWithKey(key, request).ok(201).has("repeated")).isTrue();
+          transactWithKey(key, request.replace("'k'", "'other'")).problem(422, "id_reused");
+        });
+
+    assertThat(publishedValues()).hasSize(12);
+  }
+
+  @Test
+  void producerHeadersMakeRetriesIdempotent() {
+    String producerId = post("/producer", "'name':'p'").ok(201).get("producer_id").toString();
+    String[] headers = {"Producer-Id", producerId, "Producer-Sequence", "0"};
+
+    post("/transaction", EVENTS, headers).ok(201);
+    post("/transaction", EVENTS, headers).ok(201);
+
+    assertThat(publishedValues()).hasSize(4);
+    transactWithKey("k", "'sequence':1,'producer_id':" + producerId + "," + EVENTS)
+        .invalid("Idempotency-Key");
+  }
+
+  @Test
+  void leaseOfDeletedEventIsLostAndNotAlreadyCommitted() {
+    String lease = take();
+    deployment.api().delete("/topic/" + name + "/events").ok(200);
+
+    transact(lease + "," + EVENTS).problem(409, "lease_lost");
+  }
+
+  @Test
+  void inputAcknowledgedOutsideATransactionIsNotAlreadyCommitted() {
+    String lease = take();
+    String cursor = poll(false);
+    post("/queue/#-q/ack", lease.replace("'queue':'#-q',", "")).ok(200);
+    post("/offset", cursor).ok(200);
+
+    transact(lease + "," + EVENTS).problem(409, "lease_lost");
+    transact(cursor + "," + EVENTS).problem(409, "stale_cursor");
+    transact(cursor).ok(201);
+    assertThat(publishedValues()).isEmpty();
+  }
+
+  @Test
+  void deletingTheInputTopicDoesNotChangeWhatWasCommitted() {
+    String request = poll(false) + "," + EVENTS;
+    transact(request).ok(201);
+    deployment.api().delete("/topic/" + name);
+
+    transact(request).problem(409, "already_committed");
+    transact(request.replace("'k'", "'other'")).problem(409, "stale_cursor");
+  }
+
+  @Test
+  void replayCommitsOnlyAfterTheCommittedOffsetIsLowered() {
+    String first = poll(false);
+    String consumerId = first.split("[:,]", -1)[1];
+    transact(first + "," + EVENTS).ok(201);
+    post("/events", "'topic':'#','value':3").ok(201);
+    post("/consumer/" + consumerId + "/seek", "'to':'earliest'").ok(200);
+    String consumer = "'consumer_id':" + consumerId;
+    String replay =
+        consumer + ",'cursor':" + get("/events?consumer_id=" + consumerId).get("cursor");
+
+    transact(replay + "," + EVENTS).problem(409, "stale_cursor");
+    assertThat(publishedValues()).hasSize(4);
+    assertThat(get("/offset?group=#").findValuesAsString("committed")).containsExactly("2");
+
+    for (int replays = 1; replays <= 2; replays++) {
+      post("/offset", consumer + ",'offsets':[{'partition':0,'offset':0}]").ok(200);
+      transact(replay + "," + EVENTS).ok(201);
+      assertThat(publishedValues()).hasSize(4 + 4 * replays);
+    }
+  }
+
+  @Test
+  void eventWithOnlyATopicIsRejected() {
+    post("/events", "'topic':'#-a'").invalid("value");
+    transact("'events':[{'topic':'#-a'}]").invalid("value");
+
+    post("/events", "'topic':'#-a','value':null").ok(201);
+    assertThat(publishedValues()).containsExactly("null");
+  }
+
+  @Test
   void rejectedTransactionHasNoEffect() {
     String cursor = poll(false) + ",";
     Map.of(
@@ -163,9 +280,19 @@ class TransactionsTest {
     return post("/transaction", fields);
   }
 
-  private Api.Response post(String path, String fields) {
-    return deployment
-        .api()
-        .post(path.replace("#", name), "{" + fields.replace('\'', '"').replace("#", name) + "}");
+  private Api.Response transactWithKey(String key, String fields) {
+    return post("/transaction", fields, "Idempotency-Key", name + key);
+  }
+
+  /** Creates a queue, takes one event, and returns the queue and lease as request fields. */
+  private String take() {
+    post("/queue", "'name':'#-q','topics':['#'],'from':'earliest'").ok(201);
+    return "'queue':'#-q','accept':"
+        + post("/queue/#-q/take", "'wait_ms':30000").ok(200).get("lease");
+  }
+
+  private Api.Response post(String path, String fields, String... headers) {
+    String body = "{" + fields.replace('\'', '"').replace("#", name) + "}";
+    return deployment.api().post(path.replace("#", name), body.getBytes(UTF_8), headers);
   }
 }
