@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.replication.rpc.RpcRequest;
 import io.ottla.state.group.model.GroupTable;
 import io.ottla.state.limit.LimitExceeded;
+import io.ottla.state.partition.CommandResult;
 import io.ottla.state.partition.DataGroupTransactions;
 import io.ottla.state.partition.LeaderReplica;
 import io.ottla.state.partition.OffsetLookup;
@@ -12,7 +13,10 @@ import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionReader;
 import io.ottla.state.partition.PartitionReplica;
 import io.ottla.state.partition.RequiredRetention;
+import io.ottla.state.producer.IdDedupToken.Fingerprint;
 import io.ottla.state.producer.IdWindow;
+import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
+import io.ottla.state.producer.SequenceProgress;
 import io.ottla.state.queue.QueueCommand.QueueRules;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.state.transaction.OpenTransactions.FirstWrite;
@@ -211,6 +215,30 @@ public sealed interface LeaderQuery<T> extends RpcRequest<T> {
     @Override
     public List<IdWindow.Snapshot> execute(LeaderReplica leader) {
       return leader.eventIdsBelow(id, endOffset);
+    }
+  }
+
+  /** Looks up event ids. The result is empty if the group does not have the partition. */
+  @JsonTypeName("find_event_ids")
+  record FindEventIds(PartitionId id, List<Fingerprint> events, long nowMs)
+      implements LeaderQuery<Optional<CommandResult.IdsChecked>> {
+    @Override
+    public Optional<CommandResult.IdsChecked> execute(LeaderReplica leader) {
+      // Check for the partition last, because a split may remove it and its ids at any time.
+      CommandResult.IdsChecked found = leader.findEventIds(id, events, nowMs);
+      return leader.partition(id.topicId(), id.partition()).map(_ -> found);
+    }
+  }
+
+  /** Fetches what a partition contains of an HTTP producer's sequence, if anything. */
+  @JsonTypeName("find_sequence")
+  record FindSequence(PartitionId id, ProducerKey producer, long sequence)
+      implements LeaderQuery<Optional<SequenceProgress>> {
+    @Override
+    public Optional<SequenceProgress> execute(LeaderReplica leader) {
+      return leader
+          .partition(id.topicId(), id.partition())
+          .flatMap(replica -> replica.findSequence(producer, sequence));
     }
   }
 

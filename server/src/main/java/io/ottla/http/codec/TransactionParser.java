@@ -50,6 +50,9 @@ public final class TransactionParser {
             eventParser.readField(name);
           }
         }
+        if (eventParser.firstField() == null) {
+          throw ProduceBody.missingValue();
+        }
         events.add(new TopicEvent(topic, eventParser.build()));
       }
       return events;

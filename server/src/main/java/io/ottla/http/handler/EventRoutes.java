@@ -10,6 +10,7 @@ import io.ottla.http.handler.upload.PostEventItems;
 import io.ottla.http.handler.upload.PostEventLines;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.problem.ProblemException;
+import io.ottla.http.routing.Deduplication;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.routing.Route.BodyHandler;
@@ -42,7 +43,11 @@ public final class EventRoutes {
 
   public List<Route> routes() {
     return List.of(
-        Route.of("POST", "/events", publishHandlers()).onAnyNode().requires(PRODUCE),
+        Route.of("POST", "/events", publishHandlers())
+            .deduplicatesBy(
+                Deduplication.ID, Deduplication.IDEMPOTENCY_KEY, Deduplication.PRODUCER_SEQUENCE)
+            .onAnyNode()
+            .requires(PRODUCE),
         Route.of("GET", "/events", this::read).onAnyNode().requires(CONSUME).withSideEffects());
   }
 

@@ -10,12 +10,14 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.http.codec.Fields;
-import io.ottla.http.codec.ProducerParams;
 import io.ottla.http.codec.TransactionParser;
+import io.ottla.http.handler.event.IdempotencyKey;
+import io.ottla.http.handler.event.ProduceQuery;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.KnownFields;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
+import io.ottla.http.routing.Deduplication;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.head.MediaType;
@@ -26,6 +28,7 @@ import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
 import io.ottla.service.consumer.offset.CommitRequest;
 import io.ottla.service.consumer.offset.CommitResult;
+import io.ottla.service.produce.ProducerSequence;
 import io.ottla.service.queue.Lease;
 import io.ottla.service.queue.ServedQueue;
 import io.ottla.service.transaction.DescribeTransactions;
@@ -40,6 +43,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 
 /** Routes that commit, list and abort transactions, and delete transactional ids. Thread-safe. */
@@ -81,6 +85,7 @@ public final class TransactionRoutes {
                 "/transaction",
                 Map.of(
                     MediaType.JSON, new Route.BodyHandler.Buffered(this::commit, MAX_BODY_BYTES)))
+            .deduplicatesBy(Deduplication.IDEMPOTENCY_KEY, Deduplication.PRODUCER_SEQUENCE)
             .onAnyNode()
             .requires(PRODUCE),
         Route.listing("/transaction", this::list).onAnyNode().requires(DESCRIBE),
@@ -93,6 +98,7 @@ public final class TransactionRoutes {
       boolean committed,
       int count,
       Optional<Boolean> repeated,
+      OptionalLong idWindowMs,
       Optional<String> group,
       Optional<List<CommitResult.Committed>> offsets) {}
 
@@ -106,11 +112,18 @@ public final class TransactionRoutes {
       throw ProblemException.overloaded().notAppended();
     }
     Fields fields = request.fields(FIELDS);
+    Optional<ProducerSequence> producer =
+        ProduceQuery.parseProducer(fields, request.headers()).toSequence();
+    Optional<String> key = Optional.ofNullable(IdempotencyKey.of(request.headers()).key());
+    if (key.isPresent() && producer.isPresent()) {
+      throw fields.invalid("Idempotency-Key", "cannot be combined with producer_id and sequence");
+    }
     var transaction =
         new TransactionRequest(
             fields.text("cluster"),
             TransactionParser.parseEvents(fields, request.body(), request.bodyLengthBytes()),
-            ProducerParams.of(fields, "producer_id", "sequence").toSequence(),
+            producer,
+            key,
             Duration.ofMillis(fields.integer("timeout_ms", 1, 60_000).orElse(10_000)));
     CommittedTransaction result =
         switch (execute(request.permissions(), fields, transaction)) {
@@ -125,6 +138,7 @@ public final class TransactionRoutes {
             true,
             transaction.events().size(),
             Optional.of(true).filter(_ -> result.isDuplicate()),
+            result.keyWindowMs(),
             result.commit().map(CommitResult::group),
             result.commit().map(CommitResult::committed)));
   }

@@ -213,6 +213,7 @@ public record Problem(
           GROUP_PROTOCOL,
           NOT_ASSIGNED,
           ALREADY_COMMITTED,
+          STALE_CURSOR,
           LEASE_LOST,
           POSITION_LOST,
           POLL_SUPERSEDED,

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
@@ -24,6 +25,8 @@ import java.util.concurrent.TimeUnit;
  *     the controller
  * @param permission the required permission; empty only in tests, where it restricts the route to
  *     administrators
+ * @param deduplication the mechanisms that the handler supports; requests with any other are
+ *     rejected
  */
 public record Route(
     String method,
@@ -31,7 +34,8 @@ public record Route(
     Map<MediaType, BodyHandler> handlers,
     boolean isSafe,
     boolean isLocal,
-    Optional<Permission> permission) {
+    Optional<Permission> permission,
+    Set<Deduplication> deduplication) {
   /** A handler, together with the way it receives the request body. */
   public sealed interface BodyHandler {
     /**
@@ -72,7 +76,8 @@ public record Route(
         Map.copyOf(handlers),
         method.equals("GET"),
         false,
-        Optional.empty());
+        Optional.empty(),
+        Set.of());
   }
 
   /**
@@ -84,7 +89,8 @@ public record Route(
 
   /** Returns a copy that requires the given permission. */
   public Route requires(Permission required) {
-    return new Route(method, segments, handlers, isSafe, isLocal, Optional.of(required));
+    return new Route(
+        method, segments, handlers, isSafe, isLocal, Optional.of(required), deduplication);
   }
 
   /** Returns a copy that requires permission for the action on at least one resource. */
@@ -99,12 +105,17 @@ public record Route(
 
   /** Returns a copy that is not treated as read-only, although it is a GET. */
   public Route withSideEffects() {
-    return new Route(method, segments, handlers, false, isLocal, permission);
+    return new Route(method, segments, handlers, false, isLocal, permission, deduplication);
   }
 
   /** Returns a copy whose handler runs on the receiving node instead of the controller. */
   public Route onAnyNode() {
-    return new Route(method, segments, handlers, isSafe, true, permission);
+    return new Route(method, segments, handlers, isSafe, true, permission, deduplication);
+  }
+
+  /** Returns a copy whose handler supports the given deduplication mechanisms. */
+  public Route deduplicatesBy(Deduplication... mechanisms) {
+    return new Route(method, segments, handlers, isSafe, isLocal, permission, Set.of(mechanisms));
   }
 
   /** Returns whether the given path segments match this route. */

@@ -10,6 +10,7 @@ import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.proxy.ForwardingTarget;
+import io.ottla.http.routing.Deduplication;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Request.RequestMemory;
 import io.ottla.http.routing.RequestHandler;
@@ -437,6 +438,7 @@ final class Dispatcher {
       }
       authorize(found.route(), headers, client, exchange);
       Map<String, String> query = PercentEncoding.parseQuery(request.target().query());
+      Deduplication.rejectUnsupported(found.route(), headers, query);
       BodyHandler bodyHandler = selectHandler(found.route(), headers.all(), body);
       if (bodyHandler instanceof BodyHandler.Buffered(RequestHandler _, int maxBytes)
           && body.exists()) {

@@ -57,6 +57,7 @@ public enum ErrorCode {
   POSITION_LOST(false),
   /** The transaction's input is already committed, so nothing is published. */
   ALREADY_COMMITTED(false),
+  STALE_CURSOR(false),
   /** The lease that the transaction acknowledges no longer covers all of its events. */
   LEASE_LOST(false),
   /** The transactional id has no open transaction. */

@@ -51,7 +51,7 @@ final class CoordinatorBatch {
    */
   boolean hasCapacityFor(EncodedRecords records, CommitTransaction newTransaction) {
     return !closed
-        && (transaction.dedupToken().isEmpty() || newTransaction.dedupToken().isEmpty())
+        && transaction.canMerge(newTransaction)
         && sizeBytes < TARGET_SIZE_BYTES
         && (events.isEmpty()
             || sizeBytes + records.sizeBytes() + newTransaction.sizeBytes()

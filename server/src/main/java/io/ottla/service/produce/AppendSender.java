@@ -1,6 +1,7 @@
 package io.ottla.service.produce;
 
 import io.ottla.cluster.api.DataGroup;
+import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.append.Accumulator;
 import io.ottla.cluster.append.Event;
@@ -15,6 +16,8 @@ import io.ottla.state.partition.CommandResult.NotAppended;
 import io.ottla.state.partition.CommandResult.Reason;
 import io.ottla.state.partition.CommandResult.SequenceExists;
 import io.ottla.state.partition.CommandResult.Unknown;
+import io.ottla.state.partition.PartitionId;
+import io.ottla.state.producer.IdDedupToken;
 import io.ottla.state.producer.SequenceDedupToken;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -88,10 +91,59 @@ final class AppendSender {
 
   /**
    * Sends the appends, and blocks for their outcomes, which are returned in the same order. If any
-   * append is too large or fails a capacity check, nothing is sent: its element holds the
-   * rejection, and all others are null.
+   * append is too large, nothing is sent: its element holds the rejection, and all others are null.
+   * If the disk or an accumulator is full, an append that repeats a stored sequence or id still
+   * gets the result of a duplicate.
    */
   List<@Nullable CommandResult> send() {
+    List<@Nullable CommandResult> results = sendAll();
+    for (CommandResult result : results) {
+      if (isCapacityRejection(result)) {
+        return withDuplicates(results, result);
+      }
+    }
+    return results;
+  }
+
+  /** Returns whether an append was rejected for lack of space, before it could be deduplicated. */
+  private static boolean isCapacityRejection(@Nullable CommandResult outcome) {
+    return outcome instanceof NotAppended rejection
+        && (rejection.reason() == Reason.DISK_FULL || rejection.reason() == Reason.OVERLOADED);
+  }
+
+  /**
+   * Looks up the appends that a rejection kept from their partitions. The others keep their
+   * outcome.
+   */
+  private List<@Nullable CommandResult> withDuplicates(
+      List<@Nullable CommandResult> results, @Nullable CommandResult rejection) {
+    for (int index = 0; index < results.size(); index++) {
+      if (results.get(index) == null || isCapacityRejection(results.get(index))) {
+        boolean hasTime = System.nanoTime() - deadlineNanos < 0;
+        results.set(index, hasTime ? findDuplicate(index).orElse(rejection) : rejection);
+      }
+    }
+    return results;
+  }
+
+  private Optional<CommandResult> findDuplicate(int index) {
+    PartitionId id = new PartitionId(topic.id(), appends.get(index).partition());
+    return switch (appends.get(index).dedupToken().orElse(null)) {
+      case IdDedupToken token ->
+          dataGroup(index)
+              .queryLeader(
+                  new LeaderQuery.FindEventIds(id, token.events(), cluster.clock().millis()))
+              .flatMap(found -> found.filter(ids -> !ids.duplicates().isEmpty()));
+      case SequenceDedupToken token ->
+          dataGroup(index)
+              .queryLeader(new LeaderQuery.FindSequence(id, token.producer(), token.sequence()))
+              .flatMap(found -> found.filter(progress -> !progress.mark().equals(token.before())))
+              .map(SequenceExists::new);
+      case null, default -> Optional.empty();
+    };
+  }
+
+  private List<@Nullable CommandResult> sendAll() {
     long startNanos = System.nanoTime();
     for (int index = 0; index < pending.length; index++) {
       Optional<String> diskFullReason = dataGroup(index).diskFullReason();

@@ -1,28 +1,36 @@
 package io.ottla.service.produce;
 
+import io.ottla.cluster.api.LeaderQuery;
+import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.TopicResolver.TopicRef;
 import io.ottla.cluster.append.Event;
 import io.ottla.cluster.append.PartitionAppend;
+import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.produce.ProduceEvents.ProduceMetrics;
 import io.ottla.service.produce.ProduceEvents.ProduceResult;
 import io.ottla.service.produce.ProduceEvents.ProduceResult.EventResult;
 import io.ottla.service.produce.ProduceEvents.ProduceResult.EventResult.Committed;
 import io.ottla.service.produce.ProduceEvents.ProduceResult.EventResult.Failed;
+import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.CommandResult;
+import io.ottla.state.partition.CommandResult.IdsChecked;
+import io.ottla.state.partition.PartitionId;
 import io.ottla.state.producer.IdDedupToken;
 import io.ottla.state.producer.IdDedupToken.Fingerprint;
 import io.ottla.state.producer.IdWindow;
+import io.ottla.storage.topic.TopicExpansion;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +40,9 @@ import org.jspecify.annotations.Nullable;
  * already has, nothing is appended and the result lists the duplicates. The remaining events are
  * then resent. The new events of a partition are therefore appended atomically and in order.
  *
+ * <p>Adding partitions changes the partition that a key or id selects. For the following 24 hours,
+ * each id is therefore first looked up where the earlier partition counts would have put it.
+ *
  * <p>Single-use, and confined to the request thread.
  */
 final class IdDedupSender {
@@ -40,12 +51,18 @@ final class IdDedupSender {
   private final long nowMs;
   private final AppendErrors errors;
   private final EventChecksum checksum = new EventChecksum();
-  private final MessageDigest sha256 = sha256();
 
   /** All events in input order. */
   private final List<PendingEvent> events = new ArrayList<>();
 
   private final SortedMap<Integer, PartitionEvents> partitions = new TreeMap<>();
+
+  /** The partition counts that the topic has had within the deduplication window. */
+  private final List<Integer> recentPartitionCounts = new ArrayList<>();
+
+  /** The events to look up in partitions other than their own, by partition number. */
+  private final SortedMap<Integer, List<PendingEvent>> lookups = new TreeMap<>();
+
   private long minDedupWindowMs = Long.MAX_VALUE;
 
   /** An event to send, and its result once known. */
@@ -95,6 +112,19 @@ final class IdDedupSender {
     this.metrics = metrics;
     this.nowMs = nowMs;
     this.errors = new AppendErrors(topicRef.cluster(), topicRef.topic());
+    long clusterTimeMs = topicRef.cluster().clock().millis();
+    List<TopicExpansion> expansions = topicRef.topic().expansions();
+    recentPartitionCounts.add(topicRef.topic().partitions());
+    for (TopicExpansion expansion : expansions) {
+      if (clusterTimeMs - expansion.timeMs() < IdWindow.MAX_AGE_MS) {
+        recentPartitionCounts.add(expansion.previousPartitions());
+      }
+    }
+    if (expansions.size() == Topic.MAX_EXPANSIONS) {
+      // Older partition counts may have been forgotten.
+      minDedupWindowMs =
+          Math.clamp(clusterTimeMs - expansions.getFirst().timeMs(), 0, IdWindow.MAX_AGE_MS);
+    }
   }
 
   /** Adds the next event. */
@@ -107,8 +137,82 @@ final class IdDedupSender {
     }
     if (pending.original == null) {
       partition.unsent.add(pending);
+      planLookups(pending);
     } else {
       failIfIdReused(pending, pending.original.fingerprint.checksum());
+    }
+  }
+
+  /**
+   * Notes the other partitions that may hold the event's id. This includes events with an explicit
+   * partition if it matches their key or id, because some clients partition events themselves.
+   */
+  private void planLookups(PendingEvent pending) {
+    String id = pending.event.id();
+    if (id == null || recentPartitionCounts.size() == 1) {
+      return;
+    }
+    ByteBuffer key = pending.event.key();
+    ByteBuffer partitionKey = key == null ? StandardCharsets.UTF_8.encode(id) : key;
+    Set<Integer> candidates = new HashSet<>();
+    for (int count : recentPartitionCounts) {
+      candidates.add(Partitioner.partitionForKey(partitionKey, count));
+    }
+    if (candidates.remove(pending.partition.number)) {
+      candidates.forEach(
+          number -> lookups.computeIfAbsent(number, _ -> new ArrayList<>()).add(pending));
+    }
+  }
+
+  /** Resolves the events whose ids a partition has. If it is unavailable, none of them is sent. */
+  private void lookUp(int partition, List<PendingEvent> candidates, long deadlineNanos) {
+    ServiceResult<IdsChecked> result =
+        System.nanoTime() - deadlineNanos < 0
+            ? LeaderRetry.call(topicRef.cluster(), () -> findIds(partition, candidates))
+            : lookupFailed(partition);
+    switch (result) {
+      case ServiceResult.Ok<IdsChecked>(IdsChecked found) -> {
+        minDedupWindowMs = Math.min(minDedupWindowMs, found.windowMs());
+        found
+            .duplicates()
+            .forEach(
+                (index, original) -> resolveDuplicate(candidates.get(index), partition, original));
+      }
+      case ServiceResult.Rejected<IdsChecked>(ServiceError error) ->
+          candidates.forEach(
+              pending -> pending.partition.failure = new Failed(pending.partition.number, error));
+    }
+  }
+
+  private ServiceResult<IdsChecked> findIds(int partition, List<PendingEvent> candidates) {
+    var query =
+        new LeaderQuery.FindEventIds(
+            new PartitionId(topicRef.topic().id(), partition),
+            candidates.stream().map(pending -> pending.fingerprint).toList(),
+            topicRef.cluster().clock().millis());
+    return topicRef
+        .cluster()
+        .dataGroup(topicRef.topic(), partition)
+        .queryLeader(query)
+        .flatMap(found -> found.map(ServiceResult::ok))
+        .orElseGet(() -> lookupFailed(partition));
+  }
+
+  private static ServiceResult<IdsChecked> lookupFailed(int partition) {
+    return ServiceResult.rejected(
+        ServiceError.of(
+                ErrorCode.NO_LEADER,
+                "partition "
+                    + partition
+                    + " is unavailable, and may have these ids from before partitions were added")
+            .retrySoon()
+            .notAppended());
+  }
+
+  private void resolveDuplicate(PendingEvent pending, int partition, IdWindow.IdEntry original) {
+    failIfIdReused(pending, original.checksum());
+    if (pending.fingerprint.checksum() == original.checksum()) {
+      pending.result = new Committed(partition, original.offset(), original.timestampMs(), true);
     }
   }
 
@@ -118,9 +222,7 @@ final class IdDedupSender {
       return new Fingerprint(Fingerprint.NO_ID, 0, timestampMs);
     }
     byte[] id = event.id().getBytes(StandardCharsets.UTF_8);
-    long hash = ByteBuffer.wrap(sha256.digest(id)).getLong();
-    return new Fingerprint(
-        hash == Fingerprint.NO_ID ? ~hash : hash, checksum.checksumWithId(id, event), timestampMs);
+    return new Fingerprint(Fingerprint.hashOf(id), checksum.checksumWithId(id, event), timestampMs);
   }
 
   private void failIfIdReused(PendingEvent pending, long originalChecksum) {
@@ -136,6 +238,11 @@ final class IdDedupSender {
    * events fail.
    */
   ProduceResult send(long deadlineNanos) {
+    lookups.forEach((partition, candidates) -> lookUp(partition, candidates, deadlineNanos));
+    for (PartitionEvents partition : partitions.values()) {
+      partition.unsent.removeIf(pending -> pending.result != null);
+    }
+
     // This terminates because each iteration resolves at least one event per partition.
     for (List<PartitionEvents> toSend = partitionsToSend();
         !toSend.isEmpty();
@@ -177,7 +284,7 @@ final class IdDedupSender {
       PartitionEvents partition = sent.get(k);
       switch (outcomes.get(k)) {
         case null -> {} // not sent; gets the error of the rejected append below
-        case CommandResult.IdsChecked dedupResult -> handleDedupResult(partition, dedupResult);
+        case IdsChecked dedupResult -> handleDedupResult(partition, dedupResult);
         case CommandResult failed -> {
           ServiceError error = errors.toError(failed, partition.number);
           for (PartitionEvents affected : outcomes.contains(null) ? sent : List.of(partition)) {
@@ -188,7 +295,7 @@ final class IdDedupSender {
     }
   }
 
-  private void handleDedupResult(PartitionEvents partition, CommandResult.IdsChecked dedupResult) {
+  private void handleDedupResult(PartitionEvents partition, IdsChecked dedupResult) {
     minDedupWindowMs = Math.min(minDedupWindowMs, dedupResult.windowMs());
     CommandResult.Appended batch = dedupResult.appended();
     for (int i = 0; i < partition.unsent.size(); i++) {
@@ -197,31 +304,20 @@ final class IdDedupSender {
         long timestampMs = batch.effectiveTimestamp(pending.fingerprint.timestampMs());
         pending.result = new Committed(partition.number, batch.baseOffset() + i, timestampMs);
       } else if (dedupResult.duplicates().containsKey(i)) {
-        IdWindow.IdEntry original = dedupResult.duplicates().get(i);
-        failIfIdReused(pending, original.checksum());
-        pending.result =
-            new Committed(partition.number, original.offset(), original.timestampMs(), true);
+        resolveDuplicate(pending, partition.number, dedupResult.duplicates().get(i));
       }
     }
     partition.unsent.removeIf(pending -> pending.result != null);
   }
 
   private static EventResult resultOf(PendingEvent pending) {
-    if (pending.partition.failure != null) {
-      return pending.partition.failure;
+    PendingEvent sent = pending.original == null ? pending : pending.original;
+    Committed stored = sent.result;
+    if (stored == null || sent.fingerprint.checksum() != pending.fingerprint.checksum()) {
+      return Objects.requireNonNull(pending.partition.failure);
     }
-    if (pending.original == null) {
-      return Objects.requireNonNull(pending.result);
-    }
-    Committed original = Objects.requireNonNull(pending.original.result);
-    return new Committed(original.partition(), original.offset(), original.timestampMs(), true);
-  }
-
-  private static MessageDigest sha256() {
-    try {
-      return MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException(e); // every JVM must provide SHA-256
-    }
+    return pending.original == null
+        ? stored
+        : new Committed(stored.partition(), stored.offset(), stored.timestampMs(), true);
   }
 }

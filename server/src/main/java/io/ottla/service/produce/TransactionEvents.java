@@ -71,13 +71,11 @@ public final class TransactionEvents {
               new PartitionId(topic.id(), partitioner.partition(topic, event, producer, i)),
               _ -> new ArrayList<>())
           .add(event);
-      if (producer.isPresent()) {
-        mark =
-            checksum.advance(
-                new Mark(i, mark.checksum() + Objects.hash(topic.name(), event.partition())),
-                i,
-                event);
-      }
+      mark =
+          checksum.advance(
+              new Mark(i, mark.checksum() + Objects.hash(topic.name(), event.partition())),
+              i,
+              event);
     }
     Map<UUID, Topic> topicsById =
         topics.values().stream().collect(Collectors.toMap(Topic::id, topic -> topic));
@@ -114,7 +112,7 @@ public final class TransactionEvents {
               topicEvent.event().id() != null
                   ? ServiceError.invalid(
                       "id",
-                      "events in a transaction cannot have ids: use a cursor, lease or sequence"
+                      "events in a transaction cannot have ids: use an Idempotency-Key header"
                           + " to make the transaction safe to retry")
                   : EventRules.validateTopic(topic)
                       .orElseGet(
@@ -125,10 +123,7 @@ public final class TransactionEvents {
         });
   }
 
-  /**
-   * Returns the running checksum over all events. It is computed only if the transaction has a
-   * producer sequence.
-   */
+  /** Returns the running checksum over all events. */
   public Mark mark() {
     return mark;
   }

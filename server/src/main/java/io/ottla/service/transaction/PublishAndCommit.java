@@ -1,7 +1,10 @@
 package io.ottla.service.transaction;
 
 import static io.ottla.state.transaction.TransactionResult.DONE;
+import static io.ottla.state.transaction.TransactionResult.DUPLICATE;
+import static io.ottla.state.transaction.TransactionResult.STALE_CURSOR;
 
+import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
@@ -31,20 +34,24 @@ import io.ottla.state.limit.LimitExceeded;
 import io.ottla.state.partition.DataCommand.OfQueue;
 import io.ottla.state.partition.DataEntryCodec;
 import io.ottla.state.partition.DataGroupTransactions;
+import io.ottla.state.producer.IdDedupToken;
 import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.state.producer.SequenceDedupToken.Mark;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckAndTake;
 import io.ottla.state.queue.QueueCommand.AckType;
+import io.ottla.state.transaction.CommitReceipt;
 import io.ottla.state.transaction.TransactionCommand.CommitTransaction;
 import io.ottla.state.transaction.TransactionOutbox.TransactionPart;
 import io.ottla.state.transaction.TransactionResult;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -55,8 +62,8 @@ import java.util.stream.Stream;
  * optionally, commits the input offsets or acknowledges the input queue events. Thread-safe.
  *
  * <p>The coordinator is the data group that can detect a duplicate request: the group that stores
- * the consumer, the leased events or the producer. The request is handled on the node of that
- * group's leader.
+ * the consumer, the leased events, the producer or the idempotency key. The request is handled on
+ * the node of that group's leader.
  */
 public final class PublishAndCommit {
 
@@ -65,6 +72,11 @@ public final class PublishAndCommit {
 
   /** An upper bound on the size of one metadata character after JSON escaping. */
   private static final int MAX_BYTES_PER_CHAR = 6;
+
+  private static final ServiceError ALREADY_COMMITTED =
+      ServiceError.of(
+          ErrorCode.ALREADY_COMMITTED,
+          "an earlier request committed this transaction: continue with the next events");
 
   private final TopicResolver resolver;
   private final ProduceEvents produce;
@@ -90,32 +102,47 @@ public final class PublishAndCommit {
    * The events to publish in a transaction.
    *
    * @param producer the producer id and sequence by which retries are deduplicated, if any
+   * @param idempotencyKey an alternative to {@code producer}; at most one of them is present
    * @param timeout how long to wait for all events to become readable
    */
   public record TransactionRequest(
       Optional<String> cluster,
       List<TopicEvent> events,
       Optional<ProducerSequence> producer,
-      Duration timeout) {}
+      Optional<String> idempotencyKey,
+      Duration timeout) {
+    /** Returns the key or producer id, which selects the coordinator if there is no input. */
+    Optional<String> coordinatorName() {
+      return idempotencyKey.or(
+          () -> producer.map(sequence -> Long.toString(sequence.producerId())));
+    }
+  }
 
   /**
    * A committed transaction, which is durable on a majority of replicas.
    *
    * @param isReadable whether all events are known to have been appended to their partitions
-   * @param isDuplicate whether an earlier request with the same sequence committed the transaction
+   * @param isDuplicate whether an earlier request with the same sequence or key committed the
+   *     transaction
    * @param commit the result of the offset commit; empty if none was requested or this is a
    *     duplicate
+   * @param keyWindowMs the age up to which the coordinator retains the caller's idempotency keys;
+   *     empty if the request has no key, or leadership has moved since the commit
    */
   public record CommittedTransaction(
-      boolean isReadable, boolean isDuplicate, Optional<CommitResult> commit) {}
+      boolean isReadable,
+      boolean isDuplicate,
+      Optional<CommitResult> commit,
+      OptionalLong keyWindowMs) {}
 
   private record CoordinatorOutcome(TransactionResult result, Optional<CommitResult> commit) {}
 
   /**
    * The steps that differ between publishing only, accepting leases and committing offsets.
    *
-   * @param inputFingerprint identifies the consumed events, for the checksum in the dedup token
-   * @param coordinator selects the coordinator for the transaction's parts
+   * @param inputFingerprint identifies the consumed events, and is empty if there are none
+   * @param coordinator selects the coordinator for the transaction's parts, which it needs only if
+   *     the transaction has no input, key or sequence
    * @param decide proposes the transaction to that coordinator
    */
   private record CommitStrategy(
@@ -144,9 +171,8 @@ public final class PublishAndCommit {
 
   private TransactionCoordinator selectCoordinator(
       ServingCluster cluster, TransactionRequest request, List<TransactionPart> parts) {
-    if (request.producer().isPresent()) {
-      return coordinators.coordinatorFor(
-          cluster, Long.toString(request.producer().get().producerId()));
+    if (request.coordinatorName().isPresent()) {
+      return coordinators.coordinatorFor(cluster, request.coordinatorName().get());
     }
     return coordinators.coordinatorFor(
         cluster,
@@ -191,7 +217,7 @@ public final class PublishAndCommit {
                     partition.key(), new AckAndTake(partition.rules(), 0, 0, false, acks))));
     String inputFingerprint =
         leases.stream()
-            .map(lease -> lease.id() + "" + lease.ranges())
+            .map(lease -> partitionHash + "/" + lease.id() + lease.ranges())
             .collect(Collectors.joining());
     var strategy =
         new CommitStrategy(
@@ -222,8 +248,9 @@ public final class PublishAndCommit {
   }
 
   /**
-   * Atomically publishes events and commits a consumer's offsets. Fails with {@code
-   * ALREADY_COMMITTED} if the cursor has already been committed.
+   * Atomically publishes events and commits a consumer's offsets. Fails with {@code STALE_CURSOR}
+   * if any of the cursor's events are already committed, or with {@code ALREADY_COMMITTED} if this
+   * same transaction committed them.
    *
    * @throws IllegalArgumentException if the commit specifies neither a cursor nor explicit offsets
    */
@@ -236,7 +263,12 @@ public final class PublishAndCommit {
               explicit.offsets().stream()
                   .map(
                       offset ->
-                          offset.partition() + "@" + offset.offset() + offset.metadata().orElse(""))
+                          offset.topic().orElse("")
+                              + "/"
+                              + offset.partition()
+                              + "@"
+                              + offset.offset()
+                              + offset.metadata().orElse(""))
                   .collect(Collectors.joining(","));
           case CommitRequest.Position _ ->
               throw new IllegalArgumentException("a commit by position cannot be deduplicated");
@@ -268,18 +300,49 @@ public final class PublishAndCommit {
     }
     return produce
         .prepareTransaction(cluster, request.events(), request.producer())
-        .map(events -> new PreparedTransaction(cluster, request, strategy, events, startNanos))
+        .map(
+            events ->
+                new PreparedTransaction(
+                    cluster,
+                    resolver.authorization().owner(),
+                    request,
+                    strategy,
+                    events,
+                    startNanos))
         .then(prepared -> LeaderRetry.call(cluster, () -> attempt(prepared)));
   }
 
   /** The inputs that stay the same when a transaction is retried after a leader change. */
   private record PreparedTransaction(
       ServingCluster cluster,
+      Owner owner,
       TransactionRequest request,
       CommitStrategy strategy,
       TransactionEvents events,
       long startNanos) {
-    Optional<SequenceDedupToken> dedupToken(Owner owner) {
+    CommitTransaction toCommand(List<TransactionPart> parts) {
+      return new CommitTransaction(dedupToken(), parts, receipt().stream().toList());
+    }
+
+    /** Returns the receipt, unless a sequence or nothing at all identifies a retry. */
+    Optional<CommitReceipt> receipt() {
+      Optional<String> key = request.idempotencyKey();
+      if (request.producer().isPresent()
+          || (key.isEmpty() && strategy.inputFingerprint().isEmpty())) {
+        return Optional.empty();
+      }
+      long checksum = hash(events.mark().checksum() + "/" + strategy.inputFingerprint());
+      return Optional.of(
+          key.isPresent()
+              ? new CommitReceipt(owner, CommitReceipt.Type.KEY, hash(key.get()), checksum)
+              : new CommitReceipt(owner, CommitReceipt.Type.INPUT, checksum, checksum));
+    }
+
+    private static long hash(String text) {
+      return IdDedupToken.Fingerprint.hashOf(text.getBytes(StandardCharsets.UTF_8));
+    }
+
+    Optional<SequenceDedupToken> dedupToken() {
       if (request.producer().isEmpty()) {
         return Optional.empty();
       }
@@ -301,17 +364,54 @@ public final class PublishAndCommit {
    * time, because a split may move partitions.
    */
   private ServiceResult<CommittedTransaction> attempt(PreparedTransaction prepared) {
-    return prepared
-        .events()
-        .buildParts(resolver.authorization().owner())
-        .then(parts -> commitParts(prepared, parts));
+    ServiceResult<CommittedTransaction> result =
+        prepared
+            .events()
+            .buildParts(resolver.authorization().owner())
+            .then(parts -> commitParts(prepared, parts));
+    return result instanceof ServiceResult.Rejected<?>(ServiceError error)
+        ? findEarlierCommit(prepared, error)
+        : result;
+  }
+
+  /**
+   * Replaces an error by the outcome of an earlier request, if the coordinator has recorded one. A
+   * retry is thus recognized even while new transactions are rejected, as on a full disk.
+   */
+  private ServiceResult<CommittedTransaction> findEarlierCommit(
+      PreparedTransaction prepared, ServiceError error) {
+    boolean isInputGone =
+        error.code() == ErrorCode.LEASE_LOST || error.code() == ErrorCode.STALE_CURSOR;
+    if (error.mayHaveAppended()
+        || (!isInputGone && prepared.request().coordinatorName().isEmpty())) {
+      return ServiceResult.rejected(error);
+    }
+    TransactionCoordinator coordinator = prepared.strategy().coordinator().apply(List.of());
+    ServiceResult<DataGroupTransactions> leader = coordinator.state();
+    if (leader instanceof ServiceResult.Rejected<?>(ServiceError noLeader)
+        && !noLeader.requiresForwarding()) {
+      return ServiceResult.rejected(error);
+    }
+    return leader.then(
+        state -> {
+          if (state.checkCommit(prepared.toCommand(List.of()), 0) == DUPLICATE) {
+            return ServiceResult.ok(
+                awaitDelivery(
+                    prepared,
+                    coordinator,
+                    List.of(),
+                    new CoordinatorOutcome(DUPLICATE, Optional.empty())));
+          }
+          boolean hasReceipt =
+              prepared.receipt().map(state.receipts()::check).equals(Optional.of(DUPLICATE));
+          return ServiceResult.rejected(hasReceipt ? ALREADY_COMMITTED : error);
+        });
   }
 
   private ServiceResult<CommittedTransaction> commitParts(
       PreparedTransaction prepared, List<TransactionPart> parts) {
     TransactionCoordinator coordinator = prepared.strategy().coordinator().apply(parts);
-    CommitTransaction transaction =
-        new CommitTransaction(prepared.dedupToken(resolver.authorization().owner()), parts);
+    CommitTransaction transaction = prepared.toCommand(parts);
     return coordinator
         .state()
         .then(state -> checkAdmission(prepared.cluster(), coordinator, state, transaction))
@@ -326,16 +426,30 @@ public final class PublishAndCommit {
       List<TransactionPart> parts,
       CoordinatorOutcome outcome) {
     long deadlineNanos = prepared.startNanos() + prepared.request().timeout().toNanos();
-    boolean isReadable =
-        coordinator.deliverOutbox(
-            parts.stream().map(TransactionPart::group).toList(), deadlineNanos);
     boolean isDuplicate = outcome.result() != DONE;
+    // The original of a duplicate may have assigned its events to other partitions.
+    List<Integer> participants =
+        isDuplicate
+            ? prepared.cluster().dataGroups().stream().map(DataGroup::number).toList()
+            : parts.stream().map(TransactionPart::group).toList();
+    boolean isReadable = coordinator.deliverOutbox(participants, deadlineNanos);
     if (!isDuplicate) {
       prepared.events().recordTraffic();
       coordinators.counts().increment("committed", "http");
       coordinators.counts().httpLatencyNanos().addSince(prepared.startNanos());
     }
-    return new CommittedTransaction(isReadable, isDuplicate, outcome.commit());
+    return new CommittedTransaction(
+        isReadable, isDuplicate, outcome.commit(), keyWindowMs(prepared, coordinator));
+  }
+
+  private static OptionalLong keyWindowMs(
+      PreparedTransaction prepared, TransactionCoordinator coordinator) {
+    if (prepared.request().idempotencyKey().isPresent()
+        && coordinator.state() instanceof ServiceResult.Ok<DataGroupTransactions>(var state)) {
+      return OptionalLong.of(
+          state.receipts().keyWindowMs(prepared.owner(), prepared.cluster().clock().millis()));
+    }
+    return OptionalLong.empty();
   }
 
   private static ServiceResult<CommitTransaction> checkAdmission(
@@ -383,7 +497,7 @@ public final class PublishAndCommit {
         && error.code() == ErrorCode.COORDINATOR_CHANGED) {
       return ServiceResult.rejected(error.possiblyAppended());
     }
-    return result.map(granted -> recheckDuplicate(coordinator, transaction, granted.value()));
+    return result.map(GrantedValue::value);
   }
 
   private static ServiceResult<GrantedValue<CoordinatorOutcome>> proposeWithOffsets(
@@ -406,28 +520,7 @@ public final class PublishAndCommit {
     }
     return plan.runtime()
         .decideWithTransaction(
-            transaction,
-            context ->
-                decideCommit(
-                    state.checkCommit(transaction.dedupToken(), context.nowMs()), plan, context));
-  }
-
-  /** Detects an earlier attempt with the same sequence that was in flight during the decision. */
-  private static CoordinatorOutcome recheckDuplicate(
-      TransactionCoordinator coordinator,
-      CommitTransaction transaction,
-      CoordinatorOutcome outcome) {
-    if (outcome.result() != TransactionResult.ALREADY_COMMITTED) {
-      return outcome;
-    }
-    Optional<TransactionResult> current =
-        coordinator
-            .group()
-            .localLeader()
-            .map(leader -> leader.transactions().checkCommit(transaction.dedupToken(), 0));
-    return current.equals(Optional.of(TransactionResult.DUPLICATE))
-        ? new CoordinatorOutcome(TransactionResult.DUPLICATE, Optional.empty())
-        : outcome;
+            transaction, context -> decideCommit(state, transaction, plan, context));
   }
 
   private static boolean usesAutoCommit(TransactionCoordinator coordinator, ConsumerRef consumer) {
@@ -441,16 +534,24 @@ public final class PublishAndCommit {
   }
 
   /**
-   * Decides the offset commit. A cursor that advances no offset is also granted, with {@code
-   * ALREADY_COMMITTED}, so that the response waits for the earlier proposal that committed it.
+   * Decides the offset commit. A stale cursor is granted without records rather than denied, so
+   * that the result waits for any pending proposal, which may contain an earlier attempt.
    */
   private static Decision<CoordinatorOutcome> decideCommit(
-      TransactionResult dedupResult, PlannedCommit plan, DecisionContext context) {
+      DataGroupTransactions state,
+      CommitTransaction transaction,
+      PlannedCommit plan,
+      DecisionContext context) {
+    TransactionResult dedupResult = state.checkCommit(transaction, context.nowMs());
     if (dedupResult != DONE) {
-      return new Decision<>(
-          List.of(),
-          0,
-          new Decision.Granted<>(new CoordinatorOutcome(dedupResult, Optional.empty())));
+      return withoutRecords(dedupResult);
+    }
+    boolean hasEvents = !transaction.parts().isEmpty();
+    String group = plan.consumerRef().consumer().group();
+    if (hasEvents
+        && plan.cursor().isPresent()
+        && context.http().overlapsCommitted(group, plan.cursor().get(), context.bounds())) {
+      return withoutRecords(STALE_CURSOR);
     }
     Decision<GroupReply.Committed> decision = plan.operation().apply(context);
     return switch (decision.outcome()) {
@@ -461,9 +562,14 @@ public final class PublishAndCommit {
               decision.sequence(),
               new Decision.Granted<>(
                   new CoordinatorOutcome(
-                      decision.records().isEmpty() ? TransactionResult.ALREADY_COMMITTED : DONE,
+                      hasEvents && decision.records().isEmpty() ? STALE_CURSOR : DONE,
                       Optional.of(plan.result(reply)))));
     };
+  }
+
+  private static Decision<CoordinatorOutcome> withoutRecords(TransactionResult result) {
+    return new Decision<>(
+        List.of(), 0, new Decision.Granted<>(new CoordinatorOutcome(result, Optional.empty())));
   }
 
   private static ServiceResult<CoordinatorOutcome> toServiceResult(CoordinatorOutcome outcome) {
@@ -476,11 +582,15 @@ public final class PublishAndCommit {
                       "the transaction cannot be committed right now: a backup is starting, or"
                           + " the queue's partition is being moved")
                   .retrySoon());
-      case ALREADY_COMMITTED ->
+      case KEY_REUSED ->
           ServiceResult.rejected(
-              ErrorCode.ALREADY_COMMITTED,
-              "the input is already committed or acknowledged, possibly by an earlier attempt of"
-                  + " this request: continue with the next events");
+              ErrorCode.ID_REUSED,
+              "this Idempotency-Key was already used for a different transaction");
+      case STALE_CURSOR ->
+          ServiceResult.rejected(
+              ErrorCode.STALE_CURSOR,
+              "the input is empty, deleted, or at least partly committed: continue from the"
+                  + " committed offsets with a new consumer, or lower them to replay events");
       case LEASE_LOST ->
           ServiceResult.rejected(
               ErrorCode.LEASE_LOST, "the lease no longer holds all its events: take the next ones");

@@ -8,6 +8,7 @@ import io.ottla.state.group.GroupReply.Membership;
 import io.ottla.state.group.GroupReply.PollPlan;
 import io.ottla.state.group.GroupReply.RemovedMembers;
 import io.ottla.state.group.Sessions.Savepoint;
+import io.ottla.state.group.cursor.Cursor;
 import io.ottla.state.group.decision.Decision;
 import io.ottla.state.group.decision.ExistingTopics;
 import io.ottla.state.group.decision.GroupDraft;
@@ -336,6 +337,14 @@ public final class HttpGroupCoordinator {
     }
     OffsetCommits.commitPositions(draft, member, session, member.owned().keySet(), bounds, nowMs);
     return grant(draft, OffsetCommits.committedOffsets(draft.group(), member.owned().keySet()));
+  }
+
+  /**
+   * Returns whether a cursor's response is known to contain events below the committed offsets, as
+   * it does after a seek backwards. A transaction would then store their results a second time.
+   */
+  public boolean overlapsCommitted(String group, Cursor cursor, LogBounds bounds) {
+    return OffsetCommits.overlapsCommitted(groups.draft(group).group(), cursor, bounds);
   }
 
   /** Commits the positions in the cursor. Never lowers a committed offset. */

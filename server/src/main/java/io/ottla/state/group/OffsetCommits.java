@@ -109,6 +109,24 @@ final class OffsetCommits {
   }
 
   /**
+   * Returns whether the cursor's response covered more offsets than a commit of the cursor would
+   * add.
+   */
+  static boolean overlapsCommitted(Group group, Cursor cursor, LogBounds bounds) {
+    long uncommitted = 0;
+    for (Map.Entry<TopicPartition, Cursor.CursorPosition> entry : cursor.positions().entrySet()) {
+      TopicPartition partition = entry.getKey();
+      long committed =
+          group
+              .offset(partition)
+              .map(offset -> bounds.validatedOffset(partition, offset))
+              .orElse(0L);
+      uncommitted += Math.max(0, entry.getValue().nextOffset() - committed);
+    }
+    return cursor.span() > uncommitted;
+  }
+
+  /**
    * Returns the offset of a cursor position, adjusted for log truncation; see {@link
    * LogBounds#validatedOffset}.
    */

@@ -41,6 +41,7 @@ import java.util.UUID;
  * 7 split            SplitCheckpoints
  * 8 transactions     see DataGroupTransactions
  * 9 limits           StateLimits
+ * 10 receipts        see DataGroupReceipts; omitted if there have never been any
  *
  * topicId            long msb | long lsb
  * }</pre>

@@ -27,6 +27,7 @@ import io.ottla.state.partition.DataCommand.RestorePartition;
 import io.ottla.state.partition.DataCommand.SplitGroup;
 import io.ottla.state.partition.PartitionDirectories.OwnedDirectory;
 import io.ottla.state.producer.ExpiredProducerIds;
+import io.ottla.state.producer.IdDedupToken.Fingerprint;
 import io.ottla.state.producer.IdWindow;
 import io.ottla.state.producer.ProducerMemory;
 import io.ottla.state.queue.QueueCommand;
@@ -151,7 +152,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     this.eventIds = new EventIdTracker(limits);
     this.producers = new DataGroupProducers(partitions.values(), limits);
     this.transactions = new DataGroupTransactions(group, this, producers);
-    this.components = List.of(limits, groups, queues, transactions);
+    this.components = List.of(limits, groups, queues, transactions, transactions.receipts());
     this.appender = new PartitionAppender(this, producers, eventIds, listener);
     this.opener =
         new PartitionOpener(this, group, disk, directories, openFiles, producers, otherReplicas);
@@ -239,6 +240,12 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
   @Override
   public List<IdWindow.Snapshot> eventIdsBelow(PartitionId partition, long endOffset) {
     return eventIds.snapshot(partition, endOffset);
+  }
+
+  @Override
+  public CommandResult.IdsChecked findEventIds(
+      PartitionId partition, List<Fingerprint> events, long nowMs) {
+    return eventIds.lookUp(partition, events, nowMs);
   }
 
   @Override

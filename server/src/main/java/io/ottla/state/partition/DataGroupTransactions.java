@@ -11,10 +11,10 @@ import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.UsageReport;
 import io.ottla.state.partition.DataCommand.OfQueue;
 import io.ottla.state.partition.DataCommand.OfTransaction;
-import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.queue.QueueCommand;
 import io.ottla.state.queue.QueueTable.QueueKey;
+import io.ottla.state.transaction.CommitReceipt;
 import io.ottla.state.transaction.OpenTransactions;
 import io.ottla.state.transaction.OpenTransactions.FirstWrite;
 import io.ottla.state.transaction.OpenTransactions.OpenTransaction;
@@ -86,6 +86,7 @@ public final class DataGroupTransactions implements StateComponent {
   private final SortedMap<Integer, Integer> groupCountByChild = new TreeMap<>();
 
   private final DataGroupProducers producers;
+  private final DataGroupReceipts receipts = new DataGroupReceipts();
   private volatile boolean isUsed;
   private volatile long pausedUntilMs;
 
@@ -109,6 +110,11 @@ public final class DataGroupTransactions implements StateComponent {
 
   public TransactionOutbox outbox() {
     return outbox;
+  }
+
+  /** Returns the receipts of the HTTP transactions that this group has committed. */
+  public DataGroupReceipts receipts() {
+    return receipts;
   }
 
   /** Returns the transactional ids that this group coordinates. */
@@ -135,11 +141,16 @@ public final class DataGroupTransactions implements StateComponent {
   }
 
   /**
-   * Checks whether a commit with this dedup token would be accepted at the given time, without
-   * considering its parts. Has no side effects.
+   * Checks whether a commit would be accepted at the given time, without considering its parts. Has
+   * no side effects.
    */
-  public TransactionResult checkCommit(Optional<SequenceDedupToken> token, long nowMs) {
-    TransactionResult result = token.map(producers::checkTransaction).orElse(DONE);
+  public TransactionResult checkCommit(CommitTransaction commit, long nowMs) {
+    TransactionResult result = commit.dedupToken().map(producers::checkTransaction).orElse(DONE);
+    for (CommitReceipt receipt : commit.receipts()) {
+      if (result == DONE && receipt.type() == CommitReceipt.Type.KEY) {
+        result = receipts.check(receipt);
+      }
+    }
     return result == DONE && nowMs < pausedUntilMs ? BUSY : result;
   }
 
@@ -170,7 +181,7 @@ public final class DataGroupTransactions implements StateComponent {
   }
 
   private CommandResult commit(CommitTransaction commit, Entry entry) throws IOException {
-    TransactionResult result = checkCommit(commit.dedupToken(), entry.appendTimeMs());
+    TransactionResult result = checkCommit(commit, entry.appendTimeMs());
     for (TransactionPart part : commit.parts()) {
       if (result == DONE
           && part.group() == group
@@ -187,6 +198,9 @@ public final class DataGroupTransactions implements StateComponent {
       commit
           .dedupToken()
           .ifPresent(token -> producers.recordTransaction(token, entry.appendTimeMs()));
+      for (CommitReceipt receipt : commit.receipts()) {
+        receipts.add(receipt, entry.appendTimeMs(), stateMachine.limits());
+      }
       for (TransactionPart part : commit.parts()) {
         applyOrEnqueue(part, entry);
       }
@@ -202,14 +216,10 @@ public final class DataGroupTransactions implements StateComponent {
             new QueueKey(queueCommand.topicId(), queueCommand.partition(), queueCommand.sourceId()),
             request.rules(),
             0,
-            state -> {
-              if (request.acks().stream().allMatch(state::leaseHoldsAll)) {
-                return DONE;
-              }
-              return request.acks().stream().allMatch(state::isFinished)
-                  ? TransactionResult.ALREADY_COMMITTED
-                  : TransactionResult.LEASE_LOST;
-            })
+            state ->
+                request.acks().stream().allMatch(state::leaseHoldsAll)
+                    ? DONE
+                    : TransactionResult.LEASE_LOST)
         .orElse(BUSY);
   }
 

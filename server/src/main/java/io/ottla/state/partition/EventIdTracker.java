@@ -23,11 +23,11 @@ import java.util.function.Consumer;
  *
  * <h2>Threads</h2>
  *
- * Modified only by the apply thread. Backups call {@link #snapshot} from another thread, so all
- * modifications of the windows are synchronized.
+ * Modified only by the apply thread. Other threads call {@link #snapshot} and {@link #lookUp}, so
+ * all modifications of the windows are synchronized.
  */
 final class EventIdTracker {
-  static final long WINDOW_MS = Duration.ofHours(24).toMillis();
+  static final long WINDOW_MS = IdWindow.MAX_AGE_MS;
 
   /** How long expired ids may linger, so that they are evicted in bulk. */
   static final long GRACE_MS = Duration.ofMinutes(1).toMillis();
@@ -55,17 +55,24 @@ final class EventIdTracker {
     }
   }
 
-  /** Returns the original event for each duplicate id, keyed by the id's index in the token. */
-  Map<Integer, IdEntry> findDuplicates(PartitionId partition, IdDedupToken token) {
+  /** Returns the original event for each duplicate id, keyed by the id's index in the list. */
+  Map<Integer, IdEntry> findDuplicates(PartitionId partition, List<Fingerprint> events) {
     IdWindow window = windows.get(partition);
     Map<Integer, IdEntry> duplicates = new HashMap<>();
-    for (int i = 0; window != null && i < token.events().size(); i++) {
-      IdEntry original = window.find(token.events().get(i).idHash());
+    for (int i = 0; window != null && i < events.size(); i++) {
+      IdEntry original = window.find(events.get(i).idHash());
       if (original != null) {
         duplicates.put(i, original);
       }
     }
     return duplicates;
+  }
+
+  /** Looks up ids without appending anything. */
+  synchronized CommandResult.IdsChecked lookUp(
+      PartitionId partition, List<Fingerprint> events, long nowMs) {
+    return new CommandResult.IdsChecked(
+        null, findDuplicates(partition, events), windowMs(partition, nowMs));
   }
 
   /**

@@ -6,6 +6,7 @@ import io.ottla.state.limit.StateLimits;
 import io.ottla.state.limit.StateUsage;
 import io.ottla.state.partition.DataCommand.EvictSequences;
 import io.ottla.state.partition.DataCommand.ExpireKafkaProducers;
+import io.ottla.state.producer.IdDedupToken.Fingerprint;
 import io.ottla.state.producer.IdWindow;
 import io.ottla.state.queue.QueueCommand.QueueRules;
 import io.ottla.state.queue.QueueTable;
@@ -42,6 +43,10 @@ public interface LeaderReplica {
    * {@code endOffset}.
    */
   List<IdWindow.Snapshot> eventIdsBelow(PartitionId partition, long endOffset);
+
+  /** Looks up event ids in a partition's deduplication window, without appending anything. */
+  CommandResult.IdsChecked findEventIds(
+      PartitionId partition, List<Fingerprint> events, long nowMs);
 
   /** Returns a reader with {@code read_committed} isolation. */
   PartitionReader reader();

@@ -101,7 +101,7 @@ final class PartitionAppender {
       return write(replica, append, batch, entry);
     }
     PartitionId partition = replica.metadata().id();
-    Map<Integer, IdWindow.IdEntry> duplicates = eventIds.findDuplicates(partition, token);
+    Map<Integer, IdWindow.IdEntry> duplicates = eventIds.findDuplicates(partition, token.events());
     CommandResult.Appended appended = null;
     if (duplicates.isEmpty()) {
       if (overLimit != null) {

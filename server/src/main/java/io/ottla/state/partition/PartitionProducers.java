@@ -34,7 +34,8 @@ import org.jspecify.annotations.Nullable;
  * <h2>Threads</h2>
  *
  * Modified only by the group's apply thread. Any thread may call {@link #collectLastUsedMs}, {@link
- * #checkLimit} and {@link #wouldEvict}.
+ * #checkLimit}, {@link #wouldEvict} and {@link #find}. Changes to a window are synchronized for
+ * that.
  */
 public final class PartitionProducers {
   private static final Interner<ProducerKey> KEYS = Interner.newWeakInterner();
@@ -108,6 +109,11 @@ public final class PartitionProducers {
         : null;
   }
 
+  /** Returns what the partition contains of a sequence, or empty if nothing is recorded. */
+  synchronized Optional<SequenceProgress> find(ProducerKey producer, long sequence) {
+    return Optional.ofNullable(windows.get(producer)).map(window -> window.find(sequence));
+  }
+
   /** Validates a token that covers an entire transaction. Has no side effects. */
   TransactionResult checkTransaction(SequenceDedupToken token) {
     SequenceWindow window = windows.get(token.producer());
@@ -123,7 +129,7 @@ public final class PartitionProducers {
   }
 
   /** Records the append of a batch that passed {@link #checkAppend}. */
-  void recordAppend(
+  synchronized void recordAppend(
       SequenceDedupToken token, long baseOffset, int count, long nowMs, StateLimits limits) {
     SequenceWindow window = windows.get(token.producer());
     long sizeBefore = 0;
@@ -182,7 +188,7 @@ public final class PartitionProducers {
    *
    * @param idleBeforeMs producers that were active at or after this time are not affected
    */
-  void evictSequences(long idleBeforeMs, int keepCount) {
+  synchronized void evictSequences(long idleBeforeMs, int keepCount) {
     for (SequenceWindow window : windows.values()) {
       if (window.lastUsedMs() < idleBeforeMs) {
         long sizeBefore = window.sizeBytes();

@@ -1,6 +1,8 @@
 package io.ottla.state.partition;
 
 import io.ottla.state.producer.KafkaProducerStates;
+import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
+import io.ottla.state.producer.SequenceProgress;
 import io.ottla.storage.log.LogCapture;
 import io.ottla.storage.log.LogRepair;
 import io.ottla.storage.log.LogTransactions.TransactionRange;
@@ -246,5 +248,10 @@ public final class PartitionReplica {
     } catch (CompletionException e) {
       throw new IOException("failed to rename the directory of a dropped partition", e.getCause());
     }
+  }
+
+  /** Returns what the partition contains of an HTTP producer's sequence. Thread-safe. */
+  public Optional<SequenceProgress> findSequence(ProducerKey producer, long sequence) {
+    return producers().find(producer, sequence);
   }
 }

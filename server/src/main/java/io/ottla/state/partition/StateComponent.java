@@ -13,7 +13,11 @@ import java.util.function.Supplier;
  * decision 61.
  */
 sealed interface StateComponent
-    permits DataGroupConsumers, DataGroupLimits, DataGroupQueues, DataGroupTransactions {
+    permits DataGroupConsumers,
+        DataGroupLimits,
+        DataGroupQueues,
+        DataGroupReceipts,
+        DataGroupTransactions {
   /**
    * Identifies a component's section. {@link DataGroupCheckpoint} lists all ids that are in use.
    */
@@ -21,7 +25,8 @@ sealed interface StateComponent
     GROUPS(2),
     QUEUES(6),
     TRANSACTIONS(8),
-    LIMITS(9);
+    LIMITS(9),
+    RECEIPTS(10);
 
     final byte id;
 

@@ -1,6 +1,8 @@
 package io.ottla.state.producer;
 
 import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -27,6 +29,16 @@ public record IdDedupToken(List<Fingerprint> events) implements DedupToken {
   public record Fingerprint(long idHash, long checksum, long timestampMs) {
     /** The hash of an event without an id. */
     public static final long NO_ID = 0;
+
+    /** Returns the hash of an id, which is never {@link #NO_ID}. */
+    public static long hashOf(byte[] id) {
+      try {
+        long hash = ByteBuffer.wrap(MessageDigest.getInstance("SHA-256").digest(id)).getLong();
+        return hash == NO_ID ? ~hash : hash;
+      } catch (NoSuchAlgorithmException e) {
+        throw new IllegalStateException("every Java platform provides SHA-256", e);
+      }
+    }
   }
 
   /** Returns the number of bytes that {@link #writeTo} writes. */

@@ -27,27 +27,43 @@ public sealed interface TransactionCommand {
    * by their leases.
    *
    * @param dedupToken identifies a retry of the same transaction
+   * @param receipts recorded if the command succeeds; at most one for each merged transaction
    */
   @JsonTypeName("Promise")
   record CommitTransaction(
       @JsonProperty("claim") Optional<SequenceDedupToken> dedupToken,
-      @JsonProperty("parts") List<TransactionPart> parts)
+      @JsonProperty("parts") List<TransactionPart> parts,
+      @JsonProperty("receipts") List<CommitReceipt> receipts)
       implements TransactionCommand {
     public static final CommitTransaction EMPTY =
         new CommitTransaction(Optional.empty(), List.of());
 
-    /**
-     * Returns a command with the parts of both commands. At most one of them may have a dedup
-     * token.
-     */
+    /** Creates a command without receipts. */
+    public CommitTransaction(Optional<SequenceDedupToken> dedupToken, List<TransactionPart> parts) {
+      this(dedupToken, parts, List.of());
+    }
+
+    /** Returns whether a merged command would still detect that one is a retry of the other. */
+    public boolean canMerge(CommitTransaction other) {
+      if (dedupToken.isPresent() && other.dedupToken.isPresent()) {
+        return false;
+      }
+      return other.receipts.stream()
+          .noneMatch(
+              added -> receipts.stream().anyMatch(receipt -> receipt.idHash() == added.idHash()));
+    }
+
+    /** Returns a command with the content of both commands. Requires {@link #canMerge}. */
     public CommitTransaction merge(CommitTransaction other) {
       return new CommitTransaction(
           dedupToken.or(other::dedupToken),
-          Stream.concat(parts.stream(), other.parts.stream()).toList());
+          Stream.concat(parts.stream(), other.parts.stream()).toList(),
+          Stream.concat(receipts.stream(), other.receipts.stream()).toList());
     }
 
     public int sizeBytes() {
-      return parts.stream().mapToInt(TransactionPart::sizeBytes).sum();
+      return parts.stream().mapToInt(TransactionPart::sizeBytes).sum()
+          + receipts.size() * CommitReceipt.MAX_ENCODED_BYTES;
     }
   }
 

@@ -24,8 +24,11 @@ public enum TransactionResult {
   SEQUENCE_REUSED,
   /** The result for the sequence number is no longer retained. */
   SEQUENCE_TOO_OLD,
-  /** The input events have already been committed or acknowledged. */
-  ALREADY_COMMITTED,
+  /** The idempotency key was already used by a different transaction. */
+  KEY_REUSED,
+
+  /** The cursor covers no events, or events whose offsets are already committed. */
+  STALE_CURSOR,
   /** The lease no longer holds all of its events, because the queue has reclaimed some. */
   LEASE_LOST
 }

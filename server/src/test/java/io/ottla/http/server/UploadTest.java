@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.http.handler.upload.PostEventLines;
+import io.ottla.http.routing.Deduplication;
 import io.ottla.http.routing.Route;
 import io.ottla.http.routing.Route.BodyHandler;
 import io.ottla.http.server.RawHttp.Exchange;
@@ -50,12 +51,14 @@ class UploadTest {
     stream = new FakeProduceStream();
     Route route =
         Route.of(
-            "POST",
-            "/events",
-            Map.of(
-                MediaType.NDJSON,
-                new BodyHandler.Streaming(
-                    new PostEventLines((_, request) -> stream.open(request)))));
+                "POST",
+                "/events",
+                Map.of(
+                    MediaType.NDJSON,
+                    new BodyHandler.Streaming(
+                        new PostEventLines((_, request) -> stream.open(request)))))
+            .deduplicatesBy(
+                Deduplication.ID, Deduplication.IDEMPOTENCY_KEY, Deduplication.PRODUCER_SEQUENCE);
     server =
         HttpServer.start(
             new HttpServer.Config("127.0.0.1", 0),

@@ -18,7 +18,10 @@ import io.ottla.state.producer.DedupToken;
 import io.ottla.state.queue.QueueCommand;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.state.queue.RetryPolicy;
+import io.ottla.state.transaction.CommitReceipt;
 import io.ottla.state.transaction.TransactionCommand.ApplyStep;
+import io.ottla.state.transaction.TransactionCommand.CommitTransaction;
+import io.ottla.state.transaction.TransactionResult;
 import io.ottla.state.transaction.TransactionStep.InitProducer;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatchBuilder;
@@ -65,7 +68,7 @@ class StateComponentTest {
     return switch (tag) {
       case GROUPS -> Scope.DATA_GROUP;
       case QUEUES -> Scope.PARTITION;
-      case TRANSACTIONS, LIMITS -> Scope.INHERITED;
+      case TRANSACTIONS, LIMITS, RECEIPTS -> Scope.INHERITED;
     };
   }
 
@@ -76,6 +79,11 @@ class StateComponentTest {
           case GROUPS -> commitOffset(partition);
           case QUEUES -> leaseEvent(partition);
           case TRANSACTIONS -> openTransaction(partition);
+          case RECEIPTS ->
+              List.of(
+                  DataCommand.OfTransaction.of(
+                      new CommitTransaction(
+                          Optional.empty(), List.of(), List.of(receipt(partition)))));
           case LIMITS ->
               List.of(
                   new DataCommand.SetLimits(
@@ -94,6 +102,8 @@ class StateComponentTest {
               .group("g")
               .flatMap(group -> group.offset(new TopicPartition(TOPIC, partition)))
               .isPresent();
+      case DataGroupReceipts receipts ->
+          receipts.check(receipt(partition)) == TransactionResult.DUPLICATE;
       case DataGroupLimits limits -> limits.get().byKind().containsKey(limitedKind(partition));
       case DataGroupQueues queues -> queues.table().keys().contains(queueKey(partition));
       case DataGroupTransactions transactions ->
@@ -259,6 +269,10 @@ class StateComponentTest {
             partition,
             batch,
             Optional.of(new DedupToken.OfBatch(false, 1, Owner.ANONYMOUS))));
+  }
+
+  private static CommitReceipt receipt(int partition) {
+    return new CommitReceipt(Owner.ANONYMOUS, CommitReceipt.Type.KEY, 1L + partition, 7);
   }
 
   private static QueueKey queueKey(int partition) {

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The {@code Idempotency-Key} header (draft-ietf-httpapi-idempotency-key-header). For a single
  * event, the key is the event id. In a batch, each event without an id gets {@code key#index}, with
- * a zero-based index. Immutable.
+ * a zero-based index. For a transaction, it identifies the entire request. Immutable.
  *
  * @param key null if the header is absent
  */
@@ -32,7 +32,7 @@ public record IdempotencyKey(@Nullable String key) {
    * Parses the header. Quotes are optional: the draft requires them (RFC 8941, 3.3.3), but clients
    * usually omit them.
    */
-  static IdempotencyKey of(RequestHeaders headers) throws InvalidJsonException {
+  public static IdempotencyKey of(RequestHeaders headers) throws InvalidJsonException {
     String key = headers.first(HEADER).orElse(null);
     if (key == null) {
       return new IdempotencyKey(null);

@@ -73,7 +73,7 @@ public record ProduceQuery(
         fields.text("topic"),
         fields.text("cluster"),
         fields.integer("timeout_ms", 1, MAX_TIMEOUT_MS),
-        ProducerParams.of(fields, "producer_id", "sequence").merge(parseProducerHeaders(headers)),
+        parseProducer(fields, headers),
         fields.bool("trace").orElse(false) ? TraceHeaders.of(headers) : TraceHeaders.NONE,
         IdempotencyKey.of(headers));
   }
@@ -83,6 +83,13 @@ public record ProduceQuery(
     return headers.first(PRODUCER_ID).isPresent()
         || headers.first(SEQUENCE).isPresent()
         || headers.first(IdempotencyKey.HEADER).isPresent();
+  }
+
+  /** Parses the producer id and sequence number, each from either the fields or the headers. */
+  public static ProducerParams parseProducer(Fields fields, RequestHeaders headers)
+      throws InvalidJsonException {
+    return ProducerParams.of(fields, "producer_id", "sequence")
+        .merge(parseProducerHeaders(headers));
   }
 
   private static ProducerParams parseProducerHeaders(RequestHeaders headers)

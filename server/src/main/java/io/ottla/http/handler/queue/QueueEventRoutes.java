@@ -12,6 +12,7 @@ import io.ottla.http.json.JsonBuffer;
 import io.ottla.http.json.KnownFields;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
+import io.ottla.http.routing.Deduplication;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
@@ -69,6 +70,7 @@ public final class QueueEventRoutes {
   public List<Route> routes() {
     return List.of(
         Route.of("POST", "/queue/{name}/take", request -> ackAndTake(request, true))
+            .deduplicatesBy(Deduplication.ID)
             .onAnyNode()
             .requires(CONSUME),
         Route.of("POST", "/queue/{name}/ack", request -> ackAndTake(request, false))

@@ -91,12 +91,14 @@ public final class CommitOffsets {
    * @param partitionCount the number of partitions listed in the request; 0 for a commit of the
    *     current position
    * @param operation the operation to run on the coordinator
+   * @param cursor the cursor to commit, if the request has one
    */
   public record PlannedCommit(
       ConsumerRef consumerRef,
       CoordinatorRuntime runtime,
       int partitionCount,
-      Function<DecisionContext, Decision<GroupReply.Committed>> operation) {
+      Function<DecisionContext, Decision<GroupReply.Committed>> operation,
+      Optional<Cursor> cursor) {
     public CommitResult result(GroupReply.Committed reply) {
       return new CommitResult(
           OptionalLong.of(consumerRef.consumer().id()),
@@ -132,9 +134,8 @@ public final class CommitOffsets {
             runtimeFor(consumerRef),
             0,
             context ->
-                context
-                    .http()
-                    .commit(commit, context.topics(), context.bounds(), context.nowMs())));
+                context.http().commit(commit, context.topics(), context.bounds(), context.nowMs()),
+            Optional.empty()));
   }
 
   private ServiceResult<PlannedCommit> planCursor(ConsumerRef consumerRef, String encodedCursor) {
@@ -152,9 +153,8 @@ public final class CommitOffsets {
             runtimeFor(consumerRef),
             cursor.get().positions().size(),
             context ->
-                context
-                    .http()
-                    .commit(commit, context.topics(), context.bounds(), context.nowMs())));
+                context.http().commit(commit, context.topics(), context.bounds(), context.nowMs()),
+            cursor));
   }
 
   private ServiceResult<PlannedCommit> planOffsets(
@@ -176,7 +176,8 @@ public final class CommitOffsets {
                       consumerRef,
                       runtimeFor(consumerRef),
                       targets.size(),
-                      context -> context.http().commit(commit, bounds, context.nowMs())));
+                      context -> context.http().commit(commit, bounds, context.nowMs()),
+                      Optional.empty()));
             });
   }
 

@@ -57,9 +57,18 @@ public final class PollResponses {
         toNamedPartitions(delivered.membership().assigned()),
         toNamedPartitions(delivered.membership().revoking()),
         records,
-        delivered.cursor().encode(),
+        delivered.cursor().withSpan(span(records)).encode(),
         new EventCursors(delivered.cursor(), fetcher.startOffsets(), partitionOrder),
         skipped);
+  }
+
+  /** Returns the number of offsets from each partition's first record to its last, in total. */
+  private static long span(List<PartitionRecords> partitions) {
+    return partitions.stream()
+        .mapToLong(
+            records ->
+                records.nextOffset() - records.runs().getFirst().records().getFirst().offset())
+        .sum();
   }
 
   /** Resolves the topic name of an assigned partition. */

@@ -25,6 +25,8 @@ import java.util.zip.CRC32C;
  * int crc32c of all preceding bytes
  * }</pre>
  *
+ * <p>In every version, a span other than 0 comes first, as {@code byte 5 | varlong span}.
+ *
  * <p>Varints are unsigned LEB128, and the bytes are encoded as base64url without padding. The
  * checksum detects accidental corruption but is not a signature, so the content is validated as
  * untrusted input.
@@ -36,6 +38,7 @@ final class CursorFormat {
   static final int CHECKSUM_BYTES = Integer.BYTES;
 
   private static final byte VERSION = 3;
+  private static final byte SPAN_TAG = 5;
   private static final int MAX_CHARS = 256 * 1024;
   private static final int MAX_TOPIC_HEADER_BYTES = 16 + MAX_VARLONG_BYTES;
 
@@ -48,7 +51,10 @@ final class CursorFormat {
 
   static byte[] encodeHeader(Cursor cursor, byte version) {
     byte[] memberIdBytes = cursor.memberId().getBytes(StandardCharsets.UTF_8);
-    ByteBuffer out = ByteBuffer.allocate(1 + memberIdBytes.length + 3 * MAX_VARLONG_BYTES);
+    ByteBuffer out = ByteBuffer.allocate(2 + memberIdBytes.length + 4 * MAX_VARLONG_BYTES);
+    if (cursor.span() != 0) {
+      putVarlong(out.put(SPAN_TAG), cursor.span());
+    }
     out.put(version);
     putVarlong(out, memberIdBytes.length);
     out.put(memberIdBytes);
@@ -111,13 +117,16 @@ final class CursorFormat {
         return Optional.empty();
       }
       ByteBuffer in = ByteBuffer.wrap(bytes, 0, contentBytes);
-      return switch (in.get()) {
-        case VERSION -> read(in);
-        case PackedCursor.VERSION -> Optional.of(PackedCursor.read(in, true));
-        case PackedCursor.VERSION_WITHOUT_LEADER_EPOCHS ->
-            Optional.of(PackedCursor.read(in, false));
-        default -> Optional.empty();
-      };
+      long span = bytes[0] == SPAN_TAG ? readVarlong(in.position(1)) : 0;
+      Optional<Cursor> cursor =
+          switch (in.get()) {
+            case VERSION -> read(in);
+            case PackedCursor.VERSION -> Optional.of(PackedCursor.read(in, true));
+            case PackedCursor.VERSION_WITHOUT_LEADER_EPOCHS ->
+                Optional.of(PackedCursor.read(in, false));
+            default -> Optional.empty();
+          };
+      return cursor.map(decoded -> decoded.withSpan(span));
     } catch (IllegalArgumentException | BufferUnderflowException e) {
       return Optional.empty();
     }

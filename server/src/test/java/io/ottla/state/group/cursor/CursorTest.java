@@ -32,6 +32,7 @@ class CursorTest {
 
     assertThat(text).matches("[A-Za-z0-9_-]+");
     assertThat(Cursor.decode(text)).contains(SAMPLE);
+    assertThat(Cursor.decode(SAMPLE.withSpan(300).encode())).contains(SAMPLE.withSpan(300));
   }
 
   @Test

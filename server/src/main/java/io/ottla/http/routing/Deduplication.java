@@ -1,0 +1,71 @@
+package io.ottla.http.routing;
+
+import io.helidon.http.HeaderName;
+import io.helidon.http.HeaderNames;
+import io.ottla.http.json.InvalidJsonException;
+import io.ottla.http.wire.head.RequestHeaders;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * A mechanism by which a client prevents duplicates. Each {@link Route} declares the ones that it
+ * supports. The others are rejected, because a client that sends one assumes that retries are safe.
+ */
+public enum Deduplication {
+  IDEMPOTENCY_KEY(List.of("Idempotency-Key"), List.of()),
+
+  /** The id of an event or of a take request. */
+  ID(List.of(), List.of("id")),
+
+  PRODUCER_SEQUENCE(
+      List.of("Producer-Id", "Producer-Sequence"), List.of("producer_id", "sequence")),
+
+  /** Plausible spellings of the other mechanisms, which no route supports. */
+  MISSPELLED(List.of("X-Idempotency-Key", "Ottla-Id"), List.of("idempotency_key"));
+
+  private static final List<Deduplication> ALL = List.of(values());
+
+  @SuppressWarnings("ImmutableEnumChecker") // unmodifiable
+  private final List<HeaderName> headerNames;
+
+  @SuppressWarnings("ImmutableEnumChecker") // unmodifiable
+  private final List<String> fieldNames;
+
+  Deduplication(List<String> headerNames, List<String> fieldNames) {
+    this.headerNames = headerNames.stream().map(HeaderNames::create).toList();
+    this.fieldNames = fieldNames;
+  }
+
+  /**
+   * Rejects the headers and query parameters of the mechanisms that a route does not support.
+   * Handlers reject unknown fields in the body.
+   */
+  public static void rejectUnsupported(
+      Route route, RequestHeaders headers, Map<String, String> query) throws InvalidJsonException {
+    for (Deduplication mechanism : ALL) {
+      if (route.deduplication().contains(mechanism)) {
+        continue;
+      }
+      for (HeaderName name : mechanism.headerNames) {
+        if (headers.first(name).isPresent()) {
+          throw unsupported(route, name.defaultCase());
+        }
+      }
+      for (String name : mechanism.fieldNames) {
+        if (query.containsKey(name)) {
+          throw unsupported(route, name);
+        }
+      }
+    }
+  }
+
+  private static InvalidJsonException unsupported(Route route, String name) {
+    String advice = "This route does not deduplicate requests.";
+    if (route.deduplication().contains(IDEMPOTENCY_KEY)) {
+      advice = "Use the Idempotency-Key header.";
+    } else if (route.deduplication().contains(ID)) {
+      advice = "Use the field \"id\".";
+    }
+    return InvalidJsonException.field(name, "\"" + name + "\" is not supported here. " + advice);
+  }
+}
