@@ -55,8 +55,9 @@ public enum ErrorCode {
   TOO_MANY_TRANSACTIONS(true),
   NOT_ASSIGNED(false),
   POSITION_LOST(false),
-  /** The transaction's input is already committed, so nothing is published. */
+  /** An earlier request committed the same transaction, so nothing is published. */
   ALREADY_COMMITTED(false),
+  /** The transaction's cursor covers no events, or some that are already committed. */
   STALE_CURSOR(false),
   /** The lease that the transaction acknowledges no longer covers all of its events. */
   LEASE_LOST(false),

@@ -246,6 +246,18 @@ class EventIdsTest {
       assertThat(offsets)
           .hasSize(40)
           .allSatisfy((number, offset) -> assertThat(offset).isEqualTo((long) number));
+
+      setPartitions(3);
+      List<Boolean> repeated = new ArrayList<>();
+      for (int node : List.of(controller % 3 + 1, (controller + 1) % 3 + 1)) {
+        api = nodes.api(node);
+        publishUpTo(40, 8, offsets);
+        byte[] transaction =
+            json("{'events':[{'topic':'" + topic + "','value':1}]}").getBytes(UTF_8);
+        repeated.add(
+            api.post("/transaction", transaction, IDEMPOTENCY_KEY, "k").ok(201).has("repeated"));
+      }
+      assertThat(repeated).containsExactly(false, true);
     }
   }
 

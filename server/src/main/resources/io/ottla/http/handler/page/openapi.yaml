@@ -820,7 +820,7 @@ paths:
         - `application/octet-stream`: the value of one event. `topic`, `key`, `partition` and `timestamp` are in the query. Request headers
           `Ottla-Header-<Name>` become event headers.
 
-        Every error response includes `appended`: `false` if nothing was or will be appended, and `"unknown"` if events may have been
+        Every error response includes `appended`: `false` if this request appends nothing, and `"unknown"` if events may have been
         appended. To retry safely, give each event an `id`, or the request an `Idempotency-Key`. Each partition deduplicates ids for 24
         hours, unless the id cache is full, and returns the original result for a duplicate. Alternatively, an idempotent producer can send
         `producer_id` and `sequence`.
@@ -1820,8 +1820,21 @@ paths:
       summary: Publish events and acknowledge their input atomically
       description: |
         Atomically publishes events to any topics of one cluster. The same transaction can commit a consumer's offsets or accept events
-        taken from a queue. If the response is lost, retry the same request: a cursor, lease or sequence in the request prevents it from
-        being applied twice.
+        taken from a queue. If the response is lost, retry the same request: an idempotency key, cursor, lease or sequence in the request
+        prevents it from being applied twice.
+      parameters:
+        - name: Idempotency-Key
+          in: header
+          description: Identifies a retry by the same caller. 1 to 256 ASCII characters. Cannot be combined with a sequence.
+          schema: {type: string}
+        - name: Producer-Id
+          in: header
+          description: Alternative to `producer_id`
+          schema: {type: integer, format: int64, minimum: 1}
+        - name: Producer-Sequence
+          in: header
+          description: Alternative to `sequence`
+          schema: {type: integer, format: int64, minimum: 0}
       requestBody:
         required: true
         content:
@@ -1851,14 +1864,17 @@ paths:
               x-codes: [cluster_not_found, consumer_not_found, queue_not_found, topic_not_found, unknown_producer]
         '409':
           description: |
-            - `already_committed`: the input was already acknowledged, possibly by an earlier attempt. Continue with the next input.
+            - `already_committed`: an earlier request committed the same input and events. Continue with the next input.
+            - `stale_cursor`: the input is empty, deleted, or at least partly committed. Continue with a new consumer.
             - `lease_lost`: the worker no longer holds the lease. Take the next events.
             - `not_assigned`, `group_protocol`: as for `POST /offset`.
             - `producer_expired`, `sequence_reused`, `sequence_too_old`: as for `POST /events`.
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [already_committed, group_protocol, lease_lost, not_assigned, producer_expired, sequence_reused, sequence_too_old]
+              x-codes:
+                [already_committed, group_protocol, lease_lost, not_assigned, producer_expired, sequence_reused, sequence_too_old,
+                 stale_cursor]
         '413':
           description: '`batch_too_large`, `body_too_large`, `record_too_large`'
           content:
@@ -1866,11 +1882,11 @@ paths:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [batch_too_large, body_too_large, record_too_large]
         '422':
-          description: '`delay_exceeds_retention`, `key_required`, `offset_beyond_end`, `partition_out_of_range`'
+          description: '`delay_exceeds_retention`, `id_reused`, `key_required`, `offset_beyond_end`, `partition_out_of_range`'
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [delay_exceeds_retention, key_required, offset_beyond_end, partition_out_of_range]
+              x-codes: [delay_exceeds_retention, id_reused, key_required, offset_beyond_end, partition_out_of_range]
         '429':
           description: '`rate_limited`, `too_many_delayed`, `too_many_groups`, `too_many_producers`, `too_many_transactions`'
           content:
@@ -3278,7 +3294,7 @@ components:
         retriable: {description: Whether the same request may succeed later, type: boolean}
         appended:
           description: |
-            Present for every failed publish. `false`: nothing was or will be appended. `"unknown"`: events may have been appended.
+            Present for every failed publish. `false`: this request appends nothing. `"unknown"`: events may have been appended.
           enum: [false, unknown]
         field: {description: The field that caused the error, type: string}
         index: {description: The zero-based index of the element that caused the error, type: integer}
@@ -4420,7 +4436,8 @@ components:
       properties:
         committed: {type: boolean}
         count: {description: The number of events, type: integer}
-        repeated: {description: Present if an earlier request with this sequence already committed the transaction, type: boolean}
+        repeated: {description: Present if an earlier request with this key or sequence committed the transaction, type: boolean}
+        id_window_ms: {description: 'With an `Idempotency-Key`: the age up to which keys are retained', type: integer, format: int64}
         group: {type: string}
         offsets: {description: The offsets committed by this request, type: array, items: {$ref: '#/components/schemas/PartitionOffset'}}
 
