@@ -239,6 +239,9 @@ class EventIdsTest {
           .isEqualTo("survives the loss of one node and its disk");
       createTopic("'partitions':1");
       publishUpTo(20, 5, offsets);
+      api.post("/topic", json("{'name':'results','partitions':1}")).ok(201);
+      byte[] transaction = json("{'events':[{'topic':'results','value':1}]}").getBytes(UTF_8);
+      api.post("/transaction", transaction, IDEMPOTENCY_KEY, "k").ok(201);
 
       nodes.stop(controller);
       publishUpTo(40, 8, offsets);
@@ -248,16 +251,14 @@ class EventIdsTest {
           .allSatisfy((number, offset) -> assertThat(offset).isEqualTo((long) number));
 
       setPartitions(3);
-      List<Boolean> repeated = new ArrayList<>();
+
       for (int node : List.of(controller % 3 + 1, (controller + 1) % 3 + 1)) {
         api = nodes.api(node);
         publishUpTo(40, 8, offsets);
-        byte[] transaction =
-            json("{'events':[{'topic':'" + topic + "','value':1}]}").getBytes(UTF_8);
-        repeated.add(
-            api.post("/transaction", transaction, IDEMPOTENCY_KEY, "k").ok(201).has("repeated"));
+        assertThat(
+                api.post("/transaction", transaction, IDEMPOTENCY_KEY, "k").ok(201).has("repeated"))
+            .isTrue();
       }
-      assertThat(repeated).containsExactly(false, true);
     }
   }
 

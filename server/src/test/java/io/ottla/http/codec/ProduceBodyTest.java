@@ -115,7 +115,7 @@ class ProduceBodyTest {
   void readsProducerSequence() throws InvalidJsonException {
     String single = "{\"producer_id\":12,\"sequence\":0,\"topic\":\"t\",\"value\":1}";
     String batch =
-        "{\"topic\":\"t\",\"sequence\":999999999999999999,\"results\":\"partitions\","
+        "{\"value\":1,\"topic\":\"t\",\"sequence\":999999999999999999,\"results\":\"partitions\","
             + "\"events\":[{}],\"producer_id\":1}";
 
     ProduceBody.Parsed parsed = read(batch);
@@ -124,7 +124,8 @@ class ProduceBodyTest {
     assertThat(parsed.request().producer())
         .contains(new ProducerSequence(1, 999_999_999_999_999_999L));
     assertThat(parsed.resultFormat()).isEqualTo(ResultFormat.PARTITIONS);
-    assertThat(read("{\"topic\":\"t\",\"producer_id\":null}").request().producer()).isEmpty();
+    assertThat(read("{\"value\":1,\"topic\":\"t\",\"producer_id\":null}").request().producer())
+        .isEmpty();
   }
 
   @Test

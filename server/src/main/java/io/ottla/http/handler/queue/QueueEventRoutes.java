@@ -89,6 +89,9 @@ public final class QueueEventRoutes {
   private Reply ackAndTake(Request request, boolean isTake)
       throws InvalidJsonException, ProblemException, InterruptedException {
     Fields fields = request.fields(isTake ? TAKE_FIELDS : ACK_FIELDS);
+    if (fields.text("id").filter(String::isEmpty).isPresent()) {
+      throw fields.invalid("id", "must not be empty");
+    }
     List<ParsedAck> parsed = parseAcks(fields);
     ReadLimits limits = parseLimits(request, fields, isTake ? 1 : 0);
     String identity = requestIdentity(fields, parsed);
