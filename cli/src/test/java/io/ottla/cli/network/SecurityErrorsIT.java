@@ -81,7 +81,7 @@ class SecurityErrorsIT {
         curlWithCa
             + "-u me:"
             + readerToken
-            + " -d '{\"topic\":\"orders\"}' "
+            + " -d '{\"topic\":\"orders\",\"value\":1}' "
             + server.url()
             + "/events",
         "forbidden",

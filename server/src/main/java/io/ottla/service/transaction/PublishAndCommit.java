@@ -334,8 +334,8 @@ public final class PublishAndCommit {
       long checksum = hash(events.mark().checksum() + "/" + strategy.inputFingerprint());
       return Optional.of(
           key.isPresent()
-              ? new CommitReceipt(owner, CommitReceipt.Type.KEY, hash(key.get()), checksum)
-              : new CommitReceipt(owner, CommitReceipt.Type.INPUT, checksum, checksum));
+              ? new CommitReceipt(owner, CommitReceipt.ReceiptType.KEY, hash(key.get()), checksum)
+              : new CommitReceipt(owner, CommitReceipt.ReceiptType.INPUT, checksum, checksum));
     }
 
     private static long hash(String text) {

@@ -8,7 +8,7 @@ import io.ottla.state.limit.UsageReport;
 import io.ottla.state.producer.IdWindow;
 import io.ottla.state.producer.IdWindow.IdEntry;
 import io.ottla.state.transaction.CommitReceipt;
-import io.ottla.state.transaction.CommitReceipt.Type;
+import io.ottla.state.transaction.CommitReceipt.ReceiptType;
 import io.ottla.state.transaction.TransactionCodec;
 import io.ottla.state.transaction.TransactionResult;
 import java.io.IOException;
@@ -55,7 +55,7 @@ public final class DataGroupReceipts implements StateComponent {
   /** The commit time of the newest key in any window that has been removed, or 0. */
   private long removedUpToMs;
 
-  private record WindowKey(Owner owner, Type type) {}
+  private record WindowKey(Owner owner, ReceiptType type) {}
 
   /** The receipt section of a checkpoint. */
   record Snapshot(
@@ -65,7 +65,7 @@ public final class DataGroupReceipts implements StateComponent {
   /** A window, with its receipts in the format of {@link IdWindow.Snapshot}. */
   record SavedWindow(
       @JsonProperty("owner") Owner owner,
-      @JsonProperty("type") Type type,
+      @JsonProperty("type") ReceiptType type,
       @JsonProperty("receipts") ByteBuffer receipts) {}
 
   /**
@@ -87,7 +87,7 @@ public final class DataGroupReceipts implements StateComponent {
 
   /** Returns the age in milliseconds below which all of an owner's keys are retained. */
   public synchronized long keyWindowMs(Owner owner, long nowMs) {
-    IdWindow window = windows.get(new WindowKey(owner, Type.KEY));
+    IdWindow window = windows.get(new WindowKey(owner, ReceiptType.KEY));
     long evictedUpToMs = window == null ? removedUpToMs : window.evictedUpToMs();
     return Math.clamp(nowMs - evictedUpToMs, 0, EventIdTracker.WINDOW_MS);
   }
@@ -129,7 +129,7 @@ public final class DataGroupReceipts implements StateComponent {
   private void removeEmptyWindows() {
     windows.forEach(
         (key, window) -> {
-          if (window.size() == 0 && key.type() == Type.KEY) {
+          if (window.size() == 0 && key.type() == ReceiptType.KEY) {
             removedUpToMs = Math.max(removedUpToMs, window.evictedUpToMs());
           }
         });

@@ -147,7 +147,7 @@ public final class DataGroupTransactions implements StateComponent {
   public TransactionResult checkCommit(CommitTransaction commit, long nowMs) {
     TransactionResult result = commit.dedupToken().map(producers::checkTransaction).orElse(DONE);
     for (CommitReceipt receipt : commit.receipts()) {
-      if (result == DONE && receipt.type() == CommitReceipt.Type.KEY) {
+      if (result == DONE && receipt.type() == CommitReceipt.ReceiptType.KEY) {
         result = receipts.check(receipt);
       }
     }

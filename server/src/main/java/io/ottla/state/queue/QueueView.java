@@ -48,13 +48,6 @@ public final class QueueView {
     this.maxLeasedRanges = maxLeasedRanges;
   }
 
-  /** Returns whether no event in the acknowledgement's range is leased, retrying or dead. */
-  public boolean isFinished(Ack ack) {
-    return ack.end() <= state.cursor.nextOffset()
-        && !isStale(ack)
-        && state.leased.within(ack.first(), ack.end()).isEmpty();
-  }
-
   /** Returns whether the lease holds any event. */
   public boolean hasLease(long lease) {
     return state.leased.hasLease(lease);

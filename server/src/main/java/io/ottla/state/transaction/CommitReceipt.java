@@ -13,7 +13,7 @@ import io.ottla.security.authorization.Owner;
  */
 public record CommitReceipt(
     @JsonProperty("owner") Owner owner,
-    @JsonProperty("type") Type type,
+    @JsonProperty("type") ReceiptType type,
     @JsonProperty("id_hash") long idHash,
     @JsonProperty("checksum") long checksum) {
 
@@ -21,7 +21,7 @@ public record CommitReceipt(
   static final int MAX_ENCODED_BYTES = 2 * Owner.MAX_CHARS + 100;
 
   /** What identifies the transaction. */
-  public enum Type {
+  public enum ReceiptType {
     /** An idempotency key. A transaction with a known key does not commit. */
     @JsonProperty("key")
     KEY,

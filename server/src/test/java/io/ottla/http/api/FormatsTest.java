@@ -62,11 +62,11 @@ class FormatsTest {
 
     assertThat(byKey.get("count").asInt()).isEqualTo(8);
     assertThat(samePartition.get("partitions").propertyNames()).containsExactly("2");
-    assertThat(read("same", 2).replaceAll("\"(offset|timestamp)\":\\d+", ""))
+    assertThat(read("same", 2).replaceAll("\"(offset|timestamp|uid)\":[^,}]+", ""))
         .isEqualTo(
             (read("source", 2) + read("source", 2))
                 .replace("\"source\"", "\"same\"")
-                .replaceAll("\"(offset|timestamp)\":\\d+", ""));
+                .replaceAll("\"(offset|timestamp|uid)\":[^,}]+", ""));
     assertThat(read("same", 2)).contains("\"timestamp\":5,", "\"value_text\":\"plain");
     assertThat(postNdjson("topic=copy&lines=dump", "{\"error\":{}}\n").invalid("error").get("line"))
         .isNotNull();

@@ -70,8 +70,8 @@ class PermissionsTest {
       DELETE /topic/none | o
       POST /producer {"name":"p"} | ows
       GET /producer | odrws
-      POST /transaction {"events":[{"topic":"orders"}]} | ow
-      POST /transaction {"events":[{"topic":"orders"},{"topic":"none"}]} | o
+      POST /transaction {"events":[{"topic":"orders","value":1}]} | ow
+      POST /transaction {"events":[{"topic":"orders","value":1},{"topic":"none","value":1}]} | o
       POST /transaction {"consumer_id":1,"cursor":"x"} | o
       GET /transaction | odrws
       DELETE /transaction/none | o

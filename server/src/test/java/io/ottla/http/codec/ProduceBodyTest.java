@@ -115,7 +115,7 @@ class ProduceBodyTest {
   void readsProducerSequence() throws InvalidJsonException {
     String single = "{\"producer_id\":12,\"sequence\":0,\"topic\":\"t\",\"value\":1}";
     String batch =
-        "{\"value\":1,\"topic\":\"t\",\"sequence\":999999999999999999,\"results\":\"partitions\","
+        "{\"topic\":\"t\",\"sequence\":999999999999999999,\"results\":\"partitions\","
             + "\"events\":[{}],\"producer_id\":1}";
 
     ProduceBody.Parsed parsed = read(batch);

@@ -71,7 +71,7 @@ class ForeignObjectsTest {
       POST /events {'topic':'victim-topic','value':1}
       POST /events {'topic':'mine','value':1,'producer_id':$producer,'sequence':9000}
       POST /events {'topic':'orders','value':1,'producer_id':$producer,'sequence':9000}
-      POST /transaction {'events':[{'topic':'mine'}],'producer_id':$producer,'sequence':9000}
+      POST /transaction {'events':[{'topic':'mine','value':1}],'producer_id':$producer,'sequence':9000}
       POST /transaction {'consumer_id':$standalone,'cursor':'$cursor'}
       POST /transaction {'queue':'victim-queue','accept':'$lease'}
       DELETE /transaction/victim-transaction

@@ -60,7 +60,7 @@ class OwnershipTest {
   void peerCannotUseUpSequencesOfRegisteredProducer() throws Exception {
     long id = server.ok("ada", "POST /producer {'name':'outbox'}").get("producer_id").asLong();
     String transaction =
-        "POST /transaction {'events':[{'topic':'%s'}],'producer_id':%d,'sequence':1}";
+        "POST /transaction {'events':[{'topic':'%s','value':1}],'producer_id':%d,'sequence':1}";
 
     assertForbidden("bob", transaction.formatted("extra", id));
 

@@ -12,7 +12,7 @@ import io.ottla.state.limit.StateUsage;
 import io.ottla.state.limit.UsageReport;
 import io.ottla.state.producer.IdWindow;
 import io.ottla.state.transaction.CommitReceipt;
-import io.ottla.state.transaction.CommitReceipt.Type;
+import io.ottla.state.transaction.CommitReceipt.ReceiptType;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
@@ -35,7 +35,8 @@ class DataGroupReceiptsTest {
 
     assertThat(receipts.check(key(1, 5))).isEqualTo(DUPLICATE);
     assertThat(receipts.check(key(2, 5))).isEqualTo(DONE);
-    assertThat(receipts.check(new CommitReceipt(owner(1), Type.KEY, 5, -1))).isEqualTo(KEY_REUSED);
+    assertThat(receipts.check(new CommitReceipt(owner(1), ReceiptType.KEY, 5, -1)))
+        .isEqualTo(KEY_REUSED);
   }
 
   @Test
@@ -44,7 +45,7 @@ class DataGroupReceiptsTest {
 
     for (int id = 1; id <= 1000; id++) {
       receipts.add(key(2, id), START_MS + id, LIMITS);
-      receipts.add(new CommitReceipt(owner(1), Type.INPUT, id, id), START_MS + id, LIMITS);
+      receipts.add(new CommitReceipt(owner(1), ReceiptType.INPUT, id, id), START_MS + id, LIMITS);
     }
 
     assertThat(receipts.check(key(1, 1))).isEqualTo(DUPLICATE);
@@ -89,7 +90,7 @@ class DataGroupReceiptsTest {
   }
 
   private static CommitReceipt key(int owner, long id) {
-    return new CommitReceipt(owner(owner), Type.KEY, id, id);
+    return new CommitReceipt(owner(owner), ReceiptType.KEY, id, id);
   }
 
   private static Owner owner(int number) {

@@ -272,7 +272,7 @@ class StateComponentTest {
   }
 
   private static CommitReceipt receipt(int partition) {
-    return new CommitReceipt(Owner.ANONYMOUS, CommitReceipt.Type.KEY, 1L + partition, 7);
+    return new CommitReceipt(Owner.ANONYMOUS, CommitReceipt.ReceiptType.KEY, 1L + partition, 7);
   }
 
   private static QueueKey queueKey(int partition) {
