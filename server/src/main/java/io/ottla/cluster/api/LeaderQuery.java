@@ -5,6 +5,7 @@ import io.ottla.replication.rpc.RpcRequest;
 import io.ottla.state.group.model.GroupTable;
 import io.ottla.state.limit.LimitExceeded;
 import io.ottla.state.partition.CommandResult;
+import io.ottla.state.limit.StateUsage;
 import io.ottla.state.partition.DataGroupTransactions;
 import io.ottla.state.partition.LeaderReplica;
 import io.ottla.state.partition.OffsetLookup;
@@ -180,6 +181,25 @@ public sealed interface LeaderQuery<T> extends RpcRequest<T> {
       return replica == null
           ? Optional.empty()
           : replica.readExcluding(undecided, offset, maxBytes);
+    }
+  }
+
+  /** Fetches the usage of each kind of state in the data group. */
+  @JsonTypeName("state_usage")
+  record ReportUsage() implements LeaderQuery<List<StateUsage>> {
+    @Override
+    public List<StateUsage> execute(LeaderReplica leader) {
+      return leader.usage();
+    }
+  }
+
+  /** Checks that the consumer groups of a topic have memory for additional partitions. */
+  @JsonTypeName("check_added_partitions")
+  record CheckAddedPartitions(String topic, int partitions)
+      implements LeaderQuery<Optional<LimitExceeded>> {
+    @Override
+    public Optional<LimitExceeded> execute(LeaderReplica leader) {
+      return leader.groups().checkAddedPartitions(topic, partitions, leader.limits());
     }
   }
 

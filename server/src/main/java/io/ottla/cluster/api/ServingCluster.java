@@ -4,7 +4,6 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
-import io.ottla.state.group.decision.GroupMemoryLimit;
 import io.ottla.state.limit.LimitExceeded;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataCommand;
@@ -114,7 +113,8 @@ public interface ServingCluster {
 
   /**
    * Replicates a metadata command and blocks for the result. On success, {@link #view} reflects the
-   * command. Attempts that were definitely not appended are retried until {@code timeout} elapses.
+   * command. A command that exceeds a state limit is rejected. Attempts that were definitely not
+   * appended are retried until {@code timeout} elapses.
    */
   ServiceResult<MetadataResult> submit(MetadataCommand command, Duration timeout);
 
@@ -145,9 +145,6 @@ public interface ServingCluster {
 
   /** Returns whether this process is currently restoring topics into the cluster. */
   boolean hasLocalRestore();
-
-  /** Returns the memory limit for consumers and consumer groups. */
-  GroupMemoryLimit groupMemoryLimit();
 
   /**
    * Returns whether all nodes are known to support the transaction formats. No transaction exists

@@ -6,10 +6,8 @@ import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.concurrent.RecurringTask;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.state.partition.DataGroupStateMachine;
-import io.ottla.state.producer.ProducerMemory;
 import java.time.Duration;
 import java.util.Collection;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -44,17 +42,9 @@ public final class MaintenanceTasks implements AutoCloseable {
       ScrubThrottler scrubThrottler) {}
 
   /**
-   * The limits that trigger producer state eviction and early expiry.
-   *
-   * @param memory the memory budget for the sequence windows of all partitions
-   * @param hasManyProducers returns whether enough producers are registered for unused ones to
-   *     expire early
-   */
-  public record ProducerLimits(ProducerMemory memory, BooleanSupplier hasManyProducers) {}
-
-  /**
    * Creates the tasks without starting them.
    *
+   * @param updateLimits updates the limits in the metadata; called before each reconciliation
    * @param holds the partitions that backups protect from record removal
    * @param stateMachines supplies the state machines of all local replicas, including followers
    */
@@ -62,16 +52,16 @@ public final class MaintenanceTasks implements AutoCloseable {
       ServingCluster cluster,
       GuardedClock clock,
       MaintenanceConfig config,
-      ProducerLimits producerLimits,
+      Runnable updateLimits,
       PartitionHolds holds,
       IdleTracker idleTracker,
       Supplier<Collection<DataGroupStateMachine>> stateMachines) {
     String name = cluster.name();
-    this.reconciler = new Reconciler(cluster, idleTracker);
+    this.reconciler = new Reconciler(cluster, updateLimits, idleTracker);
     this.retentionSweeper = new RetentionSweeper(cluster, clock, holds);
     this.retentionTask =
         new RecurringTask("retention-" + name, config.retentionInterval(), retentionSweeper::sweep);
-    this.producerExpiry = new ProducerExpiry(cluster, producerLimits.hasManyProducers(), clock);
+    this.producerExpiry = new ProducerExpiry(cluster, clock);
     this.expiryTask =
         new RecurringTask("producer-expiry-" + name, EXPIRY_INTERVAL, producerExpiry::sweep);
     this.evictionTask =

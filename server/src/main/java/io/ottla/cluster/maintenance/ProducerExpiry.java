@@ -5,6 +5,7 @@ import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.time.GuardedClock;
+import io.ottla.state.limit.StateKind;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.Producer;
@@ -19,7 +20,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.BooleanSupplier;
 import java.util.function.LongPredicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -58,18 +58,10 @@ public final class ProducerExpiry {
   private static final int MAX_COMMANDS_PER_SWEEP = 100;
 
   private final ServingCluster cluster;
-  private final BooleanSupplier hasManyProducers;
   private final GuardedClock clock;
 
-  /**
-   * Creates the expiry task of a cluster.
-   *
-   * @param hasManyProducers returns whether enough producers are registered for unused ones to
-   *     expire early
-   */
-  ProducerExpiry(ServingCluster cluster, BooleanSupplier hasManyProducers, GuardedClock clock) {
+  ProducerExpiry(ServingCluster cluster, GuardedClock clock) {
     this.cluster = cluster;
-    this.hasManyProducers = hasManyProducers;
     this.clock = clock;
   }
 
@@ -115,8 +107,9 @@ public final class ProducerExpiry {
   }
 
   private List<Long> findIdleProducers(Map<Long, Long> lastUsedMs) {
-    long unusedTimeoutMs =
-        (hasManyProducers.getAsBoolean() ? UNUSED_TIMEOUT : IDLE_TIMEOUT).toMillis();
+    ClusterView view = cluster.view();
+    boolean hasManyProducers = view.producers().size() > view.limits().of(StateKind.PRODUCERS) / 2;
+    long unusedTimeoutMs = (hasManyProducers ? UNUSED_TIMEOUT : IDLE_TIMEOUT).toMillis();
     List<Long> idleIds = new ArrayList<>();
     for (Producer producer : cluster.view().producers()) {
       Long usedMs = lastUsedMs.get(producer.id());

@@ -7,6 +7,8 @@ import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.concurrent.Loop;
 import io.ottla.platform.concurrent.WakeupSignal;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
+import io.ottla.state.limit.StateKind;
+import io.ottla.state.limit.StateLimits;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataCommand;
@@ -35,10 +37,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reconciles the partitions and queues of each data group with the metadata. It compares the local
- * leader's state with the view and submits idempotent create, alter and drop commands until they
- * match. One thread per cluster runs a pass after each change, and once per second while the
- * deployment is active.
+ * Reconciles the limits, partitions and queues of each data group with the metadata. It compares
+ * the local leader's state with the view and submits idempotent create, alter and drop commands
+ * until they match. One thread per cluster runs a pass after each change, and once per second while
+ * the deployment is active.
  *
  * <p>Invariant: a partition is dropped only if its topic can never become visible again. A topic,
  * even one being restored, is added to the metadata before its partitions are created, and topic
@@ -56,6 +58,7 @@ public final class Reconciler implements AutoCloseable {
   private static final int COMMANDS_PER_ENTRY = 500;
 
   private final ServingCluster cluster;
+  private final Runnable updateLimits;
   private final Loop loop;
   private final WakeupSignal wakeupSignal;
   private final QueueLossLog queueLosses = new QueueLossLog();
@@ -63,9 +66,10 @@ public final class Reconciler implements AutoCloseable {
   private boolean closed; // guarded by monitor
   private long completedPasses; // guarded by monitor
 
-  Reconciler(ServingCluster cluster, IdleTracker idleTracker) {
+  Reconciler(ServingCluster cluster, Runnable updateLimits, IdleTracker idleTracker) {
     this.wakeupSignal = new WakeupSignal(idleTracker);
     this.cluster = cluster;
+    this.updateLimits = updateLimits;
     this.loop = Loop.create(Thread.ofVirtual(), "reconciler-" + cluster.name(), this::runOnce);
   }
 
@@ -165,6 +169,7 @@ public final class Reconciler implements AutoCloseable {
 
   private void reconcileAll() throws InterruptedException {
     if (cluster.isViewCurrent()) {
+      updateLimits.run();
       abandonOrphanedRestore();
       for (DataGroup group : cluster.dataGroups()) {
         tryReconcile(group);
@@ -215,6 +220,10 @@ public final class Reconciler implements AutoCloseable {
       commands = diffPartitions(group.number(), actual, cluster.view());
     }
     commands.addAll(diffQueues(group.number(), leader.get().queues().keys()));
+    StateLimits limits = cluster.view().limits().inScope(StateKind.Scope.DATA_GROUP);
+    if (!limits.equals(leader.get().limits())) {
+      commands.addFirst(new DataCommand.SetLimits(limits));
+    }
     // A split command is computed last and submitted by itself. Commands based on older views thus
     // always precede the split, and those based on newer views follow it.
     commands =

@@ -3,14 +3,23 @@ package io.ottla.cluster.membership;
 import io.ottla.cluster.placement.BrokerAssignment;
 import io.ottla.cluster.placement.BrokerName;
 import io.ottla.cluster.placement.NodeCapacity;
+import io.ottla.state.limit.StateLimits;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 
-/** The status that a node reports to its peers about its capacity and brokers. Immutable. */
-public record BrokersStatus(NodeCapacity capacity, Map<UUID, ClusterStatus> clusters) {
+/**
+ * The status that a node reports to its peers about its capacity and brokers. Immutable.
+ *
+ * @param proposedLimits the state limits that the node has memory for, by cluster id
+ */
+public record BrokersStatus(
+    NodeCapacity capacity,
+    Map<UUID, ClusterStatus> clusters,
+    Map<UUID, StateLimits> proposedLimits) {
   /** The status of a node that has not opened its clusters yet. */
-  public static final BrokersStatus NONE = new BrokersStatus(NodeCapacity.UNKNOWN, Map.of());
+  public static final BrokersStatus NONE =
+      new BrokersStatus(NodeCapacity.UNKNOWN, Map.of(), Map.of());
 
   /**
    * The status of one cluster on the reporting node.

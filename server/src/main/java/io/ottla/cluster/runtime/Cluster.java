@@ -21,7 +21,9 @@ import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.replication.transport.ClusterNetwork;
 import io.ottla.replication.transport.RaftBrokerConfig;
-import io.ottla.state.group.decision.GroupMemoryLimit;
+import io.ottla.state.limit.LimitExceeded;
+import io.ottla.state.limit.StateKind;
+import io.ottla.state.limit.StateLimits;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
 import io.ottla.state.metadata.ClusterView;
@@ -66,6 +68,7 @@ public final class Cluster implements ServingCluster {
   private final ClusterNetwork network;
   private final PartitionWaiters waiters = new PartitionWaiters();
   private final PartitionHolds holds = new PartitionHolds();
+  private final LimitRejections rejections;
   private final ClusterClock clock;
   private final MaintenanceTasks maintenance;
   private final CatalogWriter catalogWriter;
@@ -90,6 +93,7 @@ public final class Cluster implements ServingCluster {
     this.context = context;
     this.clock = context.clock();
     this.network = network;
+    this.rejections = new LimitRejections(identity.name());
     this.maintenance = newMaintenance(scrubThrottler);
     members.addBrokers(identity.brokers().stream().map(this::newBroker).toList());
     this.lifecycle = new BrokerLifecycle(identity.name(), network, this::notifyChange);
@@ -202,8 +206,7 @@ public final class Cluster implements ServingCluster {
             settings.compactionInterval(),
             settings.tombstoneRetention(),
             scrubThrottler),
-        new MaintenanceTasks.ProducerLimits(
-            context.clientMemory().producerMemory(), context.clientMemory()::isProducerUsageHigh),
+        this::updateLimits,
         holds,
         context.idleTracker(),
         this::localStateMachines);
@@ -225,7 +228,7 @@ public final class Cluster implements ServingCluster {
     clock.start();
     spaceMonitor.poll();
     mode.start();
-    context.clientMemory().add(this);
+    context.stateBudget().add(this);
     recovery.start();
     maintenance.start();
     catalogWriter.start();
@@ -243,6 +246,7 @@ public final class Cluster implements ServingCluster {
         && network.group(0).leadership().isPresent()
         && dataGroups().stream()
             .allMatch(group -> !group.queryLeader(new LeaderQuery.HasPartitions()).orElse(true))) {
+      updateLimits();
       var _ = submit(new MetadataCommand.InitializeCluster(identity()), INTERNAL_COMMAND_TIMEOUT);
     }
   }
@@ -295,7 +299,7 @@ public final class Cluster implements ServingCluster {
     return maintenance;
   }
 
-  private List<DataGroupStateMachine> localStateMachines() {
+  List<DataGroupStateMachine> localStateMachines() {
     return locator.localBrokers().stream()
         .flatMap(broker -> broker.stateMachines().stream())
         .toList();
@@ -307,7 +311,7 @@ public final class Cluster implements ServingCluster {
   }
 
   public ProducerMemory producerMemory() {
-    return context.clientMemory().producerMemory();
+    return ProducerMemory.unlimited();
   }
 
   @Override
@@ -417,20 +421,18 @@ public final class Cluster implements ServingCluster {
     mode.broadcastHolds(holds);
   }
 
-  /** Returns an error if there is not enough memory for this many additional partitions. */
-  public Optional<ServiceError> checkPartitionCapacity(int additional) {
-    return context.clientMemory().checkPartitionCapacity(this, additional);
-  }
-
   @Override
   public ServiceResult<MetadataResult> submit(MetadataCommand command, Duration timeout) {
     if (recovery.isPending()) {
       return ServiceResult.rejected(ErrorCode.NOT_READY, recoveryPendingMessage());
     }
-    return context
-        .clientMemory()
-        .submit(this, command, () -> metadata.submit(command, timeout))
-        .then(result -> mode.awaitVisible(command, result));
+    return metadata
+        .submit(command, timeout)
+        .then(
+            result ->
+                result instanceof MetadataResult.OverLimit(var exceeded)
+                    ? ServiceResult.rejected(reject(exceeded))
+                    : mode.awaitVisible(command, result));
   }
 
   private String recoveryPendingMessage() {
@@ -440,8 +442,30 @@ public final class Cluster implements ServingCluster {
   }
 
   @Override
-  public GroupMemoryLimit groupMemoryLimit() {
-    return context.clientMemory();
+  public ServiceError reject(LimitExceeded exceeded) {
+    rejections.add(exceeded);
+    return exceeded.toError();
+  }
+
+  /** Returns the number of requests that this process has rejected at the limit of a kind. */
+  public long rejectionCount(StateKind kind) {
+    return rejections.count(kind);
+  }
+
+  /** Returns the limits that this process has memory for. */
+  StateLimits proposedLimits() {
+    return context.stateBudget().limitsFor(identity().dataGroupCount());
+  }
+
+  /** Adapts the replicated limits to the memory of the nodes, if the metadata leader is local. */
+  private void updateLimits() {
+    if (network.group(0).leadership().isPresent()) {
+      StateLimits current = view().limits();
+      StateLimits desired = StateBudget.combine(current, mode.proposedLimits(proposedLimits()));
+      if (!desired.equals(current)) {
+        var _ = submit(new MetadataCommand.SetLimits(desired), INTERNAL_COMMAND_TIMEOUT);
+      }
+    }
   }
 
   /** Returns whether the metadata group has a leader that accepts commands. */
@@ -505,7 +529,7 @@ public final class Cluster implements ServingCluster {
     brokerMonitor.close();
     leaderLogTask.close();
     catalogWriter.close();
-    context.clientMemory().remove(this);
+    context.stateBudget().remove(this);
     maintenance.close();
     dataGroups().forEach(group -> group.accumulator().close());
     try {
@@ -558,7 +582,7 @@ public final class Cluster implements ServingCluster {
           files,
           mode.partitionListener(
               group, new ReplicaApplyListener(waiters, identity().offsetsTopicId(), catalogWriter)),
-          context.clientMemory().producerMemory(),
+          ProducerMemory.unlimited(),
           requester -> locator.otherReplicas(group, requester));
     }
 

@@ -17,7 +17,7 @@ record ClusterContext(
     Disk disk,
     ClusterClock clock,
     BrokerSettings settings,
-    ClientMemory clientMemory,
+    StateBudget stateBudget,
     DiskReserve reserve,
     ServerAddress address,
     IdleTracker idleTracker,

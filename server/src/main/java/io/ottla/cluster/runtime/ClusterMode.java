@@ -6,11 +6,13 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicationGroup;
+import io.ottla.state.limit.StateLimits;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataResult;
 import io.ottla.state.metadata.MetadataStateMachine;
 import io.ottla.state.partition.PartitionListener;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -48,6 +50,14 @@ interface ClusterMode {
 
   /** Returns the maximum number of replicas of one group in this process. */
   int localReplicasPerGroup();
+
+  /**
+   * Returns the limits that each node with a broker has memory for, or empty for an unreachable
+   * node.
+   *
+   * @param local the limits that this node has memory for
+   */
+  List<Optional<StateLimits>> proposedLimits(StateLimits local);
 
   /** Returns whether there is metadata to display. It may lag behind a remote leader. */
   boolean hasView();

@@ -69,7 +69,7 @@ final class ClusterProvisioner {
   private final ClusterFiles files;
   private final DeploymentFiles deploymentFiles;
   private final Deployment.Config config;
-  private final ClientMemory clientMemory;
+  private final StateBudget stateBudget;
   private final ScrubThrottler scrubThrottler;
   private final IdleTracker idleTracker;
   private final DeploymentMode mode;
@@ -86,7 +86,7 @@ final class ClusterProvisioner {
     this.config = config;
     this.idleTracker = mode.newIdleTracker();
     this.scrubThrottler = new ScrubThrottler(config.settings().scrubBytesPerSecond());
-    this.clientMemory = new ClientMemory(config.settings().memory());
+    this.stateBudget = new StateBudget(config.settings().memory());
     this.directories = directories;
     this.files = files;
     this.deploymentFiles = deploymentFiles;
@@ -107,8 +107,8 @@ final class ClusterProvisioner {
   }
 
   /** Returns the client memory accounting shared by all clusters. */
-  ClientMemory clientMemory() {
-    return clientMemory;
+  StateBudget stateBudget() {
+    return stateBudget;
   }
 
   /**
@@ -265,7 +265,7 @@ final class ClusterProvisioner {
             disk,
             clusterStorage.clock(),
             config.settings(),
-            clientMemory,
+            stateBudget,
             config.reserve(),
             config.address(),
             idleTracker,

@@ -183,7 +183,9 @@ final class ClusterReconciler implements ClusterRegistry {
         capacity,
         deployment.onlineClusters().stream()
             .collect(
-                Collectors.toMap(Cluster::id, cluster -> modeOf(cluster).brokers().localStatus())));
+                Collectors.toMap(Cluster::id, cluster -> modeOf(cluster).brokers().localStatus())),
+        deployment.onlineClusters().stream()
+            .collect(Collectors.toMap(Cluster::id, Cluster::proposedLimits)));
   }
 
   /**

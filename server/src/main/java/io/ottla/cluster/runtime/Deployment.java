@@ -321,8 +321,7 @@ public final class Deployment implements TopicResolver, AutoCloseable {
   }
 
   private Optional<ServiceError> checkCapacity(ClusterSpec spec) {
-    Optional<ServiceError> memoryError =
-        provisioner.clientMemory().checkBrokerCapacity(spec.brokers());
+    Optional<ServiceError> memoryError = provisioner.stateBudget().checkNewCluster(spec.brokers());
     if (memoryError.isPresent()) {
       return memoryError;
     }

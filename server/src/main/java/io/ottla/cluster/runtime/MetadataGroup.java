@@ -145,6 +145,7 @@ final class MetadataGroup {
           MetadataCommand.AbandonRestore _,
           MetadataCommand.PutTopics _,
           MetadataCommand.SkipIds _,
+          MetadataCommand.SetLimits _,
           MetadataCommand.SplitCells _,
           MetadataCommand.ReplaceQueue _ ->
           true;

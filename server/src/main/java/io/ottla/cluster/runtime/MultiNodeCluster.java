@@ -11,6 +11,7 @@ import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.forwarding.ClusterLeaders;
 import io.ottla.cluster.forwarding.RemoteDataGroup;
 import io.ottla.cluster.listener.ServerAddress;
+import io.ottla.cluster.membership.BrokersStatus;
 import io.ottla.cluster.membership.DeploymentView;
 import io.ottla.cluster.membership.Nodes;
 import io.ottla.platform.disk.Disk;
@@ -19,6 +20,7 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicationGroup;
+import io.ottla.state.limit.StateLimits;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataCommand;
@@ -28,7 +30,9 @@ import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionListener;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -193,6 +197,19 @@ final class MultiNodeCluster implements ClusterMode {
   @Override
   public int localReplicasPerGroup() {
     return 1;
+  }
+
+  @Override
+  public List<Optional<StateLimits>> proposedLimits(StateLimits local) {
+    Map<Integer, BrokersStatus> statuses = nodes.members().brokerStatuses();
+    List<Optional<StateLimits>> proposals = new ArrayList<>(List.of(Optional.of(local)));
+    members.brokers().stream()
+        .filter(broker -> !locator.isLocal(broker))
+        .map(broker -> locator.nodeOf(broker.id()))
+        .distinct()
+        .map(node -> statuses.getOrDefault(node, BrokersStatus.NONE).proposedLimits())
+        .forEach(byCluster -> proposals.add(Optional.ofNullable(byCluster.get(cluster.id()))));
+    return proposals;
   }
 
   @Override

@@ -10,6 +10,7 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicationGroup;
+import io.ottla.state.limit.StateLimits;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataCommand;
@@ -17,6 +18,7 @@ import io.ottla.state.metadata.MetadataResult;
 import io.ottla.state.metadata.MetadataStateMachine;
 import io.ottla.state.partition.PartitionListener;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 
 /** The mode of a cluster whose brokers all run in this process. Thread-safe. */
@@ -106,6 +108,11 @@ final class SingleNodeCluster implements ClusterMode {
   @Override
   public int localReplicasPerGroup() {
     return ClusterLayout.replicationFactor(members.brokers().size());
+  }
+
+  @Override
+  public List<Optional<StateLimits>> proposedLimits(StateLimits local) {
+    return List.of(Optional.of(local));
   }
 
   @Override

@@ -10,18 +10,18 @@ package io.ottla.platform.memory;
  * each limit.
  *
  * <p>Most processes host a single cluster, so the unused part of the broker budget is made
- * available for producer state; see {@link #producerBytesFor}.
+ * available for the state of data groups; see {@link #stateBytesFor}.
  *
  * @param connections maximum number of concurrent connections; further clients wait to be accepted
  * @param requestBytes memory for the headers, bodies and events of requests being received or
  *     processed
  * @param responseBytes memory for responses and stream chunks that clients have not yet received
- * @param producerBytes memory for producer state on all partition replicas when the broker limit is
- *     reached, as tracked by {@link io.ottla.state.producer.ProducerMemory}
+ * @param stateBytes memory for the state of all data group replicas when the broker limit is
+ *     reached
  * @param producers maximum number of registered producers
  * @param consumers maximum number of registered consumers
- * @param groupBytes memory for consumer group members, assignments and committed offsets on all
- *     replicas
+ * @param queuePartitionReplicas maximum total number of partition replicas that queues consume,
+ *     counted once per queue
  * @param partitionReplicas maximum total number of partition replicas
  * @param maxBrokers maximum total number of brokers. Each broker is the leader of one Raft group,
  *     whose latest entries are cached in memory
@@ -30,10 +30,10 @@ public record MemoryBudget(
     int connections,
     long requestBytes,
     long responseBytes,
-    long producerBytes,
+    long stateBytes,
     int producers,
     int consumers,
-    long groupBytes,
+    int queuePartitionReplicas,
     int partitionReplicas,
     int maxBrokers) {
   /** Percentage of the heap that all limits may add up to. */
@@ -56,6 +56,9 @@ public record MemoryBudget(
   /** Footprint of one partition replica: its log, file names and indexes. */
   private static final int PARTITION_REPLICA_BYTES = 3 * 1024;
 
+  /** Footprint of a queue's state in one partition replica, without unfinished events. */
+  private static final int QUEUE_PARTITION_REPLICA_BYTES = 720;
+
   /**
    * Footprint of the cached entries of a group's current and previous journal files. The replicas
    * share these entries.
@@ -70,10 +73,10 @@ public record MemoryBudget(
     if (connections < 1
         || requestBytes < 1
         || responseBytes < 1
-        || producerBytes < 1
+        || stateBytes < 1
         || producers < 1
         || consumers < 1
-        || groupBytes < 1
+        || queuePartitionReplicas < 1
         || partitionReplicas < 1
         || maxBrokers < 1) {
       throw new IllegalArgumentException("every memory limit must be at least 1");
@@ -100,10 +103,10 @@ public record MemoryBudget(
             Math.min(maxItems(22 * percentBytes, CONNECTION_BYTES), MAX_CONNECTIONS),
             17 * percentBytes,
             12 * percentBytes,
-            21 * percentBytes,
+            30 * percentBytes,
             maxItems(3 * percentBytes, PRODUCER_BYTES),
             maxItems(3 * percentBytes, CONSUMER_BYTES),
-            13 * percentBytes,
+            maxItems(4 * percentBytes, QUEUE_PARTITION_REPLICA_BYTES),
             maxItems(9 * percentBytes, PARTITION_REPLICA_BYTES),
             maxBrokers);
     if (budget.totalBytes() > usableBytes) {
@@ -123,20 +126,20 @@ public record MemoryBudget(
     return (long) connections * CONNECTION_BYTES
         + requestBytes
         + responseBytes
-        + producerBytes
+        + stateBytes
         + (long) producers * PRODUCER_BYTES
         + (long) consumers * CONSUMER_BYTES
-        + groupBytes
+        + (long) queuePartitionReplicas * QUEUE_PARTITION_REPLICA_BYTES
         + (long) partitionReplicas * PARTITION_REPLICA_BYTES
         + (long) maxBrokers * BROKER_BYTES;
   }
 
   /**
-   * Returns the memory available for producer state, given the current number of brokers. This is
-   * the base producer budget plus the budget of every broker that could still be created.
+   * Returns the memory available for the state of data groups, given the current number of brokers.
+   * This is the base budget plus the budget of every broker that could still be created.
    */
-  public long producerBytesFor(int currentBrokers) {
-    return producerBytes + Math.max(0L, maxBrokers - currentBrokers) * BROKER_BYTES;
+  public long stateBytesFor(int currentBrokers) {
+    return stateBytes + Math.max(0L, maxBrokers - currentBrokers) * BROKER_BYTES;
   }
 
   /** Returns a copy with the given broker limit. */
@@ -145,38 +148,52 @@ public record MemoryBudget(
         connections,
         requestBytes,
         responseBytes,
-        producerBytes,
+        stateBytes,
         producers,
         consumers,
-        groupBytes,
+        queuePartitionReplicas,
         partitionReplicas,
         limit);
   }
 
-  /** Returns a copy with the given limits on producer state size and producer count. */
-  public MemoryBudget withProducers(long bytes, int limit) {
+  /** Returns a copy with the given limit on the state of data groups. */
+  public MemoryBudget withStateBytes(long limit) {
     return new MemoryBudget(
         connections,
         requestBytes,
         responseBytes,
-        bytes,
         limit,
+        producers,
         consumers,
-        groupBytes,
+        queuePartitionReplicas,
         partitionReplicas,
         maxBrokers);
   }
 
-  /** Returns a copy with the given limits on consumer count and group state size. */
-  public MemoryBudget withConsumers(int limit, long bytes) {
+  /** Returns a copy with the given limit on registered producers. */
+  public MemoryBudget withProducers(int limit) {
     return new MemoryBudget(
         connections,
         requestBytes,
         responseBytes,
-        producerBytes,
+        stateBytes,
+        limit,
+        consumers,
+        queuePartitionReplicas,
+        partitionReplicas,
+        maxBrokers);
+  }
+
+  /** Returns a copy with the given limit on registered consumers. */
+  public MemoryBudget withConsumers(int limit) {
+    return new MemoryBudget(
+        connections,
+        requestBytes,
+        responseBytes,
+        stateBytes,
         producers,
         limit,
-        bytes,
+        queuePartitionReplicas,
         partitionReplicas,
         maxBrokers);
   }
@@ -187,10 +204,10 @@ public record MemoryBudget(
         connections,
         requestBytes,
         responseBytes,
-        producerBytes,
+        stateBytes,
         producers,
         consumers,
-        groupBytes,
+        queuePartitionReplicas,
         limit,
         maxBrokers);
   }

@@ -1,6 +1,7 @@
 package io.ottla.service.admin;
 
 import io.ottla.cluster.api.AuthorizationContext;
+import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.QueueConstraints;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.Deployment;
@@ -9,6 +10,7 @@ import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.state.limit.LimitExceeded;
 import io.ottla.state.metadata.CleanupPolicy;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataResult;
@@ -264,7 +266,10 @@ public final class Topics {
       CompletableFuture<Done> pendingChange = inFlightChanges.putIfAbsent(topicId, completion);
       if (pendingChange == null) {
         try {
-          return planChange(request).then(Topics::checkQueues).then(this::submit);
+          return planChange(request)
+              .then(Topics::checkQueues)
+              .then(Topics::checkGroups)
+              .then(this::submit);
         } finally {
           inFlightChanges.remove(topicId);
           completion.complete(Done.DONE);
@@ -276,7 +281,10 @@ public final class Topics {
 
   /** Validates a request for {@link #alter} without changing anything. */
   public ServiceResult<Done> validateAlter(TopicRequest request) {
-    return planChange(request).then(Topics::checkQueues).map(change -> Done.DONE);
+    return planChange(request)
+        .then(Topics::checkQueues)
+        .then(Topics::checkGroups)
+        .map(change -> Done.DONE);
   }
 
   private static ServiceResult<PlannedChange> checkQueues(PlannedChange change) {
@@ -285,6 +293,21 @@ public final class Topics {
         QueueConstraints.checkCompaction(cluster.view(), change.topic().name(), change.config())
             .or(() -> QueueConstraints.checkRetention(cluster, change.topic(), change.config()));
     return error.isPresent() ? ServiceResult.rejected(error.get()) : ServiceResult.ok(change);
+  }
+
+  /** Rejects new partitions that the topic's consumer groups would have no memory for. */
+  private static ServiceResult<PlannedChange> checkGroups(PlannedChange change) {
+    Cluster cluster = change.cluster();
+    int added = change.partitions() - change.topic().partitions();
+    var query = new LeaderQuery.CheckAddedPartitions(change.topic().name(), added);
+    for (int group = 1; added > 0 && group <= cluster.coordinatorCount(); group++) {
+      Optional<LimitExceeded> exceeded =
+          cluster.dataGroup(group).queryLeader(query).orElse(Optional.empty());
+      if (exceeded.isPresent()) {
+        return ServiceResult.rejected(cluster.reject(exceeded.get()));
+      }
+    }
+    return ServiceResult.ok(change);
   }
 
   private ServiceResult<PlannedChange> planChange(TopicRequest request) {

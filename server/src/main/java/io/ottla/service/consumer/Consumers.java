@@ -156,7 +156,9 @@ public final class Consumers {
     ServiceResult<ConsumerMembership> result =
         coordinators
             .runtimeFor(registered.cluster(), group)
-            .decide(context -> context.http().join(join, context.topics(), context.nowMs()))
+            .decideFor(
+                resolver.authorization().owner(),
+                context -> context.http().join(join, context.topics(), context.nowMs()))
             .then(decision -> resolveStartOffsets(registered, settings, decision.value()));
     return coordinators.deleteConsumerOnError(registered, result);
   }

@@ -60,12 +60,7 @@ public final class CoordinatorErrors {
           noLeader(describePartition(partition, view));
       case GroupError.ForeignCursor _ ->
           ServiceError.invalid("cursor", "the cursor belongs to another consumer or group");
-      case GroupError.MemoryLimitExceeded() ->
-          ServiceError.of(
-                  ErrorCode.TOO_MANY_GROUPS,
-                  "the memory limit for consumer groups would be exceeded; delete unused groups"
-                      + " or consumers")
-              .retryAfterSeconds(60);
+      case GroupError.MemoryLimitExceeded(var exceeded) -> exceeded.toError();
       case GroupError.AssignmentTooLarge() ->
           ServiceError.of(
               ErrorCode.ASSIGNMENT_TOO_LARGE,

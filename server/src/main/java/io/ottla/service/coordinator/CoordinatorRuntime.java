@@ -24,11 +24,15 @@ import io.ottla.state.group.classic.ClassicCoordinator;
 import io.ottla.state.group.classic.KafkaGroupReply.Ticket;
 import io.ottla.state.group.decision.Decision;
 import io.ottla.state.group.decision.GroupError;
+import io.ottla.state.group.decision.GroupMemoryLimit;
 import io.ottla.state.group.decision.LogBounds;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.GroupRecord;
 import io.ottla.state.group.model.GroupView;
 import io.ottla.state.group.model.TopicPartition;
+import io.ottla.state.limit.LimitExceeded;
+import io.ottla.state.limit.StateKind;
+import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.Names;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.CommandResult;
@@ -119,6 +123,7 @@ public final class CoordinatorRuntime {
    */
   static final class ActiveCoordinator {
     private final long term;
+    private final GroupMemoryLimit memoryLimit;
     private final Coordinators coordinators;
     private final ArrayDeque<CoordinatorBatch> batches = new ArrayDeque<>();
     private boolean sending;
@@ -130,9 +135,14 @@ public final class CoordinatorRuntime {
      */
     private final long createdNanos = System.nanoTime();
 
-    private ActiveCoordinator(long term, Coordinators coordinators) {
+    private ActiveCoordinator(long term, LeaderReplica leader) {
       this.term = term;
-      this.coordinators = coordinators;
+      this.memoryLimit = new GroupMemoryLimit(leader.groups().usage(), leader::limits);
+      this.coordinators =
+          new Coordinators(
+              leader.groups(),
+              memoryLimit,
+              leader.transactions().openTransactions()::partitionsWithPendingOffsets);
     }
   }
 
@@ -182,18 +192,31 @@ public final class CoordinatorRuntime {
     return decideWithTransaction(CommitTransaction.EMPTY, operation);
   }
 
+  /** Like {@link #decide}, for an operation that may create a group on behalf of an owner. */
+  public <T> ServiceResult<GrantedValue<T>> decideFor(
+      Owner owner, Function<DecisionContext, Decision<T>> operation) {
+    return decideAsLeader(owner, CommitTransaction.EMPTY, operation);
+  }
+
   /**
    * Like {@link #decide}, but if the decision has records, commits the transaction atomically with
    * them. Both must fit into one Raft entry.
    */
   public <T> ServiceResult<GrantedValue<T>> decideWithTransaction(
       CommitTransaction transaction, Function<DecisionContext, Decision<T>> operation) {
+    return decideAsLeader(Owner.ANONYMOUS, transaction, operation);
+  }
+
+  private <T> ServiceResult<GrantedValue<T>> decideAsLeader(
+      Owner owner,
+      CommitTransaction transaction,
+      Function<DecisionContext, Decision<T>> operation) {
     resolver.idleTracker().markActive();
     return LeaderRetry.call(
         cluster,
         () ->
             dataGroup.confirmLeadership()
-                ? decide(Optional.empty(), transaction, operation)
+                ? decide(Optional.empty(), owner, transaction, operation)
                 : ServiceResult.rejected(
                     CoordinatorErrors.withForwardingTarget(
                         noLeader(), dataGroup, OptionalLong.empty())));
@@ -213,7 +236,7 @@ public final class CoordinatorRuntime {
 
   /** Like {@link #decide}, but does not wait for a leader. */
   <T> ServiceResult<GrantedValue<T>> decideNow(Function<DecisionContext, Decision<T>> operation) {
-    return decide(Optional.empty(), CommitTransaction.EMPTY, operation);
+    return decide(Optional.empty(), Owner.ANONYMOUS, CommitTransaction.EMPTY, operation);
   }
 
   /**
@@ -223,7 +246,7 @@ public final class CoordinatorRuntime {
   public <T> ServiceResult<T> decide(
       ActiveCoordinator expected, Function<DecisionContext, Decision<T>> operation) {
     resolver.idleTracker().markActive();
-    return decide(Optional.of(expected), CommitTransaction.EMPTY, operation)
+    return decide(Optional.of(expected), Owner.ANONYMOUS, CommitTransaction.EMPTY, operation)
         .then(granted -> ServiceResult.ok(granted.value()));
   }
 
@@ -292,6 +315,7 @@ public final class CoordinatorRuntime {
 
   private <T> ServiceResult<GrantedValue<T>> decide(
       Optional<ActiveCoordinator> expected,
+      Owner owner,
       CommitTransaction transaction,
       Function<DecisionContext, Decision<T>> operation) {
     Optional<Leadership> leadership = dataGroup.replication().leadership();
@@ -305,6 +329,7 @@ public final class CoordinatorRuntime {
     Decision<T> decision;
     CoordinatorBatch pendingBatch;
     List<Ticket> ticketsToWake;
+    Optional<LimitExceeded> exceeded;
     if (maybeActivate(leadership.get().term(), leader.get())) {
       polls.wakeAll();
     }
@@ -319,6 +344,7 @@ public final class CoordinatorRuntime {
         return ServiceResult.rejected(noLeader());
       }
       topics = TopicsSnapshot.of(cluster, topics);
+      coordinator.memoryLimit.beginOperation(owner);
       decision =
           operation.apply(
               new DecisionContext(
@@ -327,11 +353,21 @@ public final class CoordinatorRuntime {
                   LeaderOffsets.confirmedSince(cluster, coordinator.createdNanos),
                   clock.millis(),
                   clock::ageMs));
+      exceeded = coordinator.memoryLimit.rejection();
       pendingBatch = enqueue(coordinator, decision, transaction);
       ticketsToWake = coordinator.coordinators.classic().drainWakeups();
     }
     ticketsToWake.forEach(
         ticket -> polls.wake(new MemberKey(ticket.group(), ticket.member().memberId())));
+    exceeded.ifPresent(cluster::reject);
+    return awaitResult(decision, pendingBatch, coordinator, expected.isEmpty());
+  }
+
+  private <T> ServiceResult<GrantedValue<T>> awaitResult(
+      Decision<T> decision,
+      @Nullable CoordinatorBatch pendingBatch,
+      ActiveCoordinator coordinator,
+      boolean mayRetry) {
     return switch (decision.outcome()) {
       case Decision.Denied<T>(GroupError error) ->
           ServiceResult.rejected(CoordinatorErrors.toServiceError(error, cluster.view()));
@@ -340,8 +376,7 @@ public final class CoordinatorRuntime {
             case COMMITTED -> ServiceResult.ok(new GrantedValue<>(value, coordinator));
             // Nothing was written. NO_LEADER makes a caller that waits for a leader retry the
             // operation.
-            case REJECTED ->
-                ServiceResult.rejected(expected.isEmpty() ? noLeader() : coordinatorChanged());
+            case REJECTED -> ServiceResult.rejected(mayRetry ? noLeader() : coordinatorChanged());
             case UNKNOWN -> ServiceResult.rejected(coordinatorChanged());
           };
     };
@@ -363,13 +398,7 @@ public final class CoordinatorRuntime {
       if (activeCoordinator != null) {
         retire(activeCoordinator);
       }
-      activeCoordinator =
-          new ActiveCoordinator(
-              term,
-              new Coordinators(
-                  leader.groups(),
-                  cluster.groupMemoryLimit(),
-                  leader.transactions().openTransactions()::partitionsWithPendingOffsets));
+      activeCoordinator = new ActiveCoordinator(term, leader);
     }
     LOG.debug(
         "group coordinator activated: cluster={} group={} term={}",
@@ -671,6 +700,17 @@ public final class CoordinatorRuntime {
     coordinator.batches.forEach(batch -> batch.complete(outcome));
     coordinator.batches.clear();
     coordinator.coordinators.shutdown();
+  }
+
+  /**
+   * Returns whether consumers or groups use more than half of their limit, so that unused ones
+   * should expire early.
+   */
+  boolean isUnderPressure() {
+    ClusterView view = cluster.view();
+    return view.consumers().size() > view.limits().of(StateKind.CONSUMERS) / 2
+        || dataGroup.localLeader().map(leader -> leader.groups().usage().used()).orElse(0L)
+            > view.limits().of(StateKind.CONSUMER_GROUPS) / 2;
   }
 
   /** Returns an error if the cluster was deleted. */

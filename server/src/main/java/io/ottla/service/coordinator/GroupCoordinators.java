@@ -192,7 +192,7 @@ public final class GroupCoordinators implements AutoCloseable {
                       .tick(
                           context.topics(),
                           context.nowMs(),
-                          cluster.groupMemoryLimit().isUnderPressure(),
+                          runtime.isUnderPressure(),
                           context.ageMs()));
       if (result
           instanceof

@@ -33,7 +33,6 @@ import java.util.UUID;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
-import java.util.stream.Stream;
 
 /**
  * Looks up, creates, alters and deletes queues on behalf of one principal. {@link
@@ -41,8 +40,6 @@ import java.util.stream.Stream;
  */
 public final class Queues {
   public static final int MAX_TOPICS = 100;
-  private static final int MAX_QUEUES = 1000;
-  private static final int MAX_PARTITIONS = 5000;
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   private final TopicResolver resolver;
@@ -367,9 +364,6 @@ public final class Queues {
               "name must have 1 to 249 printable characters and must not be of the form"
                   + " consumer-<number>"));
     }
-    if (cluster.view().queues().size() >= MAX_QUEUES) {
-      return Optional.of(limitExceeded());
-    }
     return GroupCoordinators.dataGroupOf(cluster, name)
         .queryLeader(new LeaderQuery.ConsumerGroups())
         .flatMap(groups -> groups.group(name))
@@ -380,13 +374,6 @@ public final class Queues {
                     name
                         + " is a consumer group; a queue cannot have the same name, so choose"
                         + " another"));
-  }
-
-  private static ServiceError limitExceeded() {
-    return ServiceError.of(
-        ErrorCode.TOO_MANY_QUEUES,
-        "a cluster is limited to %d queues, %d topics per queue and %d queue partitions in total"
-            .formatted(MAX_QUEUES, MAX_TOPICS, MAX_PARTITIONS));
   }
 
   private ServiceResult<Queue> withTopic(ServingCluster cluster, Queue queue, String name) {
@@ -405,15 +392,9 @@ public final class Queues {
           ErrorCode.TOPIC_COMPACTED,
           "topic " + topic.name() + " is compacted, so a queue would miss events");
     }
-    int totalPartitions =
-        Stream.concat(Stream.of(queue), cluster.view().queues().stream())
-            .flatMap(existing -> existing.sources().stream())
-            .distinct()
-            .mapToInt(source -> source.startOffsets().size())
-            .sum();
-    if (queue.sources().size() >= MAX_TOPICS
-        || totalPartitions + topic.partitions() > MAX_PARTITIONS) {
-      return ServiceResult.rejected(limitExceeded());
+    if (queue.sources().size() >= MAX_TOPICS) {
+      return ServiceResult.rejected(
+          ErrorCode.TOO_MANY_QUEUES, "a queue is limited to " + MAX_TOPICS + " topics");
     }
     long fromMs = queue.settings().fromMs();
     StartFrom from =

@@ -11,7 +11,6 @@ import io.ottla.state.group.decision.Decision;
 import io.ottla.state.group.decision.ExistingTopics;
 import io.ottla.state.group.decision.GroupDraft;
 import io.ottla.state.group.decision.GroupExpiration;
-import io.ottla.state.group.decision.GroupMemoryLimit;
 import io.ottla.state.group.decision.GroupOverlay;
 import io.ottla.state.group.decision.Memberships;
 import io.ottla.state.group.model.Group;
@@ -56,17 +55,14 @@ public final class ConsumerCoordinator {
   private static final long SWEEP_INTERVAL_MS = 30_000;
 
   private final GroupOverlay groups;
-  private final GroupMemoryLimit memoryLimit;
   private final ProtocolConverter converter;
   private final Map<String, Map<String, ConsumerSession>> sessions = new HashMap<>();
   private final RebalanceTracker rebalances = new RebalanceTracker();
   private long lastSweepMs = Long.MIN_VALUE;
   private long lastSweepTopicsVersion = Long.MIN_VALUE;
 
-  ConsumerCoordinator(
-      GroupOverlay groups, GroupMemoryLimit memoryLimit, ProtocolConverter converter) {
+  ConsumerCoordinator(GroupOverlay groups, ProtocolConverter converter) {
     this.groups = groups;
-    this.memoryLimit = memoryLimit;
     this.converter = converter;
   }
 
@@ -134,7 +130,7 @@ public final class ConsumerCoordinator {
    * topics than fit in one record.
    */
   private boolean isTooLarge(GroupDraft draft) {
-    return GroupChecks.checkSize(draft, memoryLimit).isPresent()
+    return GroupChecks.checkSize(draft).isPresent()
         || !draft.records().stream().allMatch(GroupSize::fitsRecordLimit);
   }
 
@@ -294,7 +290,7 @@ public final class ConsumerCoordinator {
             (partition, offset) ->
                 records.add(new GroupRecord.OffsetSet(request.group(), partition, offset)));
     draft.addAll(records);
-    return GroupChecks.checkSize(draft, memoryLimit).isPresent()
+    return GroupChecks.checkSize(draft).isPresent()
         ? rejected(KafkaGroupError.GROUP_FULL)
         : grant(draft, new Ready<>(new Acknowledged()));
   }
@@ -333,7 +329,7 @@ public final class ConsumerCoordinator {
     List<GroupRecord> records = new ArrayList<>();
     long sequence = 0;
     for (Group group : groupsToCheck) {
-      GroupDraft draft = new GroupDraft(group);
+      GroupDraft draft = groups.draft(group.name());
       for (Member member : isConsumerGroup(group) ? group.members().values() : List.<Member>of()) {
         if (session(group.name(), member.id(), nowMs).isExpired(member, nowMs)) {
           draft.add(new GroupRecord.MemberRemoved(group.name(), member.id()));

@@ -3,10 +3,12 @@ package io.ottla.state.group;
 import io.ottla.state.group.GroupReply.MemberKey;
 import io.ottla.state.group.classic.ClassicCoordinator;
 import io.ottla.state.group.classic.ClassicRequest;
+import io.ottla.state.group.classic.KafkaGroupError;
 import io.ottla.state.group.classic.KafkaGroupReply;
 import io.ottla.state.group.classic.KafkaGroupReply.Acknowledged;
 import io.ottla.state.group.decision.Decision;
 import io.ottla.state.group.decision.ExistingTopics;
+import io.ottla.state.group.decision.GroupDraft;
 import io.ottla.state.group.decision.GroupMemoryLimit;
 import io.ottla.state.group.decision.GroupOverlay;
 import io.ottla.state.group.model.GroupRecord;
@@ -29,6 +31,7 @@ import java.util.stream.Stream;
  * <p>Not thread-safe.
  */
 public final class Coordinators {
+  private final GroupOverlay groups;
   private final HttpGroupCoordinator http;
   private final ClassicCoordinator classic;
   private final ConsumerCoordinator consumer;
@@ -42,13 +45,11 @@ public final class Coordinators {
    */
   public Coordinators(
       GroupView applied, GroupMemoryLimit memoryLimit, UnstableOffsets unstableOffsets) {
-    GroupOverlay groups = new GroupOverlay(applied, memoryLimit);
+    this.groups = new GroupOverlay(applied, memoryLimit);
     this.classic = new ClassicCoordinator(groups, memoryLimit);
-    this.http =
-        new HttpGroupCoordinator(applied, groups, memoryLimit, classic::isInUse, unstableOffsets);
+    this.http = new HttpGroupCoordinator(applied, groups, classic::isInUse, unstableOffsets);
     this.consumer =
-        new ConsumerCoordinator(
-            groups, memoryLimit, new ProtocolConverter(groups, classic::isInUse));
+        new ConsumerCoordinator(groups, new ProtocolConverter(groups, classic::isInUse));
   }
 
   /** Returns the coordinator for HTTP consumers. */
@@ -80,6 +81,14 @@ public final class Coordinators {
   /** Validates the request as {@link #commit} does, without committing any offsets. */
   public Decision<KafkaGroupReply<Acknowledged>> validateCommit(
       ClassicRequest.Commit request, ExistingTopics topics, long nowMs) {
+    GroupDraft trial =
+        groups.draft(request.group()).addAll(ClassicCoordinator.offsetRecords(request));
+    if (trial.checkMemory().isPresent()) {
+      return new Decision<>(
+          List.of(),
+          0,
+          new Decision.Granted<>(KafkaGroupReply.rejected(KafkaGroupError.GROUP_FULL)));
+    }
     var emptyCommit =
         new ClassicRequest.Commit(
             request.group(), request.member(), request.generation(), new TreeMap<>());

@@ -3,7 +3,6 @@ package io.ottla.state.group;
 import io.ottla.state.group.GroupReply.PollPlan;
 import io.ottla.state.group.decision.GroupDraft;
 import io.ottla.state.group.decision.GroupError;
-import io.ottla.state.group.decision.GroupMemoryLimit;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.GroupHeader;
 import io.ottla.state.group.model.Member;
@@ -40,14 +39,11 @@ final class GroupChecks {
    * Returns an error if the draft exceeds the record size or memory limit. Applies only to changes
    * that a client requests.
    */
-  static Optional<GroupError> checkSize(GroupDraft draft, GroupMemoryLimit memoryLimit) {
+  static Optional<GroupError> checkSize(GroupDraft draft) {
     if (draft.isRebalanceSkipped()) {
       return Optional.of(new GroupError.AssignmentTooLarge());
     }
-    long growthBytes = draft.heapDeltaBytes();
-    return growthBytes > 0 && !memoryLimit.hasCapacityFor(growthBytes)
-        ? Optional.of(new GroupError.MemoryLimitExceeded())
-        : Optional.empty();
+    return draft.checkMemory().map(GroupError.MemoryLimitExceeded::new);
   }
 
   static Optional<GroupError> checkHttpProtocol(Group group) {

@@ -63,7 +63,6 @@ public final class HttpGroupCoordinator {
 
   private final GroupOverlay groups;
   private final GroupView applied;
-  private final GroupMemoryLimit memoryLimit;
   private final ProtocolConverter converter;
   private final UnstableOffsets unstableOffsets;
   private final Sessions sessions = new Sessions();
@@ -73,17 +72,12 @@ public final class HttpGroupCoordinator {
   private long lastSweepTopicsVersion = Long.MIN_VALUE;
 
   public HttpGroupCoordinator(GroupView applied) {
-    this(applied, GroupMemoryLimit.UNLIMITED);
+    this(applied, GroupMemoryLimit.unlimited());
   }
 
   /** Creates a coordinator with a limit on the heap usage of groups. */
   public HttpGroupCoordinator(GroupView applied, GroupMemoryLimit memoryLimit) {
-    this(
-        applied,
-        new GroupOverlay(applied, memoryLimit),
-        memoryLimit,
-        _ -> false,
-        UnstableOffsets.NONE);
+    this(applied, new GroupOverlay(applied, memoryLimit), _ -> false, UnstableOffsets.NONE);
   }
 
   /**
@@ -95,13 +89,11 @@ public final class HttpGroupCoordinator {
   HttpGroupCoordinator(
       GroupView applied,
       GroupOverlay groups,
-      GroupMemoryLimit memoryLimit,
       Predicate<String> usedByOtherProtocol,
       UnstableOffsets unstableOffsets) {
     this.unstableOffsets = unstableOffsets;
     this.applied = applied;
     this.groups = groups;
-    this.memoryLimit = memoryLimit;
     this.converter = new ProtocolConverter(groups, usedByOtherProtocol);
   }
 
@@ -147,7 +139,7 @@ public final class HttpGroupCoordinator {
                 Member.newHttpMember(
                     request.memberId(), request.subscription(), request.client(), nowMs));
     activateMember(draft, member.withSubscription(request.subscription()), topics, nowMs);
-    error = GroupChecks.checkSize(draft, memoryLimit);
+    error = GroupChecks.checkSize(draft);
     if (error.isPresent()) {
       return reject(savepoint, error.get());
     }
@@ -202,7 +194,7 @@ public final class HttpGroupCoordinator {
       member = member.withSubscription(member.subscription().withTopics(request.topics()));
     }
     activateMember(draft, Memberships.withoutPartitions(member, released), topics, nowMs);
-    error = addsTopics ? GroupChecks.checkSize(draft, memoryLimit) : Optional.empty();
+    error = addsTopics ? GroupChecks.checkSize(draft) : Optional.empty();
     if (error.isPresent()) {
       return reject(savepoint, error.get());
     }
@@ -386,7 +378,7 @@ public final class HttpGroupCoordinator {
     sessions.findOrCreate(draft.group(), request.memberId(), nowMs).touch(nowMs);
     error =
         OffsetCommits.commitExact(draft, request.offsets(), bounds, nowMs)
-            .or(() -> GroupChecks.checkSize(draft, memoryLimit));
+            .or(() -> GroupChecks.checkSize(draft));
     return error.isPresent()
         ? Decision.denied(error.get())
         : grant(draft, OffsetCommits.committedOffsets(draft.group(), request.offsets().keySet()));
@@ -435,7 +427,7 @@ public final class HttpGroupCoordinator {
     Memberships.ensureGroup(draft, nowMs);
     error =
         OffsetCommits.commitExact(draft, request.offsets(), bounds, nowMs)
-            .or(() -> GroupChecks.checkSize(draft, memoryLimit));
+            .or(() -> GroupChecks.checkSize(draft));
     if (error.isPresent()) {
       return Decision.denied(error.get());
     }
@@ -508,7 +500,7 @@ public final class HttpGroupCoordinator {
     List<MemberKey> removed = new ArrayList<>();
     long sequence = 0;
     for (Group group : groupsToCheck) {
-      GroupDraft draft = new GroupDraft(group);
+      GroupDraft draft = groups.draft(group.name());
       expiration.expireIfEmpty(draft, nowMs);
       GroupExpiration.expireLeftTopics(draft, nowMs, expiration.ageMs());
       List<Savepoint> savepoints = new ArrayList<>();

@@ -44,14 +44,21 @@ final class Rebalance {
   private final ExistingTopics topics;
   private final SortedMap<UUID, GroupTopic> groupTopics;
   private final int nextGeneration;
+  private final boolean addsPartitions;
 
   /**
    * Creates a rebalance of the group.
    *
    * @param previouslySubscribed the topic names that members subscribed to before this decision; a
    *     topic with such a name that is new to the group was created after the subscription
+   * @param addsPartitions whether to assign topics and partitions that are new to the group
    */
-  private Rebalance(Group group, Set<String> previouslySubscribed, ExistingTopics topics) {
+  private Rebalance(
+      Group group,
+      Set<String> previouslySubscribed,
+      ExistingTopics topics,
+      boolean addsPartitions) {
+    this.addsPartitions = addsPartitions;
     this.group = group;
     this.previouslySubscribed = previouslySubscribed;
     this.topics = topics;
@@ -59,15 +66,23 @@ final class Rebalance {
     this.nextGeneration = group.generation() + 1;
   }
 
-  /** Adds the rebalance records to the draft. Adds none if the group is already balanced. */
+  /**
+   * Adds the rebalance records to the draft. Adds none if the group is already balanced. If there
+   * is no memory for new partitions, only the known ones are assigned.
+   */
   static void run(GroupDraft draft, ExistingTopics topics) {
     if (draft.group().header().isPresent()) {
       Set<String> previouslySubscribed = new HashSet<>();
       draft.original().members().values().stream()
           .map(member -> member.subscription().topics())
           .forEach(previouslySubscribed::addAll);
-      draft.addRebalanceRecords(
-          new Rebalance(draft.group(), previouslySubscribed, topics).computeRecords());
+      List<GroupRecord> records =
+          new Rebalance(draft.group(), previouslySubscribed, topics, true).computeRecords();
+      if (!draft.admitRebalance(records)) {
+        records =
+            new Rebalance(draft.group(), previouslySubscribed, topics, false).computeRecords();
+      }
+      draft.addRebalanceRecords(records);
     }
   }
 
@@ -158,10 +173,10 @@ final class Rebalance {
     Map<UUID, GroupTopic> resolved = new HashMap<>();
     for (String name : names) {
       Optional<TopicLayout> layout = topics.findByName(name);
-      if (layout.isPresent()) {
+      if (layout.isPresent() && addsPartitions) {
         GroupTopic topic = registerTopic(layout.get());
         resolved.put(topic.id(), topic);
-      } else if (!topics.isAuthoritative()) {
+      } else if (layout.isPresent() || !topics.isAuthoritative()) {
         groupTopics.values().stream()
             .filter(topic -> topic.name().equals(name))
             .forEach(topic -> resolved.put(topic.id(), topic));

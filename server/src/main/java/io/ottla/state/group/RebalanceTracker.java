@@ -23,7 +23,11 @@ final class RebalanceTracker {
   /** Rebalances the draft's group and records the topic metadata version. */
   void rebalance(GroupDraft draft, ExistingTopics topics) {
     Rebalance.run(draft, topics);
-    topicsVersionByGroup.put(draft.group().name(), topics.version());
+    if (draft.hasRejectedPartitions()) {
+      invalidate(draft.group().name());
+    } else {
+      topicsVersionByGroup.put(draft.group().name(), topics.version());
+    }
   }
 
   /** Forces a rebalance of the group on its next request or tick. */

@@ -46,6 +46,20 @@ public record StateLimits(@JsonProperty("by_kind") Map<StateKind, Long> byKind) 
     return new StateLimits(updated);
   }
 
+  /** Returns only the limits of the kinds that one type of Raft group stores. */
+  public StateLimits inScope(StateKind.Scope scope) {
+    Map<StateKind, Long> selected = new TreeMap<>(byKind);
+    selected.keySet().removeIf(kind -> kind.scope() != scope);
+    return new StateLimits(selected);
+  }
+
+  /** Returns the lower of the two limits for each kind. */
+  public StateLimits min(StateLimits other) {
+    Map<StateKind, Long> lower = new TreeMap<>(byKind);
+    other.byKind.forEach((kind, limit) -> lower.merge(kind, limit, Math::min));
+    return new StateLimits(lower);
+  }
+
   /**
    * Checks whether a holder's state may grow, according to {@link FairShare}. State that does not
    * grow is always accepted, even above the limit.

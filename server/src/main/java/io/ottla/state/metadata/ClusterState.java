@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JacksonInject;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.OptBoolean;
+import io.ottla.state.limit.StateLimits;
 import java.util.List;
 import java.util.Optional;
 
@@ -26,6 +27,7 @@ import java.util.Optional;
 record ClusterState(
     @JsonProperty("applied_index") long appliedIndex,
     @JsonProperty("identity") Optional<ClusterIdentity> identity,
+    @JsonProperty("limits") StateLimits limits,
     @JsonProperty("consumers_registered") long consumersRegistered,
     @JsonProperty("producers_registered") long producersRegistered,
     @JsonProperty("partitions_placed") long partitionsPlaced,

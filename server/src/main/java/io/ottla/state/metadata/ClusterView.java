@@ -1,5 +1,6 @@
 package io.ottla.state.metadata;
 
+import io.ottla.state.limit.StateLimits;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
@@ -19,7 +20,7 @@ public final class ClusterView {
   private static final ClusterView EMPTY =
       new ClusterView(
           0,
-          Optional.empty(),
+          new Settings(Optional.empty(), StateLimits.UNLIMITED),
           new Counters(0, 0, 0),
           new TopicIndex(TreePMap.empty(), TreePMap.empty(), TreePMap.empty(), TreePMap.empty()),
           TreePMap.empty(),
@@ -27,7 +28,7 @@ public final class ClusterView {
           TreePMap.empty());
 
   private final long appliedIndex;
-  private final Optional<ClusterIdentity> identity;
+  private final Settings settings;
   private final Counters counters;
   private final TopicIndex topics;
   private final TreePMap<Long, Consumer> consumers;
@@ -36,20 +37,22 @@ public final class ClusterView {
 
   private ClusterView(
       long appliedIndex,
-      Optional<ClusterIdentity> identity,
+      Settings settings,
       Counters counters,
       TopicIndex topics,
       TreePMap<Long, Consumer> consumers,
       TreePMap<Long, Producer> producers,
       TreePMap<String, Queue> queues) {
     this.appliedIndex = appliedIndex;
-    this.identity = identity;
+    this.settings = settings;
     this.counters = counters;
     this.topics = topics;
     this.consumers = consumers;
     this.producers = producers;
     this.queues = queues;
   }
+
+  private record Settings(Optional<ClusterIdentity> identity, StateLimits limits) {}
 
   /** The id allocation and partition placement counters; see {@link ClusterState}. */
   record Counters(long consumersRegistered, long producersRegistered, long partitionsPlaced) {
@@ -111,7 +114,12 @@ public final class ClusterView {
 
   /** Returns the cluster's identity, or empty until the cluster is initialized. */
   public Optional<ClusterIdentity> identity() {
-    return identity;
+    return settings.identity;
+  }
+
+  /** Returns the limits on the metadata, and those that each data group is to adopt. */
+  public StateLimits limits() {
+    return settings.limits;
   }
 
   /** Returns the topic with this name, if there is one. */
@@ -146,7 +154,7 @@ public final class ClusterView {
   public boolean mayHaveWrittenToDeletedTopic(long producerId, String name) {
     DeletedTopic deleted = topics.deleted.get(name);
     return deleted != null
-        && identity.orElseThrow().counterOf(producerId) <= deleted.producersRegistered();
+        && identity().orElseThrow().counterOf(producerId) <= deleted.producersRegistered();
   }
 
   /** Returns all topics, including internal ones, sorted by name. */
@@ -186,7 +194,7 @@ public final class ClusterView {
    * Returns whether this producer id was ever allocated, even if the producer has since expired.
    */
   public boolean wasEverRegistered(long id) {
-    return identity
+    return identity()
         .filter(
             cluster -> id >= cluster.idOf(1) && id <= cluster.idOf(counters.producersRegistered))
         .isPresent();
@@ -238,7 +246,7 @@ public final class ClusterView {
   /** Returns a copy in which the named queue is set, or removed if {@code queue} is empty. */
   ClusterView withQueue(String name, Optional<Queue> queue) {
     var updated = queue.isPresent() ? queues.plus(name, queue.get()) : queues.minus(name);
-    return new ClusterView(appliedIndex, identity, counters, topics, consumers, producers, updated);
+    return new ClusterView(appliedIndex, settings, counters, topics, consumers, producers, updated);
   }
 
   Counters counters() {
@@ -246,17 +254,34 @@ public final class ClusterView {
   }
 
   ClusterView withAppliedIndex(long index) {
-    return new ClusterView(index, identity, counters, topics, consumers, producers, queues);
+    return new ClusterView(index, settings, counters, topics, consumers, producers, queues);
   }
 
   ClusterView with(ClusterIdentity newIdentity) {
     return new ClusterView(
-        appliedIndex, Optional.of(newIdentity), counters, topics, consumers, producers, queues);
+        appliedIndex,
+        new Settings(Optional.of(newIdentity), limits()),
+        counters,
+        topics,
+        consumers,
+        producers,
+        queues);
+  }
+
+  ClusterView with(StateLimits newLimits) {
+    return new ClusterView(
+        appliedIndex,
+        new Settings(identity(), newLimits),
+        counters,
+        topics,
+        consumers,
+        producers,
+        queues);
   }
 
   ClusterView with(Counters newCounters) {
     return new ClusterView(
-        appliedIndex, identity, newCounters, topics, consumers, producers, queues);
+        appliedIndex, settings, newCounters, topics, consumers, producers, queues);
   }
 
   ClusterView with(Topic topic) {
@@ -275,7 +300,7 @@ public final class ClusterView {
 
   private ClusterView with(TopicIndex newTopics) {
     return new ClusterView(
-        appliedIndex, identity, counters, newTopics, consumers, producers, queues);
+        appliedIndex, settings, counters, newTopics, consumers, producers, queues);
   }
 
   ClusterView withRestoring(List<Topic> restoring) {
@@ -289,7 +314,7 @@ public final class ClusterView {
   ClusterView with(Consumer consumer) {
     return new ClusterView(
         appliedIndex,
-        identity,
+        settings,
         counters,
         topics,
         consumers.plus(consumer.id(), consumer),
@@ -299,13 +324,13 @@ public final class ClusterView {
 
   ClusterView withoutConsumer(long id) {
     return new ClusterView(
-        appliedIndex, identity, counters, topics, consumers.minus(id), producers, queues);
+        appliedIndex, settings, counters, topics, consumers.minus(id), producers, queues);
   }
 
   ClusterView with(Producer producer) {
     return new ClusterView(
         appliedIndex,
-        identity,
+        settings,
         counters,
         topics,
         consumers,
@@ -315,14 +340,15 @@ public final class ClusterView {
 
   ClusterView withoutProducers(Collection<Long> ids) {
     return new ClusterView(
-        appliedIndex, identity, counters, topics, consumers, producers.minusAll(ids), queues);
+        appliedIndex, settings, counters, topics, consumers, producers.minusAll(ids), queues);
   }
 
   /** Converts this view to its checkpoint representation. */
   ClusterState toState() {
     return new ClusterState(
         appliedIndex,
-        identity,
+        identity(),
+        limits(),
         counters.consumersRegistered,
         counters.producersRegistered,
         counters.partitionsPlaced,
@@ -338,6 +364,7 @@ public final class ClusterView {
     ClusterView view =
         EMPTY
             .withAppliedIndex(state.appliedIndex())
+            .with(state.limits())
             .withRestoring(state.restoringTopics())
             .with(
                 new Counters(

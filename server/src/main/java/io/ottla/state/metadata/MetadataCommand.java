@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.security.authorization.Owner;
+import io.ottla.state.limit.StateLimits;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -258,4 +259,11 @@ public sealed interface MetadataCommand {
   @JsonTypeName("split_cells")
   record SplitCells(@JsonProperty("identity") ClusterIdentity identity)
       implements MetadataCommand {}
+
+  /**
+   * Replaces the limits on the cluster's state. Allowed before the cluster is initialized.
+   * Idempotent.
+   */
+  @JsonTypeName("set_limits")
+  record SetLimits(@JsonProperty("limits") StateLimits limits) implements MetadataCommand {}
 }

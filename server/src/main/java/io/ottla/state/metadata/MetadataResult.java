@@ -2,6 +2,7 @@ package io.ottla.state.metadata;
 
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.JsonTypeName;
+import io.ottla.state.limit.LimitExceeded;
 import java.util.List;
 
 /** The result of a {@link MetadataCommand}. Immutable. */
@@ -102,4 +103,12 @@ public sealed interface MetadataResult {
    */
   @JsonTypeName("queue_replaced")
   record QueueReplaced(boolean succeeded) implements MetadataResult {}
+
+  /** The limits were replaced. */
+  @JsonTypeName("limits_set")
+  record LimitsSet() implements MetadataResult {}
+
+  /** Rejected: the command would have exceeded a limit. */
+  @JsonTypeName("over_limit")
+  record OverLimit(LimitExceeded exceeded) implements MetadataResult {}
 }

@@ -113,7 +113,18 @@ public final class MetadataStateMachine implements ReplicatedState {
 
   private record Transition(ClusterView view, MetadataResult result) {}
 
+  /** Executes a command, and discards its effect if it exceeds a limit. */
   private static Transition apply(ClusterView view, MetadataCommand command, long nowMs) {
+    Transition transition = execute(view, command, nowMs);
+    return MetadataUsage.check(view, command, transition.view)
+        .map(exceeded -> new Transition(view, new MetadataResult.OverLimit(exceeded)))
+        .orElse(transition);
+  }
+
+  private static Transition execute(ClusterView view, MetadataCommand command, long nowMs) {
+    if (command instanceof MetadataCommand.SetLimits set) {
+      return setLimits(view, set);
+    }
     if (command instanceof InitializeCluster initialize) {
       return initialize(view, initialize.identity(), nowMs);
     }
@@ -123,6 +134,7 @@ public final class MetadataStateMachine implements ReplicatedState {
     ClusterIdentity identity = view.identity().get();
     return switch (command) {
       case InitializeCluster initialize -> initialize(view, initialize.identity(), nowMs);
+      case MetadataCommand.SetLimits set -> setLimits(view, set);
       case MetadataCommand.SplitCells split -> split(view, identity, split.identity());
       case CreateTopic create -> createTopic(view, identity, create, nowMs);
       case AlterTopic alter -> alterTopic(view, identity, alter, nowMs);
@@ -153,6 +165,10 @@ public final class MetadataStateMachine implements ReplicatedState {
               view.with(view.counters().atLeast(skip.consumers(), skip.producers())),
               new MetadataResult.IdsSkipped());
     };
+  }
+
+  private static Transition setLimits(ClusterView view, MetadataCommand.SetLimits command) {
+    return new Transition(view.with(command.limits()), new MetadataResult.LimitsSet());
   }
 
   private static Transition initialize(ClusterView view, ClusterIdentity identity, long nowMs) {

@@ -1,7 +1,6 @@
 package io.ottla.state.partition;
 
 import io.ottla.state.group.model.GroupTable;
-import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.UsageReport;
 import java.io.IOException;
 import java.util.Set;
@@ -47,6 +46,6 @@ record DataGroupConsumers(GroupTable table) implements StateComponent {
 
   @Override
   public void reportUsage(UsageReport report) {
-    report.add(StateKind.CONSUMER_GROUPS, "", table.heapBytes());
+    table.usage().reportTo(report);
   }
 }

@@ -1,7 +1,6 @@
 package io.ottla.cluster.api;
 
 import io.ottla.platform.result.ServiceError;
-import io.ottla.state.group.decision.GroupMemoryLimit;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.Topic;
 import java.time.Duration;
@@ -65,10 +64,6 @@ public interface FakeServingCluster extends ServingCluster {
     return false;
   }
 
-  @Override
-  default GroupMemoryLimit groupMemoryLimit() {
-    return GroupMemoryLimit.UNLIMITED;
-  }
 
   @Override
   default boolean transactionsEnabled() {

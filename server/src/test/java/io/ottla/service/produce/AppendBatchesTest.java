@@ -7,6 +7,7 @@ import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.cluster.runtime.TestTime;
 import io.ottla.service.produce.AppendBatches.Batch;
 import io.ottla.service.produce.ProduceEvents.ProduceMetrics;
+import io.ottla.state.limit.StateKind;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.CommandResult;
 import io.ottla.state.partition.CommandResult.Appended;
@@ -68,7 +69,16 @@ class AppendBatchesTest {
       nowMs.addAndGet(DAY.toMillis() + 1_000);
       TestDeployment.repeatUntil(
           () -> cluster.maintenance().producerExpiry().sweep(),
-          () -> cluster.producerMemory().usedBytes() == 0);
+          () ->
+              cluster.dataGroups().stream()
+                  .allMatch(
+                      group ->
+                          group
+                                  .localLeader()
+                                  .orElseThrow()
+                                  .usage(StateKind.KAFKA_PRODUCER_STATE)
+                                  .used()
+                              == 0));
       assertThat(reason(append(deployment, 0, 2, "c"))).isEqualTo(Reason.PRODUCER_EXPIRED);
       assertThat(append(deployment, 1, 0, "c")).isEqualTo(new Appended(2));
     }

@@ -6,6 +6,7 @@ import static io.ottla.state.group.KafkaGroupTestContext.dynamicMember;
 import static io.ottla.state.group.KafkaGroupTestContext.syncRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.state.group.classic.ClassicRequest;
 import io.ottla.state.group.classic.ClassicRequest.Heartbeat;
 import io.ottla.state.group.classic.ClassicRequest.Join;
 import io.ottla.state.group.classic.ClassicRequest.JoiningClient;
@@ -23,9 +24,14 @@ import io.ottla.state.group.classic.KafkaGroupReply.Ticket;
 import io.ottla.state.group.classic.KafkaGroupReply.Waiting;
 import io.ottla.state.group.decision.Decision;
 import io.ottla.state.group.decision.GroupError;
+import io.ottla.state.group.decision.GroupMemoryLimit;
 import io.ottla.state.group.model.GroupHeader;
 import io.ottla.state.group.model.MemberClient;
+import io.ottla.state.limit.StateKind;
+import io.ottla.state.limit.StateLimits;
+import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -46,6 +52,60 @@ class ClassicGroupsTest {
 
     assertWaiting(join(request.newMemberId(), NO_INSTANCE_ID));
     assertThat(assertError(join("", NO_INSTANCE_ID))).isEqualTo(KafkaGroupError.GROUP_FULL);
+  }
+
+  @Test
+  void assignmentOverMemoryLimitIsRejectedAndGroupCanFormAgain() {
+    limitMemory(10_000);
+    var sync = KafkaGroupTestContext.syncRequest(joinAlone(), Optional.of("a"));
+    var assignment = new ClassicRequest.Assignment(ByteBuffer.allocate(20_000), List.of());
+    var oversized =
+        new ClassicRequest.Sync(
+            sync.group(),
+            sync.member(),
+            sync.generation(),
+            sync.protocolType(),
+            sync.protocolName(),
+            Map.of(sync.member().memberId(), assignment));
+
+    assertThat(assertError(context.applyNow(classic().sync(oversized, context, context.nowMs))))
+        .isEqualTo(KafkaGroupError.GROUP_FULL);
+
+    assertThat(context.table.usage().used()).isLessThan(10_000);
+    var retry = KafkaGroupTestContext.syncRequest(joinAlone(), Optional.of("a"));
+    assertReady(context.applyNow(classic().sync(retry, context, context.nowMs)));
+  }
+
+  @Test
+  void transactionalCommitAtMemoryLimitMayOnlyReplaceOffsets() {
+    var nobody = KafkaGroupTestContext.dynamicMember("");
+    var replacing = KafkaGroupTestContext.commitRequest(nobody, -1, 0, 5);
+    var adding = KafkaGroupTestContext.commitRequest(nobody, -1, 1, 5);
+    context.applyNow(context.coordinators.commit(replacing, context, context.nowMs));
+    limitMemory(0);
+
+    assertReady(
+        context.applyNow(context.coordinators.validateCommit(replacing, context, context.nowMs)));
+    assertThat(
+            assertError(
+                context.applyNow(
+                    context.coordinators.validateCommit(adding, context, context.nowMs))))
+        .isEqualTo(KafkaGroupError.GROUP_FULL);
+  }
+
+  private void limitMemory(long bytes) {
+    StateLimits limits = StateLimits.UNLIMITED.with(StateKind.CONSUMER_GROUPS, bytes);
+    context.coordinators =
+        new Coordinators(
+            context.table,
+            new GroupMemoryLimit(context.table.usage(), () -> limits),
+            UnstableOffsets.NONE);
+  }
+
+  private JoinResult joinAlone() {
+    Ticket ticket = assertWaiting(join("", Optional.of("a")));
+    context.nowMs += 500;
+    return assertReady(pollJoin(ticket));
   }
 
   @Test

@@ -3,6 +3,7 @@ package io.ottla.state.group;
 import static io.ottla.state.group.HttpGroupTestContext.pollRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.security.authorization.Owner;
 import io.ottla.state.group.GroupRequest.OffsetToCommit;
 import io.ottla.state.group.decision.Decision;
 import io.ottla.state.group.decision.GroupError;
@@ -10,9 +11,10 @@ import io.ottla.state.group.decision.GroupMemoryLimit;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.MemberClient;
 import io.ottla.state.group.model.TopicPartition;
+import io.ottla.state.limit.StateKind;
+import io.ottla.state.limit.StateLimits;
 import java.util.List;
 import java.util.TreeMap;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -21,6 +23,7 @@ class GroupLimitsTest {
   private static final int MAX_PARTITIONS = 1_000;
 
   private final HttpGroupTestContext context = new HttpGroupTestContext();
+  private StateLimits limits = StateLimits.UNLIMITED;
 
   /**
    * Creates {@code count} topics with very long names and the maximum number of partitions, and
@@ -87,35 +90,15 @@ class GroupLimitsTest {
     return new GroupRequest.Heartbeat("g", "1");
   }
 
-  /** Limits the combined size of the applied state and the pending decisions. */
-  private final class FixedMemoryLimit implements GroupMemoryLimit {
-    private final AtomicLong pendingBytes = new AtomicLong();
-    private final long limitBytes;
-
-    private FixedMemoryLimit(long limitBytes) {
-      this.limitBytes = limitBytes;
-    }
-
-    @Override
-    public boolean hasCapacityFor(long bytes) {
-      return context.table.heapBytes() + pendingBytes.get() + bytes <= limitBytes;
-    }
-
-    @Override
-    public void addPendingBytes(long bytes) {
-      pendingBytes.addAndGet(bytes);
-    }
-
-    @Override
-    public boolean isUnderPressure() {
-      return false;
-    }
+  private GroupMemoryLimit limitOf(long limitBytes) {
+    limits = limits.with(StateKind.CONSUMER_GROUPS, limitBytes);
+    return new GroupMemoryLimit(context.table.usage(), () -> limits);
   }
 
   @Test
   void memoryLimitRejectsNewMembersButNotExistingOnes() {
     context.withTopic("t", 100);
-    FixedMemoryLimit memoryLimit = new FixedMemoryLimit(200_000);
+    GroupMemoryLimit memoryLimit = limitOf(200_000);
     context.coordinator = new HttpGroupCoordinator(context.table, memoryLimit);
 
     int members = 0;
@@ -126,27 +109,66 @@ class GroupLimitsTest {
     }
 
     assertThat(members).as("members admitted while all decisions are pending").isBetween(3, 7);
-    assertThat(decision.outcome())
-        .isEqualTo(new Decision.Denied<>(new GroupError.MemoryLimitExceeded()));
+    assertThat(context.assertDenied(decision)).isInstanceOf(GroupError.MemoryLimitExceeded.class);
     context.apply();
-    assertThat(memoryLimit.pendingBytes)
-        .as("pending bytes after all decisions are applied")
-        .hasValue(0);
-    assertThat(context.table.heapBytes()).isBetween(100_000L, 200_000L);
+    assertThat(context.table.usage().used()).isBetween(100_000L, 200_000L);
 
     var offsets = new TreeMap<TopicPartition, OffsetToCommit>();
     for (int i = 0; i < 100; i++) {
       offsets.put(context.partition("t", i), new OffsetToCommit("t", 1, ""));
     }
-    long bytesBefore = context.table.heapBytes();
+    long bytesBefore = context.table.usage().used();
     context.applyNow(
         context.coordinator.commit(
             new GroupRequest.CommitOffsets("consumer-0", "0", offsets), context, context.nowMs));
-    assertThat(context.table.heapBytes())
+    assertThat(context.table.usage().used())
         .as("memory for committed offsets is reserved in advance")
         .isEqualTo(bytesBefore);
     context.applyNow(context.coordinator.leave(new GroupRequest.Leave("consumer-1", "1"), context));
     context.applyNow(poll(members));
+  }
+
+  @Test
+  void ownerAtItsShareLeavesMemoryForAnotherOwnerAfterFailover() {
+    context.withTopic("t", 10);
+    GroupMemoryLimit memoryLimit = limitOf(100_000);
+    context.coordinator = new HttpGroupCoordinator(context.table, memoryLimit);
+    memoryLimit.beginOperation(new Owner("token:greedy"));
+    for (int member = 0; member < 50; member++) {
+      context.propose(poll(member));
+    }
+    context.apply();
+    context.failOver();
+    memoryLimit = limitOf(100_000);
+    context.coordinator = new HttpGroupCoordinator(context.table, memoryLimit);
+
+    memoryLimit.beginOperation(new Owner("token:greedy"));
+    assertThat(context.assertDenied(poll(50))).isInstanceOf(GroupError.MemoryLimitExceeded.class);
+    memoryLimit.beginOperation(new Owner("token:modest"));
+    context.applyNow(poll(51));
+
+    assertThat(context.table.usage().heldBy("token:greedy")).isBetween(80_000L, 88_888L);
+    assertThat(context.table.usage().heldBy("token:modest")).isPositive();
+  }
+
+  @Test
+  void newPartitionsAreAssignedOnlyOnceThereIsMemoryForThem() {
+    context.withTopic("small", 3);
+    context.coordinator = new HttpGroupCoordinator(context.table, limitOf(100_000));
+    context.applyNow(
+        context.coordinator.poll(
+            pollRequest("g", "1", "small", "large"), context, context, context.nowMs));
+    assertThat(context.table.checkAddedPartitions("large", MAX_PARTITIONS, limits)).isPresent();
+
+    context.withTopic("large", MAX_PARTITIONS);
+    context.applyNow(context.tick());
+    context.applyNow(context.coordinator.heartbeat(heartbeat(), context, context.nowMs));
+    assertThat(context.table.group("g").orElseThrow().member("1").orElseThrow().owned()).hasSize(3);
+
+    limits = StateLimits.UNLIMITED;
+    context.applyNow(context.coordinator.heartbeat(heartbeat(), context, context.nowMs));
+    assertThat(context.table.group("g").orElseThrow().member("1").orElseThrow().owned())
+        .hasSize(3 + MAX_PARTITIONS);
   }
 
   private Decision<GroupReply.PollPlan> poll(int member) {
@@ -157,7 +179,7 @@ class GroupLimitsTest {
   @Test
   void offsetMetadataCountsTowardMemoryLimit() {
     context.withTopic("t", 100);
-    context.coordinator = new HttpGroupCoordinator(context.table, new FixedMemoryLimit(100_000));
+    context.coordinator = new HttpGroupCoordinator(context.table, limitOf(100_000));
     var offsetsWithMetadata = new TreeMap<TopicPartition, OffsetToCommit>();
     for (int i = 0; i < 100; i++) {
       offsetsWithMetadata.put(
@@ -167,7 +189,7 @@ class GroupLimitsTest {
     var reset = new GroupRequest.Reset("g", offsetsWithMetadata);
 
     assertThat(context.assertDenied(context.coordinator.reset(reset, context, context.nowMs)))
-        .isEqualTo(new GroupError.MemoryLimitExceeded());
+        .isInstanceOf(GroupError.MemoryLimitExceeded.class);
     assertThat(context.coordinator.latestView().groups()).isEmpty();
   }
 

@@ -43,7 +43,7 @@ final class KafkaGroupTestContext implements ExistingTopics {
 
   GroupTable table = new GroupTable();
   Coordinators coordinators =
-      new Coordinators(table, GroupMemoryLimit.UNLIMITED, UnstableOffsets.NONE);
+      new Coordinators(table, GroupMemoryLimit.unlimited(), UnstableOffsets.NONE);
 
   /** Incremented on each failover or rejected proposal, so that tests can detect stale tickets. */
   int term;
@@ -130,7 +130,7 @@ final class KafkaGroupTestContext implements ExistingTopics {
   void failOver() {
     pending.clear();
     coordinators.shutdown();
-    coordinators = new Coordinators(table, GroupMemoryLimit.UNLIMITED, UnstableOffsets.NONE);
+    coordinators = new Coordinators(table, GroupMemoryLimit.unlimited(), UnstableOffsets.NONE);
     appliedUpTo = 0;
     term++;
   }

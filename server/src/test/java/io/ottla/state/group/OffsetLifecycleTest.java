@@ -23,7 +23,7 @@ class OffsetLifecycleTest {
     TopicPartition partition = context.partition("a", 0);
     Set<TopicPartition> unstable = new HashSet<>(Set.of(partition));
     context.coordinator =
-        new Coordinators(context.table, GroupMemoryLimit.UNLIMITED, _ -> unstable).http();
+        new Coordinators(context.table, GroupMemoryLimit.unlimited(), _ -> unstable).http();
     assertThat(context.poll(pollRequest("g", "m", "a"), 1).cursor().positions())
         .containsOnlyKeys(context.partition("a", 1));
 

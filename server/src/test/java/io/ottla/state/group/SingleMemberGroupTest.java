@@ -5,6 +5,7 @@ import static io.ottla.state.group.HttpGroupTestContext.pollRequest;
 import static io.ottla.state.group.HttpGroupTestContext.withCursor;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.security.authorization.Owner;
 import io.ottla.state.group.GroupReply.Delivered;
 import io.ottla.state.group.GroupReply.PollPlan;
 import io.ottla.state.group.cursor.Cursor;
@@ -478,7 +479,8 @@ class SingleMemberGroupTest {
 
   @Test
   void rejectsPollOfGroupWithDifferentProtocol() throws Exception {
-    GroupHeader kafkaHeader = new GroupHeader("kafka", 3, 1, new TreeMap<>(), "opaque", Map.of());
+    GroupHeader kafkaHeader =
+        new GroupHeader("kafka", 3, 1, 0, new TreeMap<>(), "opaque", Map.of(), Owner.ANONYMOUS);
     GroupRecord record = new GroupRecord.GroupSet(GROUP, kafkaHeader);
     context.table.apply(
         List.of(

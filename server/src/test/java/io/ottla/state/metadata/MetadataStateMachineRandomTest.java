@@ -166,6 +166,7 @@ class MetadataStateMachineRandomTest {
       return switch (command) {
         case MetadataCommand.InitializeCluster unreachable -> throw new AssertionError(unreachable);
         case MetadataCommand.SplitCells unreachable -> throw new AssertionError(unreachable);
+        case MetadataCommand.SetLimits unreachable -> throw new AssertionError(unreachable);
         case MetadataCommand.CreateTopic create -> create(create, nowMs);
         case MetadataCommand.AlterTopic alter -> alter(alter, nowMs);
         case MetadataCommand.DeleteTopic delete -> delete(delete);

@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.replication.api.Entry;
+import io.ottla.security.authorization.Owner;
+import io.ottla.state.limit.StateKind;
+import io.ottla.state.limit.StateLimits;
 import io.ottla.state.limit.StateUsage;
 import io.ottla.state.partition.DataCommand.Append;
 import io.ottla.state.partition.DataCommand.CreatePartition;
@@ -103,6 +106,81 @@ class DataGroupCheckpointTest {
     stateMachine.apply(entry(new DataCommand.DropPartition(TOPIC, 0)));
     assertThat(usedBytes(stateMachine)).isZero();
     stateMachine.close();
+  }
+
+  @Test
+  void producerStateStaysWithinItsLimitAndIsCountedAlikeAfterRestarts() throws IOException {
+    DataGroupStateMachine reference = open("reference", Optional.empty());
+    DataGroupStateMachine restarted = open("restarted", Optional.empty());
+    createPartition(reference, restarted);
+    var limits = StateLimits.UNLIMITED.with(StateKind.HTTP_PRODUCER_STATE, 50_000);
+    int rejected = 0;
+
+    for (int step = 0; step < 5_000; step++) {
+      // The first producer overflows its window before the others arrive.
+      long producer = step < 1_500 || random.nextBoolean() ? 0 : random.nextInt(step / 20);
+      Entry entry =
+          entry(
+              step == 0
+                  ? new DataCommand.SetLimits(limits)
+                  : append(producer, 4L * step + random.nextInt(12)));
+      List<CommandResult> results = reference.apply(entry);
+
+      assertThat(restarted.apply(entry)).as("seed %d", seed).isEqualTo(results);
+      assertThat(usedBytes(restarted))
+          .as("seed %d", seed)
+          .isEqualTo(usedBytes(reference))
+          .isLessThanOrEqualTo(50_000 * 8 / 9);
+      if (results.getFirst() instanceof CommandResult.OverLimit) {
+        assertThat(reference.producersLastUsedMs()).doesNotContainKey(producer);
+        rejected++;
+      }
+      if (random.nextInt(100) == 0) {
+        byte[] saved = checkpoint(restarted);
+        restarted.close();
+        restarted = open("restarted", Optional.of(saved));
+      }
+    }
+
+    assertThat(rejected).as("seed %d", seed).isPositive();
+    reference.close();
+    restarted.close();
+  }
+
+  @Test
+  void kafkaProducersOfOneOwnerLeaveSpaceForOthersAndExpireSeparately() throws IOException {
+    Owner greedy = new Owner("token:greedy");
+    DataGroupStateMachine original = open("kafka", Optional.empty());
+    createPartition(original);
+    original.apply(
+        entry(
+            new DataCommand.SetLimits(
+                StateLimits.UNLIMITED.with(StateKind.KAFKA_PRODUCER_STATE, 5_000))));
+    for (int producer = 1; producer < 50; producer++) {
+      appendKafka(original, greedy, producer, 0);
+    }
+    byte[] saved = checkpoint(original);
+    original.close();
+    DataGroupStateMachine restored = open("kafka", Optional.of(saved));
+
+    assertThat(appendKafka(restored, greedy, 50, 0)).isInstanceOf(CommandResult.OverLimit.class);
+    assertThat(appendKafka(restored, greedy, 1, 1)).isInstanceOf(CommandResult.Appended.class);
+    assertThat(appendKafka(restored, new Owner("token:modest"), 51, 0))
+        .isInstanceOf(CommandResult.Appended.class);
+
+    restored.apply(
+        entry(new DataCommand.ExpireKafkaProducers(Long.MAX_VALUE, Optional.of(greedy))));
+    assertThat(restored.producerIds()).containsExactly(51L);
+    assertThat(appendKafka(restored, greedy, 50, 0)).isInstanceOf(CommandResult.Appended.class);
+    restored.close();
+  }
+
+  private CommandResult appendKafka(
+      DataGroupStateMachine stateMachine, Owner owner, long producer, int sequence)
+      throws IOException {
+    ByteBuffer batch = KafkaBatches.batch(producer, 0, sequence, "a");
+    var token = new DedupToken.OfBatch(false, 0, owner);
+    return stateMachine.apply(entry(new Append(TOPIC, 0, batch, Optional.of(token)))).getFirst();
   }
 
   private DataGroupStateMachine open(String broker, Optional<byte[]> checkpoint)

@@ -90,20 +90,12 @@ record RestorePlan(List<Optional<Topic>> topics) {
       topics.add(Optional.of(topic));
     }
     RestorePlan plan = new RestorePlan(topics);
-    plan.checkSize(cluster);
+    plan.checkSize();
     return plan;
   }
 
-  /**
-   * Checks that the process has enough memory for the partitions, and that all topics fit in one
-   * Raft entry.
-   */
-  private void checkSize(Cluster cluster) throws RestoreRejectedException {
-    int partitions = restoredTopics().stream().mapToInt(Topic::partitions).sum();
-    Optional<ServiceError> error = cluster.checkPartitionCapacity(partitions);
-    if (error.isPresent()) {
-      throw new RestoreRejectedException(error.get());
-    }
+  /** Checks that all topics fit in one Raft entry. */
+  private void checkSize() throws RestoreRejectedException {
     int sizeBytes =
         MetadataCodec.encode(new MetadataCommand.BeginRestore(restoredTopics())).remaining();
     if (sizeBytes > ReplicationGroup.MAX_PAYLOAD_BYTES) {

@@ -127,7 +127,8 @@ public final class GroupMembership {
     return resolvePattern(cluster, runtime, request)
         .then(
             resolved ->
-                runtime.decide(
+                runtime.decideFor(
+                    resolver.authorization().owner(),
                     context ->
                         context
                             .coordinators()
@@ -260,7 +261,7 @@ public final class GroupMembership {
       BiFunction<DecisionContext, Ticket, Decision<KafkaGroupReply<T>>> checkCompletion)
       throws InterruptedException {
     CoordinatorRuntime runtime = coordinators.runtimeFor(cluster, request.group());
-    return switch (runtime.decide(operation)) {
+    return switch (runtime.decideFor(resolver.authorization().owner(), operation)) {
       case ServiceResult.Rejected<GrantedValue<KafkaGroupReply<T>>>(ServiceError error) ->
           ServiceResult.rejected(error);
       case ServiceResult.Ok<GrantedValue<KafkaGroupReply<T>>>(

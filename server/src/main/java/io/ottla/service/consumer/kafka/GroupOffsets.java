@@ -14,6 +14,7 @@ import io.ottla.service.coordinator.ConsumerRegistration;
 import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.service.coordinator.CoordinatorRuntime;
 import io.ottla.service.coordinator.GroupCoordinators;
+import io.ottla.state.group.classic.ClassicCoordinator;
 import io.ottla.state.group.classic.ClassicRequest;
 import io.ottla.state.group.classic.ClassicRequest.NamedTopicPartition;
 import io.ottla.state.group.classic.ClassicRequest.RequestingMember;
@@ -23,7 +24,6 @@ import io.ottla.state.group.classic.KafkaGroupReply.Acknowledged;
 import io.ottla.state.group.decision.LogBounds;
 import io.ottla.state.group.model.CommittedOffset;
 import io.ottla.state.group.model.Group;
-import io.ottla.state.group.model.GroupRecord;
 import io.ottla.state.group.model.GroupView;
 import io.ottla.state.group.model.TopicPartition;
 import io.ottla.state.metadata.Topic;
@@ -115,7 +115,8 @@ public final class GroupOffsets {
         commit ->
             coordinators
                 .runtimeFor(cluster, request.group())
-                .decide(
+                .decideFor(
+                    resolver.authorization().owner(),
                     context ->
                         context.coordinators().commit(commit, context.topics(), context.nowMs()))
                 .map(granted -> granted.value()));
@@ -151,10 +152,8 @@ public final class GroupOffsets {
     if (!isAllowed || commit.offsets().isEmpty()) {
       return membership;
     }
-    ByteBuffer entry = runtime.encodeEntry(offsetRecords(commit)).orElse(null);
-    if (entry == null
-        || entry.remaining() > MAX_PENDING_OFFSET_BYTES
-        || !cluster.groupMemoryLimit().hasCapacityFor(entry.remaining())) {
+    ByteBuffer entry = runtime.encodeEntry(ClassicCoordinator.offsetRecords(commit)).orElse(null);
+    if (entry == null || entry.remaining() > MAX_PENDING_OFFSET_BYTES) {
       return ServiceResult.ok(KafkaGroupReply.rejected(KafkaGroupError.GROUP_FULL));
     }
     var pendingOffsets =
@@ -173,28 +172,26 @@ public final class GroupOffsets {
     return validateMember(runtime, commit);
   }
 
-  private static List<GroupRecord> offsetRecords(ClassicRequest.Commit commit) {
-    List<GroupRecord> records = new ArrayList<>();
-    for (var offset : commit.offsets().entrySet()) {
-      records.add(new GroupRecord.OffsetSet(commit.group(), offset.getKey(), offset.getValue()));
-    }
-    return records;
-  }
-
   /**
    * Checks that the member may commit. Older producers send no member id or generation; as in
    * Kafka, their commits are accepted.
    */
-  private static ServiceResult<KafkaGroupReply<Acknowledged>> validateMember(
+  private ServiceResult<KafkaGroupReply<Acknowledged>> validateMember(
       CoordinatorRuntime runtime, ClassicRequest.Commit commit) {
     boolean isAnonymous = commit.generation() < 0 && commit.member().memberId().isEmpty();
     return runtime
-        .decide(
+        .decideFor(
+            resolver.authorization().owner(),
             context ->
                 context.coordinators().validateCommit(commit, context.topics(), context.nowMs()))
         .map(
             granted ->
-                isAnonymous ? new KafkaGroupReply.Ready<>(new Acknowledged()) : granted.value());
+                isAnonymous
+                        && !granted
+                            .value()
+                            .equals(KafkaGroupReply.rejected(KafkaGroupError.GROUP_FULL))
+                    ? new KafkaGroupReply.Ready<>(new Acknowledged())
+                    : granted.value());
   }
 
   /**

@@ -127,7 +127,9 @@ final class ResetOffsets {
     GroupRequest.Reset reset = new GroupRequest.Reset(request.group(), targets);
     return coordinators
         .runtimeFor(cluster, request.group())
-        .decide(context -> context.http().reset(reset, bounds, context.nowMs()))
+        .decideFor(
+            resolver.authorization().owner(),
+            context -> context.http().reset(reset, bounds, context.nowMs()))
         .map(
             granted ->
                 new CommitResult(

@@ -180,7 +180,8 @@ public final class MemberPoll implements AutoCloseable {
       GroupRequest.Poll request,
       BooleanSupplier isSuperseded) {
     return runtime
-        .<PollPlan>decide(
+        .<PollPlan>decideFor(
+            consumerRef.consumer().owner(),
             context ->
                 isSuperseded.getAsBoolean()
                     ? Decision.denied(new GroupError.PollSuperseded())

@@ -1,5 +1,6 @@
 package io.ottla.state.group.classic;
 
+import io.ottla.state.group.classic.ClassicDescription.Phase;
 import io.ottla.state.group.classic.KafkaGroupReply.Acknowledged;
 import io.ottla.state.group.classic.KafkaGroupReply.JoinResult;
 import io.ottla.state.group.classic.KafkaGroupReply.LeaveResult;
@@ -18,6 +19,7 @@ import io.ottla.state.group.decision.Memberships;
 import io.ottla.state.group.model.CommittedOffset;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.GroupRecord;
+import io.ottla.state.group.model.GroupSize;
 import io.ottla.state.group.model.TopicPartition;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -50,9 +52,6 @@ public final class ClassicCoordinator {
   private final GroupMemoryLimit memoryLimit;
   private final Map<String, ClassicGroup> loadedGroups = new HashMap<>();
 
-  /** The heap usage of each loaded group, as last reported to the memory limit. */
-  private final Map<String, Long> heapBytesByGroup = new HashMap<>();
-
   private final List<Ticket> pendingWakeups = new ArrayList<>();
   private long lastTicket;
   private long lastSweepMs = Long.MIN_VALUE;
@@ -81,8 +80,7 @@ public final class ClassicCoordinator {
     ClassicGroup group = loadGroup(draft.group(), nowMs);
     group.processTimeouts(nowMs);
     Optional<KafkaGroupError> error =
-        ClassicLimits.validateJoin(request, group, memoryLimit)
-            .or(() -> group.validateJoin(request));
+        ClassicLimits.validateJoin(request, group, draft).or(() -> group.validateJoin(request));
     KafkaGroupReply<JoinResult> reply =
         error.isPresent() ? KafkaGroupReply.rejected(error.get()) : group.join(request, nowMs);
     return decide(draft, group, topics, nowMs, reply);
@@ -106,6 +104,7 @@ public final class ClassicCoordinator {
     GroupDraft draft = groups.draft(request.group());
     ClassicGroup group = loadGroup(draft.group(), nowMs);
     group.processTimeouts(nowMs);
+    boolean isFirstSync = group.phase() == Phase.SYNCING;
     KafkaGroupReply<SyncResult> reply =
         ClassicLimits.trimToFit(request.assignments(), group)
             .map(
@@ -119,7 +118,21 @@ public final class ClassicCoordinator {
                         assignments))
             .map(trimmedRequest -> group.sync(trimmedRequest, nowMs))
             .orElseGet(() -> KafkaGroupReply.rejected(KafkaGroupError.GROUP_FULL));
+    if (isFirstSync && reply instanceof Ready<?> && !hasMemoryForRecords(group, topics, nowMs)) {
+      // As after a rollback, the members find the stored state, and have to rejoin.
+      pendingWakeups.addAll(group.drainWakeups());
+      unload(group.name());
+      return rejected(KafkaGroupError.GROUP_FULL);
+    }
     return decide(draft, group, topics, nowMs, reply);
+  }
+
+  /** Returns whether the group's records fit into memory, in place of its joining members. */
+  private boolean hasMemoryForRecords(ClassicGroup group, ExistingTopics topics, long nowMs) {
+    GroupDraft trial = groups.draft(group.name());
+    ClassicRecords.write(trial, group, topics, nowMs);
+    memoryLimit.release(group.name(), GroupMemoryLimit.Purpose.JOINING_MEMBERS);
+    return trial.checkMemory().isEmpty();
   }
 
   /** Returns the current reply to a waiting SyncGroup request. */
@@ -180,7 +193,7 @@ public final class ClassicCoordinator {
       Memberships.releasePartitions(draft, request.offsets().keySet());
     }
     draft.addAll(offsetRecords(request));
-    return draft.heapDeltaBytes() > 0 && !memoryLimit.hasCapacityFor(draft.heapDeltaBytes())
+    return draft.checkMemory().isPresent()
         ? decide(
             groups.draft(request.group()),
             group,
@@ -190,7 +203,8 @@ public final class ClassicCoordinator {
         : decide(draft, group, topics, nowMs, new Ready<>(new Acknowledged()));
   }
 
-  private static List<GroupRecord> offsetRecords(ClassicRequest.Commit request) {
+  /** Returns the records that store the offsets of a commit. */
+  public static List<GroupRecord> offsetRecords(ClassicRequest.Commit request) {
     List<GroupRecord> records = new ArrayList<>();
     request
         .offsets()
@@ -354,9 +368,7 @@ public final class ClassicCoordinator {
    * requests.
    */
   public void unloadAll() {
-    loadedGroups.clear();
-    heapBytesByGroup.values().forEach(bytes -> memoryLimit.addPendingBytes(-bytes));
-    heapBytesByGroup.clear();
+    List.copyOf(loadedGroups.keySet()).forEach(this::unload);
     lastSweepMs = Long.MIN_VALUE;
   }
 
@@ -382,7 +394,7 @@ public final class ClassicCoordinator {
     if (group.clearDirty() && isClassic) {
       ClassicRecords.write(draft, group, topics, nowMs);
     }
-    retainOrUnload(group);
+    retainOrUnload(draft, group);
     long sequence = groups.stage(draft);
     boolean exposesNoState = value instanceof Rejected<?> || value instanceof Waiting<?>;
     return new Decision<>(
@@ -391,18 +403,22 @@ public final class ClassicCoordinator {
         new Decision.Granted<>(value));
   }
 
-  /** Keeps the group loaded unless it is unused, and updates the memory accounting. */
-  private void retainOrUnload(ClassicGroup group) {
-    long previousBytes = heapBytesByGroup.getOrDefault(group.name(), 0L);
-    long currentBytes = group.isUnused() ? 0 : group.heapBytes();
-    memoryLimit.addPendingBytes(currentBytes - previousBytes);
+  /** Keeps the group loaded unless it is unused, and reserves the memory that its records lack. */
+  private void retainOrUnload(GroupDraft draft, ClassicGroup group) {
     if (group.isUnused()) {
-      loadedGroups.remove(group.name());
-      heapBytesByGroup.remove(group.name());
+      unload(group.name());
     } else {
       loadedGroups.put(group.name(), group);
-      heapBytesByGroup.put(group.name(), currentBytes);
+      memoryLimit.reserve(
+          draft,
+          GroupMemoryLimit.Purpose.JOINING_MEMBERS,
+          group.heapBytes() - GroupSize.heapBytes(draft.group()));
     }
+  }
+
+  private void unload(String group) {
+    loadedGroups.remove(group);
+    memoryLimit.release(group, GroupMemoryLimit.Purpose.JOINING_MEMBERS);
   }
 
   private static <T> Decision<KafkaGroupReply<T>> rejected(KafkaGroupError error) {

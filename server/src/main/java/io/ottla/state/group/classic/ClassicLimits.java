@@ -3,7 +3,7 @@ package io.ottla.state.group.classic;
 import io.ottla.state.group.classic.ClassicRequest.Assignment;
 import io.ottla.state.group.classic.ClassicRequest.NamedTopicPartition;
 import io.ottla.state.group.classic.ClassicRequest.Protocol;
-import io.ottla.state.group.decision.GroupMemoryLimit;
+import io.ottla.state.group.decision.GroupDraft;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -36,7 +36,7 @@ final class ClassicLimits {
    * metadata or memory limit.
    */
   static Optional<KafkaGroupError> validateJoin(
-      ClassicRequest.Join request, ClassicGroup group, GroupMemoryLimit memoryLimit) {
+      ClassicRequest.Join request, ClassicGroup group, GroupDraft draft) {
     long sessionTimeoutMs = request.client().sessionTimeoutMs();
     if (sessionTimeoutMs < MIN_SESSION_TIMEOUT_MS || sessionTimeoutMs > MAX_SESSION_TIMEOUT_MS) {
       return Optional.of(KafkaGroupError.INVALID_SESSION_TIMEOUT);
@@ -51,14 +51,18 @@ final class ClassicLimits {
             .orElse(request.member().memberId());
     boolean isNew = group.member(id).isEmpty();
     long bytes = request.protocols().stream().mapToLong(ClassicLimits::metadataBytes).sum();
+    long growthBytes = bytes + (isNew ? MEMBER_BYTES : 0);
     for (ClassicMember member : group.members()) {
-      if (!member.id().equals(id)) {
-        bytes += member.protocols().stream().mapToLong(ClassicLimits::metadataBytes).sum();
+      long memberBytes = member.protocols().stream().mapToLong(ClassicLimits::metadataBytes).sum();
+      if (member.id().equals(id)) {
+        growthBytes -= memberBytes;
+      } else {
+        bytes += memberBytes;
       }
     }
     return (isNew && !group.isPendingMember(id) && group.size() >= MAX_MEMBERS)
             || bytes > MAX_METADATA_BYTES
-            || (isNew && !memoryLimit.hasCapacityFor(MEMBER_BYTES + 3 * bytes))
+            || draft.checkGrowth(growthBytes).isPresent()
         ? Optional.of(KafkaGroupError.GROUP_FULL)
         : Optional.empty();
   }

@@ -66,7 +66,7 @@ final class ClassicRecords {
         records.add(new GroupRecord.MemberRemoved(stored.name(), id));
       }
     }
-    GroupHeader header = toHeader(stored, group, topics, nowMs);
+    GroupHeader header = toHeader(draft, group, topics, nowMs);
     if (!Optional.of(header).equals(stored.header())) {
       records.add(new GroupRecord.GroupSet(stored.name(), header));
     }
@@ -82,8 +82,10 @@ final class ClassicRecords {
   }
 
   private static GroupHeader toHeader(
-      Group stored, ClassicGroup group, ExistingTopics topics, long nowMs) {
-    GroupHeader previous = stored.header().orElseGet(() -> GroupHeader.initial(nowMs));
+      GroupDraft draft, ClassicGroup group, ExistingTopics topics, long nowMs) {
+    Group stored = draft.group();
+    GroupHeader previous =
+        stored.header().orElseGet(() -> GroupHeader.initial(nowMs, draft.owner()));
     long emptySinceMs = previous.emptySinceMs() == 0 ? nowMs : previous.emptySinceMs();
     ObjectNode metadata = JSON.createObjectNode();
     metadata
@@ -100,7 +102,8 @@ final class ClassicRecords {
             ? updatedTopics(stored, previous, group, topics)
             : previous.topics(),
         metadata.toString(),
-        previous.unknownFields());
+        previous.unknownFields(),
+        previous.owner());
   }
 
   /**

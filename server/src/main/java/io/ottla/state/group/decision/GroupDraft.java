@@ -1,11 +1,14 @@
 package io.ottla.state.group.decision;
 
+import io.ottla.security.authorization.Owner;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.GroupRecord;
 import io.ottla.state.group.model.GroupSize;
 import io.ottla.state.group.model.Member;
+import io.ottla.state.limit.LimitExceeded;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Accumulates the records of a {@link Decision} and tracks the group state that results from them.
@@ -14,11 +17,16 @@ import java.util.List;
 public final class GroupDraft {
   private final List<GroupRecord> records = new ArrayList<>();
   private final Group original;
+  private final GroupMemoryLimit memoryLimit;
+  private final Owner owner;
   private Group group;
   private boolean rebalanceSkipped;
+  private Optional<LimitExceeded> rejectedPartitions = Optional.empty();
 
   /** Creates an empty draft based on the given group state. */
-  public GroupDraft(Group group) {
+  GroupDraft(Group group, GroupMemoryLimit memoryLimit) {
+    this.memoryLimit = memoryLimit;
+    this.owner = memoryLimit.ownerOf(group);
     this.original = group;
     this.group = group;
   }
@@ -31,6 +39,11 @@ public final class GroupDraft {
   /** Returns the group with this draft's records applied. */
   public Group group() {
     return group;
+  }
+
+  /** Returns the owner of the group, which for a new group is the requester. */
+  public Owner owner() {
+    return owner;
   }
 
   /** Returns the records added so far, in order. */
@@ -70,6 +83,34 @@ public final class GroupDraft {
    */
   public long heapDeltaBytes() {
     return GroupSize.heapBytes(group) - GroupSize.heapBytes(original);
+  }
+
+  /** Checks whether the group may grow by this many bytes. */
+  public Optional<LimitExceeded> checkGrowth(long bytes) {
+    return memoryLimit.check(owner, bytes);
+  }
+
+  /**
+   * Checks that there is memory for this draft, and for all partitions that the group subscribes
+   * to.
+   */
+  public Optional<LimitExceeded> checkMemory() {
+    return rejectedPartitions.or(() -> checkGrowth(heapDeltaBytes()));
+  }
+
+  /** Returns whether there is memory for the records of a rebalance, and remembers the outcome. */
+  public boolean admitRebalance(List<GroupRecord> newRecords) {
+    long bytes = GroupSize.heapBytes(group.with(newRecords));
+    rejectedPartitions =
+        bytes <= GroupSize.heapBytes(group)
+            ? Optional.empty()
+            : checkGrowth(bytes - GroupSize.heapBytes(original));
+    return rejectedPartitions.isEmpty();
+  }
+
+  /** Returns whether the last rebalance had no memory for new partitions. */
+  public boolean hasRejectedPartitions() {
+    return rejectedPartitions.isPresent();
   }
 
   /** Adds a record that creates or replaces the member. */

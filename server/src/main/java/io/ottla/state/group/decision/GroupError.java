@@ -1,6 +1,7 @@
 package io.ottla.state.group.decision;
 
 import io.ottla.state.group.model.TopicPartition;
+import io.ottla.state.limit.LimitExceeded;
 
 /**
  * The reason a group coordinator rejected a request. A rejected request does not change the group.
@@ -42,7 +43,7 @@ public sealed interface GroupError {
   record ForeignCursor(String memberId) implements GroupError {}
 
   /** The request would exceed the {@link GroupMemoryLimit}. */
-  record MemoryLimitExceeded() implements GroupError {}
+  record MemoryLimitExceeded(LimitExceeded exceeded) implements GroupError {}
 
   /** A member's assignment would exceed the record size limit. */
   record AssignmentTooLarge() implements GroupError {}

@@ -85,7 +85,7 @@ public final class GroupOverlay implements GroupView {
 
   /** Starts a draft from the group's latest state, or from an empty group if it does not exist. */
   public GroupDraft draft(String name) {
-    return new GroupDraft(group(name).orElse(Group.empty(name)));
+    return new GroupDraft(group(name).orElse(Group.empty(name)), memoryLimit);
   }
 
   /**
@@ -99,12 +99,12 @@ public final class GroupOverlay implements GroupView {
     if (!draft.records().isEmpty()) {
       sequence++;
       long heapDeltaBytes = draft.heapDeltaBytes();
-      memoryLimit.addPendingBytes(heapDeltaBytes);
       PendingGroup previous = pendingGroups.get(name);
       long totalDeltaBytes = heapDeltaBytes + (previous == null ? 0 : previous.heapDeltaBytes());
       NavigableMap<Long, List<GroupRecord>> records =
           previous == null ? new TreeMap<>() : previous.records();
       records.put(sequence, draft.records());
+      memoryLimit.reserve(draft, GroupMemoryLimit.Purpose.PENDING_RECORDS, totalDeltaBytes);
       pendingGroups.put(name, new PendingGroup(draft.group(), sequence, totalDeltaBytes, records));
     }
     PendingGroup pending = pendingGroups.get(name);
@@ -123,7 +123,8 @@ public final class GroupOverlay implements GroupView {
               pending.records().headMap(appliedSequence, true).clear();
               boolean isApplied = pending.sequence() <= appliedSequence;
               if (isApplied) {
-                memoryLimit.addPendingBytes(-pending.heapDeltaBytes());
+                memoryLimit.release(
+                    pending.group().name(), GroupMemoryLimit.Purpose.PENDING_RECORDS);
               }
               return isApplied;
             });
@@ -133,7 +134,10 @@ public final class GroupOverlay implements GroupView {
   public void discardPending() {
     pendingGroups
         .values()
-        .forEach(pending -> memoryLimit.addPendingBytes(-pending.heapDeltaBytes()));
+        .forEach(
+            pending ->
+                memoryLimit.release(
+                    pending.group().name(), GroupMemoryLimit.Purpose.PENDING_RECORDS));
     pendingGroups.clear();
   }
 }

@@ -21,7 +21,8 @@ public final class Memberships {
 
   /** Creates the group if it does not exist, and clears its empty-since timestamp. */
   public static void ensureGroup(GroupDraft draft, long nowMs) {
-    GroupHeader header = draft.group().header().orElseGet(() -> GroupHeader.initial(nowMs));
+    GroupHeader header =
+        draft.group().header().orElseGet(() -> GroupHeader.initial(nowMs, draft.owner()));
     GroupHeader updated = header.withEmptySince(0);
     if (!Optional.of(updated).equals(draft.group().header())) {
       draft.add(new GroupRecord.GroupSet(draft.group().name(), updated));
@@ -59,15 +60,18 @@ public final class Memberships {
         .members()
         .keySet()
         .forEach(id -> records.add(new GroupRecord.MemberRemoved(group.name(), id)));
-    GroupHeader previous = group.header().orElseGet(() -> GroupHeader.initial(nowMs));
+    GroupHeader previous =
+        group.header().orElseGet(() -> GroupHeader.initial(nowMs, draft.owner()));
     GroupHeader updated =
         new GroupHeader(
             protocol,
             previous.generation() + 1,
             previous.createdAtMs(),
+            0,
             previous.topics(),
             "",
-            previous.unknownFields());
+            previous.unknownFields(),
+            previous.owner());
     records.add(new GroupRecord.GroupSet(group.name(), updated));
     draft.addAll(records);
   }

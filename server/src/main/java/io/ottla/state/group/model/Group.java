@@ -1,5 +1,6 @@
 package io.ottla.state.group.model;
 
+import io.ottla.security.authorization.Owner;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -60,6 +61,11 @@ public record Group(
   /** Returns whether the group has no header, no members and no committed offsets. */
   public boolean isEmpty() {
     return header.isEmpty() && members.isEmpty() && offsets.isEmpty();
+  }
+
+  /** Returns the owner that created the group, or the anonymous one if it has no header. */
+  public Owner owner() {
+    return header.map(GroupHeader::owner).orElse(Owner.ANONYMOUS);
   }
 
   /** Returns the current generation, or 0 if the group has no header. */

@@ -1,5 +1,6 @@
 package io.ottla.state.group.model;
 
+import io.ottla.security.authorization.Owner;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -17,6 +18,7 @@ import java.util.UUID;
  * @param topics the resolved topics that members have subscribed to, by id
  * @param metadata opaque protocol-specific state; empty for the HTTP protocol
  * @param unknownFields fields written by a newer version, preserved as JSON text by field name
+ * @param owner the owner that created the group, against whose share its memory counts
  */
 public record GroupHeader(
     String protocol,
@@ -25,7 +27,8 @@ public record GroupHeader(
     long emptySinceMs,
     SortedMap<UUID, GroupTopic> topics,
     String metadata,
-    Map<String, String> unknownFields) {
+    Map<String, String> unknownFields,
+    Owner owner) {
   /** Ottla's HTTP protocol: members poll, and the server assigns partitions. */
   public static final String OTTLA = "ottla";
 
@@ -48,35 +51,24 @@ public record GroupHeader(
     return protocol.equals(OTTLA) || protocol.equals(CLASSIC) || protocol.equals(CONSUMER);
   }
 
-  /** Creates a header that is not marked as empty. */
-  public GroupHeader(
-      String protocol,
-      int generation,
-      long createdAtMs,
-      SortedMap<UUID, GroupTopic> topics,
-      String metadata,
-      Map<String, String> unknownFields) {
-    this(protocol, generation, createdAtMs, 0, topics, metadata, unknownFields);
-  }
-
   /** Returns the header of a new HTTP group, at generation 0. */
-  public static GroupHeader initial(long nowMs) {
-    return new GroupHeader(OTTLA, 0, nowMs, new TreeMap<>(), "", Map.of());
+  public static GroupHeader initial(long nowMs, Owner owner) {
+    return new GroupHeader(OTTLA, 0, nowMs, 0, new TreeMap<>(), "", Map.of(), owner);
   }
 
   public GroupHeader withGeneration(int newGeneration) {
     return new GroupHeader(
-        protocol, newGeneration, createdAtMs, emptySinceMs, topics, metadata, unknownFields);
+        protocol, newGeneration, createdAtMs, emptySinceMs, topics, metadata, unknownFields, owner);
   }
 
   public GroupHeader withTopics(SortedMap<UUID, GroupTopic> newTopics) {
     return new GroupHeader(
-        protocol, generation, createdAtMs, emptySinceMs, newTopics, metadata, unknownFields);
+        protocol, generation, createdAtMs, emptySinceMs, newTopics, metadata, unknownFields, owner);
   }
 
   public GroupHeader withEmptySince(long sinceMs) {
     return new GroupHeader(
-        protocol, generation, createdAtMs, sinceMs, topics, metadata, unknownFields);
+        protocol, generation, createdAtMs, sinceMs, topics, metadata, unknownFields, owner);
   }
 
   /**

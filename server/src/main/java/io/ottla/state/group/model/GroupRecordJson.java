@@ -1,5 +1,6 @@
 package io.ottla.state.group.model;
 
+import io.ottla.security.authorization.Owner;
 import io.ottla.state.group.model.GroupHeader.GroupTopic;
 import io.ottla.state.group.model.Member.Ownership;
 import io.ottla.state.group.model.Member.Subscription;
@@ -26,7 +27,7 @@ import tools.jackson.databind.node.ObjectNode;
  * {"type":"group","group":"g1"}
  *   {"version":1,"protocol":"ottla","generation":3,"created_at":<ms>,["empty_since":<ms>,]
  *    "topics":[{"topic":"liked","topic_id":"<uuid>","partitions":3,"first_partitions":3}],
- *    "metadata":""}
+ *    "owner":"token:app","metadata":""}
  * {"type":"member","group":"g1","member_id":"7"}
  *   {"version":1,"protocol":"ottla","topics":["liked"],"from":"earliest"|"latest"|<ms>,
  *    "session_timeout_ms":45000,"auto_commit":true,"active":true,"since":<ms>,
@@ -47,7 +48,14 @@ public final class GroupRecordJson {
 
   private static final Set<String> GROUP_FIELDS =
       Set.of(
-          "version", "protocol", "generation", "created_at", "empty_since", "topics", "metadata");
+          "version",
+          "protocol",
+          "generation",
+          "created_at",
+          "empty_since",
+          "topics",
+          "owner",
+          "metadata");
   private static final Set<String> MEMBER_FIELDS =
       Set.of(
           "version",
@@ -183,6 +191,7 @@ public final class GroupRecordJson {
         entry.put("unsubscribed_since", topic.unsubscribedSinceMs());
       }
     }
+    node.put("owner", header.owner().id());
     return putUnknownFields(node.put("metadata", header.metadata()), header.unknownFields());
   }
 
@@ -208,7 +217,8 @@ public final class GroupRecordJson {
         node.path("empty_since").longValue(0),
         topics,
         node.required("metadata").stringValue(),
-        unknownFields(node, GROUP_FIELDS));
+        unknownFields(node, GROUP_FIELDS),
+        new Owner(internedString(node.required("owner"))));
   }
 
   private static ObjectNode memberValue(Member member) {

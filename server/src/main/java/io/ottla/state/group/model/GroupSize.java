@@ -37,8 +37,8 @@ public final class GroupSize {
   private GroupSize() {}
 
   /**
-   * Estimates the group's heap usage, including the offsets that its members can commit without a
-   * further memory check.
+   * Estimates the group's heap usage, including the partitions that its members can be assigned and
+   * the offsets that they can commit without a further memory check.
    */
   public static long heapBytes(Group group) {
     if (group.isEmpty()) {
@@ -54,11 +54,21 @@ public final class GroupSize {
     for (CommittedOffset offset : group.offsets().values()) {
       bytes += 2L * offset.metadata().length();
     }
+    ownedPartitions = Math.max(ownedPartitions, subscribedPartitions(group));
     int topicCount = group.header().map(header -> header.topics().size()).orElse(0);
     return bytes
         + OWNERSHIP_BYTES * ownedPartitions
         + COMMIT_BYTES * Math.max(ownedPartitions, group.offsets().size())
         + (long) TOPIC_BYTES * topicCount;
+  }
+
+  /** Counts unassigned partitions too, so that moving a partition never needs more memory. */
+  private static long subscribedPartitions(Group group) {
+    return group.members().isEmpty() || group.header().isEmpty()
+        ? 0
+        : group.header().get().topics().values().stream()
+            .mapToLong(GroupHeader.GroupTopic::partitions)
+            .sum();
   }
 
   /** Returns whether the record's estimated size is within {@link #MAX_RECORD_BYTES}. */

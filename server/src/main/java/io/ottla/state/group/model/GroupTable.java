@@ -2,6 +2,10 @@ package io.ottla.state.group.model;
 
 import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonValue;
+import io.ottla.state.limit.LimitExceeded;
+import io.ottla.state.limit.StateKind;
+import io.ottla.state.limit.StateLimits;
+import io.ottla.state.limit.UsageCounter;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -18,7 +22,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,8 +49,8 @@ public final class GroupTable implements GroupView {
   /** Records of types introduced by a newer version, by key. Confined to the apply thread. */
   private final Map<ByteBuffer, ByteBuffer> unknownRecords = new TreeMap<>();
 
-  /** The estimated heap usage of all groups. */
-  private final AtomicLong heapBytes = new AtomicLong();
+  /** The estimated heap usage of the groups, by owner. */
+  private final UsageCounter usage = new UsageCounter(StateKind.CONSUMER_GROUPS);
 
   /**
    * A serialized record.
@@ -86,7 +89,12 @@ public final class GroupTable implements GroupView {
   private void applyToGroup(String name, List<GroupRecord> records) {
     Group previous = groups.getOrDefault(name, Group.empty(name));
     Group updated = previous.with(records);
-    heapBytes.addAndGet(GroupSize.heapBytes(updated) - GroupSize.heapBytes(previous));
+    long previousBytes = GroupSize.heapBytes(previous);
+    usage.add(updated.owner().id(), GroupSize.heapBytes(updated) - previousBytes);
+    if (!updated.owner().equals(previous.owner())) {
+      usage.add(updated.owner().id(), previousBytes);
+      usage.add(previous.owner().id(), -previousBytes);
+    }
     if (updated.isEmpty()) {
       groups.remove(name);
     } else {
@@ -112,9 +120,34 @@ public final class GroupTable implements GroupView {
     return List.copyOf(groups.values());
   }
 
-  @Override
-  public long heapBytes() {
-    return heapBytes.get();
+  /** Returns a live upper estimate of the groups' heap usage, which the caller must not modify. */
+  public UsageCounter usage() {
+    return usage;
+  }
+
+  /** Checks that the groups that subscribe to a topic have memory for additional partitions. */
+  public Optional<LimitExceeded> checkAddedPartitions(
+      String topic, int partitions, StateLimits limits) {
+    long bytesPerGroup = (long) partitions * (GroupSize.OWNERSHIP_BYTES + GroupSize.COMMIT_BYTES);
+    Map<String, Long> growthByOwner = new TreeMap<>();
+    for (Group group : groups.values()) {
+      if (group.members().values().stream()
+          .anyMatch(member -> member.subscription().topics().contains(topic))) {
+        growthByOwner.merge(group.owner().id(), bytesPerGroup, Long::sum);
+      }
+    }
+    long used = usage.used();
+    for (Map.Entry<String, Long> growth : growthByOwner.entrySet()) {
+      String owner = growth.getKey();
+      Optional<LimitExceeded> exceeded =
+          limits.check(
+              StateKind.CONSUMER_GROUPS, owner, usage.heldBy(owner), used, growth.getValue());
+      if (exceeded.isPresent()) {
+        return exceeded;
+      }
+      used += growth.getValue();
+    }
+    return Optional.empty();
   }
 
   /**
@@ -136,9 +169,9 @@ public final class GroupTable implements GroupView {
       throw new GroupRecordException(
           "group table was written by a newer version: version=" + version);
     }
+    groups.values().forEach(group -> usage.add(group.owner().id(), -GroupSize.heapBytes(group)));
     groups.clear();
     unknownRecords.clear();
-    heapBytes.set(0);
     int count = in.readInt();
     List<KeyValue> records = new ArrayList<>(Math.min(count, 1 << 16));
     for (int i = 0; i < count; i++) {

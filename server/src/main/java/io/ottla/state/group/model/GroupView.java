@@ -16,9 +16,4 @@ public interface GroupView {
    * the call.
    */
   Collection<Group> groups();
-
-  /** Returns an upper estimate of the groups' heap usage, or 0 if it is not tracked. */
-  default long heapBytes() {
-    return 0;
-  }
 }

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.security.authorization.Owner;
 import io.ottla.state.group.model.GroupHeader.GroupTopic;
 import io.ottla.state.group.model.Member.Ownership;
 import io.ottla.state.group.model.Member.Subscription;
@@ -59,7 +60,7 @@ class GroupRecordJsonTest {
     ByteBuffer value =
         json(
             "{\"version\":1,\"protocol\":\"ottla\",\"generation\":3,\"created_at\":9,"
-                + "\"topics\":[],\"metadata\":\"\",\"rack\":{\"a\":[1,2]}}");
+                + "\"topics\":[],\"owner\":\"anonymous\",\"metadata\":\"\",\"rack\":{\"a\":[1,2]}}");
 
     GroupRecord record = GroupRecordJson.decode(key, value);
 
@@ -115,9 +116,11 @@ class GroupRecordJsonTest {
             "kafka",
             4,
             1,
+            0,
             new TreeMap<>(Map.of(TOPIC_ID, new GroupTopic(TOPIC_ID, "liked", 6, 3))),
             "opaque",
-            Map.of());
+            Map.of(),
+            new Owner("token:app"));
     return List.of(
         new GroupRecord.GroupSet("g1", header),
         new GroupRecord.GroupRemoved("g1"),

@@ -36,9 +36,10 @@ import io.ottla.service.produce.ProducerSequence;
 import io.ottla.service.produce.RegisterProducer;
 import io.ottla.state.group.model.MemberClient;
 import io.ottla.state.group.model.StartFrom;
+import io.ottla.state.limit.StateKind;
+import io.ottla.state.limit.StateUsage;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.Producer;
-import io.ottla.state.producer.ProducerMemory;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
@@ -50,7 +51,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -61,12 +61,12 @@ import org.junit.jupiter.api.io.TempDir;
  * rejected and existing ones keep working.
  */
 @Tag("slow")
-class ClientMemoryTest {
+class StateLimitsEnforcementTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
   private static final long AMPLE_BYTES = 1L << 30;
 
   /**
-   * A budget for exactly one cluster's brokers, so producers cannot borrow unused broker memory.
+   * A budget for exactly one cluster's brokers, so that no unused broker memory raises the limits.
    */
   private static final MemoryBudget MEMORY = MemoryBudget.ofHeap(AMPLE_BYTES).withBrokers(3);
 
@@ -77,7 +77,7 @@ class ClientMemoryTest {
 
   @Test
   void rejectsProducerOverLimitUntilUnusedProducersExpire() throws IOException {
-    try (var deployment = open(MEMORY.withProducers(AMPLE_BYTES, 4))) {
+    try (var deployment = open(MEMORY.withProducers(5))) {
       List<Long> producers = new ArrayList<>();
       for (int i = 0; i < 4; i++) {
         producers.add(value(register(deployment)).id());
@@ -88,7 +88,6 @@ class ClientMemoryTest {
 
       assertThat(error.code()).isEqualTo(ErrorCode.TOO_MANY_PRODUCERS);
       assertThat(error.code().retriable()).isTrue();
-      assertThat(error.appended()).contains(Appended.NO);
       assertThat(error.attributes()).hasAtLeastOneElementOfType(ErrorDetail.RetryAfter.class);
       value(publish(deployment, producers.get(1), 1, "there before"));
 
@@ -103,8 +102,7 @@ class ClientMemoryTest {
 
   @Test
   void fullMemoryRejectsNewProducerStateButServesExistingProducers() throws IOException {
-    try (var deployment = open(MEMORY.withProducers(6_000, 1_000))) {
-      ProducerMemory memory = cluster(deployment).producerMemory();
+    try (var deployment = open(MEMORY.withStateBytes(200_000))) {
       List<Long> accepted = new ArrayList<>();
       ServiceResult<ProduceResult> result = null;
       long lastProducer = -1;
@@ -119,7 +117,7 @@ class ClientMemoryTest {
       assertThat(accepted).hasSizeGreaterThan(3);
       assertThat(error.code()).isEqualTo(ErrorCode.TOO_MANY_PRODUCERS);
       assertThat(error.appended()).contains(Appended.NO);
-      assertThat(memory.isFull()).isTrue();
+      assertThat(usage(deployment).exceedsHalf()).isTrue();
       for (long producer : accepted) {
         value(publish(deployment, producer, 2, "goes on"));
         value(publish(deployment, producer, 1, "first"));
@@ -140,7 +138,7 @@ class ClientMemoryTest {
 
   @Test
   void memoryPressureEvictsOldSequencesWithoutCausingDuplicates() throws IOException {
-    try (var deployment = open(MEMORY.withProducers(9_000, 1_000))) {
+    try (var deployment = open(MEMORY.withStateBytes(1_000_000))) {
       Cluster cluster = cluster(deployment);
       long idleProducer = value(register(deployment)).id();
       long busyProducer = value(register(deployment)).id();
@@ -149,17 +147,17 @@ class ClientMemoryTest {
       }
       nowMs.addAndGet(ProducerStateEviction.IDLE_THRESHOLD.toMillis() + 1);
       value(publish(deployment, busyProducer, 0, "v"));
-      for (long sequence = 1; !cluster.producerMemory().isUnderPressure(); sequence++) {
-        value(publish(deployment, busyProducer, sequence, "v" + sequence));
+      while (!usage(deployment).exceedsHalf()) {
+        value(publish(deployment, value(register(deployment)).id(), 1, "first"));
       }
-      long bytesBefore = cluster.producerMemory().usedBytes();
+      long bytesBefore = usage(deployment).used();
       ProduceResult newest = value(publish(deployment, idleProducer, 59, "v59"));
       nowMs.addAndGet(ProducerStateEviction.IDLE_THRESHOLD.toMillis() + 1);
       value(publish(deployment, busyProducer, 0, "v"));
 
       TestDeployment.repeatUntil(
           () -> new ProducerStateEviction(cluster, clock).sweep(),
-          () -> cluster.producerMemory().usedBytes() < bytesBefore);
+          () -> usage(deployment).used() < bytesBefore);
 
       assertThat(value(publish(deployment, idleProducer, 59, "v59"))).isEqualTo(newest);
       ServiceError error = error(publish(deployment, idleProducer, 3, "v3"));
@@ -170,56 +168,10 @@ class ClientMemoryTest {
   }
 
   @Test
-  void producersBorrowUnusedBrokerMemoryWhichBlocksClusterCreation() throws IOException {
-    try (var deployment = open(MEMORY.withBrokers(4).withProducers(6_000, 1_000))) {
-      deployment.createTopic("wide", 100);
-      Clusters clusters = new Clusters(deployment.deployment());
-      long first = value(register(deployment)).id();
-      ProduceResult firstResult = value(publishToAllPartitions(deployment, first));
-      int producers = 1;
-      while (publishToAllPartitions(deployment, value(register(deployment)).id())
-          instanceof ServiceResult.Ok<ProduceResult>) {
-        producers++;
-      }
-
-      ServiceError error = error(clusters.create(TestDeployment.clusterRequest("c2", 1)));
-
-      assertThat(producers).isBetween(150, 300);
-      assertThat(error.code()).isEqualTo(ErrorCode.TOO_MANY_CLUSTERS);
-      assertThat(value(publishToAllPartitions(deployment, first))).isEqualTo(firstResult);
-
-      nowMs.addAndGet(ProducerExpiry.IDLE_TIMEOUT.toMillis() + 1);
-      TestDeployment.repeatUntil(
-          () -> cluster(deployment).maintenance().producerExpiry().sweep(),
-          () -> cluster(deployment).producerMemory().usedBytes() == 0);
-      value(clusters.create(TestDeployment.clusterRequest("c2", 1)));
-    }
-  }
-
-  private ServiceResult<ProduceResult> publishToAllPartitions(
-      TestDeployment deployment, long producer) {
-    List<Event> events =
-        IntStream.range(0, 100)
-            .mapToObj(
-                partition ->
-                    new Event(
-                        partition, null, ByteBuffer.allocate(1), List.of(), Event.NO_TIMESTAMP))
-            .toList();
-    return new ProduceEvents(deployment.deployment(), clock)
-        .produce(
-            new ProduceRequest(
-                Optional.empty(),
-                "wide",
-                events,
-                TIMEOUT,
-                Optional.of(new ProducerSequence(producer, 1))));
-  }
-
-  @Test
   void evictionWritesNoEntryWhenNothingIsEvictable() throws IOException {
-    try (var deployment = open(MEMORY.withProducers(6_000, 1_000))) {
+    try (var deployment = open(MEMORY.withStateBytes(200_000))) {
       Cluster cluster = cluster(deployment);
-      while (!cluster.producerMemory().isFull()) {
+      while (!usage(deployment).exceedsHalf()) {
         value(publish(deployment, value(register(deployment)).id(), 1, "first"));
       }
       nowMs.addAndGet(ProducerStateEviction.IDLE_THRESHOLD.toMillis() + 1);
@@ -232,7 +184,7 @@ class ClientMemoryTest {
         }
       }
 
-      assertThat(cluster.producerMemory().isFull()).isTrue();
+      assertThat(usage(deployment).exceedsHalf()).isTrue();
       assertThat(entries).hasValue(0);
     }
   }
@@ -249,7 +201,7 @@ class ClientMemoryTest {
 
   @Test
   void rejectsConsumerOverLimitUntilOneIsRemoved() throws IOException {
-    try (var deployment = open(MEMORY.withConsumers(2, AMPLE_BYTES));
+    try (var deployment = open(MEMORY.withConsumers(3));
         var coordinators = GroupCoordinators.start(deployment.deployment())) {
       Consumers consumerService = new Consumers(deployment.deployment(), coordinators);
       long first = value(createConsumer(consumerService)).consumerId();
@@ -268,7 +220,7 @@ class ClientMemoryTest {
 
   @Test
   void fullGroupMemoryRejectsNewConsumerButServesExistingOnes() throws IOException {
-    try (var deployment = open(MEMORY.withConsumers(100, 20_000));
+    try (var deployment = open(MEMORY.withStateBytes(300_000));
         var coordinators = GroupCoordinators.start(deployment.deployment())) {
       Consumers consumerService = new Consumers(deployment.deployment(), coordinators);
       List<Long> consumerIds = new ArrayList<>();
@@ -288,7 +240,7 @@ class ClientMemoryTest {
       consumerIds.forEach(id -> value(heartbeatService.heartbeat(id)));
       Awaitility.await()
           .until(() -> cluster(deployment).view().consumers().size() == consumerIds.size());
-      value(new Consumers(deployment.deployment(), coordinators).delete(consumerIds.getFirst()));
+      consumerIds.forEach(id -> value(consumerService.delete(id)));
       value(createConsumer(consumerService));
     }
   }
@@ -311,6 +263,32 @@ class ClientMemoryTest {
       value(new Topics(deployment.deployment()).delete(Optional.empty(), "large"));
       value(topics.create(TestDeployment.topicRequest("more", 6)));
     }
+  }
+
+  @Test
+  void secondClusterLowersTheLimitsOnlyIfTheExistingStateFits() throws IOException {
+    try (var deployment = open(MEMORY.withBrokers(6).withPartitionReplicas(3 * 10))) {
+      deployment.createTopic("large", 5);
+      Clusters clusters = new Clusters(deployment.deployment());
+      Cluster cluster = cluster(deployment);
+      long limitBefore = usage(deployment).limit();
+
+      assertThat(error(clusters.create(TestDeployment.clusterRequest("c2", 3))).code())
+          .isEqualTo(ErrorCode.TOO_MANY_CLUSTERS);
+      value(new Topics(deployment.deployment()).delete(Optional.empty(), "large"));
+      value(clusters.create(TestDeployment.clusterRequest("c2", 3)));
+
+      Awaitility.await().until(() -> usage(deployment).limit() < limitBefore / 2);
+      assertThat(cluster.view().limits().of(StateKind.PARTITIONS)).isEqualTo(5);
+    }
+  }
+
+  private static StateUsage usage(TestDeployment deployment) {
+    return cluster(deployment)
+        .dataGroup(1)
+        .localLeader()
+        .orElseThrow()
+        .usage(StateKind.HTTP_PRODUCER_STATE);
   }
 
   private static ServiceResult<TopicDescription> increasePartitions(

@@ -1,0 +1,158 @@
+package io.ottla.cluster.runtime;
+
+import io.ottla.cluster.directory.layout.ClusterLayout;
+import io.ottla.platform.memory.MemoryBudget;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.state.limit.StateKind;
+import io.ottla.state.limit.StateLimits;
+import io.ottla.state.limit.StateUsage;
+import io.ottla.state.metadata.MetadataUsage;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Divides this process's {@link MemoryBudget} among its clusters, replicas and kinds of state. The
+ * result is only a proposal: requests are checked against the replicated {@link StateLimits}, which
+ * are the lowest that any of a cluster's nodes proposes. Thread-safe.
+ */
+final class StateBudget {
+  /** The maximum size of one kind in one data group, because every checkpoint writes all of it. */
+  private static final long MAX_KIND_BYTES = 128L << 20;
+
+  /** The smallest outbox in which one owner's share holds the largest transaction. */
+  private static final long MIN_OUTBOX_BYTES = 4352 * 1024;
+
+  private static final int PARTITIONS_PER_QUEUE = 5;
+
+  private final MemoryBudget budget;
+  private final Set<Cluster> clusters = ConcurrentHashMap.newKeySet();
+
+  /**
+   * What a process hosts.
+   *
+   * @param dataGroups the number of data groups with at least one local replica
+   * @param replicas the number of local replicas of those groups
+   */
+  record Load(int clusters, int dataGroups, int replicas) {
+    Load plusCluster(int localGroups, int replicasPerGroup) {
+      return new Load(
+          clusters + 1, dataGroups + localGroups, replicas + localGroups * replicasPerGroup);
+    }
+  }
+
+  StateBudget(MemoryBudget budget) {
+    this.budget = budget;
+  }
+
+  void add(Cluster cluster) {
+    clusters.add(cluster);
+  }
+
+  void remove(Cluster cluster) {
+    clusters.remove(cluster);
+  }
+
+  /** Returns the limits that this process has memory for, in a cluster of the given size. */
+  StateLimits limitsFor(int dataGroupCount) {
+    return limitsFor(dataGroupCount, load());
+  }
+
+  /** Returns the limits that this process would have memory for under the given load. */
+  StateLimits limitsFor(int dataGroupCount, Load load) {
+    int clusterCount = Math.max(1, load.clusters());
+    int replicas = Math.max(1, load.replicas());
+    long percentBytes = budget.stateBytesFor(load.dataGroups()) / replicas / 100;
+    long queuePartitions = (long) budget.queuePartitionReplicas() * dataGroupCount / replicas;
+    Map<StateKind, Long> limits = new EnumMap<>(StateKind.class);
+    for (StateKind kind : StateKind.values()) {
+      long limit =
+          switch (kind) {
+            case PARTITIONS -> (long) budget.partitionReplicas() * dataGroupCount / replicas;
+            case PRODUCERS -> budget.producers() / clusterCount;
+            case CONSUMERS -> budget.consumers() / clusterCount;
+            case QUEUES -> queuePartitions / PARTITIONS_PER_QUEUE;
+            case QUEUE_PARTITIONS -> queuePartitions;
+            // The percentages add up to 100.
+            case HTTP_PRODUCER_STATE -> 17 * percentBytes;
+            case KAFKA_PRODUCER_STATE -> 10 * percentBytes;
+            case EVENT_IDS -> 12 * percentBytes;
+            case CONSUMER_GROUPS -> 12 * percentBytes;
+            case QUEUE_STATE -> 8 * percentBytes;
+            case SCHEDULED_EVENTS -> 19 * percentBytes;
+            case TRANSACTIONAL_IDS -> 7 * percentBytes;
+            case TRANSACTION_FENCES -> percentBytes;
+            case OPEN_TRANSACTIONS -> 2 * percentBytes;
+            case PENDING_OFFSETS -> 3 * percentBytes;
+            case TRANSACTION_OUTBOX -> Math.max(MIN_OUTBOX_BYTES, 7 * percentBytes);
+            case IDEMPOTENCY_KEYS -> 2 * percentBytes;
+          };
+      limits.put(
+          kind, kind.unit() == StateKind.Unit.BYTES ? Math.min(limit, MAX_KIND_BYTES) : limit);
+    }
+    return new StateLimits(limits);
+  }
+
+  /**
+   * Combines the proposals of the nodes that host a cluster's brokers. While a node is unreachable,
+   * the limits can only decrease, because that node may have the smallest heap.
+   *
+   * @param proposals one for each node; empty if the node is unreachable
+   */
+  static StateLimits combine(StateLimits current, List<Optional<StateLimits>> proposals) {
+    return proposals.stream()
+        .map(proposal -> proposal.orElse(current))
+        .reduce(StateLimits::min)
+        .orElse(current);
+  }
+
+  private Load load() {
+    Load load = new Load(0, 0, 0);
+    for (Cluster cluster : clusters) {
+      load =
+          load.plusCluster(cluster.localDataGroupCount(), cluster.mode().localReplicasPerGroup());
+    }
+    return load;
+  }
+
+  /**
+   * Checks that a single-node deployment has memory for another cluster. A new cluster lowers the
+   * limits of the existing ones, whose state must still fit.
+   */
+  Optional<ServiceError> checkNewCluster(int brokerCount) {
+    Load load = load().plusCluster(brokerCount, ClusterLayout.replicationFactor(brokerCount));
+    if (load.dataGroups() > budget.maxBrokers()) {
+      return tooManyClusters(
+          "this process has memory for %d brokers; with this cluster there would be %d"
+              .formatted(budget.maxBrokers(), load.dataGroups()));
+    }
+    for (Cluster cluster : clusters) {
+      StateLimits lowered = limitsFor(cluster.dataGroups().size(), load);
+      for (StateUsage usage : localUsage(cluster)) {
+        long limit = lowered.of(usage.kind());
+        if (!usage.kind().evicts() && usage.used() > limit) {
+          return tooManyClusters(
+              ("another cluster would lower the limit on %s in cluster %s to %d, but %d are"
+                      + " in use; raise the server's --memory")
+                  .formatted(usage.kind().publicName(), cluster.name(), limit, usage.used()));
+        }
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static List<StateUsage> localUsage(Cluster cluster) {
+    List<StateUsage> usage = new ArrayList<>(MetadataUsage.of(cluster.view()));
+    cluster.localStateMachines().forEach(replica -> usage.addAll(replica.usage()));
+    return usage;
+  }
+
+  private static Optional<ServiceError> tooManyClusters(String detail) {
+    return Optional.of(ServiceError.of(ErrorCode.TOO_MANY_CLUSTERS, detail));
+  }
+}

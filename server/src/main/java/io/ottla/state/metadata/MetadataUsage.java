@@ -1,0 +1,123 @@
+package io.ottla.state.metadata;
+
+import io.ottla.security.authorization.Owner;
+import io.ottla.state.limit.LimitExceeded;
+import io.ottla.state.limit.StateKind;
+import io.ottla.state.limit.StateUsage;
+import io.ottla.state.limit.UsageReport;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
+
+/**
+ * Measures the metadata against its limits. Stateless.
+ *
+ * <p>Invariant: no command increases a kind's usage beyond its limit, or an owner's usage beyond
+ * its fair share. The views before and after a command are compared, so this includes indirect
+ * growth, such as adding partitions to a topic that queues consume. Only a manual recovery is
+ * exempt, because its partitions already exist.
+ */
+public final class MetadataUsage {
+  private MetadataUsage() {}
+
+  /** Returns the usage of each kind of state in the metadata group. */
+  public static List<StateUsage> of(ClusterView view) {
+    UsageReport report = new UsageReport();
+    for (StateKind kind : StateKind.inScope(StateKind.Scope.METADATA_GROUP)) {
+      byHolder(kind, view).forEach((holder, used) -> report.add(kind, holder, used));
+    }
+    return report.summarize(StateKind.Scope.METADATA_GROUP, view.limits());
+  }
+
+  /** Checks the change that a command has made to the view. */
+  static Optional<LimitExceeded> check(
+      ClusterView before, MetadataCommand command, ClusterView after) {
+    return switch (command) {
+      case MetadataCommand.RegisterProducer register ->
+          checkRegistration(
+              StateKind.PRODUCERS, before, register.owner(), before.producers().size());
+      case MetadataCommand.RegisterConsumer register ->
+          checkRegistration(
+              StateKind.CONSUMERS, before, register.owner(), before.consumers().size());
+      case MetadataCommand.PutTopics _, MetadataCommand.UnregisterConsumer _ -> Optional.empty();
+      default ->
+          checkGrowth(StateKind.PARTITIONS, before, after)
+              .or(() -> checkGrowth(StateKind.QUEUES, before, after))
+              .or(() -> checkGrowth(StateKind.QUEUE_PARTITIONS, before, after));
+    };
+  }
+
+  private static Optional<LimitExceeded> checkRegistration(
+      StateKind kind, ClusterView view, Owner owner, long used) {
+    // Count the owner's registrations only if it would matter that it holds all of them.
+    if (view.limits().check(kind, owner.id(), used, used, 1).isEmpty()) {
+      return Optional.empty();
+    }
+    long held = byHolder(kind, view).getOrDefault(owner.id(), 0L);
+    return view.limits().check(kind, owner.id(), held, used, 1);
+  }
+
+  private static Optional<LimitExceeded> checkGrowth(
+      StateKind kind, ClusterView before, ClusterView after) {
+    Map<String, Long> heldBefore = byHolder(kind, before);
+    SortedMap<String, Long> heldAfter = byHolder(kind, after);
+    long usedAfter = heldAfter.values().stream().mapToLong(Long::longValue).sum();
+    for (Map.Entry<String, Long> holder : heldAfter.entrySet()) {
+      long held = heldBefore.getOrDefault(holder.getKey(), 0L);
+      long growth = holder.getValue() - held;
+      Optional<LimitExceeded> exceeded =
+          before.limits().check(kind, holder.getKey(), held, usedAfter - growth, growth);
+      if (exceeded.isPresent()) {
+        return exceeded;
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static SortedMap<String, Long> byHolder(StateKind kind, ClusterView view) {
+    return switch (kind) {
+      case PARTITIONS -> partitionsByTopic(view);
+      case PRODUCERS -> byOwner(view.producers(), Producer::owner, _ -> 1);
+      case CONSUMERS -> byOwner(view.consumers(), Consumer::owner, _ -> 1);
+      case QUEUES -> byOwner(view.queues(), Queue::owner, _ -> 1);
+      case QUEUE_PARTITIONS -> {
+        Map<String, Long> partitions = partitionsByTopic(view);
+        yield byOwner(view.queues(), Queue::owner, queue -> partitionsOf(queue, partitions));
+      }
+      default -> throw new IllegalArgumentException("not stored in the metadata: " + kind);
+    };
+  }
+
+  private static SortedMap<String, Long> partitionsByTopic(ClusterView view) {
+    SortedMap<String, Long> partitions = new TreeMap<>();
+    Stream.concat(view.topics().stream(), view.restoringTopics().stream())
+        .forEach(topic -> partitions.merge(topic.name(), (long) topic.partitions(), Long::sum));
+    return partitions;
+  }
+
+  /**
+   * Counts a queue's partitions. Those of a deleted topic count while it has their start offsets.
+   */
+  private static long partitionsOf(Queue queue, Map<String, Long> partitionsByTopic) {
+    long count = 0;
+    for (Queue.QueueSource source : queue.sources()) {
+      count +=
+          Math.max(
+              source.startOffsets().size(), partitionsByTopic.getOrDefault(source.topic(), 0L));
+    }
+    return count;
+  }
+
+  private static <T> SortedMap<String, Long> byOwner(
+      Collection<T> items, Function<T, Owner> owner, ToLongFunction<T> size) {
+    SortedMap<String, Long> usage = new TreeMap<>();
+    items.forEach(item -> usage.merge(owner.apply(item).id(), size.applyAsLong(item), Long::sum));
+    return usage;
+  }
+}

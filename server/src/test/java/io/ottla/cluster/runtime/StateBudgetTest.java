@@ -1,0 +1,49 @@
+package io.ottla.cluster.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.platform.memory.MemoryBudget;
+import io.ottla.state.limit.StateKind;
+import io.ottla.state.limit.StateLimits;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class StateBudgetTest {
+  private static final MemoryBudget DEFAULT = MemoryBudget.ofHeap(512L << 20);
+  private static final StateBudget.Load ONE_CLUSTER = new StateBudget.Load(1, 3, 9);
+
+  @ParameterizedTest
+  @CsvSource({"1, 3, 9", "3, 9, 27", "9, 9, 9", "1, 3, 3"})
+  void limitsOfAllReplicasFitTheBudget(int clusters, int groups, int replicas) {
+    // With this heap, the outbox is above its minimum size.
+    MemoryBudget budget = MemoryBudget.ofHeap(4L << 30);
+
+    StateLimits limits =
+        new StateBudget(budget)
+            .limitsFor(groups / clusters, new StateBudget.Load(clusters, groups, replicas));
+
+    long replicaBytes =
+        StateKind.inScope(StateKind.Scope.DATA_GROUP).stream().mapToLong(limits::of).sum();
+    assertThat(replicas * replicaBytes).isLessThanOrEqualTo(budget.stateBytesFor(groups));
+    assertThat(clusters * limits.of(StateKind.PARTITIONS) * replicas / groups)
+        .isLessThanOrEqualTo(budget.partitionReplicas());
+  }
+
+  @Test
+  void smallestNodeSetsTheLimitsEvenWhileItIsUnreachable() {
+    StateLimits small = new StateBudget(DEFAULT).limitsFor(3, ONE_CLUSTER);
+    StateLimits large = new StateBudget(MemoryBudget.ofHeap(2L << 30)).limitsFor(3, ONE_CLUSTER);
+
+    assertThat(StateBudget.combine(large, List.of(Optional.of(large), Optional.of(small))))
+        .isEqualTo(small);
+    assertThat(StateBudget.combine(small, List.of(Optional.of(large), Optional.empty())))
+        .isEqualTo(small);
+    assertThat(StateBudget.combine(large, List.of(Optional.of(small), Optional.empty())))
+        .isEqualTo(small);
+    assertThat(StateBudget.combine(small, List.of(Optional.of(large), Optional.of(large))))
+        .isEqualTo(large);
+  }
+}

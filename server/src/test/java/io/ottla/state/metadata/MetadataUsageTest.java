@@ -1,0 +1,112 @@
+package io.ottla.state.metadata;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.replication.api.Entry;
+import io.ottla.security.authorization.Owner;
+import io.ottla.state.limit.LimitExceeded;
+import io.ottla.state.limit.StateKind;
+import io.ottla.state.limit.StateLimits;
+import java.io.IOException;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+class MetadataUsageTest {
+  private static final Owner GREEDY = new Owner("token:greedy");
+  private static final Owner MODEST = new Owner("token:modest");
+  private static final UUID TOPIC = new UUID(7, 7);
+  private static final TopicConfig CONFIG = TopicConfig.defaults(1);
+
+  private final MetadataStateMachine metadata = new MetadataStateMachine(_ -> {});
+  private long index;
+
+  @BeforeEach
+  void createTopic() throws IOException {
+    apply(new MetadataCommand.InitializeCluster(Fixtures.identity(0, 3)));
+    apply(new MetadataCommand.CreateTopic(TOPIC, "t", 1, CONFIG));
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"PRODUCERS", "CONSUMERS", "QUEUES", "QUEUE_PARTITIONS"})
+  void ownerAtItsShareLeavesSpaceForAnotherAfterRestart(StateKind kind) throws IOException {
+    setLimit(kind, 27);
+    for (int i = 0; i < 30; i++) {
+      apply(grow(kind, GREEDY));
+    }
+
+    metadata.restore(Optional.of(metadata.capture().state()));
+
+    assertThat(apply(grow(kind, GREEDY)))
+        .isEqualTo(
+            new MetadataResult.OverLimit(new LimitExceeded(kind, GREEDY.id(), 24, 24, 1, 27)));
+    assertThat(apply(grow(kind, MODEST))).isNotInstanceOf(MetadataResult.OverLimit.class);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"PARTITIONS", "QUEUE_PARTITIONS"})
+  void everyWayToAddPartitionsIsChecked(StateKind kind) throws IOException {
+    apply(grow(StateKind.QUEUES, GREEDY));
+    setLimit(kind, 100);
+    Topic large = new Topic(new UUID(8, 8), "t", Collections.nCopies(200, 1), CONFIG, 0);
+
+    assertRejected(kind, new MetadataCommand.AlterTopic(TOPIC, CONFIG, 200));
+    apply(new MetadataCommand.DeleteTopic(TOPIC));
+    assertRejected(kind, new MetadataCommand.CreateTopic(large.id(), "t", 200, CONFIG));
+    assertRejected(kind, new MetadataCommand.BeginRestore(List.of(large)));
+    assertThat(apply(new MetadataCommand.PutTopics(List.of(large))))
+        .isEqualTo(new MetadataResult.TopicsRestored());
+  }
+
+  @Test
+  void stateAboveLoweredLimitCanChangeAndShrinkButNotGrow() throws IOException {
+    setLimit(StateKind.PARTITIONS, 1);
+
+    assertRejected(StateKind.PARTITIONS, new MetadataCommand.AlterTopic(TOPIC, CONFIG, 2));
+    assertThat(apply(new MetadataCommand.AlterTopic(TOPIC, TopicConfig.defaults(2), 1)))
+        .isInstanceOf(MetadataResult.TopicAltered.class);
+    assertThat(apply(new MetadataCommand.DeleteTopic(TOPIC)))
+        .isInstanceOf(MetadataResult.TopicDeleted.class);
+  }
+
+  private void assertRejected(StateKind kind, MetadataCommand command) throws IOException {
+    ClusterView before = metadata.view();
+    assertThat(apply(command))
+        .isInstanceOfSatisfying(
+            MetadataResult.OverLimit.class,
+            result -> assertThat(result.exceeded().kind()).isEqualTo(kind));
+    assertThat(metadata.view()).isEqualTo(before.withAppliedIndex(index));
+  }
+
+  private MetadataCommand grow(StateKind kind, Owner owner) {
+    return switch (kind) {
+      case PRODUCERS -> new MetadataCommand.RegisterProducer("p", owner);
+      case CONSUMERS -> new MetadataCommand.RegisterConsumer(Optional.empty(), owner);
+      default -> {
+        var source = new Queue.QueueSource(index, "t", TOPIC, List.of(0L));
+        var queue =
+            new Queue(
+                new UUID(9, index),
+                "q" + index,
+                List.of(source),
+                Queue.QueueSettings.defaults(0),
+                Optional.empty(),
+                owner);
+        yield new MetadataCommand.ReplaceQueue(queue.name(), Optional.empty(), Optional.of(queue));
+      }
+    };
+  }
+
+  private void setLimit(StateKind kind, long limit) throws IOException {
+    apply(new MetadataCommand.SetLimits(StateLimits.UNLIMITED.with(kind, limit)));
+  }
+
+  private MetadataResult apply(MetadataCommand command) throws IOException {
+    return metadata.apply(new Entry(++index, 1, 0, MetadataCodec.encode(command)));
+  }
+}
