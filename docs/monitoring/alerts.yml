@@ -201,6 +201,24 @@ groups:
           summary: Readers in cluster {{ $labels.cluster }} are blocked by a transaction that has been open for {{ $value | humanizeDuration }}.
           description: Find it with GET /transaction. If its producer has stopped, abort it with DELETE /transaction/ID.
 
+      - alert: OttlaStateNearLimit
+        # A single holder is rejected at 89%. The excluded kinds evict old state, and are often full.
+        expr: ottla_state_used{kind!~"event_ids|transactional_ids|transaction_fences|idempotency_keys"} / ottla_state_limit > 0.75
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Cluster {{ $labels.cluster }} uses {{ $value | humanizePercentage }} of its limit on {{ $labels.kind }}.
+          description: GET /limits shows the largest holders and how to free space. More memory on every node raises the limit.
+
+      - alert: OttlaStateLimitReached
+        expr: increase(ottla_state_rejections_total[5m]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: Cluster {{ $labels.cluster }} rejects requests at its limit on {{ $labels.kind }}.
+          description: GET /limits shows the largest holders and how to free space. More memory on every node raises the limit.
+
       - alert: OttlaTransactionOutboxLagHigh
         expr: ottla_transaction_outbox_oldest_seconds > 10
         for: 1m

@@ -5,6 +5,7 @@ import io.ottla.cli.backup.BackupVerifyCommand;
 import io.ottla.cli.backup.RestoreCommand;
 import io.ottla.cli.cluster.BrokerCommands;
 import io.ottla.cli.cluster.ClusterCommands;
+import io.ottla.cli.cluster.LimitCommands;
 import io.ottla.cli.consume.ConsumeCommand;
 import io.ottla.cli.group.GroupCommands;
 import io.ottla.cli.node.NodeCommands;
@@ -40,6 +41,7 @@ final class CommandTree {
           "offset",
           "group",
           "transaction",
+          "limits",
           "queue",
           "work",
           "webhook",
@@ -100,6 +102,10 @@ final class CommandTree {
           commandGroup(
               "Lists and aborts transactions, and deletes their ids.",
               TransactionCommands.subcommands(console));
+      case "limits" ->
+          commandGroup(
+              "Shows the usage of limits, and deletes idle producers.",
+              LimitCommands.subcommands(console));
       case "queue" ->
           commandGroup(
               "Creates, describes, updates and deletes queues.",

@@ -3,6 +3,7 @@
 import { Alerts } from './alerts.js';
 import { get, pathOf, sendJson } from './api.js';
 import { number } from './format.js';
+import { Limits } from './limits.js';
 import { useAction, useLive } from './live.js';
 import { canOperate } from './permissions.js';
 import { h, useState } from './preact.js';
@@ -32,6 +33,7 @@ export function Cluster({ name }) {
       h(Durability, { cluster }),
       h(Traffic, { query: { cluster: name } }),
       h(Brokers, { cluster, reload: live.reload }),
+      canOperate() && h(Limits, { cluster: name }),
       h(QuarantinedDirectories, { directories: cluster.quarantined }),
     ]),
     canOperate() && h(DeleteSection, { resource: 'cluster', onClick: () => setDeleting(true) }, 'Deleting a cluster deletes all its topics and groups.'),

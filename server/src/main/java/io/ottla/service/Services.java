@@ -15,6 +15,7 @@ import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.admin.AdministerNodes;
 import io.ottla.service.admin.Clusters;
+import io.ottla.service.admin.DeleteProducers;
 import io.ottla.service.admin.DescribeClusters;
 import io.ottla.service.admin.DescribeTopics;
 import io.ottla.service.admin.Readiness;
@@ -46,6 +47,7 @@ import io.ottla.service.fetch.reader.BatchReader;
 import io.ottla.service.monitoring.ActivityRecorder;
 import io.ottla.service.monitoring.DeploymentStatsCollector;
 import io.ottla.service.monitoring.DescribeHistory;
+import io.ottla.service.monitoring.DescribeLimits;
 import io.ottla.service.monitoring.SummarizeGroups;
 import io.ottla.service.monitoring.SummarizeTopics;
 import io.ottla.service.monitoring.TimeLagSampler;
@@ -102,6 +104,8 @@ public final class Services implements AutoCloseable {
   private final Clusters clusters;
   private final Topics topics;
   private final TrimTopic trimTopic;
+  private final DeleteProducers deleteProducers;
+  private final DescribeLimits describeLimits;
   private final CheckCluster checkCluster;
   private final BackupCluster backupCluster;
   private final RestoreBackup restoreBackup;
@@ -129,6 +133,8 @@ public final class Services implements AutoCloseable {
     clusters = new Clusters(deployment);
     topics = new Topics(deployment);
     trimTopic = new TrimTopic(deployment);
+    deleteProducers = new DeleteProducers(deployment);
+    describeLimits = new DescribeLimits(deployment);
     checkCluster = new CheckCluster(deployment);
     backupCluster = new BackupCluster(deployment);
     restoreBackup = new RestoreBackup(deployment, coordinators);
@@ -195,6 +201,14 @@ public final class Services implements AutoCloseable {
 
   public TrimTopic trimTopic() {
     return trimTopic;
+  }
+
+  public DeleteProducers deleteProducers() {
+    return deleteProducers;
+  }
+
+  public DescribeLimits describeLimits() {
+    return describeLimits;
   }
 
   public CheckCluster checkCluster() {

@@ -36,7 +36,7 @@ final class ProducersBench implements Callable<Integer> {
 
   @Option(
       names = "--producers",
-      defaultValue = "1000",
+      defaultValue = "150",
       description = "Number of producers. Default: ${DEFAULT-VALUE}.")
   private int producers;
 

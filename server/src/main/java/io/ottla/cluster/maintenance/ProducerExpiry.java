@@ -3,15 +3,18 @@ package io.ottla.cluster.maintenance;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.time.GuardedClock;
+import io.ottla.security.authorization.Owner;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.Producer;
+import io.ottla.state.partition.CommandResult;
 import io.ottla.state.partition.DataCommand;
 import io.ottla.state.partition.DataCommand.ExpireKafkaProducers;
-import io.ottla.state.partition.LeaderReplica;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -21,12 +24,13 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.LongPredicate;
+import java.util.stream.Gatherers;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Expires registered (HTTP) producers that have been idle for {@link #IDLE_TIMEOUT}. Not
- * thread-safe.
+ * Expires registered (HTTP) producers that have been idle for {@link #IDLE_TIMEOUT}. Thread-safe.
  *
  * <p>The expiry is first committed to the metadata. Each data group that has state for the producer
  * then drops it and fences the producer, so a late retry is rejected instead of duplicated. While
@@ -67,28 +71,77 @@ public final class ProducerExpiry {
 
   /** Checks all producers and expires the idle ones. Blocks while the commands are replicated. */
   public void sweep() {
-    Map<Long, Long> lastUsedMs = new HashMap<>();
-    boolean canExpire =
-        cluster.isViewCurrent() && cluster.isController() && !cluster.view().producers().isEmpty();
-    List<? extends DataGroup> groups = cluster.dataGroups();
-    for (DataGroup group : groups) {
-      Optional<Map<Long, Long>> response =
-          canExpire ? group.queryLeader(new LeaderQuery.ProducersLastUsed()) : Optional.empty();
-      canExpire = response.isPresent();
-      response.ifPresent(
-          times -> times.forEach((id, usedMs) -> lastUsedMs.merge(id, usedMs, Math::max)));
+    if (cluster.isViewCurrent()
+        && cluster.isController()
+        && !cluster.view().producers().isEmpty()) {
+      fetchLastUsedMs().map(this::findIdleProducers).ifPresent(this::expire);
     }
-    // If a group was split in the meantime, its response may cover only some of its partitions.
-    if (canExpire && cluster.awaitCurrentView() && cluster.dataGroups().size() == groups.size()) {
-      List<Long> idleIds = findIdleProducers(lastUsedMs);
-      for (int from = 0; from < idleIds.size(); from += MAX_IDS_PER_COMMAND) {
-        expire(idleIds.subList(from, Math.min(idleIds.size(), from + MAX_IDS_PER_COMMAND)));
+    for (DataGroup group : cluster.dataGroups()) {
+      if (cluster.isViewCurrent()) {
+        group
+            .localLeader()
+            .ifPresent(leader -> propagate(group, leader.producersLastUsedMs().keySet()));
+      }
+      expireKafkaProducers(group, cluster.clock(), KAFKA_IDLE_TIMEOUT);
+    }
+  }
+
+  /**
+   * Expires an owner's HTTP and Kafka producers that have been idle for at least {@code minIdle}.
+   * Blocks until every data group has dropped their state.
+   *
+   * @return the number of HTTP producers that expired, or a retriable error if a group is
+   *     unavailable, in which case some producers may have expired
+   */
+  public ServiceResult<Integer> expireOwnedBy(Owner owner, Duration minIdle) {
+    long idleBeforeMs = clock.millis() - minIdle.toMillis() + 1;
+    Map<Long, Long> lastUsedMs = fetchLastUsedMs().orElse(null);
+    if (lastUsedMs == null) {
+      return unavailable();
+    }
+    List<Long> ids =
+        cluster.view().producers().stream()
+            .filter(producer -> producer.owner().equals(owner))
+            .filter(
+                producer ->
+                    lastUsedMs.getOrDefault(producer.id(), producer.createdAtMs()) < idleBeforeMs)
+            .map(Producer::id)
+            .toList();
+    if (!expire(ids)) {
+      return unavailable();
+    }
+    var expireKafka = new ExpireKafkaProducers(idleBeforeMs, Optional.of(owner));
+    for (DataGroup group : cluster.dataGroups()) {
+      if (!propagate(group, lastUsedMs.keySet()) || !submit(group, expireKafka)) {
+        return unavailable();
       }
     }
-    if (cluster.isViewCurrent()) {
-      propagateToDataGroups();
+    return ServiceResult.ok(ids.size());
+  }
+
+  private static ServiceResult<Integer> unavailable() {
+    return ServiceResult.rejected(
+        ServiceError.of(
+                ErrorCode.NO_LEADER,
+                "a Raft group is unavailable, so not all producers were deleted")
+            .retrySoon());
+  }
+
+  /** Returns the time of each producer's last append, or empty if a data group is unavailable. */
+  private Optional<Map<Long, Long>> fetchLastUsedMs() {
+    Map<Long, Long> lastUsedMs = new HashMap<>();
+    List<? extends DataGroup> groups = cluster.dataGroups();
+    for (DataGroup group : groups) {
+      Optional<Map<Long, Long>> response = group.queryLeader(new LeaderQuery.ProducersLastUsed());
+      if (response.isEmpty()) {
+        return Optional.empty();
+      }
+      response.get().forEach((id, usedMs) -> lastUsedMs.merge(id, usedMs, Math::max));
     }
-    groups.forEach(group -> expireKafkaProducers(group, cluster.clock(), KAFKA_IDLE_TIMEOUT));
+    // If a group was split in the meantime, its response may cover only some of its partitions.
+    return cluster.awaitCurrentView() && cluster.dataGroups().size() == groups.size()
+        ? Optional.of(lastUsedMs)
+        : Optional.empty();
   }
 
   /**
@@ -124,40 +177,39 @@ public final class ProducerExpiry {
     return idleIds;
   }
 
-  private void expire(List<Long> idleIds) {
-    if (!idleIds.isEmpty()
-        && cluster.submit(new MetadataCommand.ExpireProducers(idleIds), SUBMIT_TIMEOUT)
-            instanceof ServiceResult.Ok) {
-      LOG.info("producers expired: cluster={} producers={}", cluster.name(), idleIds.size());
+  /** Removes producers from the metadata. Returns whether all of them were removed. */
+  private boolean expire(List<Long> ids) {
+    for (List<Long> chunk : chunks(ids.stream())) {
+      if (cluster.submit(new MetadataCommand.ExpireProducers(chunk), SUBMIT_TIMEOUT)
+          instanceof ServiceResult.Rejected) {
+        return false;
+      }
+      LOG.info("producers expired: cluster={} producers={}", cluster.name(), chunk.size());
     }
+    return true;
   }
 
   /**
-   * Removes the producers that have expired in the metadata from the data groups with a local
-   * leader.
+   * Removes those of the given producers that have expired in the metadata from a data group.
+   * Returns whether all of them were removed.
    */
-  private void propagateToDataGroups() {
+  private boolean propagate(DataGroup group, Set<Long> ids) {
     ClusterView view = cluster.view();
-    for (DataGroup group : cluster.dataGroups()) {
-      LongPredicate isExpired = id -> view.wasEverRegistered(id) && view.producer(id).isEmpty();
-      List<Long> expiredIds =
-          group
-              .localLeader()
-              .map(LeaderReplica::producersLastUsedMs)
-              .orElse(Map.of())
-              .keySet()
-              .stream()
-              .filter(isExpired::test)
-              .limit(MAX_IDS_PER_COMMAND)
-              .toList();
-      if (!expiredIds.isEmpty()) {
-        group
-            .accumulator()
-            .submitAndAwait(
-                List.of(
-                    new DataCommand.ExpireProducers(withAdjacentExpired(expiredIds, isExpired))));
+    LongPredicate isExpired = id -> view.wasEverRegistered(id) && view.producer(id).isEmpty();
+    for (List<Long> chunk : chunks(ids.stream().filter(isExpired::test))) {
+      if (!submit(group, new DataCommand.ExpireProducers(withAdjacentExpired(chunk, isExpired)))) {
+        return false;
       }
     }
+    return true;
+  }
+
+  private static List<List<Long>> chunks(Stream<Long> ids) {
+    return ids.gather(Gatherers.windowFixed(MAX_IDS_PER_COMMAND)).toList();
+  }
+
+  private static boolean submit(DataGroup group, DataCommand command) {
+    return group.accumulator().submitAndAwait(List.of(command)).equals(CommandResult.DONE);
   }
 
   /**

@@ -41,6 +41,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Predicate;
@@ -447,9 +448,9 @@ public final class Cluster implements ServingCluster {
     return exceeded.toError();
   }
 
-  /** Returns the number of requests that this process has rejected at the limit of a kind. */
-  public long rejectionCount(StateKind kind) {
-    return rejections.count(kind);
+  /** Returns the number of requests that this process has rejected at the limit of each kind. */
+  public Map<StateKind, Long> rejectionCounts() {
+    return rejections.counts();
   }
 
   /** Returns the limits that this process has memory for. */

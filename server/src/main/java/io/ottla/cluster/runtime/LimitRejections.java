@@ -23,6 +23,9 @@ final class LimitRejections {
 
   LimitRejections(String cluster) {
     this.cluster = cluster;
+    for (StateKind kind : StateKind.values()) {
+      counts.put(kind, 0L);
+    }
   }
 
   /** Counts a rejection. Logs at most one per kind and minute. */
@@ -48,7 +51,7 @@ final class LimitRejections {
         kind.remedy());
   }
 
-  synchronized long count(StateKind kind) {
-    return counts.getOrDefault(kind, 0L);
+  synchronized Map<StateKind, Long> counts() {
+    return new EnumMap<>(counts);
   }
 }

@@ -2,6 +2,7 @@ package io.ottla.http.handler;
 
 import static io.ottla.http.routing.RequestHandler.orProblem;
 import static io.ottla.security.authorization.Action.DESCRIBE;
+import static io.ottla.security.authorization.Action.OPERATE;
 import static io.ottla.security.authorization.Action.PRODUCE;
 
 import io.ottla.http.codec.Fields;
@@ -10,17 +11,24 @@ import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
+import io.ottla.security.authorization.Owner;
 import io.ottla.service.Services;
 import io.ottla.service.produce.DescribeProducers.RegisteredProducer;
 import io.ottla.state.metadata.Producer;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.Pattern;
 
-/** Routes that register and list producers. Thread-safe. */
+/** Routes that register, list and delete producers. Thread-safe. */
 public final class ProducerRoutes {
   private static final int DEFAULT_MAX_PRODUCERS = 100;
   private static final int MAX_PRODUCERS = 10_000;
+  private static final Pattern OWNER = Pattern.compile("anonymous|[a-z]+:[ -~]+");
+
+  /** Longer than clients retry a batch by default. */
+  private static final long DEFAULT_IDLE_MS = 600_000;
 
   private final Services services;
 
@@ -31,7 +39,8 @@ public final class ProducerRoutes {
   public List<Route> routes() {
     return List.of(
         Route.of("POST", "/producer", this::register).onAnyNode().requires(PRODUCE),
-        Route.of("GET", "/producer", this::list).requires(DESCRIBE));
+        Route.of("GET", "/producer", this::list).requires(DESCRIBE),
+        Route.of("DELETE", "/producer", this::delete).requires(OPERATE));
   }
 
   record ProducerJson(long producerId, String name) {}
@@ -78,5 +87,22 @@ public final class ProducerRoutes {
                 .listNewest(fields.text("cluster"), fields.text("name"), maxProducers));
     return Reply.json(
         200, new ProducerListJson(producers.stream().map(ProducerEntryJson::of).toList()));
+  }
+
+  record DeletedProducersJson(int deleted) {}
+
+  /** {@code DELETE /producer}: deletes the idle producers of one owner. */
+  private Reply delete(Request request) throws InvalidJsonException, ProblemException {
+    Fields fields = request.fields(Set.of("cluster", "owner", "idle_ms"));
+    String owner = fields.requiredText("owner");
+    if (!OWNER.matcher(owner).matches() || owner.length() > Owner.MAX_CHARS) {
+      throw fields.invalid("owner", "must be an owner as shown by GET /limits, such as token:app");
+    }
+    Duration minIdle =
+        Duration.ofMillis(fields.longInteger("idle_ms", 0, Long.MAX_VALUE).orElse(DEFAULT_IDLE_MS));
+    int deleted =
+        orProblem(
+            services.deleteProducers().delete(fields.text("cluster"), new Owner(owner), minIdle));
+    return Reply.json(200, new DeletedProducersJson(deleted));
   }
 }

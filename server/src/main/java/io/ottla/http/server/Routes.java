@@ -8,6 +8,7 @@ import io.ottla.http.handler.EventRoutes;
 import io.ottla.http.handler.GroupRoutes;
 import io.ottla.http.handler.HealthRoutes;
 import io.ottla.http.handler.HistoryRoutes;
+import io.ottla.http.handler.LimitRoutes;
 import io.ottla.http.handler.NodeRoutes;
 import io.ottla.http.handler.OffsetRoutes;
 import io.ottla.http.handler.ProducerRoutes;
@@ -72,6 +73,7 @@ final class Routes {
     routes.addAll(new ClusterRoutes(services).routes());
     routes.addAll(new BackupRoutes(services).routes());
     routes.addAll(new TopicRoutes(services).routes());
+    routes.addAll(new LimitRoutes(services).routes());
     routes.addAll(new ProducerRoutes(services).routes());
     routes.addAll(new EventRoutes(services).routes());
     routes.addAll(new SearchRoutes(services).routes());

@@ -4,9 +4,11 @@ import io.ottla.cluster.append.Accumulator.ProposalHistograms;
 import io.ottla.cluster.directory.space.DiskSpaceMonitor;
 import io.ottla.cluster.maintenance.MaintenanceStats;
 import io.ottla.cluster.runtime.BrokerState;
+import io.ottla.state.limit.StateKind;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
@@ -25,7 +27,17 @@ public record ClusterStats(
     List<BrokerStats> brokers,
     List<TopicStats> topics,
     List<Lag> lags,
-    MaintenanceStats maintenance) {
+    MaintenanceStats maintenance,
+    LimitStats limits) {
+
+  /**
+   * Statistics of the limits on replicated state.
+   *
+   * @param usage the usage of the metadata, and of the data groups with a local leader
+   * @param rejections the number of requests that this node has rejected, for every kind
+   */
+  public record LimitStats(
+      List<DescribeLimits.GroupUsage> usage, Map<StateKind, Long> rejections) {}
 
   /**
    * Statistics of a Raft group: the metadata group (number 0) or a data group.

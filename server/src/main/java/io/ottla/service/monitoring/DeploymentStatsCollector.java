@@ -99,7 +99,8 @@ public final class DeploymentStatsCollector {
             .toList(),
         topicStats(cluster),
         lags(cluster),
-        cluster.maintenance().stats());
+        cluster.maintenance().stats(),
+        new ClusterStats.LimitStats(DescribeLimits.localUsage(cluster), cluster.rejectionCounts()));
   }
 
   private static List<ReplicaStats> replicaStats(int group, List<Broker> brokers) {

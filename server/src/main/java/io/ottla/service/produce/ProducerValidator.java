@@ -53,7 +53,7 @@ final class ProducerValidator {
         currentView.wasEverRegistered(producerId)
             ? ServiceError.of(
                     ErrorCode.PRODUCER_EXPIRED,
-                    "producer " + producerId + " has expired because it was idle for too long")
+                    "producer " + producerId + " has expired or was deleted")
                 .possiblyAppended()
             : unknownProducer(cluster, producerId));
   }

@@ -72,7 +72,7 @@ public enum StateKind {
       Unit.BYTES,
       HolderType.OWNER,
       ErrorCode.TOO_MANY_PRODUCERS,
-      "reuse a producer, or expire idle ones"),
+      "reuse a producer, or delete unused ones"),
 
   /** The ids of recent events. The oldest are evicted at the limit. */
   EVENT_IDS(

@@ -31,8 +31,7 @@ public sealed interface CommandResult {
           Reason.SEQUENCE_TOO_OLD,
           "the sequence number is too old, and its result is no longer retained");
   CommandResult PRODUCER_EXPIRED =
-      new NotAppended(
-          Reason.PRODUCER_EXPIRED, "the producer has expired after being idle for too long");
+      new NotAppended(Reason.PRODUCER_EXPIRED, "the producer has expired or was deleted");
   CommandResult APPENDED_BEFORE =
       new NotAppended(Reason.APPENDED_BEFORE, "the partition already contains these records");
   CommandResult SEQUENCE_GAP =

@@ -5,13 +5,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.platform.memory.MemoryBudget;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateLimits;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class StateBudgetTest {
+  private static final Path DOCS = Path.of(System.getProperty("ottla.root"), "docs");
   private static final MemoryBudget DEFAULT = MemoryBudget.ofHeap(512L << 20);
   private static final StateBudget.Load ONE_CLUSTER = new StateBudget.Load(1, 3, 9);
 
@@ -45,5 +53,34 @@ class StateBudgetTest {
         .isEqualTo(small);
     assertThat(StateBudget.combine(small, List.of(Optional.of(large), Optional.of(large))))
         .isEqualTo(large);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void guideListsDefaultLimitAndErrorOfEveryKind(StateKind kind) throws IOException {
+    long limit = new StateBudget(DEFAULT).limitsFor(3, ONE_CLUSTER).of(kind);
+    String amount =
+        kind.unit() == StateKind.Unit.BYTES
+            ? String.format(Locale.ROOT, "%.1f MiB", limit / 1048576.0)
+            : String.format(Locale.ROOT, "%,d", limit);
+
+    assertThat(Files.readAllLines(DOCS.resolve("limits.md")))
+        .filteredOn(line -> line.startsWith("| `" + kind.publicName() + "` |"))
+        .singleElement()
+        .asString()
+        .contains(amount)
+        .containsAnyOf("evicted", kind.errorCode().name().toLowerCase(Locale.ROOT));
+  }
+
+  @Test
+  void alertCoversEveryKindThatIsNotRoutinelyFull() throws IOException {
+    String excluded =
+        Stream.of(StateKind.values())
+            .filter(StateKind::evicts)
+            .map(StateKind::publicName)
+            .collect(Collectors.joining("|"));
+
+    assertThat(Files.readString(DOCS.resolve("monitoring/alerts.yml")))
+        .contains("ottla_state_used{kind!~\"" + excluded + "\"}");
   }
 }

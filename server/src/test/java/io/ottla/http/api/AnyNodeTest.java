@@ -74,6 +74,18 @@ class AnyNodeTest {
   }
 
   @Test
+  void everyNodeReportsTheReplicatedLimitsAndDeletesProducers() {
+    for (int node : nodes.ids()) {
+      JsonNode report = get("/limits");
+      assertThat(report.findValuesAsString("group"))
+          .as("request %d", node)
+          .containsOnly("0", "1", "2", "3");
+      assertThat(report.findValues("limit")).allMatch(limit -> limit.asLong() < 1L << 30);
+    }
+    nodes.ids().forEach(_ -> send("DELETE", "/producer?owner=anonymous", null).ok(200));
+  }
+
+  @Test
   void consumerPollsAndCommitsOnAnyNode() {
     JsonNode response = get("/events?topic=$&auto_commit=false");
     long id = response.get("consumer_id").asLong();

@@ -70,6 +70,8 @@ class PermissionsTest {
       DELETE /topic/none | o
       POST /producer {"name":"p"} | ows
       GET /producer | odrws
+      DELETE /producer?owner=token:none | o
+      GET /limits | o
       POST /transaction {"events":[{"topic":"orders","value":1}]} | ow
       POST /transaction {"events":[{"topic":"orders","value":1},{"topic":"none","value":1}]} | o
       POST /transaction {"consumer_id":1,"cursor":"x"} | o

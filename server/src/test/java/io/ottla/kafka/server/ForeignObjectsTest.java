@@ -76,6 +76,8 @@ class ForeignObjectsTest {
       POST /transaction {'queue':'victim-queue','accept':'$lease'}
       DELETE /transaction/victim-transaction
       DELETE /transactional-id?prefix=victim
+      DELETE /producer?owner=token:victim&idle_ms=0
+      GET /limits
       GET /events?topic=victim-topic&partition=0&offset=0
       GET /events?wait_ms=0&consumer_id=$standalone
       GET /events?wait_ms=0&consumer_id=$member

@@ -355,6 +355,31 @@ public final class OttlaAdmin implements AutoCloseable {
   }
 
   /**
+   * {@return the usage of each limit on replicated state}
+   *
+   * @param cluster the cluster name; may be null if there is only one
+   */
+  public LimitsReport describeLimits(@Nullable String cluster) {
+    return LimitsReport.of(send(Request.get("limits").query("cluster", cluster)));
+  }
+
+  /**
+   * Deletes an owner's idle HTTP producers, and the state of its idle Kafka producers.
+   *
+   * @param cluster the cluster name; may be null if there is only one
+   * @param owner the owner, such as {@code token:app}
+   * @param minIdle the minimum idle time, which should exceed the time for which producers retry
+   * @return the number of HTTP producers that were deleted
+   */
+  public int deleteProducers(@Nullable String cluster, String owner, Duration minIdle) {
+    return send(Request.delete("producer")
+            .query("cluster", cluster)
+            .query("owner", owner)
+            .query("idle_ms", minIdle.toMillis()))
+        .integer("deleted");
+  }
+
+  /**
    * Deletes a consumer group's committed offsets in a topic to which no active member subscribes.
    *
    * @param cluster the cluster name; may be null if unambiguous

@@ -11,6 +11,7 @@ import io.ottla.service.monitoring.ClusterStats.GroupStats;
 import io.ottla.service.monitoring.ClusterStats.Lag;
 import io.ottla.service.monitoring.ClusterStats.ReplicaStats;
 import io.ottla.service.monitoring.ClusterStats.TopicStats;
+import io.ottla.service.monitoring.DescribeLimits;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -52,12 +53,27 @@ final class DeploymentMetrics {
             .ifPresent(ms -> scrape.add(Metric.LAG_TIME, ms / 1e3, name, lag.group(), lag.topic()));
       }
       addMaintenance(name, cluster.maintenance());
+      addLimits(name, cluster.limits());
     }
     disks.forEach(
         (directory, space) -> {
           scrape.add(Metric.DISK_FREE, space.usableBytes(), directory);
           scrape.add(Metric.DISK_RESERVE, space.reserveBytes(), directory);
         });
+  }
+
+  private void addLimits(String cluster, ClusterStats.LimitStats limits) {
+    for (DescribeLimits.GroupUsage entry : limits.usage()) {
+      String group = Integer.toString(entry.group());
+      String kind = entry.usage().kind().publicName();
+      scrape.add(Metric.STATE_USED, entry.usage().used(), cluster, group, kind);
+      scrape.add(Metric.STATE_LIMIT, entry.usage().limit(), cluster, group, kind);
+    }
+    limits
+        .rejections()
+        .forEach(
+            (kind, count) ->
+                scrape.add(Metric.STATE_REJECTIONS, count, cluster, kind.publicName()));
   }
 
   private void addGroup(String cluster, GroupStats group) {

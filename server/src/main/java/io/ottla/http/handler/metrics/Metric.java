@@ -90,6 +90,26 @@ enum Metric {
       "Age of the oldest write of a committed transaction not yet confirmed as applied to its"
           + " partition.",
       "cluster"),
+  STATE_USED(
+      GAUGE,
+      "ottla_state_used",
+      "Replicated state of one kind: a count in group 0, and bytes per replica in data groups.",
+      "cluster",
+      "group",
+      "kind"),
+  STATE_LIMIT(
+      GAUGE,
+      "ottla_state_limit",
+      "Limit on one kind of replicated state, in the same unit as its usage.",
+      "cluster",
+      "group",
+      "kind"),
+  STATE_REJECTIONS(
+      COUNTER,
+      "ottla_state_rejections_total",
+      "Requests rejected at a limit on replicated state.",
+      "cluster",
+      "kind"),
   UNSTABLE_EVENTS(
       GAUGE,
       "ottla_unstable_events",

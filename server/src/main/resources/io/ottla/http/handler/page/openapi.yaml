@@ -352,7 +352,7 @@ paths:
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [backup_running, too_many_partitions]
+              x-codes: [backup_running, too_many_groups, too_many_partitions, too_many_queues]
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         '507': {$ref: '#/components/responses/DiskFull'}
@@ -757,6 +757,43 @@ paths:
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/ClusterNotFound'}
         '429': {$ref: '#/components/responses/TooManyProducers'}
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+    delete:
+      operationId: deleteProducers
+      tags: [Publishing]
+      summary: Delete the idle producers of an owner
+      description: |
+        Frees the registrations and the state of HTTP producers, and the state of idempotent Kafka producers. A deleted HTTP producer gets
+        `producer_expired`, and has to register again. A Kafka producer that is still retrying a batch may append it twice, so `idle_ms`
+        should exceed its `delivery.timeout.ms`. After a `503`, some producers may have been deleted.
+      parameters:
+        - name: owner
+          in: query
+          required: true
+          description: The owner as shown by `GET /limits`; `anonymous` without authentication
+          schema: {type: string}
+          example: 'token:app'
+        - name: idle_ms
+          in: query
+          description: Deletes only producers that have been unused for this long
+          schema: {type: integer, format: int64, minimum: 0, default: 600000}
+        - $ref: '#/components/parameters/Cluster'
+      responses:
+        '200':
+          description: The state of all matching producers is freed
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [deleted]
+                properties:
+                  deleted: {description: The number of HTTP producers that were deleted, type: integer}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/ClusterNotFound'}
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
@@ -1945,6 +1982,61 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
 
+  /limits:
+    get:
+      operationId: describeLimits
+      tags: [Operating]
+      summary: Show the usage of each limit on replicated state
+      parameters:
+        - $ref: '#/components/parameters/Cluster'
+      responses:
+        '200':
+          description: One entry for each kind of state in each Raft group
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [cluster, limits, unavailable_groups]
+                properties:
+                  cluster: {type: string}
+                  limits:
+                    type: array
+                    items:
+                      type: object
+                      required: [kind, group, usage, evicts, remedy, largest_holders]
+                      properties:
+                        kind: {description: 'The kind of state, such as `consumer_groups`', type: string}
+                        group: {description: '0 for the metadata group, otherwise the data group', type: integer}
+                        usage:
+                          type: object
+                          required: [used, limit, unit]
+                          properties:
+                            used: {type: integer, format: int64}
+                            limit: {type: integer, format: int64}
+                            unit: {type: string, enum: [count, bytes]}
+                        evicts: {description: Whether the oldest state is routinely evicted at the limit, type: boolean}
+                        remedy: {description: How to free space, type: string}
+                        largest_holders:
+                          description: Up to five owners, topics or queues, the largest first
+                          type: array
+                          items:
+                            type: object
+                            required: [name, used]
+                            properties:
+                              name: {type: string}
+                              used: {type: integer, format: int64}
+                  unavailable_groups:
+                    description: The data groups that are not listed, because they have no leader
+                    type: array
+                    items: {type: integer}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/ClusterNotFound'}
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
   /transactional-id:
     delete:
       operationId: deleteTransactionalIds
@@ -3103,7 +3195,7 @@ components:
           schema: {$ref: '#/components/schemas/Problem'}
           x-codes: [topic_compacted]
     TooManyQueues:
-      description: '`too_many_queues`: a cluster is limited to 1,000 queues, with a total of 5,000 partitions'
+      description: '`too_many_queues`: the limit on queues, on their partitions or on the topics of one queue is reached'
       content:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
@@ -3123,12 +3215,12 @@ components:
           schema: {$ref: '#/components/schemas/Problem'}
           x-codes: [group_protocol, not_assigned]
     TooManyPartitions:
-      description: '`too_many_partitions`: not enough memory for more partitions'
+      description: '`too_many_partitions`, or `too_many_groups` or `too_many_queues` if their readers have no memory for them'
       headers: {Retry-After: {$ref: '#/components/headers/Retry-After'}}
       content:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
-          x-codes: [too_many_partitions]
+          x-codes: [too_many_groups, too_many_partitions, too_many_queues]
     TooManyProducers:
       description: '`too_many_producers`, or `too_many_delayed` for events with `delay_ms`: the memory limit is reached'
       headers: {Retry-After: {$ref: '#/components/headers/Retry-After'}}

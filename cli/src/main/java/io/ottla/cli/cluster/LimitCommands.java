@@ -1,0 +1,90 @@
+package io.ottla.cli.cluster;
+
+import io.ottla.cli.terminal.AdminCommand;
+import io.ottla.cli.terminal.ClusterOption;
+import io.ottla.cli.terminal.Confirmation;
+import io.ottla.cli.terminal.Console;
+import io.ottla.cli.terminal.ExitCode;
+import io.ottla.cli.terminal.Table;
+import io.ottla.client.admin.LimitsReport;
+import io.ottla.client.admin.OttlaAdmin;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The subcommands of {@code ./ottla limits}. */
+public final class LimitCommands {
+  private LimitCommands() {}
+
+  /** Creates the subcommands, bound to the given console. */
+  public static List<Object> subcommands(Console console) {
+    return List.of(new LimitList(console), new DeleteProducers(console));
+  }
+
+  @Command(name = "list", description = "Lists the usage and the largest holders of each limit.")
+  static final class LimitList extends AdminCommand {
+    @Mixin private ClusterOption cluster;
+
+    LimitList(Console console) {
+      super(console);
+    }
+
+    @Override
+    protected int run(OttlaAdmin admin) {
+      LimitsReport report = admin.describeLimits(cluster.name());
+      if (json()) {
+        console().printLine(report.json());
+        return ExitCode.OK;
+      }
+      Table table = new Table("KIND", "GROUP", "USED", "LIMIT", "UNIT", "LARGEST HOLDERS");
+      for (LimitsReport.Limit limit : report.limits()) {
+        String holders =
+            limit.largestHolders().stream()
+                .map(holder -> holder.name() + "=" + holder.used())
+                .collect(Collectors.joining(" "));
+        table.addRow(
+            limit.kind(), limit.group(), limit.used(), limit.limit(), limit.unit(), holders);
+      }
+      table.print(console());
+      for (int group : report.unavailableGroups()) {
+        console().printLine("group " + group + " is not listed, because it has no leader");
+      }
+      return ExitCode.OK;
+    }
+  }
+
+  @Command(
+      name = "delete-producers",
+      description = "Deletes the idle HTTP and Kafka producers of an owner.")
+  static final class DeleteProducers extends AdminCommand {
+    @Parameters(paramLabel = "OWNER", description = "Owner, such as token:app or anonymous.")
+    private String owner;
+
+    @Option(
+        names = "--idle-ms",
+        paramLabel = "MS",
+        defaultValue = "600000",
+        description = "Delete only producers that have been unused for this long. Default: 600000.")
+    private long idleMs;
+
+    @Mixin private ClusterOption cluster;
+
+    @Mixin private Confirmation confirmation;
+
+    DeleteProducers(Console console) {
+      super(console);
+    }
+
+    @Override
+    protected int run(OttlaAdmin admin) {
+      confirm(confirmation, () -> "delete the idle producers of " + owner + "?");
+      int deleted = admin.deleteProducers(cluster.name(), owner, Duration.ofMillis(idleMs));
+      return reportSuccess(
+          "deleted %d HTTP producers and any idle Kafka producers of %s".formatted(deleted, owner));
+    }
+  }
+}

@@ -1,0 +1,48 @@
+/** The usage of a cluster's limits on replicated state. */
+
+import { get } from './api.js';
+import { bytes, number } from './format.js';
+import { useLive } from './live.js';
+import { h } from './preact.js';
+import { Rows } from './table.js';
+import { Notice, Section } from './ui.js';
+
+/** The threshold of the alert OttlaStateNearLimit. */
+const WARNING_FRACTION = 0.75;
+
+const COLUMNS = [
+  { name: 'kind', value: (row) => row.kind },
+  { name: 'used', isNumber: true, value: (row) => amount(row, row.usage.used) },
+  { name: 'limit', isNumber: true, value: (row) => amount(row, row.usage.limit) },
+  { name: 'holders', title: 'Largest holders', isMinor: true, value: (row) => row.largest_holders.map(({ name, used }) => `${name} (${amount(row, used)})`).join(', ') },
+];
+
+function amount(row, value) {
+  return row.usage.unit === 'bytes' ? bytes(value) : number(value);
+}
+
+/** Returns, for each kind that is in use, the entry of the Raft group that uses the most. */
+function fullestByKind(limits) {
+  const fullest = new Map();
+  for (const row of limits) {
+    if (row.usage.used > (fullest.get(row.kind)?.usage.used ?? 0)) {
+      fullest.set(row.kind, row);
+    }
+  }
+  return [...fullest.values()];
+}
+
+/** Shows the kinds of state that a cluster uses, with a warning for each one that is near its limit. */
+export function Limits({ cluster }) {
+  const live = useLive((signal) => get('/limits', { cluster }, signal), [cluster], 30_000);
+  const rows = fullestByKind(live.value?.limits ?? []);
+  const nearLimit = rows.filter(({ evicts, usage }) => !evicts && usage.used > WARNING_FRACTION * usage.limit);
+  const isIncomplete = Boolean(live.problem) || live.value?.unavailable_groups.length > 0;
+  return h(
+    Section,
+    { title: 'Limits' },
+    nearLimit.map(({ kind, remedy }) => h(Notice, { kind: 'warning', key: kind }, `The limit on ${kind} is nearly reached: ${remedy}.`)),
+    h('p', { class: 'hint' }, isIncomplete ? 'Some Raft groups did not report their usage.' : 'Sizes are those of the fullest data group.'),
+    h(Rows, { label: 'Limits', columns: COLUMNS, rows, keyOf: (row) => row.kind }),
+  );
+}

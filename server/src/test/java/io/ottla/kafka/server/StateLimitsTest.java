@@ -1,0 +1,105 @@
+package io.ottla.kafka.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.state.limit.StateKind;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
+
+/** Tests the limits on replicated state through the HTTP API, with several owners. */
+class StateLimitsTest {
+  @TempDir private static Path directory;
+  private static SecuredServerFixture server;
+
+  @BeforeAll
+  static void start() throws Exception {
+    String grants = "produce:* consume:*@team-*";
+    server =
+        new SecuredServerFixture(directory, Map.of("root", "admin", "ada", grants, "bob", grants));
+  }
+
+  @AfterAll
+  static void stop() throws IOException {
+    server.close();
+  }
+
+  @Test
+  void addingPartitionsUnderManyQueuesIsRejectedAndCounted() throws Exception {
+    server.ok("root", "POST /topic {'name':'jobs','partitions':1}");
+    long queues = limitOf(StateKind.QUEUE_PARTITIONS).at("/usage/limit").asLong() / 1_000 + 1;
+    for (int i = 0; i < queues; i++) {
+      server.ok("ada", "POST /queue {'name':'team-q" + i + "','topics':['jobs']}");
+    }
+
+    var response = server.http("root", "PATCH /topic/jobs {'partitions':1000}");
+
+    assertThat(response.statusCode()).isEqualTo(429);
+    assertThat(response.body())
+        .contains("too_many_queues", "queue_partitions", "delete unused queues");
+    assertThat(holdersOf(StateKind.QUEUE_PARTITIONS)).containsExactly("token:ada");
+    assertThat(server.http("root", "GET /metrics").body())
+        .containsPattern("ottla_state_rejections_total\\S*queue_partitions\\S* 1")
+        .containsPattern("ottla_state_used\\S*queue_partitions\\S* " + queues);
+  }
+
+  @Test
+  void operatorDeletesOnlyIdleProducersOfOneOwner() throws Exception {
+    String ada = publishWithNewProducer("ada");
+    String bob = publishWithNewProducer("bob");
+    assertThat(holdersOf(StateKind.HTTP_PRODUCER_STATE)).containsExactly("token:ada", "token:bob");
+
+    assertThat(server.http("root", "DELETE /producer?owner=ada").statusCode()).isEqualTo(400);
+    assertThat(server.ok("root", "DELETE /producer?owner=token:ada").get("deleted").asInt())
+        .isZero();
+    assertThat(
+            server.ok("root", "DELETE /producer?owner=token:ada&idle_ms=0").get("deleted").asInt())
+        .isOne();
+
+    assertThat(holdersOf(StateKind.PRODUCERS)).containsExactly("token:bob");
+    assertThat(holdersOf(StateKind.HTTP_PRODUCER_STATE)).containsExactly("token:bob");
+    assertThat(server.http("ada", ada).body()).contains("producer_expired");
+    server.ok("bob", bob);
+  }
+
+  @Test
+  void groupsCountAgainstTheirCreatorAndEventIdsAgainstTheirTopic() throws Exception {
+    server.ok("ada", "POST /consumer {'topics':['orders'],'group':'team-a'}");
+    server.ok("bob", "GET /events?topic=orders");
+    server.ok("root", "POST /offset {'group':'reset','topic':'orders','to':'latest'}");
+    server.ok("ada", "POST /events {'topic':'orders','id':'a','value':1}");
+
+    assertThat(holdersOf(StateKind.CONSUMER_GROUPS))
+        .containsExactlyInAnyOrder("token:ada", "token:bob", "token:root");
+    assertThat(holdersOf(StateKind.EVENT_IDS)).containsExactly("orders");
+  }
+
+  /** Returns the publish request, so that it can be retried. */
+  private static String publishWithNewProducer(String caller) throws Exception {
+    JsonNode id = server.ok(caller, "POST /producer {'name':'p'}").get("producer_id");
+    String request =
+        "POST /events {'topic':'orders','value':1,'sequence':1,'producer_id':" + id + "}";
+    server.ok(caller, request);
+    return request;
+  }
+
+  private static List<String> holdersOf(StateKind kind) throws Exception {
+    return limitOf(kind).findValuesAsString("name");
+  }
+
+  private static JsonNode limitOf(StateKind kind) throws Exception {
+    return server
+        .ok("root", "GET /limits")
+        .get("limits")
+        .valueStream()
+        .filter(limit -> limit.get("kind").asString().equals(kind.publicName()))
+        .findAny()
+        .orElseThrow();
+  }
+}
