@@ -6,7 +6,7 @@ import io.ottla.cluster.directory.identity.ClusterFile;
 import io.ottla.cluster.directory.identity.ClusterFiles;
 import io.ottla.cluster.directory.identity.ClusterFiles.ReadResult;
 import io.ottla.cluster.directory.identity.DeploymentFiles;
-import io.ottla.cluster.directory.identity.NewerFormatException;
+import io.ottla.cluster.directory.identity.UnsupportedFormatException;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.directory.layout.LogDirectories;
 import io.ottla.cluster.listener.KafkaPorts;
@@ -179,7 +179,7 @@ final class ClusterProvisioner {
     try {
       clusterStorage.brokerDirectories().open();
       opened.put(file, clusterStorage);
-    } catch (BrokerDirectoryException | NewerFormatException e) {
+    } catch (BrokerDirectoryException | UnsupportedFormatException e) {
       throw e;
     } catch (IOException e) {
       offlineClusters.add(

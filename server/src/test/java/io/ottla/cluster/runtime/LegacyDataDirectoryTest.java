@@ -1,6 +1,7 @@
 package io.ottla.cluster.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.io.InputStream;
@@ -14,6 +15,8 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests opening a data directory written by an older version, with three brokers, a topic and a
@@ -39,14 +42,44 @@ class LegacyDataDirectoryTest {
     assertThat(readSegments(directory)).isNotEmpty().isEqualTo(before);
   }
 
-  private static Map<Path, ByteBuffer> readSegments(Path data) throws IOException {
-    Map<Path, ByteBuffer> segments = new HashMap<>();
-    try (Stream<Path> paths = Files.walk(data)) {
-      for (Path path : paths.filter(file -> file.toString().endsWith("0.log")).toList()) {
-        segments.put(path, ByteBuffer.wrap(Files.readAllBytes(path)));
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void rejectsPreviousFormatWithoutModifyingAnyFile(boolean isDeploymentFileLost)
+      throws IOException {
+    try (TestDeployment deployment = TestDeployment.open(directory)) {
+      deployment.createCluster("c1", 1);
+    }
+    for (Path file : readFiles(directory, "(deployment|cluster|broker)\\.(json|copy)").keySet()) {
+      if (isDeploymentFileLost && file.getParent().equals(directory)) {
+        Files.delete(file);
+      } else {
+        Files.write(file, NewerFormatFiles.withNumber(Files.readString(file), "version", 2));
       }
     }
-    return segments;
+    Map<Path, ByteBuffer> before = readFiles(directory, ".*");
+
+    assertThatThrownBy(() -> TestDeployment.open(directory))
+        .hasMessageContainingAll("an older build", "no files were modified");
+
+    assertThat(readFiles(directory, ".*")).isEqualTo(before);
+  }
+
+  private static Map<Path, ByteBuffer> readSegments(Path data) throws IOException {
+    return readFiles(data, ".*0\\.log");
+  }
+
+  private static Map<Path, ByteBuffer> readFiles(Path data, String namePattern) throws IOException {
+    Map<Path, ByteBuffer> contents = new HashMap<>();
+    try (Stream<Path> paths = Files.walk(data)) {
+      for (Path path :
+          paths
+              .filter(Files::isRegularFile)
+              .filter(file -> file.getFileName().toString().matches(namePattern))
+              .toList()) {
+        contents.put(path, ByteBuffer.wrap(Files.readAllBytes(path)));
+      }
+    }
+    return contents;
   }
 
   private static void unpackInto(Path data) throws IOException {

@@ -117,7 +117,7 @@ class RpcCodecTest {
 
   @Test
   void protocolVersionTwoIsRejectedInTheHandshake() {
-    assertThatThrownBy(() -> new Hello(2, 2, "node").negotiateVersion())
+    assertThatThrownBy(() -> new Hello(3, 3, "node").negotiateVersion())
         .hasMessageContaining("upgrade");
   }
 

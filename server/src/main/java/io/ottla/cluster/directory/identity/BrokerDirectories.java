@@ -498,12 +498,12 @@ public final class BrokerDirectories {
   }
 
   private Map<Integer, DirectoryStatus> inspect(List<BrokerEntry> entries)
-      throws NewerFormatException {
+      throws UnsupportedFormatException {
     Map<Integer, DirectoryStatus> statuses = new TreeMap<>();
     for (BrokerEntry entry : entries) {
       try {
         statuses.put(entry.id(), inspector.inspect(current, entry.id()));
-      } catch (NewerFormatException e) {
+      } catch (UnsupportedFormatException e) {
         throw e;
       } catch (IOException e) {
         statuses.put(entry.id(), new DirectoryStatus.Failed(dataDirectory(entry.id()), e));

@@ -43,7 +43,7 @@ final class BrokerFiles {
   }
 
   /** Returns a message for each corrupt or unreadable copy. */
-  List<String> describeDamage(Path brokerDirectory) throws NewerFormatException {
+  List<String> describeDamage(Path brokerDirectory) throws UnsupportedFormatException {
     return RedundantFile.read(json, paths(brokerDirectory)).describeDamage();
   }
 

@@ -20,7 +20,7 @@ import tools.jackson.databind.SerializationFeature;
  *
  * <pre>{@code
  * {
- *   "version" : 2,
+ *   "version" : 3,
  *   …                       the record's fields
  *   "crc32c" : "0a1b2c3d"   always last: CRC-32C of all bytes before the preceding comma
  * }
@@ -32,8 +32,11 @@ import tools.jackson.databind.SerializationFeature;
  * @param <T> the record type
  */
 final class ChecksummedJson<T extends Record> {
-  /** The version that this build writes. */
-  static final int VERSION = 2;
+  /**
+   * The only version that this build reads and writes. Every directory with replicated state has
+   * such a file, so raising the version also protects that state from incompatible builds.
+   */
+  static final int VERSION = 3;
 
   private static final ObjectMapper JSON =
       JsonMappers.forPersistedRecords()
@@ -67,7 +70,7 @@ final class ChecksummedJson<T extends Record> {
    * Returns the file's content, or empty if the file does not exist.
    *
    * @throws CorruptJsonException if the file is corrupt
-   * @throws NewerFormatException if the file has a newer format than this build supports
+   * @throws UnsupportedFormatException if the file has a format that this build does not support
    */
   Optional<T> read(Path path) throws IOException {
     if (!disk.exists(path)) {
@@ -85,12 +88,12 @@ final class ChecksummedJson<T extends Record> {
     try {
       JsonNode tree = JSON.readTree(body + "\n}");
       int version = tree.path("version").asInt(0);
-      if (version > VERSION) {
-        throw new NewerFormatException(path, "version", version, VERSION);
+      if (version != VERSION) {
+        throw new UnsupportedFormatException(path, "version", version, VERSION);
       }
       int level = tree.findPath("format_level").asInt(FeatureLevel.INITIAL);
       if (level > FeatureLevel.LATEST) {
-        throw new NewerFormatException(path, "feature level", level, FeatureLevel.LATEST);
+        throw new UnsupportedFormatException(path, "feature level", level, FeatureLevel.LATEST);
       }
       return Optional.of(JSON.treeToValue(tree, type));
     } catch (JacksonException e) {

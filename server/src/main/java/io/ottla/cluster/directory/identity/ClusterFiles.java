@@ -79,9 +79,9 @@ public final class ClusterFiles {
   /**
    * Reads all copies without modifying them. Unreadable copies are treated as damaged.
    *
-   * @throws NewerFormatException if a copy has a newer format than this build supports
+   * @throws UnsupportedFormatException if a copy has a format that this build does not support
    */
-  public ReadResult read(String logDirectory) throws NewerFormatException {
+  public ReadResult read(String logDirectory) throws UnsupportedFormatException {
     RedundantFile<ClusterFile> primaryCopies = readPrimaryCopies(logDirectory);
     List<String> problems = new ArrayList<>(primaryCopies.describeDamage());
     List<ClusterFile> brokerCopies = readBrokerCopies(logDirectory, problems);
@@ -113,7 +113,7 @@ public final class ClusterFiles {
   }
 
   private RedundantFile<ClusterFile> readPrimaryCopies(String logDirectory)
-      throws NewerFormatException {
+      throws UnsupportedFormatException {
     List<Path> paths = new ArrayList<>();
     for (Path dataDirectory : dataDirectories) {
       paths.add(dataDirectory.resolve(logDirectory).resolve(NAME));
@@ -127,7 +127,7 @@ public final class ClusterFiles {
    * and reported in {@code problems}.
    */
   private List<ClusterFile> readBrokerCopies(String logDirectory, List<String> problems)
-      throws NewerFormatException {
+      throws UnsupportedFormatException {
     List<ClusterFile> copies = new ArrayList<>();
     for (Path dataDirectory : dataDirectories) {
       for (Path broker : listBrokerDirectories(dataDirectory.resolve(logDirectory), problems)) {
@@ -135,7 +135,7 @@ public final class ClusterFiles {
           for (BrokerFile file : brokerFiles.read(broker)) {
             copies.add(file.cluster());
           }
-        } catch (NewerFormatException e) {
+        } catch (UnsupportedFormatException e) {
           throw e;
         } catch (IOException e) {
           problems.add(reportUnreadable(broker, e));

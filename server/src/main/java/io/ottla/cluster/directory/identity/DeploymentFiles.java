@@ -73,7 +73,8 @@ public final class DeploymentFiles {
     for (var copy : intact.entrySet()) {
       int format = copy.getValue().format();
       if (format > DeploymentFile.FORMAT) {
-        throw new NewerFormatException(copy.getKey(), "format", format, DeploymentFile.FORMAT);
+        throw new UnsupportedFormatException(
+            copy.getKey(), "format", format, DeploymentFile.FORMAT);
       }
     }
     if (intact.isEmpty()) {

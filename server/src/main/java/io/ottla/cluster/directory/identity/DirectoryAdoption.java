@@ -76,7 +76,7 @@ public final class DirectoryAdoption {
       status = inspector.inspect(current, id);
     } catch (BrokerDirectoryException e) {
       return e.getMessage();
-    } catch (NewerFormatException e) {
+    } catch (UnsupportedFormatException e) {
       throw e;
     } catch (IOException e) {
       return "its directory cannot be read: " + e;

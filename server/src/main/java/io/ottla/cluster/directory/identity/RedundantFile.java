@@ -34,15 +34,15 @@ final class RedundantFile<T extends Record> {
   /**
    * Reads the copies without modifying them.
    *
-   * @throws NewerFormatException if a copy has a newer format than this build supports
+   * @throws UnsupportedFormatException if a copy has a format that this build does not support
    */
   static <T extends Record> RedundantFile<T> read(ChecksummedJson<T> json, List<Path> paths)
-      throws NewerFormatException {
+      throws UnsupportedFormatException {
     RedundantFile<T> copies = new RedundantFile<>(json);
     for (Path path : paths) {
       try {
         json.read(path).ifPresent(value -> copies.intactCopies.put(path, value));
-      } catch (NewerFormatException e) {
+      } catch (UnsupportedFormatException e) {
         throw e;
       } catch (ChecksummedJson.CorruptJsonException e) {
         copies.problems.put(path, "file is corrupt: " + e.getMessage());

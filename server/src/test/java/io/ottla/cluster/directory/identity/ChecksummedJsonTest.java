@@ -59,7 +59,7 @@ class ChecksummedJsonTest {
     Files.write(path, ChecksummedJson.appendChecksum(body).getBytes(UTF_8));
 
     assertThatThrownBy(() -> readCopies(path))
-        .isInstanceOf(NewerFormatException.class)
+        .isInstanceOf(UnsupportedFormatException.class)
         .hasMessageContaining("no files were modified");
   }
 
