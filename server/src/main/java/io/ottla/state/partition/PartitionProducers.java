@@ -83,7 +83,7 @@ public final class PartitionProducers {
         .windows()
         .forEach(
             (producer, window) -> windows.put(KEYS.intern(producer), new SequenceWindow(window)));
-    windows.values().forEach(window -> usage.add(window.ownerId(), window.sizeBytes()));
+    windows.values().forEach(window -> usage.add(window.ownerId(), window.chargedBytes()));
   }
 
   /**
@@ -137,7 +137,7 @@ public final class PartitionProducers {
       window = new SequenceWindow(token.owner());
       windows.put(KEYS.intern(token.producer()), window);
     } else {
-      sizeBefore = window.sizeBytes();
+      sizeBefore = window.chargedBytes();
     }
     window.touch(nowMs);
     SequenceProgress previous = window.find(token.sequence());
@@ -148,10 +148,10 @@ public final class PartitionProducers {
                 token.after(), baseOffset, baseOffset + count - 1, count, token.timestampMs())
             : previous.withBatch(token.after(), baseOffset, count));
     while (window.size() > SequenceWindow.MIN_SEQUENCES
-        && !mayGrow(window.ownerId(), window.sizeBytes() - sizeBefore, limits)) {
+        && !mayGrow(window.ownerId(), window.chargedBytes() - sizeBefore, limits)) {
       window.keepLast(Math.max(SequenceWindow.MIN_SEQUENCES, window.size() / 2));
     }
-    usage.add(window.ownerId(), window.sizeBytes() - sizeBefore);
+    usage.add(window.ownerId(), window.chargedBytes() - sizeBefore);
   }
 
   /**
@@ -191,9 +191,9 @@ public final class PartitionProducers {
   synchronized void evictSequences(long idleBeforeMs, int keepCount) {
     for (SequenceWindow window : windows.values()) {
       if (window.lastUsedMs() < idleBeforeMs) {
-        long sizeBefore = window.sizeBytes();
+        long sizeBefore = window.chargedBytes();
         window.keepLast(keepCount);
-        usage.add(window.ownerId(), window.sizeBytes() - sizeBefore);
+        usage.add(window.ownerId(), window.chargedBytes() - sizeBefore);
       }
     }
   }
@@ -210,7 +210,7 @@ public final class PartitionProducers {
   }
 
   private void release(SequenceWindow window) {
-    usage.add(window.ownerId(), -window.sizeBytes());
+    usage.add(window.ownerId(), -window.chargedBytes());
   }
 
   /**

@@ -8,6 +8,7 @@ import io.ottla.state.producer.SequenceCodec.SequenceReader;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.io.UTFDataFormatException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -161,7 +162,12 @@ public final class SequenceWindow {
     }
 
     public static Snapshot readFrom(DataInputStream in) throws IOException {
-      String ownerId = in.readUTF().intern();
+      String ownerId;
+      try {
+        ownerId = in.readUTF().intern();
+      } catch (UTFDataFormatException e) {
+        throw new CorruptEntryException("malformed owner of a sequence window", e);
+      }
       long lastUsedMs = in.readLong();
       long floor = in.readLong();
       SequenceBlock[] blocks = new SequenceBlock[in.readUnsignedShort()];
@@ -245,14 +251,16 @@ public final class SequenceWindow {
    * evicted sequences depends on when the replica was restored.
    */
   public long sizeBytes() {
-    if (count <= MIN_SEQUENCES) {
-      return MIN_BYTES;
-    }
     long bytes = (long) OVERHEAD_BYTES + tailBytes + blocksBytes;
     if (blocks.length > 0) {
       bytes += (long) ITEM_BYTES * (blocks[0].count() - evictedPrefix) - blocks[0].sizeBytes();
     }
-    return Math.max(MIN_BYTES, bytes);
+    return bytes;
+  }
+
+  /** Returns the usage that counts against the limit, including the reserved space. */
+  public long chargedBytes() {
+    return count <= MIN_SEQUENCES ? MIN_BYTES : Math.max(MIN_BYTES, sizeBytes());
   }
 
   /**

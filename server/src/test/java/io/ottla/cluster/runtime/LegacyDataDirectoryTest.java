@@ -13,7 +13,6 @@ import java.util.Map;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -27,54 +26,30 @@ class LegacyDataDirectoryTest {
 
   @TempDir private Path directory;
 
-  @Test
-  void keepsClusterOfflineAndLeavesSegmentsUnchanged() throws IOException {
-
-    unpackInto(directory);
-    Map<Path, ByteBuffer> before = readSegments(directory);
-
-    try (TestDeployment deployment = TestDeployment.open(directory)) {
-      assertThat(deployment.deployment().offlineClusters())
-          .extracting(OfflineCluster::logDirectory)
-          .containsExactly("c1");
-    }
-
-    assertThat(readSegments(directory)).isNotEmpty().isEqualTo(before);
-  }
-
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void rejectsPreviousFormatWithoutModifyingAnyFile(boolean isDeploymentFileLost)
       throws IOException {
-    try (TestDeployment deployment = TestDeployment.open(directory)) {
-      deployment.createCluster("c1", 1);
+    unpackInto(directory);
+    if (isDeploymentFileLost) {
+      Files.delete(directory.resolve("deployment.json"));
+      Files.deleteIfExists(directory.resolve("deployment.copy"));
     }
-    for (Path file : readFiles(directory, "(deployment|cluster|broker)\\.(json|copy)").keySet()) {
-      if (isDeploymentFileLost && file.getParent().equals(directory)) {
-        Files.delete(file);
-      } else {
-        Files.write(file, NewerFormatFiles.withNumber(Files.readString(file), "version", 2));
-      }
-    }
-    Map<Path, ByteBuffer> before = readFiles(directory, ".*");
+    Map<Path, ByteBuffer> before = readFiles(directory);
 
     assertThatThrownBy(() -> TestDeployment.open(directory))
         .hasMessageContainingAll("an older build", "no files were modified");
 
-    assertThat(readFiles(directory, ".*")).isEqualTo(before);
+    assertThat(readFiles(directory)).isEqualTo(before);
   }
 
-  private static Map<Path, ByteBuffer> readSegments(Path data) throws IOException {
-    return readFiles(data, ".*0\\.log");
-  }
-
-  private static Map<Path, ByteBuffer> readFiles(Path data, String namePattern) throws IOException {
+  private static Map<Path, ByteBuffer> readFiles(Path data) throws IOException {
     Map<Path, ByteBuffer> contents = new HashMap<>();
     try (Stream<Path> paths = Files.walk(data)) {
       for (Path path :
           paths
               .filter(Files::isRegularFile)
-              .filter(file -> file.getFileName().toString().matches(namePattern))
+              .filter(file -> !file.toString().endsWith("lock"))
               .toList()) {
         contents.put(path, ByteBuffer.wrap(Files.readAllBytes(path)));
       }

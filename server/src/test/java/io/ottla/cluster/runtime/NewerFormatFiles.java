@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.util.zip.CRC32C;
 
-/** Creates identity files as another version would write them. */
+/** Creates identity files as a newer version would write them. */
 final class NewerFormatFiles {
   private NewerFormatFiles() {}
 
@@ -13,17 +13,11 @@ final class NewerFormatFiles {
    * checksum.
    */
   static byte[] deployment(String json) {
-    return withNumber(json, "format", 3);
-  }
-
-  /** Returns an identity file with a different value in a numeric field, and a valid checksum. */
-  static byte[] withNumber(String json, String field, int value) {
     String body = json.substring(0, json.lastIndexOf(",\n  \"crc32c\""));
-    String prefix = "\"" + field + "\" : ";
-    String changed = body.replaceFirst(prefix + "[0-9]+", prefix + value);
+    String newer = body.replaceFirst("\"format\" : [0-9]+", "\"format\" : 3");
     CRC32C crc = new CRC32C();
-    crc.update(changed.getBytes(UTF_8));
-    return (changed + String.format(",\n  \"crc32c\" : \"%08x\"\n}\n", crc.getValue()))
+    crc.update(newer.getBytes(UTF_8));
+    return (newer + String.format(",\n  \"crc32c\" : \"%08x\"\n}\n", crc.getValue()))
         .getBytes(UTF_8);
   }
 }

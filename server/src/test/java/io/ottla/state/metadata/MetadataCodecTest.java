@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.security.authorization.Owner;
+import io.ottla.state.limit.StateKind;
+import io.ottla.state.limit.StateLimits;
 import io.ottla.storage.record.Compression;
 import io.ottla.testkit.Golden;
 import java.io.IOException;
@@ -40,6 +42,7 @@ class MetadataCodecTest {
         new MetadataCommand.ExpireProducers(List.of(12L, 1L << 40)),
         new MetadataCommand.PutTopics(List.of(TOPIC)),
         new MetadataCommand.SkipIds(7, 9),
+        new MetadataCommand.SetLimits(StateLimits.UNLIMITED.with(StateKind.QUEUES, 5)),
         new MetadataCommand.AllocateProducerIds(100),
         new MetadataCommand.BeginRestore(List.of()),
         new MetadataCommand.FinishRestore(List.of(ID), Map.of("liked", List.of(7L))),
@@ -105,6 +108,7 @@ class MetadataCodecTest {
             "origins":[],"expansions":[]}]}\
             """,
             "{\"kind\":\"skip_ids\",\"consumers\":7,\"producers\":9}",
+            "{\"kind\":\"set_limits\",\"limits\":{\"by_kind\":{\"queues\":5}}}",
             "{\"kind\":\"allocate_producer_ids\",\"count\":100}",
             "{\"kind\":\"begin_restore\",\"topics\":[]}",
             "{\"kind\":\"finish_restore\",\"topic_ids\":[\"00000000-0000-0001-0000-000000000002\"],"

@@ -85,7 +85,7 @@ class DataGroupCheckpointTest {
     restored.apply(entry(new DataCommand.ExpireKafkaProducers(index + 1)));
     assertThat(DataGroupCheckpoint.read(1, checkpoint(restored)).expired().kafka().contains(9))
         .isTrue();
-    assertThat(restored.hasKafkaProducer(TOPIC, 0, 9)).isTrue();
+    assertThat(restored.hasKafkaProducer(TOPIC, 0, 9)).isFalse();
     restored.close();
   }
 

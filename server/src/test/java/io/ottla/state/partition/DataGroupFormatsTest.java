@@ -7,6 +7,8 @@ import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.replication.api.Entry;
 import io.ottla.security.authorization.Owner;
 import io.ottla.state.group.model.TopicPartition;
+import io.ottla.state.limit.StateKind;
+import io.ottla.state.limit.StateLimits;
 import io.ottla.state.partition.DataCommand.AdvanceLogStartOffset;
 import io.ottla.state.partition.DataCommand.AlterPartition;
 import io.ottla.state.partition.DataCommand.Append;
@@ -223,7 +225,8 @@ class DataGroupFormatsTest {
             List.of(new Delay(0, 1, 60_000))),
         new DataCommand.SplitGroup(
             12, new TreeMap<>(Map.of(7, List.of(new PartitionId(ORDERS, 0))))),
-        new DataCommand.DropSplitCheckpoints(6));
+        new DataCommand.DropSplitCheckpoints(6),
+        new DataCommand.SetLimits(StateLimits.UNLIMITED.with(StateKind.EVENT_IDS, 1 << 20)));
   }
 
   private static List<DataCommand> commandsWithQueues() {

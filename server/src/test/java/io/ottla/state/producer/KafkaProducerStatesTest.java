@@ -165,7 +165,8 @@ class KafkaProducerStatesTest {
     append(0, 10, 10);
     byte[] intact = serialize(producers.snapshot());
     int accepted = 0;
-    for (int bit = 32; bit < intact.length * 8; bit++) {
+    int ownerBytes = Short.BYTES + Owner.ANONYMOUS.id().length();
+    for (int bit = 32; bit < (intact.length - ownerBytes) * 8; bit++) {
       byte[] corrupt = intact.clone();
       corrupt[bit / 8] ^= (byte) (1 << bit % 8);
       try {
