@@ -33,7 +33,6 @@ import io.ottla.state.metadata.MetadataStateMachine;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.DataGroupStateMachine;
 import io.ottla.state.partition.PartitionDirectories;
-import io.ottla.state.producer.ProducerMemory;
 import io.ottla.storage.catalog.CatalogSnapshot;
 import io.ottla.storage.segment.OpenFileCache;
 import java.io.IOException;
@@ -311,10 +310,6 @@ public final class Cluster implements ServingCluster {
     return clock.clock();
   }
 
-  public ProducerMemory producerMemory() {
-    return ProducerMemory.unlimited();
-  }
-
   @Override
   public UUID id() {
     return identity().clusterId();
@@ -583,7 +578,6 @@ public final class Cluster implements ServingCluster {
           files,
           mode.partitionListener(
               group, new ReplicaApplyListener(waiters, identity().offsetsTopicId(), catalogWriter)),
-          ProducerMemory.unlimited(),
           requester -> locator.otherReplicas(group, requester));
     }
 

@@ -29,7 +29,6 @@ import io.ottla.state.partition.PartitionDirectories.OwnedDirectory;
 import io.ottla.state.producer.ExpiredProducerIds;
 import io.ottla.state.producer.IdDedupToken.Fingerprint;
 import io.ottla.state.producer.IdWindow;
-import io.ottla.state.producer.ProducerMemory;
 import io.ottla.state.queue.QueueCommand;
 import io.ottla.state.queue.QueueTable;
 import io.ottla.state.queue.QueueTable.QueueKey;
@@ -99,7 +98,6 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
   private final PartitionOpener opener;
   private final PartitionAppender appender;
   private final PartitionListener listener;
-  private final ProducerMemory.Account memory;
   private final OtherReplicas otherReplicas;
   private final LocalPartitionReader reader = new LocalPartitionReader(this, true);
   private final PartitionReader uncommittedReader = new LocalPartitionReader(this, false);
@@ -132,7 +130,6 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
    *
    * @param group the data group number
    * @param directories the broker's partition directories, shared by all of its data groups
-   * @param memory the memory budget for producer state, shared by all replicas in the process
    * @param otherReplicas provides the replicas from which corrupt batches are repaired
    */
   public DataGroupStateMachine(
@@ -141,14 +138,12 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
       PartitionDirectories directories,
       OpenFileCache openFiles,
       PartitionListener listener,
-      ProducerMemory memory,
       OtherReplicas otherReplicas) {
     this.otherReplicas = otherReplicas;
     this.group = group;
     this.disk = disk;
     this.directories = directories;
     this.listener = listener;
-    this.memory = memory.openAccount();
     this.eventIds = new EventIdTracker(limits);
     this.producers = new DataGroupProducers(partitions.values(), limits);
     this.transactions = new DataGroupTransactions(group, this, producers);
@@ -158,23 +153,14 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
         new PartitionOpener(this, group, disk, directories, openFiles, producers, otherReplicas);
   }
 
-  /**
-   * Creates a state machine with an unlimited memory budget and no other replicas to repair from.
-   */
+  /** Creates a state machine with no other replicas to repair from. */
   public DataGroupStateMachine(
       int group,
       Disk disk,
       PartitionDirectories directories,
       OpenFileCache openFiles,
       PartitionListener listener) {
-    this(
-        group,
-        disk,
-        directories,
-        openFiles,
-        listener,
-        ProducerMemory.unlimited(),
-        OtherReplicas.NONE);
+    this(group, disk, directories, openFiles, listener, OtherReplicas.NONE);
   }
 
   @Override
@@ -623,7 +609,6 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
 
   @Override
   public void close() throws IOException {
-    memory.close();
     for (PartitionReplica replica : partitionsOnDisk()) {
       replica.log().close();
     }

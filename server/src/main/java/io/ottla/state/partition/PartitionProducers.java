@@ -15,6 +15,7 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -175,7 +176,7 @@ public final class PartitionProducers {
 
   /** Removes all state of the given producers. */
   void remove(Collection<Long> producerIds) {
-    for (ProducerKey producer : windows.keySet()) {
+    for (ProducerKey producer : List.copyOf(windows.keySet())) {
       if (producerIds.contains(producer.producerId())) {
         release(windows.remove(producer));
       }

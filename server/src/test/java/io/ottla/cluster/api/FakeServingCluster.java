@@ -64,7 +64,6 @@ public interface FakeServingCluster extends ServingCluster {
     return false;
   }
 
-
   @Override
   default boolean transactionsEnabled() {
     return true;

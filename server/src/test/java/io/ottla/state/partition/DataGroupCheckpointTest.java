@@ -12,7 +12,6 @@ import io.ottla.state.partition.DataCommand.Append;
 import io.ottla.state.partition.DataCommand.CreatePartition;
 import io.ottla.state.partition.DataCommand.EvictSequences;
 import io.ottla.state.producer.DedupToken;
-import io.ottla.state.producer.ProducerMemory;
 import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.state.producer.SequenceDedupToken.Mark;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
@@ -36,7 +35,6 @@ class DataGroupCheckpointTest {
 
   private final long seed = Long.getLong("ottla.seed", System.nanoTime());
   private final Random random = new Random(seed);
-  private final ProducerMemory memory = new ProducerMemory(() -> 1 << 20);
   private final SimulatedDisk disk = new SimulatedDisk();
   private long index;
 
@@ -185,12 +183,7 @@ class DataGroupCheckpointTest {
 
   private DataGroupStateMachine open(String broker, Optional<byte[]> checkpoint)
       throws IOException {
-    return open(broker, checkpoint, memory);
-  }
 
-  private DataGroupStateMachine open(
-      String broker, Optional<byte[]> checkpoint, ProducerMemory producerMemory)
-      throws IOException {
     DataGroupStateMachine stateMachine =
         new DataGroupStateMachine(
             1,
@@ -198,7 +191,6 @@ class DataGroupCheckpointTest {
             PartitionDirectories.open(disk, Path.of("/" + broker)),
             new OpenFileCache(10),
             PartitionListener.NONE,
-            producerMemory,
             OtherReplicas.NONE);
     stateMachine.restore(checkpoint);
     return stateMachine;

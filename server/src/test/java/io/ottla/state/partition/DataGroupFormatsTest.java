@@ -24,7 +24,6 @@ import io.ottla.state.partition.DataCommand.RestorePartition;
 import io.ottla.state.producer.DedupToken;
 import io.ottla.state.producer.IdDedupToken;
 import io.ottla.state.producer.IdWindow;
-import io.ottla.state.producer.ProducerMemory;
 import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.state.producer.SequenceDedupToken.Mark;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
@@ -298,7 +297,6 @@ class DataGroupFormatsTest {
             PartitionDirectories.open(disk, BROKER_DIR),
             new OpenFileCache(10),
             PartitionListener.NONE,
-            ProducerMemory.unlimited(),
             OtherReplicas.NONE);
     stateMachine.restore(Optional.empty());
     return stateMachine;

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.replication.api.Entry;
 import io.ottla.state.producer.DedupToken;
-import io.ottla.state.producer.ProducerMemory;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
@@ -35,7 +34,6 @@ class ExactlyOnceTest {
 
   private final long seed = Long.getLong("ottla.seed", System.nanoTime());
   private Random random = new Random(seed);
-  private final ProducerMemory memory = new ProducerMemory(() -> 1 << 20);
 
   @Test
   void appendsEachValueExactlyOnceAndInOrder() throws IOException {
@@ -256,7 +254,6 @@ class ExactlyOnceTest {
               PartitionDirectories.open(disk, Path.of("/b")),
               new OpenFileCache(10),
               PartitionListener.NONE,
-              memory,
               OtherReplicas.NONE);
       opened.restore(checkpoint);
       return opened;

@@ -3,7 +3,6 @@ package io.ottla.state.partition;
 import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.replication.api.Entry;
 import io.ottla.replication.api.GroupSpec;
-import io.ottla.state.producer.ProducerMemory;
 import io.ottla.storage.segment.OpenFileCache;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -19,7 +18,6 @@ import java.util.UUID;
 final class RestartableReplica {
   Path directory = Path.of("/broker");
   SimulatedDisk disk = new SimulatedDisk();
-  final ProducerMemory memory = ProducerMemory.unlimited();
   DataGroupStateMachine stateMachine;
   int group = 1;
   byte[] checkpoint;
@@ -55,7 +53,6 @@ final class RestartableReplica {
             PartitionDirectories.open(disk, directory),
             new OpenFileCache(10),
             PartitionListener.NONE,
-            memory,
             OtherReplicas.NONE);
     stateMachine.restore(Optional.ofNullable(checkpoint));
     for (Entry entry : journal.subList(checkpointIndex, journal.size())) {
