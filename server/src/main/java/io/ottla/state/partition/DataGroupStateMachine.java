@@ -421,8 +421,13 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     }
     QueueKey key = new QueueKey(command.topicId(), command.partition(), command.sourceId());
     QueueCommand queueCommand = QueueCommand.read(command.payload());
-    var result =
-        queues.table().apply(key, queueCommand, replica.startOffset(), replica.lastStableOffset());
+    // Like a consumer, a queue may start past the last stable offset, unless it also delivers the
+    // scheduled events before its start.
+    long endOffset =
+        queueCommand instanceof QueueCommand.Open open && !open.includesEarlierScheduled()
+            ? replica.endOffset()
+            : replica.lastStableOffset();
+    var result = queues.table().apply(key, queueCommand, replica.startOffset(), endOffset);
     if (queueCommand instanceof QueueCommand.Open) {
       listener.onAppend(key.topicId(), key.partition(), replica.endOffset());
     }

@@ -24,6 +24,11 @@ public sealed interface QueueCommand {
    *     after this time, in epoch milliseconds; {@link QueueState#NEVER} for none
    */
   record Open(long offset, boolean isReset, long scheduledAfterMs) implements QueueCommand {
+    /** Returns whether scheduled events below the start offset are delivered too. */
+    public boolean includesEarlierScheduled() {
+      return scheduledAfterMs != QueueState.NEVER;
+    }
+
     /** Creates a command that excludes all events below the offset. */
     public Open(long offset, boolean isReset) {
       this(offset, isReset, QueueState.NEVER);

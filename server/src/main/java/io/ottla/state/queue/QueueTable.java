@@ -165,7 +165,8 @@ public final class QueueTable {
    * Applies a command to a queue state.
    *
    * @param startOffset the partition's log start offset
-   * @param endOffset the exclusive end of the deliverable offsets
+   * @param endOffset the exclusive end of the deliverable offsets or, when opening, the highest
+   *     valid start offset
    * @return the result of an {@link AckAndTake}; empty for other commands, or if the queue is not
    *     open
    */

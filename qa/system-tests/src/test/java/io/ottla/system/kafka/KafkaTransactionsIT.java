@@ -151,6 +151,24 @@ class KafkaTransactionsIT {
   }
 
   @Test
+  void queueCanStartAtTimeAfterStartOfOpenTransaction() throws Exception {
+    try (var producer = beginAndSend(producer(60_000), 1)) {
+      var event = Api.object().put("topic", name).put("partition", 0);
+      api.post("/events", event.put("value", 2)).expect(201);
+      var queue = Api.object().put("name", name).put("from", "2100-01-01");
+      queue.putArray("topics").add(name);
+      api.post("/queue", queue).expect(201);
+      api.post("/events", event.put("value", 3)).expect(201);
+      assertThat(takeFromQueue()).isEmpty();
+
+      producer.commitTransaction();
+
+      assertThat(await().atMost(TIMEOUT).until(this::takeFromQueue, values -> !values.isEmpty()))
+          .containsExactly("3");
+    }
+  }
+
+  @Test
   void singleEventTakeSkipsLargeAbortedTransaction() throws Exception {
     try (var producer = producer(60_000)) {
       producer.beginTransaction();
