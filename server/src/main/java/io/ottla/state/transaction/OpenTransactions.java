@@ -222,7 +222,7 @@ public final class OpenTransactions {
 
   private synchronized List<OpenTransaction> withPendingOffsetsOf(String group) {
     SortedSet<Long> producers = producersByGroup.get(group);
-    return producers == null ? List.of() : producers.stream().map(open::get).toList();
+    return producers == null ? List.of() : producers.stream().map(id -> open.get(id)).toList();
   }
 
   private void charge(OpenTransaction transaction, int sign) {
