@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 class StateBudgetTest {
-  private static final Path DOCS = Path.of(System.getProperty("ottla.root"), "docs");
+  private static final Path DOCS = Path.of("../docs");
   private static final MemoryBudget DEFAULT = MemoryBudget.ofHeap(512L << 20);
   private static final StateBudget.Load ONE_CLUSTER = new StateBudget.Load(1, 3, 9);
 
