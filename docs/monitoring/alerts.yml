@@ -219,6 +219,17 @@ groups:
           summary: Cluster {{ $labels.cluster }} rejects requests at its limit on {{ $labels.kind }}.
           description: GET /limits shows the largest holders and how to free space. More memory on every node raises the limit.
 
+      - alert: OttlaTransactionalIdLost
+        # The series appears with the first such error, which increase() does not count.
+        expr: >-
+          increase(ottla_kafka_errors_total{error="INVALID_PRODUCER_ID_MAPPING"}[15m]) > 0
+          or ottla_kafka_errors_total{error="INVALID_PRODUCER_ID_MAPPING"} unless ottla_kafka_errors_total offset 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: A Kafka producer used a transactional id that has expired, or was evicted or deleted.
+          description: Restart the producer. If transactional_ids is at its limit, delete unused ids or raise --memory.
+
       - alert: OttlaTransactionOutboxLagHigh
         expr: ottla_transaction_outbox_oldest_seconds > 10
         for: 1m
