@@ -40,7 +40,7 @@ class MetricsReferenceTest {
   private static final Pattern ALERT = Pattern.compile("`(Ottla[A-Za-z]+)`");
   private static final Pattern STRING_LITERAL = Pattern.compile("\"[^\"]*\"");
   private static final Pattern VARIABLE = Pattern.compile("\\[?\\$\\w+]?");
-  private static final Pattern DURATION = Pattern.compile("\\[\\w+]");
+  private static final Pattern DURATION = Pattern.compile("\\[\\w+]|offset \\w+");
   private static final Pattern IDENTIFIER = Pattern.compile("[a-zA-Z_]\\w*");
 
   /** The PromQL operators and functions that the expressions use. */
@@ -48,6 +48,7 @@ class MetricsReferenceTest {
       Set.of(
           "and",
           "or",
+          "unless",
           "abs",
           "on",
           "by",
