@@ -25,6 +25,9 @@ import java.util.stream.Stream;
  * #hasIdle}.
  */
 public final class KafkaProducerStates {
+  /** The usage that one producer is charged for each partition. */
+  public static final int BYTES_PER_PRODUCER = KafkaProducerState.HEAP_BYTES;
+
   private final Map<Long, KafkaProducerState> producers = new ConcurrentHashMap<>();
   private final UsageCounter usage;
 

@@ -3,6 +3,7 @@ package io.ottla.state.transaction;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateLimits;
+import io.ottla.state.producer.KafkaProducerStates;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -22,9 +23,6 @@ import java.util.SequencedMap;
  */
 public final class TransactionFences {
   private static final int FENCE_BYTES = 112;
-
-  /** An upper bound on the sequence state of one producer in one partition. */
-  private static final int SEQUENCE_STATE_BYTES = 224;
 
   /** Ended transactions leave at most a third of the limit on Kafka producer state occupied. */
   private static final int PRODUCER_STATE_DIVISOR = 3;
@@ -99,7 +97,9 @@ public final class TransactionFences {
   /** Always keeps the newest fence, so that a confirmation has an effect under any limit. */
   private List<Long> evict(StateLimits limits) {
     long maxPartitionCount =
-        limits.of(StateKind.KAFKA_PRODUCER_STATE) / PRODUCER_STATE_DIVISOR / SEQUENCE_STATE_BYTES;
+        limits.of(StateKind.KAFKA_PRODUCER_STATE)
+            / PRODUCER_STATE_DIVISOR
+            / KafkaProducerStates.BYTES_PER_PRODUCER;
     List<Long> evicted = new ArrayList<>();
     while (byProducerId.size() > 1
         && (heapBytes() > limits.of(StateKind.TRANSACTION_FENCES)
