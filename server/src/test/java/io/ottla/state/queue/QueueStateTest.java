@@ -17,6 +17,7 @@ import java.util.UUID;
 import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -51,7 +52,7 @@ class QueueStateTest {
   @ParameterizedTest
   @CsvSource({"RELEASE, 10100", "REJECT, 33000"})
   void failedEventsDoNotBlockLaterOnes(AckType failure, int failedEvents) {
-    endOffset = failedEvents + 30;
+    endOffset = failedEvents + 30L;
 
     worker.process(10, range -> range.first() < failedEvents ? failure : AckType.ACCEPT);
 
@@ -245,6 +246,7 @@ class QueueStateTest {
   }
 
   @Tag("slow")
+  @Timeout(600)
   @Test
   void twoMebibytesHoldThreeHundredThousandScatteredFailures() {
     endOffset = 600_000;
@@ -256,6 +258,7 @@ class QueueStateTest {
 
   /** One delivery fails every millisecond, and half of them are retries. */
   @Tag("slow")
+  @Timeout(600)
   @Test
   void twoMebibytesHoldOutageOverBacklogOfOneMillion() {
     endOffset = 1_000_000;
