@@ -278,7 +278,7 @@ class PackageDependenciesTest {
     "io.prometheus, http",
     "net.jpountz, storage.record",
     "net.logstash, server",
-    "org.apache.kafka, kafka benchmarks",
+    "org.apache.kafka, kafka benchmarks torture",
     "org.apache.ratis, replication",
     "org.pcollections, state.metadata",
     "org.slf4j, platform.concurrent platform.time security storage.catalog storage.log"

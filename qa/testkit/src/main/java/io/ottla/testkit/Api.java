@@ -126,6 +126,16 @@ public final class Api implements AutoCloseable {
         request(path).header("Content-Type", contentType).POST(BodyPublishers.ofByteArray(body)));
   }
 
+  /** Sends a POST request with an {@code Idempotency-Key} header. */
+  public Reply postIdempotent(String path, String key, JsonNode body)
+      throws IOException, InterruptedException {
+    return exchange(
+        request(path)
+            .header("Content-Type", "application/json")
+            .header("Idempotency-Key", key)
+            .POST(BodyPublishers.ofByteArray(MAPPER.writeValueAsBytes(body))));
+  }
+
   public Reply delete(String path) throws IOException, InterruptedException {
     return exchange(request(path).DELETE());
   }

@@ -1,5 +1,6 @@
 package io.ottla.torture;
 
+import io.ottla.torture.combined.CombinedScenario;
 import io.ottla.torture.damage.FileDamageScenario;
 import io.ottla.torture.history.Anomaly;
 import io.ottla.torture.run.Run;
@@ -8,6 +9,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -65,7 +67,7 @@ public final class Main implements Callable<Integer> {
       names = "--brokers",
       defaultValue = "3",
       description =
-          "Number of brokers, from 1 to 9. Must be 3 for --faults damage. Default:"
+          "Number of brokers, from 1 to 9. Must be 3 for --faults damage and combined. Default:"
               + " ${DEFAULT-VALUE}.")
   private int brokers;
 
@@ -106,11 +108,10 @@ public final class Main implements Callable<Integer> {
   @Option(
       names = "--nodes",
       paramLabel = "N",
-      defaultValue = "3",
       description =
           "For --faults nodes: number of nodes, up to 9. With more than three, brokers are"
-              + " reassigned continuously. Default: ${DEFAULT-VALUE}.")
-  private int nodeCount;
+              + " reassigned continuously. Default: 3. For --faults combined: 1 or 3. Default: 1.")
+  private @Nullable Integer nodeCount;
 
   @Option(
       names = "--dir",
@@ -134,21 +135,29 @@ public final class Main implements Callable<Integer> {
     clients,
     requests,
     idle,
-    nodes
+    nodes,
+    combined
   }
 
   private Main() {}
 
   public static void main(String[] arguments) {
     Locale.setDefault(Locale.ROOT);
+    System.getProperties().putIfAbsent("logback.configurationFile", "io/ottla/torture/logback.xml");
     System.exit(new CommandLine(new Main()).execute(arguments));
   }
 
   @Override
   public Integer call() throws InterruptedException {
-    if (brokers < 1 || brokers > 9 || (fault == Fault.damage && brokers != 3)) {
+    boolean needsThreeBrokers = fault == Fault.damage || fault == Fault.combined;
+    if (brokers < 1 || brokers > 9 || (needsThreeBrokers && brokers != 3)) {
       throw new ParameterException(
-          command.commandLine(), "--brokers must be 1 to 9, and 3 for --faults damage");
+          command.commandLine(),
+          "--brokers must be 1 to 9, and 3 for --faults damage and combined");
+    }
+    if (fault == Fault.combined && nodeCount() != 1 && nodeCount() != 3) {
+      throw new ParameterException(
+          command.commandLine(), "--nodes must be 1 or 3 for --faults combined");
     }
     long effectiveSeed = seed == null ? System.nanoTime() : seed;
     Run.print("seed %d", effectiveSeed);
@@ -163,6 +172,10 @@ public final class Main implements Callable<Integer> {
       run.findings().add(Anomaly.INCOMPLETE_RUN, e.toString());
     }
     return reportFindings(run);
+  }
+
+  private int nodeCount() {
+    return Objects.requireNonNullElse(nodeCount, fault == Fault.combined ? 1 : 3);
   }
 
   /** Runs the selected scenario. Returns false if it is not supported on this machine. */
@@ -184,7 +197,10 @@ public final class Main implements Callable<Integer> {
               .execute();
       case requests -> new MalformedRequestsScenario(run, requests).execute();
       case nodes ->
-          supported = new MultiNodeScenario(run, Duration.ofMinutes(minutes), nodeCount).execute();
+          supported =
+              new MultiNodeScenario(run, Duration.ofMinutes(minutes), nodeCount()).execute();
+      case combined ->
+          new CombinedScenario(run, Duration.ofMinutes(minutes), nodeCount()).execute();
       case idle -> new IdleConnectionsScenario(run, IDLE_TIME).execute();
     }
     return supported;

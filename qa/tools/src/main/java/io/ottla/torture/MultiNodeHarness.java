@@ -84,7 +84,7 @@ final class MultiNodeHarness implements AutoCloseable {
       node.launch();
     }
     for (NodeUnderTest node : nodes) {
-      String error = pollUntilReady(node, START_TIMEOUT);
+      String error = node.pollUntilReady(START_TIMEOUT);
       if (!error.isEmpty()) {
         throw new IOException("node " + node.id() + " failed to start: " + error);
       }
@@ -126,39 +126,15 @@ final class MultiNodeHarness implements AutoCloseable {
    */
   void awaitReady() throws IOException, InterruptedException {
     for (NodeUnderTest node : nodes) {
-      String error = pollUntilReady(node, READY_TIMEOUT);
+      String error = node.pollUntilReady(READY_TIMEOUT);
       if (!error.isEmpty()) {
         run.findings()
             .add(Anomaly.NOT_RECOVERED, "node " + node.id() + " was not ready in time: " + error);
-        if (!pollUntilReady(node, START_TIMEOUT).isEmpty()) {
+        if (!node.pollUntilReady(START_TIMEOUT).isEmpty()) {
           throw new IOException("aborting: node " + node.id() + " is still not ready");
         }
       }
     }
-  }
-
-  /**
-   * Waits until a node is ready. Returns an empty string on success, or the last error on timeout.
-   */
-  private static String pollUntilReady(NodeUnderTest node, Duration timeout)
-      throws InterruptedException {
-    long deadline = System.nanoTime() + timeout.toNanos();
-    String lastError = "nothing";
-    try (Api api = new Api(node.url(), Duration.ofSeconds(5))) {
-      while (System.nanoTime() - deadline < 0) {
-        try {
-          Api.Reply reply = api.get("/health/ready");
-          if (reply.status() == 200) {
-            return "";
-          }
-          lastError = reply.body().toString();
-        } catch (IOException e) {
-          lastError = e.toString(); // not listening yet, or paused
-        }
-        LockSupport.parkNanos(POLL_NANOS);
-      }
-    }
-    return lastError;
   }
 
   /**

@@ -15,7 +15,7 @@ public enum Anomaly {
   LOST_WRITE,
   /** An acknowledged value lies past the end of the final read. */
   UNSEEN,
-  /** The same value is stored at two offsets. */
+  /** The same value is stored at two offsets, or a queue redelivers an accepted event. */
   DUPLICATE,
   /** An offset between the start and end offsets is not returned by any read. */
   GAP,
@@ -37,11 +37,30 @@ public enum Anomaly {
   OVERLAP,
   /** An event was deleted before its retention expired, or a start offset moved backward. */
   EARLY_RETENTION,
+  /** Only some events of a transaction are stored. */
+  PARTIAL_TRANSACTION,
+  /** An input event was committed by several transactions, or by none. */
+  NOT_EXACTLY_ONCE,
+  /** An event has two uids or webhook ids, or two events have the same. */
+  INCONSISTENT_UID,
+  /** A queue delivered an event before its due time. */
+  EARLY_DELIVERY,
+  /** An ordered queue delivered an event after it had moved on to a higher offset. */
+  OUT_OF_ORDER,
+  /** A delivery count is repeated or too high, or an event was dead-lettered too soon. */
+  WRONG_DELIVERY_COUNT,
+  /** A queue's counters or dead letters contradict what its workers did. */
+  WRONG_QUEUE_STATE,
+  /** Events are not delivered or finished in time, although the server accepts writes. */
+  STALL,
   /** A response violates the API contract. */
   UNEXPECTED_RESPONSE,
   /** The server did not recover correctly or in time, or exited unexpectedly. */
   NOT_RECOVERED,
-  /** The run ended before all requested faults were injected, so it verified less than intended. */
+  /**
+   * The run ended before all requested faults were injected or all features were used, so it
+   * verified less than intended.
+   */
   INCOMPLETE_RUN;
 
   /** Returns the name used in reports, such as {@code lost write}. */

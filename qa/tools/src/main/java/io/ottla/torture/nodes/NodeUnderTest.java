@@ -1,5 +1,6 @@
 package io.ottla.torture.nodes;
 
+import io.ottla.testkit.Api;
 import io.ottla.testkit.PackagedServer;
 import io.ottla.testkit.ServerProcess;
 import io.ottla.torture.clock.ClockShifter;
@@ -14,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +23,8 @@ import org.jspecify.annotations.Nullable;
  * One node of the deployment under test, across restarts. Confined to the fault injection thread.
  */
 public final class NodeUnderTest {
+  private static final long POLL_NANOS = 20_000_000;
+
   private final int id;
   private final Machine machine;
   private final Path directory;
@@ -34,7 +38,7 @@ public final class NodeUnderTest {
    * Prepares a node without starting it.
    *
    * @param id the node id, starting at 1
-   * @param machines the machines of all nodes, in id order
+   * @param machines the machines of all nodes, in id order; just one for a single-node server
    * @param directory the node's working directory, for its log and data
    * @param extraJvmOptions JVM options to append to the defaults
    */
@@ -46,21 +50,23 @@ public final class NodeUnderTest {
     this.extraJvmOptions = List.copyOf(extraJvmOptions);
     this.clockShifter = ClockShifter.create(packaged, directory);
     this.arguments =
-        List.of(
-            "--host",
-            machine.host(),
-            "--port",
-            Integer.toString(machine.port()),
-            "--data-dir",
-            dataDirectory().toString(),
-            "--peer",
-            machine.peerAddress(),
-            "--join",
-            machines.stream().map(Machine::peerAddress).collect(Collectors.joining(",")),
-            "--insecure",
-            // Ten seconds' worth of probes can be pending at once, and all clients use one address.
-            "--limits-connections-per-address",
-            "900");
+        new ArrayList<>(
+            List.of(
+                "--host",
+                machine.host(),
+                "--port",
+                Integer.toString(machine.port()),
+                "--data-dir",
+                dataDirectory().toString(),
+                "--insecure",
+                // Ten seconds' worth of probes can be pending at once, and all clients use one
+                // address.
+                "--limits-connections-per-address",
+                "900"));
+    if (machines.size() > 1) {
+      String peers = machines.stream().map(Machine::peerAddress).collect(Collectors.joining(","));
+      arguments.addAll(List.of("--peer", machine.peerAddress(), "--join", peers));
+    }
   }
 
   public int id() {
@@ -103,6 +109,30 @@ public final class NodeUnderTest {
     process = launched;
   }
 
+  /**
+   * Waits until the node is ready. Returns an empty string on success, or the last error on
+   * timeout.
+   */
+  public String pollUntilReady(Duration timeout) throws InterruptedException {
+    long deadline = System.nanoTime() + timeout.toNanos();
+    String lastError = "nothing";
+    try (Api api = new Api(url(), Duration.ofSeconds(5))) {
+      while (System.nanoTime() - deadline < 0) {
+        try {
+          Api.Reply reply = api.get("/health/ready");
+          if (reply.status() == 200) {
+            return "";
+          }
+          lastError = reply.body().toString();
+        } catch (IOException e) {
+          lastError = e.toString(); // not listening yet, or paused
+        }
+        LockSupport.parkNanos(POLL_NANOS);
+      }
+    }
+    return lastError;
+  }
+
   private Process requireProcess() {
     return Objects.requireNonNull(process, "the node was never started");
   }
@@ -132,7 +162,10 @@ public final class NodeUnderTest {
 
   /** Sends a signal, such as STOP or CONT. */
   public void signal(String name) throws IOException, InterruptedException {
-    new ProcessBuilder("kill", "-" + name, Long.toString(requireProcess().pid())).start().waitFor();
+    String pid = Long.toString(requireProcess().pid());
+    if (new ProcessBuilder("kill", "-" + name, pid).start().waitFor() != 0) {
+      throw new IOException("could not send SIG" + name + " to node " + id);
+    }
   }
 
   /** Deletes all data of a stopped node, to simulate the loss of its disk. */

@@ -1,0 +1,194 @@
+package io.ottla.torture.combined;
+
+import com.sun.net.httpserver.Headers;
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import io.ottla.testkit.Api;
+import io.ottla.torture.combined.Coverage.Feature;
+import io.ottla.torture.history.Anomaly;
+import io.ottla.torture.run.Run;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * Creates the topics, queues and webhooks, and runs the clients and the webhook endpoints. Its
+ * methods are called by the fault injection thread.
+ */
+final class CombinedWorkload implements AutoCloseable {
+  private static final String HOST = "127.0.0.1";
+  private static final String WEBHOOK_ID_PREFIX = "msg_";
+  private static final int SEGMENT_BYTES = 16_384;
+  private static final int WORKERS_PER_QUEUE = 3;
+  private static final int HTTP_CLIENTS_PER_KIND = 2;
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
+
+  private final Run run;
+  private final Deployment deployment;
+  private final Ledger ledger;
+  private final Coverage coverage;
+  private final List<Thread> publishers = new ArrayList<>();
+  private final List<Thread> threads = new ArrayList<>();
+  private @Nullable HttpServer endpoints;
+  private volatile boolean isPublishing = true;
+  private volatile boolean isRunning = true;
+
+  CombinedWorkload(Run run, Deployment deployment, Ledger ledger, Coverage coverage) {
+    this.run = run;
+    this.deployment = deployment;
+    this.ledger = ledger;
+    this.coverage = coverage;
+  }
+
+  void start() throws IOException, InterruptedException {
+    for (String topic : Event.TOPICS) {
+      deployment.create(
+          "/topic",
+          Api.object()
+              .put("name", topic)
+              .put("partitions", Event.PARTITIONS)
+              .put("segment_bytes", SEGMENT_BYTES));
+    }
+    HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral(HOST), 0), 0);
+    endpoints = server;
+    // A paused node must not block the requests of the others.
+    server.setExecutor(Thread::startVirtualThread);
+    server.start();
+    for (Subscriber subscriber : Subscriber.values()) {
+      if (subscriber.isWebhook()) {
+        startWebhook(subscriber, server);
+      } else if (subscriber.isQueue()) {
+        startQueue(subscriber);
+      }
+    }
+    for (int i = 0; i < HTTP_CLIENTS_PER_KIND; i++) {
+      publishers.add(startClient("http-publisher-" + i, HttpPublisher::new, () -> isPublishing));
+      startClient("http-processor-" + i, HttpProcessor::new, () -> isRunning);
+    }
+    String servers = deployment.bootstrapServers();
+    publishers.add(
+        startClient(
+            "kafka-publisher",
+            context -> new KafkaPublisher(context, servers),
+            () -> isPublishing));
+    startClient(
+        "kafka-processor", context -> new KafkaProcessor(context, servers), () -> isRunning);
+  }
+
+  private static ObjectNode settings(Subscriber queue) {
+    ObjectNode settings =
+        Api.object()
+            .put("name", queue.id())
+            .put("from", "earliest")
+            .put("ordered", queue == Subscriber.ORDERED_QUEUE)
+            .put("max_deliveries", Subscriber.MAX_DELIVERIES)
+            .put("retry_backoff_ms", 50)
+            .put("retry_backoff_max_ms", queue == Subscriber.ORDERED_QUEUE ? 100 : 1000);
+    settings.putArray("topics").add(Event.JOBS);
+    return settings;
+  }
+
+  private void startQueue(Subscriber queue) throws IOException, InterruptedException {
+    deployment.create("/queue", settings(queue).put("lease_ms", QueueWorker.LEASE.toMillis()));
+    for (int i = 0; i < WORKERS_PER_QUEUE; i++) {
+      startClient(
+          queue.id() + "-" + i, context -> new QueueWorker(context, queue), () -> isRunning);
+    }
+  }
+
+  private void startWebhook(Subscriber webhook, HttpServer server)
+      throws IOException, InterruptedException {
+    String path = "/" + webhook.id();
+    server.createContext(path, exchange -> receive(webhook, exchange));
+    String url = "http://" + HOST + ":" + server.getAddress().getPort() + path;
+    deployment.create("/webhook", settings(webhook).put("url", url));
+  }
+
+  private void receive(Subscriber webhook, HttpExchange exchange) throws IOException {
+    try (exchange) {
+      String body = new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8);
+      String name = Api.parse(body).asString();
+      Headers headers = exchange.getRequestHeaders();
+      String uid =
+          Objects.requireNonNull(headers.getFirst("webhook-id"))
+              .substring(WEBHOOK_ID_PREFIX.length());
+      int delivery = Integer.parseInt(headers.getFirst("ottla-delivery"));
+      ledger.recordDelivery(
+          webhook,
+          List.of(new Observation(name, null, uid, delivery)),
+          ledger.tick(),
+          System.currentTimeMillis());
+      if (webhook == Subscriber.DEAD_WEBHOOK) {
+        coverage.add(Feature.DEAD_ENDPOINT_CALLED); // closing the exchange drops the connection
+      } else if (ledger.isPoison(name)) {
+        exchange.sendResponseHeaders(delivery % 2 == 0 ? 400 : 500, -1);
+      } else {
+        exchange.sendResponseHeaders(204, -1);
+      }
+    } catch (RuntimeException e) {
+      run.findings().add(Anomaly.CORRUPT, webhook.id() + " sent a malformed request: " + e);
+    }
+  }
+
+  private Thread startClient(
+      String name, Function<ClientContext, Client> factory, BooleanSupplier shouldContinue) {
+    Client client =
+        factory.apply(
+            new ClientContext(
+                name, deployment.newClient(), ledger, coverage, run.random().split()));
+    // Kafka's consumer blocks in a selector, so clients get platform threads.
+    Thread thread =
+        Thread.ofPlatform()
+            .name(name)
+            .daemon()
+            .start(() -> runClient(name, client, shouldContinue));
+    threads.add(thread);
+    return thread;
+  }
+
+  private void runClient(String name, Client client, BooleanSupplier shouldContinue) {
+    try (client) {
+      while (shouldContinue.getAsBoolean()) {
+        client.step();
+      }
+    } catch (IOException | InterruptedException | RuntimeException e) {
+      if (isRunning) {
+        run.findings().add(Anomaly.UNEXPECTED_RESPONSE, name + ": " + e);
+      }
+    }
+  }
+
+  /** Lets the publishers finish their current writes. The subscribers keep running. */
+  void stopPublishers() throws InterruptedException {
+    isPublishing = false;
+    for (Thread publisher : publishers) {
+      publisher.join();
+    }
+  }
+
+  @Override
+  public void close() {
+    isPublishing = false;
+    isRunning = false;
+    threads.forEach(Thread::interrupt);
+    if (endpoints != null) {
+      endpoints.stop(0);
+    }
+    try {
+      for (Thread thread : threads) {
+        thread.join(STOP_TIMEOUT);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}

@@ -1,0 +1,170 @@
+package io.ottla.torture.combined;
+
+import io.ottla.testkit.Api;
+import io.ottla.testkit.FreePorts;
+import io.ottla.torture.history.Anomaly;
+import io.ottla.torture.history.ReplicaFiles;
+import io.ottla.torture.nodes.Machine;
+import io.ottla.torture.nodes.NodeUnderTest;
+import io.ottla.torture.run.Run;
+import io.ottla.torture.run.ServerUnderTest;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * A cluster of three brokers on one or three local nodes, and the faults that can be injected into
+ * it. Confined to the fault injection thread.
+ */
+final class Deployment implements AutoCloseable {
+  static final int BROKERS = 3;
+
+  private static final String CLUSTER = "combined";
+  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration READY_TIMEOUT = Duration.ofMinutes(3);
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(60);
+
+  private final Run run;
+  private final Path directory;
+  private final List<NodeUnderTest> nodes = new ArrayList<>();
+  private final List<Api> apis = new ArrayList<>();
+  private List<Integer> kafkaPorts = List.of();
+
+  /** A fault of a broker, or of the node that hosts it. */
+  enum Fault {
+    BROKER_CRASH,
+    KILL,
+    PAUSE
+  }
+
+  Deployment(Run run, Path directory) {
+    this.run = run;
+    this.directory = directory;
+  }
+
+  /** Starts the nodes and creates the cluster. */
+  void start(int nodeCount, List<String> jvmOptions) throws IOException, InterruptedException {
+    List<Machine> machines = Machine.onLoopback(nodeCount);
+    for (int id = 1; id <= nodeCount; id++) {
+      NodeUnderTest node =
+          new NodeUnderTest(id, machines, directory.resolve("node-" + id), jvmOptions);
+      nodes.add(node);
+      apis.add(new Api(node.url(), REQUEST_TIMEOUT));
+      node.launch();
+    }
+    awaitReady();
+    kafkaPorts = FreePorts.find(BROKERS);
+    create(
+        "/cluster",
+        Api.object()
+            .put("name", CLUSTER)
+            .put("num_brokers", BROKERS)
+            .put("kafka_port", kafkaPorts.getFirst()));
+  }
+
+  /** Creates a resource. Accepts a 409, because an earlier attempt may have succeeded. */
+  void create(String path, JsonNode settings) throws IOException, InterruptedException {
+    Api.Reply reply = newClient().post(path, settings);
+    if (reply.status() != 409 && reply.status() != 200) {
+      reply.expect(201);
+    }
+  }
+
+  /** Returns a client that begins with a random node. */
+  FailoverClient newClient() {
+    return new FailoverClient(List.copyOf(apis), run.random().nextInt(apis.size()));
+  }
+
+  String bootstrapServers() {
+    return kafkaPorts.stream().map(port -> "127.0.0.1:" + port).collect(Collectors.joining(","));
+  }
+
+  /** Returns the faults during which a majority of the brokers keeps running. */
+  List<Fault> minorityFaults() {
+    return nodes.size() == 1 ? List.of(Fault.BROKER_CRASH) : List.of(Fault.values());
+  }
+
+  private NodeUnderTest nodeOf(int broker) {
+    return nodes.get((broker - 1) % nodes.size());
+  }
+
+  private static String brokerPath(int broker) {
+    return "/cluster/" + CLUSTER + "/brokers/" + broker;
+  }
+
+  void inject(Fault fault, int broker) throws IOException, InterruptedException {
+    for (NodeUnderTest node : nodes) {
+      if (!node.isRunning()) {
+        throw new IOException("node " + node.id() + " exited unexpectedly");
+      }
+    }
+    switch (fault) {
+      case BROKER_CRASH ->
+          newClient()
+              .post(brokerPath(broker) + "/stop", Api.object().put("mode", "crash"))
+              .expect(200);
+      case KILL -> nodeOf(broker).kill();
+      case PAUSE -> nodeOf(broker).signal("STOP");
+    }
+  }
+
+  /** Ends a fault, and waits until all nodes are ready. */
+  void revert(Fault fault, int broker) throws IOException, InterruptedException {
+    switch (fault) {
+      case BROKER_CRASH ->
+          newClient().post(brokerPath(broker) + "/start", Api.object()).expect(200);
+      case KILL -> nodeOf(broker).launch();
+      case PAUSE -> nodeOf(broker).signal("CONT");
+    }
+    awaitReady();
+  }
+
+  private void awaitReady() throws IOException, InterruptedException {
+    for (NodeUnderTest node : nodes) {
+      String error = node.pollUntilReady(READY_TIMEOUT);
+      if (!error.isEmpty()) {
+        throw new IOException("node " + node.id() + " is not ready: " + error);
+      }
+    }
+  }
+
+  /** Waits for the replicas to catch up, stops the nodes, and compares the replica files. */
+  void stopAndCompareReplicas() throws IOException, InterruptedException {
+    List<String> topics = List.of(Event.JOBS, Event.RESULTS, "__consumer_offsets");
+    ServerUnderTest.awaitReplicas(apis.getFirst(), topics, READY_TIMEOUT)
+        .forEach(lagging -> run.findings().add(Anomaly.NOT_RECOVERED, lagging));
+    for (NodeUnderTest node : nodes) {
+      if (!node.stop(STOP_TIMEOUT)) {
+        run.findings().add(Anomaly.NOT_RECOVERED, "node " + node.id() + " did not stop cleanly");
+      }
+    }
+    Path brokers = Files.createDirectories(directory.resolve("all"));
+    for (int broker = 1; broker <= BROKERS; broker++) {
+      Files.createSymbolicLink(
+          brokers.resolve("broker-" + broker), nodeOf(broker).brokerDirectory(CLUSTER, broker));
+    }
+    new ReplicaFiles(
+            brokers, BROKERS, Map.of(Event.JOBS, Event.PARTITIONS, Event.RESULTS, Event.PARTITIONS))
+        .differences()
+        .forEach(difference -> run.findings().add(Anomaly.DIVERGENCE, difference));
+  }
+
+  /** Kills any nodes that are still running. */
+  @Override
+  public void close() {
+    apis.forEach(Api::close);
+    try {
+      for (NodeUnderTest node : nodes) {
+        node.kill();
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt(); // shutdown hooks kill the remaining nodes
+    }
+  }
+}

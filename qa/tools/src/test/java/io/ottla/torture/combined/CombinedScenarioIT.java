@@ -1,0 +1,26 @@
+package io.ottla.torture.combined;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.torture.run.Run;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** One round of {@code ./ottla torture --faults combined} on a single server. */
+@Tag("slow")
+class CombinedScenarioIT {
+  @TempDir private Path directory;
+
+  @Test
+  void combinedFeaturesAreSafeAndMakeProgress() throws IOException, InterruptedException {
+    Run run = Run.of(Long.getLong("ottla.seed", System.nanoTime()), directory, false);
+
+    new CombinedScenario(run, Duration.ZERO, 1).execute();
+
+    assertThat(run.findings().lines()).as("seed %d", run.seed()).isEmpty();
+  }
+}
