@@ -314,6 +314,25 @@ final class Advices {
     }
   }
 
+  static final class StallAfterDeadLetter {
+    @Advice.OnMethodExit
+    static void exit(@Advice.This Object view, @Advice.Return(readOnly = false) long waitMs) {
+      if (Mutations.shouldStall(view)) {
+        waitMs = Integer.MAX_VALUE;
+      }
+    }
+  }
+
+  static final class IgnoreAbortIndexes {
+    @Advice.OnMethodEnter
+    static void enter(@Advice.Argument(value = 1, readOnly = false) List<?> indexes) {
+      if (!indexes.isEmpty()) {
+        Mutations.markFired();
+        indexes = List.of();
+      }
+    }
+  }
+
   static final class ClearFences {
     private ClearFences() {}
 

@@ -157,6 +157,42 @@ public final class BugAgent {
               "io.ottla.storage.log.Retention",
               named("newStartOffset").and(takesArgument(2, LongUnaryOperator.class)),
               Advices.InflateAge.class);
+      default -> installCombinedScenarioBug(bug, inst);
+    }
+  }
+
+  private static void installCombinedScenarioBug(SeededBug bug, Instrumentation inst) {
+    switch (bug) {
+      case DEAD_LETTER_STALLS_QUEUE ->
+          advise(
+              inst,
+              "io.ottla.state.queue.QueueView",
+              named("timeUntilDueMs"),
+              Advices.StallAfterDeadLetter.class);
+      case MAX_DELIVERIES_IGNORED ->
+          advise(
+              inst,
+              "io.ottla.state.queue.QueueUpdate",
+              named("isExhausted"),
+              Advices.ReturnFalse.class);
+      case QUEUE_ORDER_IGNORED ->
+          advise(
+              inst,
+              "io.ottla.state.queue.QueueCommand$QueueRules",
+              named("ordered"),
+              Advices.ReturnFalse.class);
+      case ABORTED_RECORDS_RETURNED ->
+          advise(
+              inst,
+              "io.ottla.storage.log.LogReader",
+              named("stripAborted"),
+              Advices.IgnoreAbortIndexes.class);
+      case LEASE_NOT_CHECKED ->
+          advise(
+              inst,
+              "io.ottla.state.queue.QueueView",
+              named("leaseHoldsAll"),
+              Advices.ReturnTrue.class);
       default -> installMultiNodeBug(bug, inst);
     }
   }

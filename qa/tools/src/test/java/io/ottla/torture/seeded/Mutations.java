@@ -8,6 +8,7 @@ import io.ottla.state.group.cursor.Cursor;
 import io.ottla.state.group.model.GroupTable;
 import io.ottla.state.group.model.TopicPartition;
 import io.ottla.state.partition.CommandResult;
+import io.ottla.state.queue.QueueView;
 import io.ottla.storage.log.PartitionLog;
 import io.ottla.storage.record.StoredRecord;
 import java.io.IOException;
@@ -90,6 +91,15 @@ public final class Mutations {
     boolean selected =
         !directory.toString().contains("__consumer_offsets")
             && Math.floorMod(batch.getInt(batch.position() + CRC_POSITION), oneIn) == 0;
+    if (selected) {
+      markFired();
+    }
+    return selected;
+  }
+
+  /** Selects the queue partitions that have a dead letter. */
+  public static boolean shouldStall(Object view) {
+    boolean selected = !((QueueView) view).deadLettersFrom(0).isEmpty();
     if (selected) {
       markFired();
     }

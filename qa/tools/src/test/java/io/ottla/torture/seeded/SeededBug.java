@@ -6,7 +6,8 @@ import java.util.Set;
 /**
  * A bug that can be seeded into a process, with the method used to detect it and the anomalies that
  * count as detection. Failure to recover in time never counts, because a slow machine or a broken
- * run has the same symptom.
+ * run has the same symptom. A stall counts, because it is reported only after writes have
+ * succeeded.
  */
 enum SeededBug {
   BATCH_DROPPED(Anomaly.INCONSISTENT_OFFSET, Anomaly.LOST_WRITE, Anomaly.STALE_READ),
@@ -34,6 +35,17 @@ enum SeededBug {
       Anomaly.INCONSISTENT_OFFSET,
       Anomaly.STALE_READ,
       Anomaly.COMMIT_LOST_OR_REWOUND),
+
+  /** A queue stops delivering from a partition that has a dead letter. */
+  DEAD_LETTER_STALLS_QUEUE(new DetectionMethod.Combined(), Anomaly.STALL),
+  /** A queue retries a failed event forever. */
+  MAX_DELIVERIES_IGNORED(new DetectionMethod.Combined(), Anomaly.WRONG_DELIVERY_COUNT),
+  /** An ordered queue behaves like an unordered one. */
+  QUEUE_ORDER_IGNORED(new DetectionMethod.Combined(), Anomaly.OUT_OF_ORDER),
+  /** Reads return the records of aborted transactions. */
+  ABORTED_RECORDS_RETURNED(new DetectionMethod.Combined(), Anomaly.ABORTED_READ),
+  /** A transaction commits although its lease has ended. */
+  LEASE_NOT_CHECKED(new DetectionMethod.Combined(), Anomaly.DUPLICATE, Anomaly.NOT_EXACTLY_ONCE),
 
   /** A deposed leader serves reads without confirming its leadership. */
   LEADERSHIP_CONFIRMATION_SKIPPED(

@@ -5,12 +5,15 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.ottla.torture.SeededNodesRun;
 import io.ottla.torture.SeededRun;
+import io.ottla.torture.combined.CombinedScenario;
 import io.ottla.torture.history.Anomaly;
+import io.ottla.torture.run.Run;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URISyntaxException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -91,6 +94,13 @@ class SeededBugsIT {
         List<String> options = List.of(agentOption(agent, BugAgent.DROP_RESPONSES), option);
         yield DetectionResult.of(
             bug, new SeededNodesRun(seed, directory, options, bug.expectedAnomalies()).run());
+      }
+      case DetectionMethod.Combined _ -> {
+        Run run = Run.of(seed, directory.resolve(bug.name()), false);
+        new CombinedScenario(run, Duration.ZERO, 1)
+            .execute(run.directory(), List.of(agentOption(agent, bug + ",")));
+        String log = Files.readString(run.directory().resolve("node-1/server.log"));
+        yield DetectionResult.of(bug, new SeededRun.Result(run.findings(), log));
       }
       case DetectionMethod.DedicatedTest(String test) -> {
         ForkedTestRunner runner = new ForkedTestRunner(Path.of("../.."), test);
