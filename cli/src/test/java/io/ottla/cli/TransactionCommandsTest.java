@@ -34,7 +34,7 @@ class TransactionCommandsTest {
 
   @Test
   void deletesIdsByNameOrPrefix() {
-    shell.server.stub("DELETE /transactional-id?id=job-1&idle_ms=0", 204, "");
+    shell.server.stub("DELETE /transactional-id?name=job-1&idle_ms=0", 204, "");
     shell.server.stub("DELETE /transactional-id?prefix=job-&idle_ms=5", 204, "");
 
     assertThat(shell.run("transaction", "delete-id", "job-1").err())

@@ -241,12 +241,12 @@ public final class TransactionRoutes {
   }
 
   private Reply deleteIds(Request request) throws InvalidJsonException, ProblemException {
-    Fields fields = request.fields(Set.of("cluster", "id", "prefix", "idle_ms"));
+    Fields fields = request.fields(Set.of("cluster", "name", "prefix", "idle_ms"));
     boolean isPrefix = fields.has("prefix");
-    if (isPrefix == fields.has("id")) {
-      throw fields.invalid("id", "or prefix is required, but not both");
+    if (isPrefix == fields.has("name")) {
+      throw fields.invalid("name", "or prefix is required, but not both");
     }
-    String field = isPrefix ? "prefix" : "id";
+    String field = isPrefix ? "prefix" : "name";
     String name = fields.requiredText(field);
     if (!Names.isLabel(name)) {
       throw fields.invalid(field, "must have 1 to 249 printable characters");

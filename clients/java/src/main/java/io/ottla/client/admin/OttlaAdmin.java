@@ -350,7 +350,7 @@ public final class OttlaAdmin implements AutoCloseable {
     send(
         Request.delete("transactional-id")
             .query("cluster", cluster)
-            .query(isPrefix ? "prefix" : "id", name)
+            .query(isPrefix ? "prefix" : "name", name)
             .query("idle_ms", minIdle.toMillis()));
   }
 

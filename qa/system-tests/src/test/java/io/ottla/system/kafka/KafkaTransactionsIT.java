@@ -92,15 +92,15 @@ class KafkaTransactionsIT {
     String path = "/transactional-id?cluster=c1";
     try (var producer = producer(60_000)) {
       beginAndSend(producer, 1);
-      api.delete(path + "&id=" + name).expect(404);
+      api.delete(path + "&name=" + name).expect(404);
       producer.commitTransaction();
     }
 
     api.delete(path).expect(400);
     api.delete(path + "&prefix=").expect(400);
-    api.delete(path + "&idle_ms=3600000&id=" + name).expect(404);
+    api.delete(path + "&idle_ms=3600000&name=" + name).expect(404);
     api.delete(path + "&prefix=" + name.substring(0, 20)).expect(204);
-    api.delete(path + "&id=" + name).expect(404);
+    api.delete(path + "&name=" + name).expect(404);
     assertThat(readOverHttp(name)).containsExactly("1");
   }
 

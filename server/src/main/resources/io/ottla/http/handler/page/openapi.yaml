@@ -2043,10 +2043,10 @@ paths:
       tags: [Transactions]
       summary: Delete transactional ids that have no open transaction
       description: >-
-        Requires either `id` or `prefix`. A producer that still uses a deleted id fails, and has to be restarted. After a `503`, some of the
+        Requires either `name` or `prefix`. A producer that still uses a deleted id fails, and has to be restarted. After a `503`, some of the
         ids may have been deleted.
       parameters:
-        - name: id
+        - name: name
           in: query
           description: The `transactional.id` to delete
           schema: {type: string}
