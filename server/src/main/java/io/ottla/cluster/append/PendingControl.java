@@ -103,13 +103,27 @@ final class PendingControl extends PendingItem {
     commandResults = results.subList(from, from + commands.size());
     complete(
         commandResults.stream()
-            .filter(
-                result ->
-                    result instanceof CommandResult.NotAppended
-                        || result instanceof CommandResult.QueueOutcome
-                        || result instanceof CommandResult.TransactionOutcome)
+            .filter(PendingControl::mustBeReported)
             .findFirst()
             .orElse(CommandResult.DONE));
+  }
+
+  /** Exhaustive, so that a new kind of rejection cannot be reported as a success. */
+  private static boolean mustBeReported(CommandResult result) {
+    return switch (result) {
+      case CommandResult.NotAppended _,
+          CommandResult.OverLimit _,
+          CommandResult.Unknown _,
+          CommandResult.QueueOutcome _,
+          CommandResult.TransactionOutcome _ ->
+          true;
+      case CommandResult.Done _,
+          CommandResult.Appended _,
+          CommandResult.Duplicate _,
+          CommandResult.SequenceExists _,
+          CommandResult.IdsChecked _ ->
+          false;
+    };
   }
 
   @Override

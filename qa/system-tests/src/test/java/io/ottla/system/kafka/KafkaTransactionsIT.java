@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ProducerState;
 import org.apache.kafka.clients.admin.RecordsToDelete;
@@ -24,6 +25,7 @@ import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.ProducerFencedException;
 import org.apache.kafka.common.errors.TimeoutException;
@@ -165,6 +167,41 @@ class KafkaTransactionsIT {
 
       assertThat(await().atMost(TIMEOUT).until(this::takeFromQueue, values -> !values.isEmpty()))
           .containsExactly("3");
+    }
+  }
+
+  @Test
+  @SuppressWarnings("removal") // Only this constructor creates a commit without a member id.
+  void offsetsBeyondTheLimitAreNotAcknowledged() throws Exception {
+    var offsets = Map.of(firstPartition, new OffsetAndMetadata(0, "\1".repeat(4000)));
+    try (var producer = producer(600_000)) {
+      producer.beginTransaction();
+      var staging =
+          CompletableFuture.runAsync(
+              () -> {
+                for (int group = 0; group < 2000; group++) {
+                  producer.sendOffsetsToTransaction(
+                      offsets, new ConsumerGroupMetadata(name + group));
+                }
+              },
+              Thread::startVirtualThread);
+
+      await()
+          .atMost(TIMEOUT.multipliedBy(2))
+          .until(() -> staging.isDone() || hasRejectedPendingOffsets());
+      api.delete("/transaction/" + name + "?cluster=c1").expect(204);
+
+      assertThat(hasRejectedPendingOffsets()).isTrue();
+      assertThatThrownBy(staging::join).hasCauseInstanceOf(KafkaException.class);
+    }
+  }
+
+  private boolean hasRejectedPendingOffsets() throws Exception {
+    try (InputStream metrics = cluster.url().resolve("/metrics").toURL().openStream()) {
+      return new String(metrics.readAllBytes(), UTF_8)
+          .lines()
+          .anyMatch(
+              line -> line.matches("ottla_state_rejections_total.*pending_offsets.* [1-9].*"));
     }
   }
 
