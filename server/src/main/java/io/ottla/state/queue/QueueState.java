@@ -80,7 +80,8 @@ public final class QueueState {
    * The result of a {@link QueueCommand.AckAndTake}.
    *
    * @param settledCounts the number of events that each acknowledgement affected, in command order
-   * @param staleAcks the acknowledgements that covered unfinished events not held by their lease
+   * @param staleAcks the acknowledgements that covered unfinished events not held by their lease,
+   *     and the renewals of finished events
    * @param delivered the ranges assigned to the command's lease, in offset order
    */
   public record AckAndTakeResult(

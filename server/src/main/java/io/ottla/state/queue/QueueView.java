@@ -63,11 +63,16 @@ public final class QueueView {
   }
 
   /**
-   * Returns whether the acknowledgement covers an unfinished event that its lease does not hold.
+   * Returns whether the acknowledgement covers an unfinished event that its lease does not hold, or
+   * is a renewal with nothing left to renew. Other acknowledgements of finished events may be
+   * retries.
    */
   boolean isStale(Ack ack) {
     if (leaseHoldsAll(ack)) {
       return false;
+    }
+    if (ack.type() == AckType.RENEW && state.leased.within(ack.first(), ack.end()).isEmpty()) {
+      return true;
     }
     return state.untried.overlaps(ack.first(), ack.end())
         || state.retrying.overlaps(ack.first(), ack.end())

@@ -66,6 +66,17 @@ class QueuesTest {
   }
 
   @Test
+  void renewalOfAFinishedEventIsReportedAsLost() {
+    createQueue(1, "");
+    publish("{'value':1}");
+    JsonNode lease = take("").get("lease");
+    take("'accept':" + lease);
+
+    assertThat(take("'renew':" + lease).get("lost")).containsExactly(lease);
+    assertThat(take("'accept':" + lease).get("lost")).isEmpty();
+  }
+
+  @Test
   void redeliversEventAfterLeaseExpiresAndReportsOldLeaseAsLost() {
     createQueue(1, ",'lease_ms':1000");
     publish("{'value':1}");

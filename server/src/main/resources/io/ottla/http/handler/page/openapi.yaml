@@ -4752,14 +4752,14 @@ components:
       type: object
       required: [lost, lease_ms]
       properties:
-        lost: {description: Leases that were lost. Their events have been or will be redelivered., type: array, items: {type: string}}
+        lost: {description: Leases that were lost. Their events have been or will be redelivered. A renewal of finished events is also listed., type: array, items: {type: string}}
         lease_ms: {description: 'The duration of new and renewed leases, in milliseconds', type: integer}
 
     TakeResponse:
       type: object
       required: [lost, lease_ms, lease, events]
       properties:
-        lost: {description: Leases that were lost. Their events have been or will be redelivered., type: array, items: {type: string}}
+        lost: {description: Leases that were lost. Their events have been or will be redelivered. A renewal of finished events is also listed., type: array, items: {type: string}}
         lease_ms: {description: 'The duration of new and renewed leases, in milliseconds', type: integer}
         lease: {description: The lease for the entire batch, type: [string, 'null']}
         events: {type: array, items: {$ref: '#/components/schemas/Event'}}
