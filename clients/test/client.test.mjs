@@ -62,6 +62,21 @@ test('the Node client', async (suite) => {
     await assert.rejects(ottla.work('none', () => {}), { code: 'queue_not_found' });
   });
 
+  await it('reports a lease that was lost while the event loop was blocked', async ({ topic }) => {
+    await server.request('/queue', { name: topic, topics: [topic], lease_ms: 1000 });
+    await fill(topic, [1]);
+    const post = (action, body) => JSON.parse(execSync(`curl -sf ${server.url}/queue/${topic}/${action} -d '${JSON.stringify(body)}'`));
+    const stop = new AbortController();
+    const warnings = [];
+
+    await new Ottla(server.url, { warn: (message) => warnings.push(message) }).work(topic, () => {
+      post('take', { accept: post('take', { wait_ms: 20_000 }).lease, wait_ms: 1000 });
+      stop.abort();
+    }, stop.signal);
+
+    assert.match(warnings.join(), /Lease lost.*offset=0/);
+  });
+
   await it('appends once if a response is lost', async ({ ottla, topic, proxy }) => {
     proxy.dropResponse(/^POST/);
     assert.equal((await ottla.publish(topic, { value: 1 })).repeated, true);

@@ -1,0 +1,41 @@
+/** An event to publish. The field names match the HTTP API. */
+export interface NewEvent {
+  /** The deduplication id, 1 to 256 bytes. A partition drops duplicates within its deduplication window. Default: a random UUID. */
+  id?: string;
+  /** Events with the same key go to the same partition, which preserves their order. */
+  key?: string | null;
+  key_base64?: string;
+  /** Any value that `JSON.stringify` accepts. An event without a value is a tombstone. */
+  value?: unknown;
+  value_base64?: string;
+  headers?: Record<string, string>;
+  header_list?: { name: string; value?: string | null; value_base64?: string }[];
+  partition?: number;
+  /** Milliseconds since the Unix epoch. Default: the time of the request. */
+  timestamp?: number;
+  /** The delay before queues deliver the event, in milliseconds, up to 30 days. Consumers and streams receive it immediately. */
+  delay_ms?: number;
+  /** The time before which queues do not deliver the event, in milliseconds since the Unix epoch. An alternative to `delay_ms`. */
+  due_at_ms?: number;
+}
+
+/** An event read from a topic. A non-JSON value is in `value_base64`. The type of `value` is not checked at run time. */
+export interface StoredEvent<T = unknown> extends NewEvent {
+  /** An opaque identifier that every event has. It is the same on every read and after a restore, so it can be an idempotency key. */
+  uid: string;
+  topic: string;
+  partition: number;
+  offset: number;
+  timestamp: number;
+  value: T;
+}
+
+/** The position of a published event. `repeated` is true if it was a duplicate of an event that an earlier request appended. */
+export type Receipt = { partition: number; offset: number; repeated: boolean };
+
+/** Moves the header `ottla-id` to `id`, so that the other headers can be published again under another id. */
+export function extractId(event: NewEvent): void {
+  event.id = event.headers?.['ottla-id'] ?? event.header_list?.find((header) => header.name === 'ottla-id')?.value ?? undefined;
+  delete event.headers?.['ottla-id'];
+  event.header_list &&= event.header_list.filter((header) => header.name !== 'ottla-id');
+}

@@ -1,0 +1,19 @@
+/** Application code that processes one event. It may return a promise or an array of promises, which is awaited. */
+export type Handler<E> = (event: E) => unknown;
+
+/** Reports a handler whose code does not run when it is called. This is no fault of the event. */
+export class UnusableHandler extends TypeError {}
+
+/** Calls a handler, and resolves only when its work has finished. */
+export async function runHandler<E>(handle: Handler<E>, event: E): Promise<void> {
+  if (typeof handle !== 'function') throw new UnusableHandler('The handler must be a function.');
+  const result = await handle(event);
+  if (Object.prototype.toString.call(result).endsWith('Generator]')) {
+    throw new UnusableHandler('The handler returned a generator, whose code would never run. Use a plain or async function.');
+  }
+  if (Array.isArray(result)) {
+    // Wait for all of them first, so that a retry does not overlap with this attempt.
+    await Promise.allSettled(result);
+    await Promise.all(result);
+  }
+}

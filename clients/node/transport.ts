@@ -1,0 +1,126 @@
+export interface Options {
+  token?: string;
+  /** Needed only if several clusters have a topic of the same name. */
+  cluster?: string;
+  /** How long a publish is retried, in milliseconds. Default: 120,000. Reads are retried indefinitely. */
+  retryMs?: number;
+  /** Receives warnings about retried requests, failed jobs and lost leases. Default: `console.warn`. */
+  warn?: (message: string) => void;
+}
+
+export type Problem = { code: string; detail?: string; status?: number; retriable?: boolean; appended?: false | 'unknown' };
+
+/**
+ * An error response from the server, or a client-side error with one of these codes:
+ *
+ * - `no_answer`: the connection failed or the request timed out.
+ * - `tls_failed`: the TLS handshake failed.
+ * - `bad_answer`: the response did not come from the Ottla API, for example an error page of a proxy.
+ * - `buffer_full`: the producer's buffer is full.
+ */
+export class OttlaError extends Error {
+  override readonly name = 'OttlaError';
+  readonly code: string;
+  readonly status: number | undefined;
+  readonly retriable: boolean;
+  /** After a failed publish, `false` means that no attempt appended the event. */
+  readonly appended: false | 'unknown';
+
+  constructor(problem: Problem) {
+    super(problem.detail ?? problem.code);
+    this.code = problem.code;
+    this.status = problem.status;
+    this.retriable = problem.retriable ?? false;
+    this.appended = problem.appended ?? 'unknown';
+  }
+}
+
+const REQUEST_TIMEOUT_MS = 30_000;
+const FAILURES_PER_WARNING = 30;
+
+/** Sends requests to one of several equivalent nodes, and switches to the next after a retriable error. */
+export class Transport {
+  readonly options: Readonly<Options>;
+  readonly #urls: string[];
+
+  constructor(urls: string, options: Options) {
+    this.#urls = urls.split(',').map((url) => url.trim().replace(/\/$/, ''));
+    if (!this.#urls.every((url) => /^https?:\/\/[^@]+$/.test(url) && URL.canParse(url))) {
+      throw new TypeError('The URL must look like http://HOST:PORT or https://HOST:PORT.');
+    }
+    if (/[^!-~]/.test(options.token ?? '')) throw new TypeError('The token must contain only visible ASCII characters.');
+    this.options = options;
+  }
+
+  /** See `Ottla.request`. */
+  async request<T = unknown>(method: string, path: string, body?: object | string, signal?: AbortSignal): Promise<T> {
+    const [url] = this.#urls;
+    const { token } = this.options;
+    const headers = { 'Content-Type': 'application/json', ...(token && { Authorization: `Bearer ${token}` }) };
+    const json = typeof body === 'object' ? JSON.stringify(body) : body;
+    const timeout = timeoutSignal(REQUEST_TIMEOUT_MS, signal);
+    try {
+      const response = await fetch(url + path, { method, headers, body: json, redirect: 'manual', signal: timeout.signal });
+      return parseResponse(response, await response.text()) as T;
+    } catch (thrown) {
+      const error = thrown instanceof OttlaError ? thrown : networkError(url, thrown as Error);
+      if (error.retriable && this.#urls[0] === url) this.#urls.push(this.#urls.shift()!);
+      throw error;
+    } finally {
+      timeout.end();
+    }
+  }
+
+  /** Sends a best-effort request whose failure cannot lose events. Logs and returns the error instead of throwing it. */
+  async tryRequest(method: string, path: string, body?: object): Promise<OttlaError | undefined> {
+    try {
+      await this.request(method, path, body);
+      return undefined;
+    } catch (error) {
+      if (!(error instanceof OttlaError)) throw error;
+      this.warn(`${method} ${path} failed: ${error.message}`);
+      return error;
+    }
+  }
+
+  /** Waits with exponential backoff, up to 2 s. Jitter prevents clients from retrying simultaneously. */
+  backOff(error: OttlaError, failures: number): Promise<void> {
+    if (failures % FAILURES_PER_WARNING === 0) this.warn(`Retrying: ${error.message}`);
+    const delayMs = Math.min(50 * 2 ** failures, 1000) * (1 + Math.random());
+    return new Promise((resolve) => setTimeout(resolve, delayMs));
+  }
+
+  warn(message: string): void {
+    (this.options.warn ?? console.warn)(`ottla: ${message}`);
+  }
+}
+
+function parseResponse({ ok, status, headers }: Response, text: string): unknown {
+  const type = headers.get('Content-Type') ?? '';
+  if (status === 204) return undefined;
+  if (ok && type.startsWith('application/json')) return JSON.parse(text);
+  if (type.startsWith('application/problem+json')) throw new OttlaError(JSON.parse(text));
+  const detail = `Unexpected non-JSON response: ${status} ${text.slice(0, 200)}`;
+  throw new OttlaError({ code: 'bad_answer', detail, status, retriable: [429, 502, 503, 504].includes(status) });
+}
+
+function networkError(url: string, error: Error): OttlaError {
+  const { code = '', message } = (error.cause ?? error) as Error & { code?: string };
+  if (/CERT|UNABLE_TO_VERIFY|WRONG_VERSION_NUMBER/.test(code)) {
+    return new OttlaError({ code: 'tls_failed', detail: `TLS with ${url} failed: ${message}`, appended: false });
+  }
+  return new OttlaError({ code: 'no_answer', detail: `No response from ${url}: ${message || code}`, retriable: true });
+}
+
+/** Returns a signal that aborts after `ms` milliseconds, when `parent` aborts, or when `end` is called. */
+export function timeoutSignal(ms: number, parent?: AbortSignal): { signal: AbortSignal; end(): void } {
+  const controller = new AbortController();
+  const timer = setTimeout(end, parent?.aborted ? 0 : ms);
+  parent?.addEventListener('abort', end);
+  function end() {
+    clearTimeout(timer);
+    parent?.removeEventListener('abort', end);
+    controller.abort();
+  }
+  return { signal: controller.signal, end };
+}
