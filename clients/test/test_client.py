@@ -7,6 +7,7 @@ import re
 import socket
 import ssl
 import subprocess
+import sys
 import tempfile
 import threading
 import time
@@ -165,6 +166,13 @@ class ClientTest(unittest.TestCase):
         self.assertEqual(seen, [0, 1, 1, 2])
         self.assertEqual([server.request("/queue/q")[count] for count in ("accepted", "dead", "retrying")], [2, 1, 1])
         self.assertRaises(OttlaError, self.ottla.work, "none", handle)
+
+    def test_exit_in_a_handler_uses_an_attempt_only_with_an_error_status(self):
+        server.request("/queue", name="exiting", topics=[self.topic], max_deliveries=1)
+        self.fill(1)
+        for status in 0, 1:
+            self.assertRaises(SystemExit, self.ottla.work, "exiting", lambda job: sys.exit(status))
+            self.assertEqual(server.request("/queue/exiting")["dead"], status)
 
     def test_reads_events_as_they_were_published(self):
         events = [("ö-1", "🫖", {"a": ["ü\n", None]}, {"h": "web"}), ("2", b"\xff", b"\0\xff", {"h": b"\xfe"}), ("3", "", None, {})]

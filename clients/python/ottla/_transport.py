@@ -1,0 +1,146 @@
+"""HTTP requests, errors and retry delays."""
+
+import json
+import logging
+import os
+import random
+import re
+import ssl
+import threading
+import time
+from collections.abc import Mapping
+from decimal import Decimal
+from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnection
+from typing import Any, Literal
+from urllib.parse import urlsplit
+
+LOG = logging.getLogger("ottla")
+_REQUEST_TIMEOUT = 30
+_MAX_IDLE_SECONDS = 4
+_FAILURES_PER_WARNING = 30
+
+
+class OttlaError(Exception):
+    """An error response from the server, or a client-side error with one of these codes:
+
+    - `no_answer`: the connection failed or the request timed out.
+    - `tls_failed`: the TLS handshake failed.
+    - `bad_answer`: the response did not come from the Ottla API, for example an error page of a proxy.
+    """
+
+    def __init__(self, code: str, detail: str = "", **problem: Any) -> None:
+        super().__init__(detail or code)
+        self.code = code
+        self.status: int | None = problem.get("status")
+        self.retriable: bool = problem.get("retriable", False)
+        #: After a failed publish, False means that no attempt appended the event.
+        self.appended: Literal[False, "unknown"] = problem.get("appended", "unknown")
+
+
+class Transport:
+    """Sends requests to one of several equivalent nodes, and switches to the next after a retriable error. Thread-safe."""
+
+    def __init__(self, urls: str, token: str | None, tls: ssl.SSLContext | None, cluster: str | None) -> None:
+        self._urls = [urlsplit(url.strip().rstrip("/")) for url in urls.split(",")]
+        if not all(url.scheme in ("http", "https") and url.hostname and url.port != 0 and "@" not in url.netloc for url in self._urls):
+            raise ValueError("The URL must look like http://HOST:PORT or https://HOST:PORT.")
+        if re.search("[^!-~]", token or ""):
+            raise ValueError("The token must contain only visible ASCII characters.")
+        self._headers = {"Content-Type": "application/json"} | ({"Authorization": f"Bearer {token}"} if token else {})
+        self._tls = tls
+        #: The request field that selects the cluster; empty if none is configured.
+        self.cluster_field: Mapping[str, object] = {"cluster": cluster} if cluster else {}
+        self._lock = threading.RLock()  # Guards the four fields below.
+        self._node = 0
+        self._idle: list[HTTPConnection] = []
+        self._pid = os.getpid()
+        self._used_at = time.monotonic()
+
+    def request(self, method: str, path: str, body: Mapping[str, object] | bytes | None = None, timeout: float = _REQUEST_TIMEOUT) -> Any:
+        """See `Ottla.request`. `timeout` can shorten the socket timeout."""
+        node, connection = self._connection()
+        url = self._urls[node]
+        try:
+            connection.timeout = min(timeout, _REQUEST_TIMEOUT)
+            if connection.sock:
+                connection.sock.settimeout(connection.timeout)
+            connection.request(method, url.path + path, json.dumps(body).encode() if isinstance(body, Mapping) else body, self._headers)
+            response = _parse_response(connection.getresponse())
+        except (OttlaError, OSError, HTTPException, json.JSONDecodeError) as raised:
+            connection.close()
+            if isinstance(raised, ssl.SSLError) and re.search("CERT|WRONG_VERSION_NUMBER", str(raised)):
+                raise OttlaError("tls_failed", f"TLS with {url.geturl()} failed: {raised}", appended=False) from None
+            error = raised if isinstance(raised, OttlaError) else OttlaError("no_answer", f"{url.netloc}: {raised}", retriable=True)
+            with self._lock:
+                if error.retriable and self._node == node:
+                    self._node = (node + 1) % len(self._urls)
+                    self.close()
+            raise error from None
+        except BaseException:
+            # For example KeyboardInterrupt. A long poll that stayed open could still take an event.
+            connection.close()
+            raise
+        with self._lock:
+            self._idle.append(connection)
+            self._pid = os.getpid()
+            self._used_at = time.monotonic()
+            if self._node != node:
+                self.close()
+        return response
+
+    def close(self) -> None:
+        """Closes the idle connections. The client stays usable."""
+        with self._lock:
+            while self._idle:
+                self._idle.pop().close()
+
+    def _connection(self) -> tuple[int, HTTPConnection]:
+        with self._lock:
+            # A forked process must not share its parent's sockets, and a proxy may have closed old ones.
+            if self._pid != os.getpid() or time.monotonic() - self._used_at > _MAX_IDLE_SECONDS:
+                self.close()
+            url = self._urls[self._node]
+            if self._idle:
+                return self._node, self._idle.pop()
+            if url.scheme == "https":
+                return self._node, HTTPSConnection(url.netloc, context=self._tls)
+            return self._node, HTTPConnection(url.netloc)
+
+    def try_request(self, method: str, path: str, body: Mapping[str, object] | None = None) -> OttlaError | None:
+        """Sends a best-effort request whose failure cannot lose events. Logs and returns the error instead of raising it."""
+        try:
+            self.request(method, path, body)
+            return None
+        except OttlaError as error:
+            LOG.warning("%s %s failed: %s", method, path, error)
+            return error
+
+
+def _parse_integer(digits: str) -> int | Decimal:
+    """Parses a JSON integer. `int` limits the number of digits, and one event must not make a whole response unreadable."""
+    try:
+        return int(digits)
+    except ValueError:
+        return Decimal(digits)
+
+
+def _parse_response(response: HTTPResponse) -> Any:
+    status = response.status
+    content_type = response.headers.get_content_type()
+    body = response.read()
+    if status == 204:
+        return None
+    if status < 300 and content_type == "application/json":
+        return json.loads(body, parse_int=_parse_integer)
+    if content_type == "application/problem+json":
+        raise OttlaError(**json.loads(body))
+    raise OttlaError("bad_answer", f"Non-JSON response: {status} {body[:200]!r}", status=status, retriable=status in (429, 502, 503, 504))
+
+
+def back_off(error: OttlaError, failures: int) -> float:
+    """Returns the retry delay in seconds: exponential backoff with jitter, up to 2 s. Raises `error` if it is not retriable."""
+    if not error.retriable and error.code != "poll_superseded":
+        raise error
+    if failures % _FAILURES_PER_WARNING == 1:
+        LOG.warning("Retrying: %s", error)
+    return min(0.025 * (1 << min(failures, 6)), 1) * random.uniform(1, 2)
