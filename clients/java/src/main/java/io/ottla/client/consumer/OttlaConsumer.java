@@ -38,6 +38,13 @@ public final class OttlaConsumer implements AutoCloseable {
   /** For each owned partition, the offset after the last record returned to the application. */
   private final Map<TopicPartition, Long> positions = new HashMap<>();
 
+  /**
+   * The positions when the last poll began. By polling, the application confirms that it has
+   * processed all earlier records.
+   */
+  private Map<TopicPartition, Long> processed = Map.of();
+
+  private boolean lastPollReturnedRecords;
   private List<String> topics = List.of();
   private Set<TopicPartition> assignment = Set.of();
   private @Nullable GroupMember member;
@@ -82,6 +89,8 @@ public final class OttlaConsumer implements AutoCloseable {
   }
 
   private List<ConsumerRecord> pollWithRetries(Duration timeout) {
+    processed = Map.copyOf(positions);
+    lastPollReturnedRecords = false;
     List<ConsumerRecord> records = List.of();
     long deadlineNanos = System.nanoTime() + NANOSECONDS.convert(timeout);
     int failures = 0;
@@ -90,6 +99,7 @@ public final class OttlaConsumer implements AutoCloseable {
         long waitNanos = Math.min(deadlineNanos - System.nanoTime(), MAX_POLL_WAIT.toNanos());
         Page page = ensureJoined().poll(Duration.ofNanos(Math.max(0, waitNanos)));
         records = page.records();
+        lastPollReturnedRecords = !records.isEmpty();
         records.forEach(record -> positions.put(record.topicPartition(), record.offset() + 1));
         assignment = page.owned();
         positions.keySet().retainAll(assignment);
@@ -209,6 +219,9 @@ public final class OttlaConsumer implements AutoCloseable {
   /**
    * Commits if auto-commit is enabled, and then leaves the group, even if the commit fails.
    *
+   * <p>The records of the last poll are not committed, because an exception may have ended their
+   * processing. Call {@link #commitSync()} first if they are finished.
+   *
    * @param timeout the maximum time to block; if it is exceeded, the partitions are reassigned only
    *     when the session expires
    */
@@ -246,6 +259,10 @@ public final class OttlaConsumer implements AutoCloseable {
   }
 
   private void commitOwnedPartitions(GroupMember leavingMember) {
+    if (lastPollReturnedRecords) {
+      sendWithRetries(leavingMember.commitRequest(leavingMember.committable(processed)));
+      return;
+    }
     try {
       sendWithRetries(leavingMember.commitRequest());
     } catch (OttlaException e) {

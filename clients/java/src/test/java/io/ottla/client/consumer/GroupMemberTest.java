@@ -163,6 +163,7 @@ class GroupMemberTest {
     group.append(0, 2);
     openConsumer(config().autoCommit(true));
     poll();
+    consumer.poll(Duration.ZERO);
 
     Thread.currentThread().interrupt();
     consumer.close();
@@ -178,12 +179,26 @@ class GroupMemberTest {
     group.append(1, 2);
     openConsumer(config().autoCommit(true));
     poll();
+    consumer.poll(Duration.ZERO);
     group.unassign(1);
 
     consumer.close(TIMEOUT);
 
     assertThat(group.committed).containsEntry(0, 2L).doesNotContainKey(1);
     assertThat(server.received("DELETE /consumer/1")).hasSize(1);
+  }
+
+  @Test
+  void closeDoesNotCommitTheRecordsOfTheLastPoll() {
+    group.append(0, 2);
+    openConsumer(config().autoCommit(true));
+    poll();
+    group.append(0, 3);
+    poll();
+
+    consumer.close();
+
+    assertThat(group.committed).containsEntry(0, 2L);
   }
 
   @Test

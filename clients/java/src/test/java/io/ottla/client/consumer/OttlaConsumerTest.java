@@ -271,6 +271,7 @@ class OttlaConsumerTest {
     addNumbers(2);
     openConsumer(config().autoCommit(true));
     poll();
+    consumer.poll(Duration.ZERO);
     consumer.wakeup();
 
     consumer.close();
