@@ -385,6 +385,8 @@ public final class ConsumeCommand extends ServerCommand {
    */
   private void stop(GroupConsumeLoop loop, CountDownLatch finished) {
     loop.stop();
+    // Without actions, a further signal halts the process.
+    console().onStopSignals();
     try {
       if (!finished.await(STOP_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
         console()

@@ -38,18 +38,23 @@ final class BrokenPipeMonitor {
         .name("broken-pipe-monitor")
         .start(
             () -> {
-              if (awaitBrokenPipe()) {
+              if (awaitBrokenPipe(NO_TIMEOUT)) {
                 System.exit(ExitCode.OK);
               }
             });
   }
 
+  /** Returns whether the pipe is closed, without blocking. */
+  static boolean isBroken() {
+    return awaitBrokenPipe(0);
+  }
+
   /**
-   * Blocks until the pipe is closed and returns true. Returns false if {@code poll} is unavailable
-   * or fails.
+   * Blocks until the pipe is closed and returns true. Returns false after the timeout, or if {@code
+   * poll} is unavailable or fails.
    */
   @SuppressWarnings("restricted") // ./ottla enables native access
-  private static boolean awaitBrokenPipe() {
+  private static boolean awaitBrokenPipe(int timeoutMs) {
     Linker linker = Linker.nativeLinker();
     Optional<MemorySegment> poll = linker.defaultLookup().find("poll");
     if (poll.isEmpty()) {
@@ -66,7 +71,7 @@ final class BrokenPipeMonitor {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment pollFd = arena.allocate(POLLFD_BYTES, Integer.BYTES);
       pollFd.set(ValueLayout.JAVA_INT, 0, STDOUT_FD);
-      int ready = (int) pollHandle.invokeExact(pollFd, 1L, NO_TIMEOUT);
+      int ready = (int) pollHandle.invokeExact(pollFd, 1L, timeoutMs);
       return ready > 0 && (pollFd.get(ValueLayout.JAVA_SHORT, REVENTS_OFFSET) & CLOSED_MASK) != 0;
     } catch (Throwable e) { // declared by MethodHandle.invokeExact
       return false;

@@ -24,6 +24,11 @@ public final class CommandFailure extends RuntimeException {
     return new CommandFailure(ExitCode.FAILED, message, null);
   }
 
+  /** Returns a failure for input of which only a part was committed. */
+  public static CommandFailure incomplete(String message) {
+    return new CommandFailure(ExitCode.NOT_COMMITTED, message, null);
+  }
+
   /** Returns a failure for a resource that does not exist. */
   public static CommandFailure notFound(String message) {
     return new CommandFailure(ExitCode.NOT_FOUND, message, null);

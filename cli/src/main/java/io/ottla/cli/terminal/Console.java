@@ -13,6 +13,7 @@ import java.io.PrintWriter;
 import java.io.Writer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -71,6 +72,22 @@ public final class Console {
   public void exitOnBrokenPipe() {
     if (outIsStdout) {
       BrokenPipeMonitor.start();
+    }
+  }
+
+  /** Returns whether standard output has lost its reader. Any thread may call this. */
+  public boolean isOutputClosed() {
+    return outIsStdout && BrokenPipeMonitor.isBroken();
+  }
+
+  /**
+   * Replaces the handling of SIGINT, SIGTERM and SIGHUP. Each signal runs the next action on a new
+   * thread, or halts the process if none is left. Does nothing unless this is the console of the
+   * process.
+   */
+  public void onStopSignals(Runnable... actions) {
+    if (outIsStdout) {
+      StopSignals.install(List.of(actions));
     }
   }
 

@@ -2,27 +2,25 @@ package io.ottla.client.consumer;
 
 import io.ottla.client.OttlaException;
 import io.ottla.client.ServerAddress;
-import io.ottla.client.wire.Backoff;
-import io.ottla.client.wire.Request;
 import io.ottla.client.wire.Transport;
-import java.util.Collections;
-import java.util.Map;
-import java.util.UUID;
-import java.util.concurrent.Callable;
-import java.util.concurrent.CountDownLatch;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Future;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Processes the events of a queue. Each event is delivered at least once, to one worker at a time.
  * Its lease is renewed while the handler runs. Retriable network and server failures are retried
- * indefinitely.
+ * indefinitely. The full contract is in {@code docs/workers.md}.
  *
  * <pre>{@code
- * OttlaWorker.of(url, "senders").parallel(8).run(event -> send(event.valueText()));
+ * OttlaWorker.of(url, "senders").parallel(8).run(job -> send(job.event().valueText()));
  * }</pre>
  *
  * <p>A worker must be configured and run by a single thread, and can run only once. Any thread may
@@ -31,29 +29,56 @@ import org.jspecify.annotations.Nullable;
 public final class OttlaWorker implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger(OttlaWorker.class.getName());
 
-  /** The long-poll timeout. Kept short because the closed flag is checked only between requests. */
-  private static final int LONG_POLL_MS = 2000;
-
-  private static final int MAX_REASON_CHARS = 200;
-  private static final int FAILURES_PER_WARNING = 30;
-
   private final ServerAddress server;
   private final String queue;
-  private final CountDownLatch closed = new CountDownLatch(1);
+  private final AtomicBoolean closed = new AtomicBoolean();
   private @Nullable String cluster;
   private int parallel = 1;
+  private BiConsumer<String, @Nullable Throwable> warnings =
+      (message, failure) -> LOG.log(System.Logger.Level.WARNING, message, failure);
 
   /** Application code that processes one event. */
   @FunctionalInterface
-  public interface EventHandler {
+  public interface JobHandler {
     /**
-     * Processes the event. Returning normally acknowledges it.
+     * Processes the event. Returning normally accepts it, so the handler must first wait for any
+     * future that it creates.
      *
-     * @param event the event
-     * @throws Exception to have the event redelivered later; {@link RejectedEvent} dead-letters it
-     *     instead
+     * @param job the event and its lease
+     * @throws Exception to have the event retried by the queue's retry policy. {@link RetryLater}
+     *     chooses the delay, and {@link RejectedEvent} dead-letters the event. Any failure is
+     *     logged
      */
-    void handle(ConsumerRecord event) throws Exception;
+    void handle(Job job) throws Exception;
+  }
+
+  /** Thrown by a handler to replace the queue's backoff for one retry. This uses an attempt. */
+  public static final class RetryLater extends Exception {
+    private static final long serialVersionUID = 1;
+
+    /** The time until the retry. */
+    private final Duration delay;
+
+    /**
+     * Creates the exception.
+     *
+     * @param delay up to 30 days, and less than the topic's retention; otherwise the worker logs a
+     *     warning and uses the queue's backoff
+     * @param reason the reason shown among the queue's recent failures
+     * @throws IllegalArgumentException if the delay is negative
+     */
+    public RetryLater(Duration delay, String reason) {
+      super(reason);
+      if (delay.isNegative()) {
+        throw new IllegalArgumentException("invalid retry delay: " + delay);
+      }
+      this.delay = delay;
+    }
+
+    /** {@return the time until the retry} */
+    public Duration delay() {
+      return delay;
+    }
   }
 
   /** Thrown by a handler to dead-letter an event that can never be processed. */
@@ -121,130 +146,77 @@ public final class OttlaWorker implements AutoCloseable {
   }
 
   /**
-   * Processes events, blocking until the worker is closed and all handlers have returned.
+   * Redirects the warnings about failed jobs, lost leases and retried requests. By default, they go
+   * to the {@link System.Logger} named after this class.
+   *
+   * @param listener receives a message, and the handler's exception or null. It is called on the
+   *     worker's threads, and must not throw
+   * @return this worker
+   */
+  public OttlaWorker onWarning(BiConsumer<String, @Nullable Throwable> listener) {
+    warnings = listener;
+    return this;
+  }
+
+  /**
+   * Processes events, blocking until the worker is closed and all handlers have returned. An
+   * interrupt closes the worker and is passed on to the running handlers.
    *
    * @param handler called on the worker's threads
    * @throws OttlaException on a non-retriable error, or if the calling thread is interrupted
    */
-  public void run(EventHandler handler) {
+  public void run(JobHandler handler) {
     // Each loop needs one thread for the handler and one for lease renewals.
     var executor =
         new ScheduledThreadPoolExecutor(
             2 * parallel, Transport.daemonThreadFactory("ottla-worker"));
     executor.setRemoveOnCancelPolicy(true);
     try (Transport transport = new Transport(server)) {
-      Callable<Void> loop = new WorkerLoop(transport, executor, handler);
-      for (Future<Void> future : executor.invokeAll(Collections.nCopies(parallel, loop))) {
-        future.get();
+      var client = new QueueClient(transport, cluster, queue, warnings);
+      List<WorkerLoop> loops = new ArrayList<>();
+      for (int i = 0; i < parallel; i++) {
+        loops.add(new WorkerLoop(client, executor, handler, closed));
       }
-    } catch (InterruptedException e) {
-      throw Transport.interrupted(e);
-    } catch (ExecutionException e) {
-      throw e.getCause() instanceof OttlaException error
-          ? error
-          : OttlaException.of("worker_failed", "The worker failed: " + e.getCause(), e);
+      runAll(loops, executor);
     } finally {
       close();
       executor.shutdownNow();
     }
   }
 
-  /** Signals {@link #run} to return once the in-flight events are processed. Does not block. */
-  @Override
-  public void close() {
-    closed.countDown();
+  private void runAll(List<WorkerLoop> loops, ExecutorService executor) {
+    CompletableFuture<Void> ended =
+        CompletableFuture.allOf(
+            loops.stream()
+                .map(loop -> CompletableFuture.runAsync(loop, executor))
+                .toArray(CompletableFuture<?>[]::new));
+    try {
+      ended.get();
+    } catch (InterruptedException e) {
+      close();
+      loops.forEach(WorkerLoop::interruptHandler);
+      ended
+          .exceptionally(
+              failure -> {
+                e.addSuppressed(failure);
+                return null;
+              })
+          .join();
+      throw Transport.interrupted(e);
+    } catch (ExecutionException e) {
+      throw e.getCause() instanceof OttlaException error
+          ? error
+          : OttlaException.of("worker_failed", "The worker failed: " + e.getCause(), e);
+    }
   }
 
   /**
-   * Takes and processes one event at a time, sending each acknowledgement with the next take.
-   * Stateless, so all threads run the same instance.
+   * Signals {@link #run} to return once the running handlers have ended. No handler starts
+   * afterwards, and a failure of a running one uses no attempt. Does not block, so a shutdown hook
+   * must also wait for {@code run} to return.
    */
-  private final class WorkerLoop implements Callable<Void> {
-    private final Transport transport;
-    private final ScheduledThreadPoolExecutor timer;
-    private final EventHandler handler;
-
-    WorkerLoop(Transport transport, ScheduledThreadPoolExecutor timer, EventHandler handler) {
-      this.transport = transport;
-      this.timer = timer;
-      this.handler = handler;
-    }
-
-    @Override
-    public Void call() throws InterruptedException {
-      String id = UUID.randomUUID().toString();
-      Map<String, String> acknowledgement = Map.of();
-      int failures = 0;
-      try {
-        while (!closed.await(
-            failures == 0 ? 0 : Backoff.DEFAULT.delayNanos(failures), TimeUnit.NANOSECONDS)) {
-          try {
-            Request take =
-                request("take", acknowledgement).field("id", id).field("wait_ms", LONG_POLL_MS);
-            PageParser.Parsed job = PageParser.read(transport.send(take).orThrow());
-            acknowledgement = job.events().isEmpty() ? Map.of() : handle(job);
-            failures = 0;
-          } catch (OttlaException e) {
-            if (!e.retriable()) {
-              throw e;
-            }
-            if (failures++ % FAILURES_PER_WARNING == 0) {
-              LOG.log(System.Logger.Level.WARNING, "Take failed, retrying: " + e.getMessage());
-            }
-          }
-        }
-        if (!acknowledgement.isEmpty()) {
-          ack(acknowledgement);
-        }
-        return null;
-      } finally {
-        close();
-      }
-    }
-
-    private Map<String, String> handle(PageParser.Parsed job) {
-      String lease = job.otherFields().text("lease");
-      long renewIntervalMs = job.otherFields().number("lease_ms") / 3;
-      Future<?> renewals =
-          timer.scheduleWithFixedDelay(
-              () -> ack(Map.of("renew", lease)),
-              renewIntervalMs,
-              renewIntervalMs,
-              TimeUnit.MILLISECONDS);
-      try {
-        handler.handle(job.events().get(0).record());
-        return Map.of("accept", lease);
-      } catch (Exception e) {
-        String message = e.getMessage() == null ? e.toString() : e.getMessage();
-        int[] codePoints = message.codePoints().limit(MAX_REASON_CHARS).toArray();
-        return Map.of(
-            e instanceof RejectedEvent ? "reject" : "release",
-            lease,
-            "reason",
-            new String(codePoints, 0, codePoints.length));
-      } finally {
-        renewals.cancel(false);
-      }
-    }
-
-    /**
-     * Sends an acknowledgement or lease renewal without retrying. If it is lost, the event may be
-     * redelivered.
-     */
-    private void ack(Map<String, String> acknowledgement) {
-      try {
-        transport.send(request("ack", acknowledgement)).orThrow();
-      } catch (OttlaException e) {
-        LOG.log(
-            System.Logger.Level.WARNING,
-            "Acknowledgement failed, the event may be redelivered: " + e.getMessage());
-      }
-    }
-
-    private Request request(String action, Map<String, String> acknowledgement) {
-      Request request = Request.post("queue", queue, action).query("cluster", cluster);
-      acknowledgement.forEach(request::field);
-      return request;
-    }
+  @Override
+  public void close() {
+    closed.set(true);
   }
 }

@@ -22,14 +22,19 @@ import tools.jackson.core.JsonToken;
 final class PageParser {
   private final JsonParser parser;
   private final byte[] body;
+  private final List<Integer> deliveries = new ArrayList<>();
 
   private PageParser(JsonParser parser, byte[] body) {
     this.parser = parser;
     this.body = body;
   }
 
-  /** The events of a response and its other top-level fields. */
-  record Parsed(List<JsonEvent> events, Fields otherFields) {}
+  /**
+   * The events of a response and its other top-level fields.
+   *
+   * @param deliveries the attempt number of each event; empty unless they come from a queue
+   */
+  record Parsed(List<JsonEvent> events, List<Integer> deliveries, Fields otherFields) {}
 
   static Parsed read(Response response) {
     try (JsonParser parser = Json.parser(response.body())) {
@@ -54,7 +59,7 @@ final class PageParser {
         fields.put(name, Json.readValue(parser));
       }
     }
-    return new Parsed(events, new Fields(fields));
+    return new Parsed(events, deliveries, new Fields(fields));
   }
 
   static Page parse(Response response) {
@@ -105,6 +110,9 @@ final class PageParser {
       }
     }
     Fields event = new Fields(fields);
+    if (fields.containsKey("delivery")) {
+      deliveries.add(event.integer("delivery"));
+    }
     return new JsonEvent(
         new ConsumerRecord(
             event.text("topic"),

@@ -44,10 +44,10 @@ class WorkerIT {
       OttlaWorker worker = OttlaWorker.of(url, "workers").parallel(2);
 
       worker.run(
-          event -> {
-            deliveredValues.add(event.valueText());
+          job -> {
+            deliveredValues.add(job.event().valueText());
             if (deliveredValues.size() <= 2) {
-              throw event.offset() == 0
+              throw job.event().offset() == 0
                   ? new OttlaWorker.RejectedEvent("never")
                   : new IOException();
             }

@@ -1,0 +1,31 @@
+package io.ottla.client.consumer;
+
+import io.ottla.client.wire.Request;
+import io.ottla.client.wire.Transport;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/** Sends a worker's requests to its queue, and reports its warnings. Thread-safe. */
+record QueueClient(
+    Transport transport,
+    @Nullable String cluster,
+    String name,
+    BiConsumer<String, @Nullable Throwable> warnings) {
+  /** Starts a request for the action {@code take} or {@code ack}. */
+  Request request(String action) {
+    return Request.post("queue", name, action).query("cluster", cluster);
+  }
+
+  PageParser.Parsed send(Request request) {
+    return PageParser.read(transport.send(request).orThrow());
+  }
+
+  void warn(String message) {
+    warnings.accept(message, null);
+  }
+
+  /** Returns whether the lease that a request acknowledged or renewed was lost. */
+  static boolean reportsLoss(PageParser.Parsed response) {
+    return !response.otherFields().texts("lost").isEmpty();
+  }
+}

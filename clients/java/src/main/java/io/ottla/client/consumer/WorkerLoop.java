@@ -1,0 +1,236 @@
+package io.ottla.client.consumer;
+
+import io.ottla.client.OttlaException;
+import io.ottla.client.wire.Backoff;
+import io.ottla.client.wire.Fields;
+import io.ottla.client.wire.Request;
+import java.time.Duration;
+import java.util.UUID;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Takes and processes one event at a time, as specified in {@code docs/workers.md}. Confined to one
+ * thread, except for {@link #interruptHandler}.
+ *
+ * <p>An event is accepted only if its handler returned without being notified of a lost lease.
+ * Every lease that arrives is acknowledged before the loop ends.
+ */
+final class WorkerLoop implements Runnable {
+  /**
+   * Short, because a stop waits for the poll. Aborting it could discard a response with a lease,
+   * which would cost the event an attempt.
+   */
+  private static final int LONG_POLL_MS = 2000;
+
+  /** How long a closed worker retries an acknowledgement. */
+  private static final Duration FINAL_ACK_TIMEOUT = Duration.ofSeconds(10);
+
+  private static final int MAX_REASON_CHARS = 200;
+  private static final int FAILURES_PER_WARNING = 30;
+
+  private final QueueClient queue;
+  private final ScheduledExecutorService timer;
+  private final OttlaWorker.JobHandler handler;
+  private final AtomicBoolean closed;
+
+  /** The lease of a finished event. It is accepted with the next take, which saves a request. */
+  private @Nullable Lease finished;
+
+  /** This loop's thread while it is in the handler. Guarded by the monitor. */
+  private @Nullable Thread handlerThread;
+
+  private record Outcome(String type, @Nullable String reason, @Nullable Long delayMs) {
+    static final Outcome ACCEPT = new Outcome("accept", null, null);
+    static final Outcome RETURN = new Outcome("return", null, null);
+  }
+
+  WorkerLoop(
+      QueueClient queue,
+      ScheduledExecutorService timer,
+      OttlaWorker.JobHandler handler,
+      AtomicBoolean closed) {
+    this.queue = queue;
+    this.timer = timer;
+    this.handler = handler;
+    this.closed = closed;
+  }
+
+  @Override
+  public void run() {
+    try {
+      for (PageParser.Parsed response = take(); response != null; response = take()) {
+        if (!response.events().isEmpty()) {
+          process(response);
+        }
+      }
+      if (finished != null) {
+        acknowledge(finished, Outcome.ACCEPT);
+      }
+    } finally {
+      closed.set(true);
+    }
+  }
+
+  /** Interrupts a running handler, but never a request. The worker must already be closed. */
+  synchronized void interruptHandler() {
+    if (handlerThread != null) {
+      handlerThread.interrupt();
+    }
+  }
+
+  /**
+   * Polls once, or returns null if the worker is closed. Retries have the same id, so they get the
+   * event of a lost response.
+   */
+  private PageParser.@Nullable Parsed take() {
+    Request request =
+        queue
+            .request("take")
+            .field("id", UUID.randomUUID().toString())
+            .field("wait_ms", LONG_POLL_MS)
+            .field("accept", finished == null ? null : finished.token());
+    for (int failures = 0; !closed.get(); failures++) {
+      try {
+        PageParser.Parsed response = queue.send(request);
+        if (finished != null && QueueClient.reportsLoss(response)) {
+          finished.markLost();
+        }
+        finished = null;
+        return response;
+      } catch (OttlaException e) {
+        if (!e.retriable()) {
+          throw e;
+        }
+        backOff(e, failures);
+      }
+    }
+    return null;
+  }
+
+  private void process(PageParser.Parsed response) {
+    ConsumerRecord event = response.events().get(0).record();
+    int delivery = response.deliveries().get(0);
+    String label =
+        "queue=%s topic=%s partition=%s offset=%s delivery=%s"
+            .formatted(queue.name(), event.topic(), event.partition(), event.offset(), delivery);
+    Fields fields = response.otherFields();
+    var lease =
+        new Lease(queue, fields.text("lease"), Duration.ofMillis(fields.number("lease_ms")), label);
+    Outcome outcome = handle(new Job(event, delivery, lease), lease);
+    if (lease.isLost()) {
+      // A handler that was notified of a lost lease may have returned without finishing.
+      acknowledge(lease, Outcome.RETURN);
+    } else if (outcome.equals(Outcome.ACCEPT)) {
+      finished = lease;
+    } else {
+      acknowledge(lease, outcome);
+    }
+  }
+
+  private Outcome handle(Job job, Lease lease) {
+    if (!enterHandler()) {
+      return Outcome.RETURN;
+    }
+    lease.scheduleRenewals(timer);
+    try {
+      handler.handle(job);
+      return Outcome.ACCEPT;
+    } catch (Throwable failure) {
+      // Includes Errors, because a single event can cause one, such as a stack overflow.
+      queue.warnings().accept("Handler failed: " + lease.label(), failure);
+      return outcomeOf(failure);
+    } finally {
+      leaveHandler();
+      lease.stopRenewals();
+    }
+  }
+
+  /** Returns false if the worker is closed, so that no handler may start. */
+  private synchronized boolean enterHandler() {
+    if (closed.get()) {
+      return false;
+    }
+    handlerThread = Thread.currentThread();
+    return true;
+  }
+
+  private synchronized void leaveHandler() {
+    handlerThread = null;
+    // Clear the interrupt status, which would abort the acknowledgement.
+    Thread.interrupted();
+  }
+
+  private Outcome outcomeOf(Throwable failure) {
+    if (failure instanceof OttlaWorker.RejectedEvent) {
+      return new Outcome("reject", reasonOf(failure), null);
+    }
+    if (failure instanceof OttlaWorker.RetryLater retry) {
+      return new Outcome(
+          "release", reasonOf(failure), TimeUnit.MILLISECONDS.convert(retry.delay()));
+    }
+    return closed.get() ? Outcome.RETURN : new Outcome("release", reasonOf(failure), null);
+  }
+
+  /**
+   * Describes a failure in text that the server accepts: short, and without unpaired surrogates.
+   */
+  private static String reasonOf(Throwable failure) {
+    String message = failure.getMessage() == null ? failure.toString() : failure.getMessage();
+    int[] codePoints =
+        message
+            .codePoints()
+            .limit(MAX_REASON_CHARS)
+            .map(codePoint -> Character.getType(codePoint) == Character.SURROGATE ? '?' : codePoint)
+            .toArray();
+    return new String(codePoints, 0, codePoints.length);
+  }
+
+  /**
+   * Sends an acknowledgement with retries. If that fails, the event is redelivered when its lease
+   * expires.
+   */
+  private void acknowledge(Lease lease, Outcome outcome) {
+    Request request =
+        queue
+            .request("ack")
+            .field(outcome.type(), lease.token())
+            .field("reason", outcome.reason())
+            .field("delay_ms", outcome.delayMs());
+    long deadlineNanos = System.nanoTime() + FINAL_ACK_TIMEOUT.toNanos();
+    for (int failures = 0; ; failures++) {
+      try {
+        // After a retry, the lease may have been ended by the first attempt.
+        if (QueueClient.reportsLoss(queue.send(request)) && failures == 0) {
+          lease.markLost();
+        }
+        return;
+      } catch (OttlaException e) {
+        String detail = lease.label() + ": " + e.getMessage();
+        if (!e.retriable() && outcome.delayMs() != null) {
+          queue.warn("Retry delay rejected, using the queue's backoff: " + detail);
+          acknowledge(lease, new Outcome(outcome.type(), outcome.reason(), null));
+          return;
+        }
+        if (!e.retriable() || (closed.get() && System.nanoTime() - deadlineNanos > 0)) {
+          queue.warn("Acknowledgement failed, the event may be redelivered: " + detail);
+          return;
+        }
+        backOff(e, failures);
+      }
+    }
+  }
+
+  private void backOff(OttlaException failure, int earlierFailures) {
+    if (earlierFailures % FAILURES_PER_WARNING == 0) {
+      queue.warn("Retrying: " + failure.getMessage());
+    }
+    try {
+      TimeUnit.NANOSECONDS.sleep(Backoff.DEFAULT.delayNanos(earlierFailures + 1));
+    } catch (InterruptedException e) {
+      // Only application code interrupts here, and it meant a handler that has since returned.
+    }
+  }
+}
