@@ -210,6 +210,30 @@ class CliIT {
   }
 
   @Test
+  void interruptedProduceReportsWhereToContinue() throws IOException, InterruptedException {
+    runSuccessfully("topic", "create", "resumed", "--partitions", "1");
+    Process producer = cli.start("produce", "resumed", "--skip", "1");
+    try (var input = producer.outputWriter()) {
+      input.write("header\n1\n2\nunfin");
+      input.flush();
+      runSuccessfully("consume", "resumed", "--follow", "-c", "2");
+
+      producer.toHandle().destroy();
+
+      assertThat(producer.waitFor(30, TimeUnit.SECONDS)).isTrue();
+      assertThat(producer.exitValue()).isEqualTo(5);
+      assertThat(producer.errorReader().readAllAsString())
+          .contains("2 events committed", "--skip 3");
+    } finally {
+      producer.destroyForcibly();
+    }
+    Path file = Files.writeString(directory.resolve("resumed"), "header\n1\n2\nunfinished\n");
+    produce(file, "produce", "resumed", "--skip", "3");
+    assertThat(runSuccessfully("consume", "resumed").lines())
+        .containsExactly("1", "2", "unfinished");
+  }
+
+  @Test
   void followWithoutGroupPrintsNewEvents() throws IOException, InterruptedException {
     runSuccessfully("topic", "create", "live", "--partitions", "3");
 

@@ -20,6 +20,7 @@ import io.ottla.client.producer.ProducerConfig;
 import io.ottla.client.producer.ProducerRecord;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InterruptedIOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -44,6 +45,12 @@ import picocli.CommandLine.Parameters;
 public final class ProduceCommand extends ServerCommand {
   private static final int LINES_PER_PROGRESS_UPDATE = 256;
   private static final Duration STALL_TIMEOUT = Duration.ofSeconds(3);
+
+  /**
+   * How long an unterminated last line of standard input waits for a signal. Ctrl-C also ends the
+   * previous program of a pipeline, possibly first and in the middle of a line.
+   */
+  private static final Duration SIGNAL_WAIT = Duration.ofMillis(100);
 
   @Parameters(
       index = "0",
@@ -139,6 +146,12 @@ public final class ProduceCommand extends ServerCommand {
       description = "Show a progress bar even if standard error is not a terminal.")
   private boolean progress;
 
+  @Option(
+      names = "--skip",
+      paramLabel = "N",
+      description = "Skip the first N lines, to continue after an interruption. Default: 0.")
+  private long skip;
+
   @Mixin private ClusterOption cluster;
 
   /** Parses {@code none} or {@code gzip}. */
@@ -156,6 +169,9 @@ public final class ProduceCommand extends ServerCommand {
 
   @Override
   public Integer call() throws IOException {
+    if (skip < 0) {
+      throw CommandFailure.usage("--skip must not be negative");
+    }
     InputParser parser = createParser();
     byte[] delimiterBytes =
         singleValue ? new byte[0] : Escapes.unescape(delimiter == null ? "\\n" : delimiter);
@@ -168,23 +184,34 @@ public final class ProduceCommand extends ServerCommand {
             .enableIdempotence(!noIdempotence)
             .clientId("ottla produce")
             .build();
-    boolean fromFile = file != null && !file.equals("-");
+    boolean fromFile = !readsStandardInput();
     long startedNanos = System.nanoTime();
     DeliveryTracker tracker = new DeliveryTracker();
     try (OttlaAdmin admin = new OttlaAdmin(server())) {
       int partitionCount = fetchPartitionCount(admin);
       RoundRobinPartitioner partitioner =
           new RoundRobinPartitioner(partitionCount, System::currentTimeMillis);
-      try (InputStream in = fromFile ? open(Path.of(file)) : console().in();
+      try (var in = new StoppableInput(fromFile ? open(Path.of(file)) : console().in());
           OttlaProducer producer = new OttlaProducer(config);
           StallReporter _ = new StallReporter(console(), admin, tracker, STALL_TIMEOUT)) {
+        console().onStopSignals(() -> stop(in));
         InputSplitter lines = new InputSplitter(in, delimiterBytes);
         EventSender sender =
             new EventSender(producer, tracker, template, partitioner, partitionCount);
-        String parseError = send(lines, parser, sender, createProgressBar(fromFile));
-        return reportResult(lines, tracker, parseError, System.nanoTime() - startedNanos);
+        CommandFailure inputFailure = send(in, lines, parser, sender, createProgressBar(fromFile));
+        return reportResult(lines, tracker, inputFailure, System.nanoTime() - startedNanos);
       }
     }
+  }
+
+  private boolean readsStandardInput() {
+    return file == null || file.equals("-");
+  }
+
+  private void stop(StoppableInput in) {
+    console()
+        .printMessage("ottla: stopping after the buffered events; signal again to abandon them");
+    in.stop();
   }
 
   /**
@@ -211,38 +238,58 @@ public final class ProduceCommand extends ServerCommand {
   }
 
   /**
-   * Sends events until the end of the input or the first failure, and flushes the producer.
+   * Sends events until the end of the input, a stop or the first failure, and flushes the producer.
    *
-   * @return the error message for an invalid line; null if there was none
+   * @return the failure for an invalid line or a stop; null if there was none
    */
-  private @Nullable String send(
-      InputSplitter lines, InputParser parser, EventSender sender, @Nullable ProgressBar bar)
+  private @Nullable CommandFailure send(
+      StoppableInput in,
+      InputSplitter lines,
+      InputParser parser,
+      EventSender sender,
+      @Nullable ProgressBar bar)
       throws IOException {
     DeliveryTracker tracker = sender.tracker();
-    String parseError = null;
+    CommandFailure inputFailure = null;
     try {
       byte[] line = lines.next();
       while (line != null && tracker.failed() == 0) {
-        sender.send(parser.parse(line), fromJson ? LineEnd.DEFAULT : lines.lineEnd());
+        if (lines.lineEnd() == LineEnd.NONE && readsStandardInput()) {
+          in.throwIfStopped(SIGNAL_WAIT);
+        }
+        if (lines.lineCount() > skip) {
+          sender.send(parser.parse(line), fromJson ? LineEnd.DEFAULT : lines.lineEnd());
+        }
         if (bar != null && lines.lineCount() % LINES_PER_PROGRESS_UPDATE == 0) {
           bar.update(lines.bytesConsumed(), tracker.committed());
         }
         line = lines.next();
       }
+      if (lines.lineCount() < skip) {
+        inputFailure =
+            CommandFailure.failed(
+                "--skip is " + skip + ", but the input has only " + lines.lineCount() + " lines");
+      }
     } catch (InvalidLineException e) {
-      parseError = "line " + lines.lineCount() + " " + e.getMessage();
+      inputFailure = CommandFailure.failed("line " + lines.lineCount() + " " + e.getMessage());
+    } catch (InterruptedIOException e) {
+      // This is reported only if every event that was sent is committed.
+      inputFailure =
+          CommandFailure.incomplete(
+              "interrupted; to continue, repeat the command with --skip "
+                  + (skip + tracker.sent()));
     }
     sender.producer().flush();
     if (bar != null) {
       bar.finish(lines.bytesConsumed(), tracker.committed());
     }
-    return parseError;
+    return inputFailure;
   }
 
   private int reportResult(
       InputSplitter lines,
       DeliveryTracker tracker,
-      @Nullable String parseError,
+      @Nullable CommandFailure inputFailure,
       long elapsedNanos) {
     double seconds = elapsedNanos / 1e9;
     console()
@@ -272,8 +319,8 @@ public final class ProduceCommand extends ServerCommand {
     if (firstFailure != null) {
       throw deliveryFailure(tracker, firstFailure);
     }
-    if (parseError != null) {
-      throw CommandFailure.failed(parseError);
+    if (inputFailure != null) {
+      throw inputFailure;
     }
     return ExitCode.OK;
   }
