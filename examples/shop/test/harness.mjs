@@ -87,12 +87,12 @@ export async function startNodes(t, count, options) {
   return Promise.all(peers.map((peer, i) => startOttla(t, [...options, ...joining(peer)], undefined, [...ports][i])));
 }
 
-/** Starts a proxy for the URL `target`, or for a random one of several. `rewrite` may change the body of each request. */
+/** Starts a proxy for the URL `target`, or for a random one of several. `rewrite` may delay each request, or change its body. */
 export async function startProxy(t, target, rewrite = (body) => body) {
   const dropRules = new Set();
   const requests = [];
   async function forward(request, response) {
-    const body = rewrite(await buffer(request));
+    const body = await rewrite(await buffer(request));
     const text = `${request.method} ${request.url} ${body}`;
     requests.push(text);
     const headers = { ...request.headers, 'content-length': Buffer.byteLength(body) };

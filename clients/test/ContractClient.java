@@ -1,0 +1,111 @@
+import io.ottla.client.ServerAddress;
+import io.ottla.client.consumer.ConsumerConfig;
+import io.ottla.client.consumer.ConsumerRecord;
+import io.ottla.client.consumer.Job;
+import io.ottla.client.consumer.OttlaConsumer;
+import io.ottla.client.consumer.OttlaReader;
+import io.ottla.client.consumer.OttlaWorker;
+import io.ottla.client.consumer.ReadRequest;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import sun.misc.Signal;
+
+/** The Java program that contract.test.mjs runs. That file describes its arguments and output. */
+public final class ContractClient {
+  private static final String URL = System.getenv("OTTLA_URL");
+  private static final CompletableFuture<Void> STOPPED = new CompletableFuture<>();
+
+  public static void main(String[] arguments) throws Exception {
+    switch (arguments[0]) {
+      case "work" -> work(arguments[1]);
+      case "consume" -> consume(arguments[1]);
+      default -> read(arguments[1]);
+    }
+  }
+
+  /** Runs the action on the first SIGTERM, and interrupts the calling thread on the second. */
+  private static void onSigterm(Runnable stop) {
+    Thread caller = Thread.currentThread();
+    Signal.handle(
+        new Signal("TERM"),
+        signal -> {
+          stop.run();
+          if (!STOPPED.complete(null)) {
+            caller.interrupt();
+          }
+          System.err.println("stopping");
+        });
+  }
+
+  private static void work(String queue) {
+    OttlaWorker worker = OttlaWorker.of(URL, queue);
+    onSigterm(worker::close);
+    worker.run(ContractClient::handleJob);
+  }
+
+  private static void consume(String topic) throws Exception {
+    try (var consumer = new OttlaConsumer(ConsumerConfig.builder(URL).group(topic).build())) {
+      onSigterm(consumer::wakeup);
+      consumer.subscribe(topic);
+      while (true) {
+        for (ConsumerRecord event : consumer.poll(Duration.ofSeconds(10))) {
+          handle(event, 1);
+        }
+      }
+    }
+  }
+
+  private static void read(String topic) throws Exception {
+    try (var reader = new OttlaReader(ServerAddress.of(URL))) {
+      var request = new ReadRequest(null, topic, 500, 1_000_000, Duration.ZERO);
+      for (ConsumerRecord event : reader.read(request, 0, "earliest").records()) {
+        handle(event, 1);
+      }
+    }
+  }
+
+  private static void handleJob(Job job) throws Exception {
+    handle(job.event(), job.delivery());
+    if (action(job.event()).equals("wait-for-lost-lease") && job.delivery() == 1) {
+      CountDownLatch lost = new CountDownLatch(1);
+      job.onLeaseLost(lost::countDown);
+      lost.await();
+      System.out.println(job.isLeaseLost() ? "notified" : "inconsistent");
+    }
+  }
+
+  private static void handle(ConsumerRecord event, int delivery) throws Exception {
+    System.out.println("start " + event.offset() + " " + delivery);
+    switch (action(event)) {
+      case "fail" -> failInHandler();
+      case "fail-unusually" -> {
+        Thread.currentThread().interrupt();
+        throw new StackOverflowError();
+      }
+      case "reject" -> throw new OttlaWorker.RejectedEvent("\ud800" + "🫖".repeat(300));
+      case "retry-soon" -> throw new OttlaWorker.RetryLater(Duration.ofMillis(1), "busy");
+      case "retry-in-20-days" -> throw new OttlaWorker.RetryLater(Duration.ofDays(20), "busy");
+      case "wait" -> {
+        while (!Files.exists(Path.of(System.getenv("FINISH_FILE")))) {
+          Thread.sleep(50);
+        }
+      }
+      case "fail-after-stop" -> {
+        STOPPED.join();
+        failInHandler();
+      }
+      default -> {}
+    }
+  }
+
+  private static String action(ConsumerRecord event) {
+    return String.valueOf(event.valueText()).replace("\"", "");
+  }
+
+  private static void failInHandler() {
+    throw new IllegalStateException("broken");
+  }
+}

@@ -1,0 +1,52 @@
+// The Node program that contract.test.mjs runs. That file describes its arguments and output.
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Ottla, Rejected, RetryLater } from 'ottla';
+
+const [mode, name, handlerName] = process.argv.slice(2);
+const ottla = new Ottla(process.env.OTTLA_URL);
+const stop = new AbortController();
+process.on('SIGTERM', () => {
+  stop.abort();
+  console.error('stopping');
+});
+
+async function failInHandler() {
+  await sleep(1);
+  throw new Error('broken');
+}
+
+async function handle(job) {
+  console.log(`start ${job.offset} ${job.delivery ?? 1}`);
+  switch (job.value) {
+    case 'fail':
+      return failInHandler();
+    case 'fail-unusually':
+      throw Object.create(null);
+    case 'fail-in-future':
+      return [failInHandler()];
+    case 'reject':
+      throw new Rejected(`\ud800${'🫖'.repeat(300)}`);
+    case 'retry-soon':
+      throw new RetryLater(1.5, 'busy');
+    case 'retry-in-20-days':
+      throw new RetryLater(20 * 86_400_000, 'busy');
+    case 'wait':
+      while (!existsSync(process.env.FINISH_FILE)) await sleep(50);
+      break;
+    case 'wait-for-lost-lease':
+      if (job.delivery > 1) break;
+      await once(job.leaseLost, 'abort');
+      console.log('notified');
+      break;
+    case 'fail-after-stop':
+      await once(stop.signal, 'abort');
+      return failInHandler();
+  }
+}
+
+const handler = { handle, *generator() {}, async *asyncGenerator() {} }[handlerName];
+if (mode === 'work') await ottla.work(name, handler, stop.signal);
+if (mode === 'consume') await ottla.consume(name, { group: name, signal: stop.signal }, handler);
+if (mode === 'read') for await (const event of ottla.stream(name)) await handler(event);

@@ -1,0 +1,378 @@
+// Runs each row of the table in docs/workers.md against each client. Only that table can exempt a client from a case.
+//
+// Each library has a test program with the arguments `work|consume|read NAME HANDLER`. Its handler prints "start OFFSET DELIVERY", and
+// then does what the event's value says, such as "fail", or "wait" until $FINISH_FILE exists. On SIGTERM, the program stops its client
+// and logs "stopping". A second SIGTERM forces the stop.
+import assert from 'node:assert/strict';
+import { execFileSync, spawn } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
+import { once } from 'node:events';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { startOttla, startProxy, until } from './harness.mjs';
+
+const clients = {
+  Node: {
+    command: (...args) => ['node', 'contract-client.mjs', ...args],
+    failureLog: /broken\s+at failInHandler/,
+    unusableHandlers: ['generator', 'asyncGenerator'],
+  },
+  Python: {
+    command: (...args) => ['python3', 'contract_client.py', ...args],
+    failureLog: /in fail_in_handler.*broken/s,
+    unusableHandlers: ['coroutine', 'wrapped_coroutine', 'generator', 'async_generator'],
+  },
+  Java: {
+    command: (...args) => ['java', '-XX:TieredStopAtLevel=1', '-cp', 'lib/*:classes', 'ContractClient', ...args],
+    failureLog: /broken\s+at ContractClient.failInHandler/,
+  },
+  CLI: {
+    command(mode, name, handler) {
+      if (mode === 'work') return ['ottla', 'work', name, '--', ...(handler === 'handle' ? ['sh', 'contract-command.sh'] : [handler])];
+      return ['ottla', 'consume', name, '--follow', '--format', 'start %o 1\\n%v\\n', ...(mode === 'consume' ? ['--group', name] : [])];
+    },
+    failureLog: /exit code 3/,
+    unusableHandlers: ['./no-such-program'],
+    // The handler of `ottla consume` is the write to standard output. It fails if the pipe is closed, and blocks if the pipe is full.
+    consumesToOutput: true,
+  },
+};
+
+const nested = (depth) => '['.repeat(depth) + ']'.repeat(depth);
+const unusualValues = [
+  '1', '9'.repeat(5000), '[-1e99999]', nested(500), nested(5000), '"\\ud800"', '"\xff"', '"\xed\xa0\x80"', '{', '', '2',
+].map((text) => Buffer.from(text, 'latin1'));
+
+/** A client process in its own process group, which is killed when the test ends. */
+class Program {
+  output = '';
+  log = '';
+
+  constructor(t, [command, ...args], url) {
+    this.finishFile = `finish-${randomUUID()}`;
+    const env = { ...process.env, OTTLA_URL: url, FINISH_FILE: this.finishFile };
+    this.child = spawn(command, args, { env, detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
+    this.child.stdout.on('data', (data) => (this.output += data));
+    this.child.stderr.on('data', (data) => (this.log += data));
+    this.exitCode = once(this.child, 'close').then(([code]) => code);
+    t.after(() => this.signalGroup('SIGKILL'));
+  }
+
+  /** The handler's calls so far, each as "OFFSET DELIVERY". */
+  get calls() {
+    return this.output.match(/(?<=^start ).*(?=\n)/gm) ?? [];
+  }
+
+  awaitCalls(count) {
+    return until(() => this.calls.length >= count);
+  }
+
+  finishHandler() {
+    writeFileSync(this.finishFile, '');
+  }
+
+  async stop() {
+    this.child.kill('SIGTERM');
+    await until(() => this.log.includes('stopping'));
+  }
+
+  signalGroup(signal) {
+    try {
+      process.kill(-this.child.pid, signal);
+    } catch (error) {
+      if (error.code !== 'ESRCH') throw error;
+    }
+  }
+}
+
+/** The fixture of one case for one client: a topic, a queue or group of the same name, and a proxy. */
+class Fixture {
+  /** Sees the body of each request of the client. It may return another body, or throw to drop the request. */
+  intercept = () => {};
+
+  static async create(t, server, client, name) {
+    const fixture = Object.assign(new Fixture(), { t, server, client, name });
+    await server.request('/topic', { name, partitions: 1 });
+    fixture.proxy = await startProxy(t, server.url, async (body) => (await fixture.intercept(String(body))) ?? body);
+    return fixture;
+  }
+
+  async publish(values) {
+    const events = values.map((value) => (Buffer.isBuffer(value) ? { value_base64: value.toString('base64') } : { value }));
+    if (events.length > 0) await this.server.request('/events', { topic: this.name, events });
+  }
+
+  start(mode, handler = 'handle') {
+    return new Program(this.t, this.client.command(mode, this.name, handler), this.proxy.url);
+  }
+
+  async createQueue(values, settings) {
+    await this.server.request('/queue', { name: this.name, topics: [this.name], max_deliveries: 2, retry_backoff_ms: 0, ...settings });
+    await this.publish(values);
+  }
+
+  async startWorker(values, settings) {
+    await this.createQueue(values, settings);
+    return this.start('work');
+  }
+
+  queue(path = '', body) {
+    return this.server.request(`/queue/${this.name}${path}`, body);
+  }
+
+  awaitCounts(expected) {
+    return until(async () => {
+      const queue = await this.queue();
+      for (const [name, count] of Object.entries(expected)) assert.equal(queue[name], count, name);
+      return true;
+    });
+  }
+
+  /** Asserts that exactly these offsets are available for their first delivery. */
+  async assertUntried(...offsets) {
+    const { events } = await this.queue('/take', { max_events: 10 });
+    assert.deepEqual(events.map((event) => [event.offset, event.delivery]), offsets.map((offset) => [offset, 1]));
+  }
+
+  async committed() {
+    const { partitions } = await this.server.request(`/offset?group=${this.name}&topic=${this.name}`);
+    return partitions[0]?.committed ?? 0;
+  }
+}
+
+/** Checks that the action fails both attempts of its event, and no other event. Returns the worker's log. */
+async function failOneEvent(fixture, action, settings) {
+  const worker = await fixture.startWorker([action, 'ok'], settings);
+  await fixture.awaitCounts({ dead: 1, accepted: 1 });
+  await worker.stop();
+
+  assert.equal(await worker.exitCode, 0);
+  assert.deepEqual(worker.calls.sort(), ['0 1', '0 2', '1 1']);
+  assert.match(worker.log, new RegExp(`topic=${fixture.name} partition=0 offset=0 delivery=2`));
+  return worker.log;
+}
+
+/** Takes the event from a running handler just before a renewal arrives, and accepts it before or after that renewal. */
+async function loseLease(fixture, { acceptFirst }) {
+  let lease;
+  fixture.intercept = async (body) => {
+    const { renew } = JSON.parse(body);
+    if (!renew) return;
+    fixture.intercept = () => {};
+    ({ lease } = await fixture.queue('/take', { release: renew, wait_ms: 10_000 }));
+    if (acceptFirst) await fixture.queue('/ack', { accept: lease });
+  };
+  const worker = await fixture.startWorker(['wait-for-lost-lease'], { lease_ms: 3000, max_deliveries: 5 });
+  await until(() => lease && worker.output.includes('notified') && /Lease lost.*offset=0/.test(worker.log));
+
+  await fixture.queue('/ack', { accept: lease });
+  await fixture.publish(['ok']);
+  await fixture.awaitCounts({ accepted: 2, dead: 0 });
+}
+
+async function assertRejectsHandlers(fixture, mode) {
+  for (const handler of fixture.client.unusableHandlers) {
+    const program = fixture.start(mode, handler);
+    assert.equal(await program.exitCode, 1);
+    assert.match(program.log, /The handler returned|Cannot run program/);
+  }
+}
+
+async function readUnusualValues(fixture, mode) {
+  await fixture.publish(unusualValues);
+  const program = fixture.start(mode);
+  await program.awaitCalls(unusualValues.length);
+  assert.deepEqual(program.calls, unusualValues.map((_, offset) => `${offset} 1`));
+  return program;
+}
+
+const cases = {
+  async accept(fixture) {
+    const worker = await fixture.startWorker(['wait'], { lease_ms: 3000 });
+    await worker.awaitCalls(1);
+    assert.deepEqual((await fixture.queue('/take', { wait_ms: 4000 })).events, []);
+    assert.equal((await fixture.queue()).accepted, 0);
+
+    worker.finishHandler();
+    await fixture.awaitCounts({ accepted: 1 });
+    assert.equal(worker.log, '');
+  },
+
+  async failure(fixture) {
+    assert.match(await failOneEvent(fixture, 'fail'), fixture.client.failureLog);
+  },
+
+  'unusual-failure': (fixture) => failOneEvent(fixture, 'fail-unusually'),
+
+  async reject(fixture) {
+    const worker = await fixture.startWorker(['reject', 'ok']);
+    await fixture.awaitCounts({ dead: 1, accepted: 1 });
+
+    const [deadLetter] = (await fixture.queue('/dead')).events;
+    assert.equal(deadLetter.delivery, 1);
+    assert.match(deadLetter.reason, /🫖$|^exit code 65$/);
+    await until(() => worker.log.includes('offset=0'));
+  },
+
+  'retry-delay': (fixture) => failOneEvent(fixture, 'retry-soon', { retry_backoff_ms: 3_600_000 }),
+
+  async 'invalid-retry-delay'(fixture) {
+    assert.match(await failOneEvent(fixture, 'retry-in-20-days', { lease_ms: 600_000 }), /Retry delay rejected.*retention/);
+  },
+
+  async 'unusual-values'(fixture) {
+    await fixture.startWorker(unusualValues);
+    await fixture.awaitCounts({ accepted: unusualValues.length });
+  },
+
+  async 'returned-future'(fixture) {
+    assert.match(await failOneEvent(fixture, 'fail-in-future'), fixture.client.failureLog);
+  },
+
+  async 'unusable-handler'(fixture) {
+    await fixture.createQueue(['ok']);
+    await assertRejectsHandlers(fixture, 'work');
+    await fixture.assertUntried(0);
+  },
+
+  'lost-lease': (fixture) => loseLease(fixture, { acceptFirst: false }),
+
+  'finished-elsewhere': (fixture) => loseLease(fixture, { acceptFirst: true }),
+
+  async 'failed-renewals'(fixture) {
+    fixture.intercept = (body) => assert.doesNotMatch(body, /"renew"/);
+    const worker = await fixture.startWorker(['wait-for-lost-lease'], { lease_ms: 2000 });
+    await worker.awaitCalls(2);
+
+    assert.match(worker.output, /^start 0 1\nnotified\nstart 0 1\n/);
+    await until(() => worker.log.includes('Lease lost'));
+  },
+
+  async 'stop-while-idle'(fixture) {
+    fixture.intercept = async () => {
+      fixture.intercept = () => {};
+      await worker.stop();
+      await fixture.publish(['ok']);
+    };
+    const worker = await fixture.startWorker([]);
+
+    assert.equal(await worker.exitCode, 0);
+    assert.deepEqual(worker.calls, []);
+    await fixture.assertUntried(0);
+  },
+
+  async 'stop-while-running'(fixture) {
+    const worker = await fixture.startWorker(['wait', 'ok']);
+    await worker.awaitCalls(1);
+    await worker.stop();
+    fixture.intercept = (body) => {
+      if (!body.includes('"accept"')) return;
+      fixture.intercept = () => {};
+      throw new Error('The first acknowledgement does not arrive.');
+    };
+    worker.finishHandler();
+
+    assert.equal(await worker.exitCode, 0);
+    assert.equal((await fixture.queue()).accepted, 1);
+    await fixture.assertUntried(1);
+  },
+
+  async 'failure-after-stop'(fixture) {
+    const worker = await fixture.startWorker(['fail-after-stop'], { max_deliveries: 1 });
+    await worker.awaitCalls(1);
+    worker.signalGroup('SIGTERM');
+
+    await worker.exitCode;
+    await fixture.assertUntried(0);
+  },
+
+  async 'forced-stop'(fixture) {
+    const worker = await fixture.startWorker(['wait'], { max_deliveries: 1 });
+    await worker.awaitCalls(1);
+    await worker.stop();
+    await worker.stop();
+
+    assert.notEqual(await worker.exitCode, 0);
+    await fixture.assertUntried(0);
+  },
+
+  async 'closed-output'(fixture) {
+    const worker = await fixture.startWorker(['ok', 'ok'], { max_deliveries: 1 });
+    worker.child.stdout.destroy();
+
+    assert.equal(await worker.exitCode, 1);
+    await fixture.assertUntried(0, 1);
+  },
+
+  async 'missing-queue'(fixture) {
+    const worker = fixture.start('work');
+    assert.notEqual(await worker.exitCode, 0);
+    assert.match(worker.log, /does not exist/);
+  },
+
+  async 'consume-values'(fixture) {
+    const consumer = await readUnusualValues(fixture, 'consume');
+    consumer.child.kill('SIGTERM');
+
+    await consumer.exitCode;
+    assert.equal(await fixture.committed(), unusualValues.length);
+  },
+
+  async 'consume-failure'(fixture) {
+    await fixture.publish(['ok']);
+    const consumer = fixture.start('consume');
+    await consumer.awaitCalls(1);
+    if (fixture.client.consumesToOutput) consumer.child.stdout.destroy();
+    await fixture.publish(['fail', 'ok']);
+
+    await consumer.exitCode;
+    assert.equal(await fixture.committed(), 1);
+    if (!fixture.client.consumesToOutput) assert.match(consumer.log, fixture.client.failureLog);
+  },
+
+  async 'consume-crash'(fixture) {
+    await fixture.publish([fixture.client.consumesToOutput ? 'x'.repeat(900_000) : 'wait']);
+    const consumer = fixture.start('consume');
+    await once(consumer.child.stdout, 'data');
+    consumer.signalGroup('SIGKILL');
+
+    await consumer.exitCode;
+    assert.equal(await fixture.committed(), 0);
+  },
+
+  async 'consume-future'(fixture) {
+    await fixture.publish(['ok', 'fail-in-future', 'ok']);
+    const consumer = fixture.start('consume');
+
+    assert.equal(await consumer.exitCode, 1);
+    assert.deepEqual(consumer.calls, ['0 1', '1 1']);
+    assert.equal(await fixture.committed(), 1);
+  },
+
+  async 'consume-unusable-handler'(fixture) {
+    await fixture.publish(['ok']);
+    await assertRejectsHandlers(fixture, 'consume');
+    await fixture.start('consume').awaitCalls(1);
+  },
+
+  'read-values': (fixture) => readUnusualValues(fixture, 'read'),
+};
+
+const rows = [...readFileSync('workers.md', 'utf8').matchAll(/^\| `([\w-]+)` \|.*\|(?: ([\w, ]+): .+)? \|$/gm)]
+  .map(([, id, exempt]) => ({ id, exempt: exempt?.split(', ') ?? [] }));
+
+test('the documented cases are the tested cases', () => {
+  assert.deepEqual(rows.map((row) => row.id), Object.keys(cases));
+  for (const name of rows.flatMap((row) => row.exempt)) assert.ok(name in clients, name);
+});
+
+test('the contract', async (suite) => {
+  execFileSync('javac', ['-cp', 'lib/*', '-d', 'classes', 'ContractClient.java'], { stdio: 'pipe' });
+  const server = await startOttla(suite);
+  const runs = rows.flatMap(({ id, exempt }) => Object.keys(clients).filter((name) => !exempt.includes(name)).map((name) => [id, name]));
+  for (const [id, name] of runs) {
+    await suite.test(`${id}: ${name}`, { timeout: 150_000 }, async (t) => {
+      await cases[id](await Fixture.create(t, server, clients[name], `${id}-${name}`));
+    });
+  }
+});

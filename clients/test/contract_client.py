@@ -1,0 +1,81 @@
+"""The Python program that contract.test.mjs runs. That file describes its arguments and output."""
+
+import asyncio
+import os
+import signal
+import sys
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+from ottla import Ottla, Rejected, RetryLater
+
+mode, name, handler_name = sys.argv[1:]
+ottla = Ottla(os.environ["OTTLA_URL"])
+stop = threading.Event()
+
+
+def on_sigterm(*_):
+    if stop.is_set():
+        raise KeyboardInterrupt
+    stop.set()
+    print("stopping", file=sys.stderr)
+
+
+def fail_in_handler():
+    raise ValueError("broken")
+
+
+def handle(job):
+    print("start", job.offset, getattr(job, "delivery", 1), flush=True)
+    match job.value:
+        case "fail":
+            fail_in_handler()
+        case "fail-unusually":
+            raise asyncio.CancelledError
+        case "fail-in-future":
+            return [ThreadPoolExecutor().submit(fail_in_handler)]
+        case "reject":
+            raise Rejected("\ud800" + "🫖" * 300)
+        case "retry-soon":
+            raise RetryLater(0.0015, "busy")
+        case "retry-in-20-days":
+            raise RetryLater(20 * 86_400, "busy")
+        case "wait":
+            while not os.path.exists(os.environ["FINISH_FILE"]):
+                time.sleep(0.05)
+        case "wait-for-lost-lease" if job.delivery == 1:
+            job.lease_lost.wait()
+            print("notified", flush=True)
+        case "fail-after-stop":
+            while not stop.is_set():
+                time.sleep(0.05)
+            fail_in_handler()
+
+
+async def coroutine(job):
+    pass
+
+
+def generator(job):
+    yield
+
+
+async def async_generator(job):
+    yield
+
+
+def wrapped_coroutine(job):
+    return coroutine(job)
+
+
+signal.signal(signal.SIGTERM, on_sigterm)
+handler = globals()[handler_name]
+match mode:
+    case "work":
+        ottla.work(name, handler, stop=stop)
+    case "consume":
+        ottla.consume(name, handler, group=name, stop=stop)
+    case "read":
+        for event in ottla.stream(name):
+            handler(event)
