@@ -96,6 +96,7 @@ class ExampleResponsesIT {
           new Mask("(?<=\"port\":|127\\.0\\.0\\.1:)\\d+", "<port>"),
           new Mask("(?<=\"cursor\":\")[\\w-]+", "<cursor>"),
           new Mask("(?<=\"(id|credential|token)\":\")\\w+", "<random>"),
+          new Mask("(?<=\"(used|limit)\":)\\d+", "<amount>"),
           new Mask("whsec_[^\"]+", "<secret>"),
           new Mask("(?<=\"lease\":)\".*]", "<a lease, and events of any partition>"),
           new Mask("(?<=W/\")[\\w-]+", "<checksum>"));

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.JsonTypeName;
+import com.fasterxml.jackson.annotation.JsonValue;
 import io.ottla.testkit.Golden;
 import java.io.IOException;
 import java.lang.reflect.Field;
@@ -17,6 +18,7 @@ import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -64,10 +66,14 @@ class PersistedJsonTest {
     List<String> samples = new ArrayList<>();
     for (Class<?> type : persistedTypes()) {
       if (type.isEnum()) {
+        boolean hasJsonValue =
+            Stream.of(type.getMethods())
+                .anyMatch(method -> method.isAnnotationPresent(JsonValue.class));
         assertThat(type.getFields())
             .filteredOn(Field::isEnumConstant)
             .allMatch(
-                constant -> constant.isAnnotationPresent(JsonProperty.class), "has @JsonProperty");
+                constant -> hasJsonValue || constant.isAnnotationPresent(JsonProperty.class),
+                "has an explicit name");
         samples.add(JSON.writeValueAsString(type.getEnumConstants()));
       } else if (type.isRecord()) {
         Object sample = JsonSamples.sample(type);

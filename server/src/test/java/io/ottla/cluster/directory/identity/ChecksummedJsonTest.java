@@ -19,7 +19,8 @@ class ChecksummedJsonTest {
   private final ChecksummedJson<DeploymentFile> json =
       new ChecksummedJson<>(new SystemDisk(), DeploymentFile.class);
   private final DeploymentFile value =
-      new DeploymentFile(2, 2, new UUID(7, 8), 5, 3, List.of("c1", "sub/c2-ä"));
+      new DeploymentFile(
+          ChecksummedJson.VERSION, 2, new UUID(7, 8), 5, 3, List.of("c1", "sub/c2-ä"));
   private Path path;
 
   @BeforeEach
