@@ -14,6 +14,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -37,7 +41,7 @@ class DeduplicationParametersTest {
       List.of("id", "idempotency_key", "producer_id", "sequence");
 
   @TempDir Path directory;
-  private final List<String> ignored = new ArrayList<>();
+  private final List<String> ignored = new CopyOnWriteArrayList<>();
 
   @Test
   void noRouteIgnoresADeduplicationParameter() throws Exception {
@@ -48,11 +52,19 @@ class DeduplicationParametersTest {
               new RouteTable(deployment.routes()),
               new SlowClientMonitor.HttpTimeouts(
                   Duration.ofMinutes(1), Duration.ofMinutes(1), Duration.ofMinutes(1), 1 << 20));
-      try {
+      try (var executor = Executors.newFixedThreadPool(16, Thread.ofVirtual().factory())) {
+        List<Callable<Void>> probes = new ArrayList<>();
         for (Route route : deployment.routes()) {
           for (MediaType type : route.handlers().keySet()) {
-            probe(server.port(), route, type);
+            probes.add(
+                () -> {
+                  probe(server.port(), route, type);
+                  return null;
+                });
           }
+        }
+        for (Future<Void> probe : executor.invokeAll(probes)) {
+          probe.get();
         }
       } finally {
         server.stop();
