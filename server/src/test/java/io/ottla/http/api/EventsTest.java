@@ -78,7 +78,8 @@ class EventsTest {
     JsonNode events = read.ok(200).get("events");
     assertThat(read.text()).contains("\"value\":" + value + ",");
     assertThat(events.get(0).propertyNames())
-        .containsExactly("topic", "partition", "offset", "timestamp", "key", "value", "headers");
+        .containsExactly(
+            "topic", "partition", "offset", "timestamp", "key", "value", "headers", "uid");
     assertThat(events.get(0).get("headers").get("h").asString()).isEqualTo("ü");
     assertThat(events.get(0).get("timestamp").asLong()).isEqualTo(5);
     assertThat(events.get(1).get("key_base64").asString()).isEqualTo("/w==");

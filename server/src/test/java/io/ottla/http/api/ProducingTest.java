@@ -120,7 +120,8 @@ class ProducingTest {
             .problem(409, "sequence_reused");
     assertThat(problem.get("appended").asBoolean(true)).isFalse();
     JsonNode unknown =
-        api.post("/events", "{\"topic\":\"single\",\"producer_id\":4711,\"sequence\":7}")
+        api.post(
+                "/events", "{\"value\":1,\"topic\":\"single\",\"producer_id\":4711,\"sequence\":7}")
             .problem(409, "unknown_producer");
     assertThat(unknown.get("appended").asBoolean(true)).isFalse();
   }

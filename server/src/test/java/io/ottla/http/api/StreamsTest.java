@@ -100,7 +100,8 @@ class StreamsTest {
       }
       assertThat(events).hasSize(3);
       assertThat(events.getFirst().propertyNames())
-          .containsExactly("topic", "partition", "offset", "timestamp", "key", "value", "headers");
+          .containsExactly(
+              "topic", "partition", "offset", "timestamp", "key", "value", "headers", "uid");
       assertThat(events).anyMatch(e -> e.get("value").equals(MAPPER.readTree("{\"a\":[1,2]}")));
       String cursor = lines.header("Ottla-Cursor").orElseThrow();
       JsonNode next = api.get("/events?consumer_id=" + consumer + "&cursor=" + cursor).ok(200);
