@@ -164,7 +164,7 @@ class ClientTest(unittest.TestCase):
         self.ottla.work("q", handle, stop=stop)
 
         self.assertEqual(seen, [0, 1, 1, 2])
-        self.assertEqual([server.request("/queue/q")[count] for count in ("accepted", "dead", "retrying")], [2, 1, 1])
+        self.assertEqual([server.request("/queue/q")[count] for count in ("accepted", "dead", "scheduled")], [2, 1, 1])
         self.assertRaises(OttlaError, self.ottla.work, "none", handle)
 
     def test_exit_in_a_handler_uses_an_attempt_only_with_an_error_status(self):

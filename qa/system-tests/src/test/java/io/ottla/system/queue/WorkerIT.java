@@ -60,7 +60,7 @@ class WorkerIT {
 
       assertThat(deliveredValues).containsExactly("0", "1", "1");
       assertThat(admin.describeQueue(null, "workers").json())
-          .contains("\"waiting\":1,\"dead\":1,\"accepted\":1");
+          .contains("\"scheduled\":1,", "\"dead\":1,", "\"accepted\":1,");
       admin.deleteQueue(null, "workers");
       assertThatThrownBy(() -> OttlaWorker.of(url, "workers").run(_ -> {}))
           .isInstanceOf(OttlaException.class)
