@@ -141,12 +141,15 @@ public final class PublishAndCommit {
    * The steps that differ between publishing only, accepting leases and committing offsets.
    *
    * @param inputFingerprint identifies the consumed events, and is empty if there are none
+   * @param isInputUnique whether the fingerprint identifies one delivery, as a lease does. Offsets
+   *     do not, because they can be replayed
    * @param coordinator selects the coordinator for the transaction's parts, which it needs only if
    *     the transaction has no input, key or sequence
    * @param decide proposes the transaction to that coordinator
    */
   private record CommitStrategy(
       String inputFingerprint,
+      boolean isInputUnique,
       Function<List<TransactionPart>, TransactionCoordinator> coordinator,
       BiFunction<TransactionCoordinator, CommitTransaction, ServiceResult<CoordinatorOutcome>>
           decide) {}
@@ -165,7 +168,10 @@ public final class PublishAndCommit {
       ServingCluster cluster, TransactionRequest request) {
     var strategy =
         new CommitStrategy(
-            "", parts -> selectCoordinator(cluster, request, parts), PublishAndCommit::submit);
+            "",
+            false,
+            parts -> selectCoordinator(cluster, request, parts),
+            PublishAndCommit::submit);
     return execute(cluster, request, strategy);
   }
 
@@ -198,11 +204,16 @@ public final class PublishAndCommit {
             .filter(candidate -> Lease.partitionHashOf(candidate.key()) == partitionHash)
             .findAny()
             .orElse(null);
-    if (partition == null
-        || leases.stream().anyMatch(lease -> lease.partitionHash() != partitionHash)) {
+    if (leases.stream().anyMatch(lease -> lease.partitionHash() != partitionHash)) {
       return ServiceResult.rejected(
           ServiceError.invalid(
               "accept", "accept must contain leases returned by a single take from this queue"));
+    }
+    if (partition == null) {
+      return ServiceResult.rejected(
+          ErrorCode.LEASE_LOST,
+          "the lease is for another queue, or for a topic that was deleted or removed from this"
+              + " queue: take the next events");
     }
     List<Ack> acks = new ArrayList<>();
     for (Lease lease : leases) {
@@ -222,6 +233,7 @@ public final class PublishAndCommit {
     var strategy =
         new CommitStrategy(
             inputFingerprint,
+            true,
             _ -> coordinators.coordinatorFor(queue.cluster(), partition.group()),
             (coordinator, transaction) ->
                 decideWithLeases(coordinator, transaction, partition, ackEntry));
@@ -285,6 +297,7 @@ public final class PublishAndCommit {
     var strategy =
         new CommitStrategy(
             inputFingerprint,
+            false,
             _ -> coordinators.coordinatorFor(cluster, plan.consumerRef().consumer().group()),
             (coordinator, transaction) ->
                 decideWithOffsets(coordinator, transaction, plan, commitBytes));
@@ -382,8 +395,9 @@ public final class PublishAndCommit {
       PreparedTransaction prepared, ServiceError error) {
     boolean isInputGone =
         error.code() == ErrorCode.LEASE_LOST || error.code() == ErrorCode.STALE_CURSOR;
-    if (error.mayHaveAppended()
-        || (!isInputGone && prepared.request().coordinatorName().isEmpty())) {
+    boolean identifiesRetry =
+        prepared.request().coordinatorName().isPresent() || prepared.strategy().isInputUnique();
+    if (error.mayHaveAppended() || (!isInputGone && !identifiesRetry)) {
       return ServiceResult.rejected(error);
     }
     TransactionCoordinator coordinator = prepared.strategy().coordinator().apply(List.of());
