@@ -1,0 +1,95 @@
+package io.ottla.system.matrix;
+
+import static io.ottla.system.matrix.MatrixAssertions.valuesOf;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.testkit.Api;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.function.Executable;
+import tools.jackson.databind.JsonNode;
+
+/** A dead letter with a reason. */
+final class DeadLetterFeature extends Feature {
+  private static final String REASON = "card declined";
+
+  DeadLetterFeature(TestTopic topic) {
+    super(topic);
+  }
+
+  @Override
+  void arrange() throws Exception {
+    queue.create();
+    topic.publish("dead");
+    reject("dead");
+  }
+
+  @Override
+  List<Executable> checksAfter(Operation operation) {
+    return switch (operation) {
+      case RETENTION, DELETE_RECORDS ->
+          List.of(() -> isGone(Map.of("expired", 1)), this::newDeadLettersBlockNothing);
+      case COMPACTION -> List.of(this::compactionIsRejected, this::canBeRedriven);
+      // Backups do not include the state of queues.
+      case RECREATE_TOPIC, RESTORE ->
+          List.of(() -> isGone(Map.of()), this::newDeadLettersBlockNothing);
+      case ADD_PARTITIONS, RESTART, CRASH_AND_REBUILD, STATE_LIMITS ->
+          List.of(this::canBeRedriven, this::newDeadLettersBlockNothing);
+      case DISK_FULL -> List.of(this::canBeRedriven);
+      case SEARCH -> List.of(searchFinds("dead"), this::canBeRedriven);
+      case STREAM -> List.of(streamDelivers("dead"), this::canBeRedriven);
+      case FOREIGN_ACCESS -> List.of(this::othersCannotUseDeadLetters, this::canBeRedriven);
+    };
+  }
+
+  private void canBeRedriven() throws Exception {
+    queue.assertDelivers();
+    queue.assertCounts(Map.of("dead", 1));
+    assertThat(valuesOf(deadLetters())).containsExactly("dead");
+    assertThat(deadLetters().findValuesAsString("reason")).containsExactly(REASON);
+
+    admin.ok(redriveRequest());
+
+    queue.assertDelivers("dead");
+    queue.assertCounts(Map.of("accepted", 1));
+  }
+
+  private void isGone(Map<String, Integer> expectedCounts) throws Exception {
+    assertThat(valuesOf(deadLetters())).isEmpty();
+    admin.ok(redriveRequest());
+    queue.assertCounts(expectedCounts);
+  }
+
+  private void newDeadLettersBlockNothing() throws Exception {
+    int partition = topic.lastPartition();
+    List<String> poison = IntStream.range(0, 10).mapToObj(i -> "poison " + i).toList();
+    for (String value : poison) {
+      topic.publish(topic.event(value).put("partition", partition).put("key", value));
+      reject(value);
+    }
+
+    deliversNewEvent();
+    assertThat(valuesOf(deadLetters())).containsExactlyInAnyOrderElementsOf(poison);
+  }
+
+  private void othersCannotUseDeadLetters() throws Exception {
+    for (Caller other : List.of(server.neighbor(), server.outsider())) {
+      other.assertForbidden("GET %s/dead".formatted(queue.path()));
+      other.assertForbidden("DELETE %s/dead".formatted(queue.path()));
+      other.assertForbidden(redriveRequest());
+    }
+  }
+
+  private void reject(String value) throws Exception {
+    queue.acknowledge(Api.object().put("reject", queue.take(value)).put("reason", REASON));
+  }
+
+  private JsonNode deadLetters() throws Exception {
+    return admin.ok("GET %s/dead".formatted(queue.path()));
+  }
+
+  private String redriveRequest() {
+    return "POST %s/redrive {}".formatted(queue.path());
+  }
+}

@@ -1,0 +1,105 @@
+package io.ottla.system.matrix;
+
+import static io.ottla.system.matrix.MatrixAssertions.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+
+/**
+ * A row of the matrix. The server may reject a change to a topic, so cells find the response in
+ * {@link TestTopic#lastChange}.
+ */
+enum Operation {
+  /** Retention removes all that it may, and is then set back to a week. */
+  RETENTION,
+  /** Compaction is enabled. Cells wait for its effect. */
+  COMPACTION,
+  /** All events are deleted. */
+  DELETE_RECORDS,
+  /** The topic is deleted, and another one of the same name is created. */
+  RECREATE_TOPIC,
+  /** The topic grows from one partition to three. */
+  ADD_PARTITIONS,
+  /** The topic is backed up, deleted and restored. */
+  RESTORE,
+  /** The server shuts down cleanly and starts again. */
+  RESTART,
+  /** The server is killed, and then each broker in turn loses its disk and is rebuilt. */
+  CRASH_AND_REBUILD,
+  /** Free disk space is below the reserve, and stays there while the cells are verified. */
+  DISK_FULL,
+  /** Cells search the topic. */
+  SEARCH,
+  /** A stream of server-sent events is opened at offset 0, and stays open. */
+  STREAM,
+  /** Cells try to use the feature's objects with other tokens. */
+  FOREIGN_ACCESS,
+  /** Another token holds as much replicated state as it can, in every data group. */
+  STATE_LIMITS;
+
+  /** Returns whether the operation restarts the server, fills it, or waits for a periodic task. */
+  boolean isSlow() {
+    return switch (this) {
+      case RETENTION, COMPACTION, RESTART, CRASH_AND_REBUILD, DISK_FULL, STATE_LIMITS -> true;
+      case DELETE_RECORDS,
+          RECREATE_TOPIC,
+          ADD_PARTITIONS,
+          RESTORE,
+          SEARCH,
+          STREAM,
+          FOREIGN_ACCESS ->
+          false;
+    };
+  }
+
+  void perform(MatrixServer server, List<Feature> features) throws Exception {
+    switch (this) {
+      case RETENTION -> {
+        forEach(features, feature -> feature.topic.alter("{'retention_hours':0.001}"));
+        forEach(features, feature -> awaitRetention(feature.topic));
+      }
+      case COMPACTION -> {
+        forEach(features, Feature::allowCompaction);
+        forEach(features, feature -> feature.topic.alter("{'cleanup_policy':'compact'}"));
+      }
+      case DELETE_RECORDS -> forEach(features, feature -> feature.topic.deleteEvents());
+      case RECREATE_TOPIC -> forEach(features, feature -> feature.topic.recreate());
+      case ADD_PARTITIONS ->
+          forEach(features, feature -> feature.topic.alter("{'partitions':3}").expect(200));
+      case RESTORE -> forEach(features, feature -> feature.topic.backUpAndRestore(""));
+      case RESTART -> server.restart();
+      case CRASH_AND_REBUILD -> server.crashAndRebuild();
+      case DISK_FULL -> server.restartWithFullDisk();
+      case STREAM -> forEach(features, feature -> feature.topic.openStream());
+      case STATE_LIMITS -> new StateFiller(server).fill();
+      case SEARCH, FOREIGN_ACCESS -> {}
+    }
+  }
+
+  /** Ends a condition that would make other rows fail. */
+  void undo(MatrixServer server) throws Exception {
+    if (this == DISK_FULL) {
+      server.restart();
+    }
+  }
+
+  private static void awaitRetention(TestTopic topic) throws Exception {
+    if (topic.lastChange().status() == 200) {
+      eventually(
+          () ->
+              assertThat(topic.offset("start_offset"))
+                  .isGreaterThanOrEqualTo(topic.offset("last_stable_offset")));
+      topic.alter("{'retention_hours':168}").expect(200);
+    }
+  }
+
+  private interface Step {
+    void apply(Feature feature) throws Exception;
+  }
+
+  private static void forEach(List<Feature> features, Step step) throws Exception {
+    for (Feature feature : features) {
+      step.apply(feature);
+    }
+  }
+}
