@@ -87,7 +87,8 @@ final class ChecksummedJson<T extends Record> {
     }
     try {
       JsonNode tree = JSON.readTree(body + "\n}");
-      int version = tree.path("version").asInt(0);
+      // The cached view has no version of its own. The node.json beside it is read first.
+      int version = tree.path("version").asInt(VERSION);
       if (version != VERSION) {
         throw new UnsupportedFormatException(path, "version", version, VERSION);
       }
