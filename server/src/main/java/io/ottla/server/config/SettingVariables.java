@@ -28,7 +28,9 @@ final class SettingVariables {
           "OTTLA_CERT_KEY",
           "OTTLA_TOPIC",
           "OTTLA_PARTITION",
-          "OTTLA_OFFSET");
+          "OTTLA_OFFSET",
+          "OTTLA_UID",
+          "OTTLA_DELIVERY");
 
   /**
    * Matches the variables that Kubernetes injects into every container of a namespace that has a

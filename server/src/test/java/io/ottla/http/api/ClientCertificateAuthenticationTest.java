@@ -147,12 +147,15 @@ class ClientCertificateAuthenticationTest {
   void callerEndpointReturnsPrincipalAndPermissions() throws Exception {
     assertThat(requestAs(OPERATOR, "/caller"))
         .contains(
-            "{\"name\":\"CN=ops\",\"authentication\":\"certificate\",\"rights\":[\"operator\"]}");
+            "{\"name\":\"CN=ops\",\"authentication\":\"certificate\",\"rights\":[\"operator\"],"
+                + "\"owner\":\"certificate:CN=ops\"}");
     assertThat(requestAs(UNLISTED, "/caller"))
         .contains("\"CN=stranger\"", "\"rights\":[]")
         .endsWith(" 200");
     assertThat(requestAs(UNLISTED, "/caller", "-H", "Authorization: Bearer " + token))
-        .contains("{\"name\":\"reader\",\"authentication\":\"token\",\"rights\":[\"describe:*\"]}");
+        .contains(
+            "{\"name\":\"reader\",\"authentication\":\"token\",\"rights\":[\"describe:*\"],"
+                + "\"owner\":\"token:reader\"}");
   }
 
   @Test

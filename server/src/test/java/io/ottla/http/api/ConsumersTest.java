@@ -104,7 +104,8 @@ class ConsumersTest {
             "generation",
             "assignment",
             "revoking",
-            "created_at");
+            "created_at",
+            "owner");
     assertThat(described.get("consumer_id").asLong()).isEqualTo(id).isGreaterThan(1L << 32);
     assertThat(described.get("cluster").asString()).isEqualTo("c2");
     assertThat(described.get("topics").get(0).asString()).isEqualTo("both");

@@ -187,7 +187,9 @@ class GroupsTest {
   @Test
   void deletesGroupOnlyWithoutActiveMembers() {
     long id = createConsumer("likes", "deleted", 1_000);
+    long activeId = createConsumer("likes", "deleted", 60_000);
     api.delete("/group/deleted?cluster=c1").problem(409, "group_active");
+    api.delete("/consumer/" + activeId);
 
     await().until(() -> state("deleted").equals("empty"));
     assertThat(api.delete("/group/deleted?cluster=c1").status()).isEqualTo(204);

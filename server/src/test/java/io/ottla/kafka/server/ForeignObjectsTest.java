@@ -86,6 +86,8 @@ class ForeignObjectsTest {
       POST /offset {'group':'victim-group','topic':'orders','to':'latest'}
       GET /offset?consumer_id=$standalone
       GET /offset?group=consumer-$standalone
+      DELETE /offset?group=victim-group&topic=orders
+      DELETE /offset?group=consumer-$standalone&topic=orders
       POST /consumer {'topics':['orders'],'group':'victim-group'}
       GET /consumer/$standalone
       GET /consumer/$member
