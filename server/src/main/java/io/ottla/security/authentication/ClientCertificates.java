@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import javax.naming.InvalidNameException;
 import javax.naming.ldap.LdapName;
 import javax.naming.ldap.Rdn;
@@ -116,9 +117,21 @@ public final class ClientCertificates {
   }
 
   private Principal toPrincipal(X509Certificate certificate) {
-    List<String> names = names(certificate);
+    List<String> subjectNames = subjectNames(certificate);
+    List<String> alternativeNames = alternativeNames(certificate);
+    List<String> names = Stream.concat(subjectNames.stream(), alternativeNames.stream()).toList();
+    // Some authorities use one subject for all clients. Clients with different permissions must
+    // still have different names, because the name determines what they own.
+    Stream<String> qualifiers =
+        alternativeNames.stream()
+            .filter(name -> permissionsByName.containsKey(name) && !subjectNames.contains(name))
+            .sorted();
+    String principalName =
+        Stream.concat(names.stream().limit(1), qualifiers)
+            .distinct()
+            .collect(Collectors.joining(";"));
     return new Principal(
-        names.isEmpty() ? "unnamed client" : names.getFirst(),
+        names.isEmpty() ? "unnamed client" : principalName,
         Permissions.ofNames(names, permissionsByName),
         RateLimits.NONE,
         "certificate-" + certificate.getSerialNumber().toString(16),
@@ -133,11 +146,8 @@ public final class ClientCertificates {
     return certificate.getSubjectX500Principal().getName();
   }
 
-  /**
-   * Returns the certificate's subject (unless empty), common names and subject alternative names,
-   * in this order.
-   */
-  private static List<String> names(X509Certificate certificate) {
+  /** Returns the certificate's subject (unless empty), followed by its common names. */
+  private static List<String> subjectNames(X509Certificate certificate) {
     String subject = subject(certificate);
     List<String> names = new ArrayList<>();
     if (!subject.isEmpty()) {
@@ -149,6 +159,15 @@ public final class ClientCertificates {
           names.add(name);
         }
       }
+    } catch (InvalidNameException e) {
+      LOG.warn("failed to parse the subject of a certificate: subject={}", subject, e);
+    }
+    return names;
+  }
+
+  private static List<String> alternativeNames(X509Certificate certificate) {
+    List<String> names = new ArrayList<>();
+    try {
       Collection<List<?>> alternativeNames = certificate.getSubjectAlternativeNames();
       if (alternativeNames != null) {
         // Each entry is a (type, value) pair. A few rare types have byte array values.
@@ -158,8 +177,11 @@ public final class ClientCertificates {
           }
         }
       }
-    } catch (InvalidNameException | CertificateParsingException e) {
-      LOG.warn("failed to parse some names of a certificate: subject={}", subject, e);
+    } catch (CertificateParsingException e) {
+      LOG.warn(
+          "failed to parse the alternative names of a certificate: subject={}",
+          subject(certificate),
+          e);
     }
     return names;
   }

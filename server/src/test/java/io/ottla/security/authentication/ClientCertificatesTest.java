@@ -77,6 +77,19 @@ class ClientCertificatesTest {
   }
 
   @Test
+  void alternativeNamesWithPermissionsDistinguishOwners() throws IOException {
+    List<X509Certificate> chain =
+        Pem.readCertificates(authority.issue("shop", List.of("a.example.org", "b.example.org")));
+
+    Principal principal =
+        authenticator(Map.of("shop", DESCRIBE, "b.example.org", PRODUCE))
+            .authenticate(chain)
+            .orElseThrow();
+
+    assertThat(principal.permissions().owner().id()).isEqualTo("certificate:CN=shop;b.example.org");
+  }
+
+  @Test
   void unlistedSubjectIsAuthenticatedWithoutPermissions() throws IOException {
     List<X509Certificate> chain = Pem.readCertificates(authority.issueForClient("stranger"));
 

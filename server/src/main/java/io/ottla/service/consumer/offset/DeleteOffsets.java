@@ -4,6 +4,7 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.state.group.classic.KafkaGroupError;
@@ -40,6 +41,10 @@ public final class DeleteOffsets {
   }
 
   private ServiceResult<Done> delete(ServingCluster cluster, String group, Topic topic) {
+    Optional<ServiceError> forbidden = resolver.authorization().checkGroup(cluster, group);
+    if (forbidden.isPresent()) {
+      return ServiceResult.rejected(forbidden.get());
+    }
     SortedMap<TopicPartition, String> partitions = new TreeMap<>();
     for (int i = 0; i < topic.partitions(); i++) {
       partitions.put(new TopicPartition(topic.id(), i), topic.name());
