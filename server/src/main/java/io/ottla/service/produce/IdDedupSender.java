@@ -58,7 +58,7 @@ final class IdDedupSender {
   private final SortedMap<Integer, PartitionEvents> partitions = new TreeMap<>();
 
   /** The partition counts that the topic has had within the deduplication window. */
-  private final List<Integer> recentPartitionCounts = new ArrayList<>();
+  private final List<Integer> recentPartitionCounts;
 
   /** The events to look up in partitions other than their own, by partition number. */
   private final SortedMap<Integer, List<PendingEvent>> lookups = new TreeMap<>();
@@ -114,12 +114,8 @@ final class IdDedupSender {
     this.errors = new AppendErrors(topicRef.cluster(), topicRef.topic());
     long clusterTimeMs = topicRef.cluster().clock().millis();
     List<TopicExpansion> expansions = topicRef.topic().expansions();
-    recentPartitionCounts.add(topicRef.topic().partitions());
-    for (TopicExpansion expansion : expansions) {
-      if (clusterTimeMs - expansion.timeMs() < IdWindow.MAX_AGE_MS) {
-        recentPartitionCounts.add(expansion.previousPartitions());
-      }
-    }
+    recentPartitionCounts =
+        topicRef.topic().partitionCountsAfter(clusterTimeMs - IdWindow.MAX_AGE_MS);
     if (expansions.size() == Topic.MAX_EXPANSIONS) {
       // Older partition counts may have been forgotten.
       minDedupWindowMs =

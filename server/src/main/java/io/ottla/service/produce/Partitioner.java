@@ -37,15 +37,25 @@ public final class Partitioner {
    * @param line the zero-based index of the event in its request or stream
    */
   int partition(Topic topic, Event event, Optional<ProducerSequence> producer, long line) {
+    return partition(topic.id(), topic.partitions(), event, producer, line);
+  }
+
+  /** Returns the partition that the event has when the topic has the given partition count. */
+  int partition(
+      UUID topicId,
+      int partitionCount,
+      Event event,
+      Optional<ProducerSequence> producer,
+      long line) {
     if (event.partition() != null) {
       return event.partition();
     }
     if (event.key() == null && event.id() != null) {
-      return partitionForKey(StandardCharsets.UTF_8.encode(event.id()), topic.partitions());
+      return partitionForKey(StandardCharsets.UTF_8.encode(event.id()), partitionCount);
     }
     return event.key() == null && producer.isPresent()
-        ? (int) Math.floorMod(producer.get().sequence() + line, (long) topic.partitions())
-        : partition(topic.id(), event.key(), topic.partitions());
+        ? (int) Math.floorMod(producer.get().sequence() + line, (long) partitionCount)
+        : partition(topicId, event.key(), partitionCount);
   }
 
   /**

@@ -17,6 +17,7 @@ import io.ottla.state.partition.CommandResult;
 import io.ottla.state.partition.CommandResult.Appended;
 import io.ottla.state.partition.CommandResult.SequenceExists;
 import io.ottla.state.partition.CommandResult.Unknown;
+import io.ottla.state.producer.IdWindow;
 import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.state.producer.SequenceDedupToken.Mark;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
@@ -101,8 +102,28 @@ public final class ProduceEvents {
     if (request.hasIds()) {
       return produceWithIds(topicRef, request, deadlineNanos);
     }
+    if (request.producer().isEmpty() || topic.expansions().isEmpty()) {
+      return append(
+          topicRef, request, partitionEvents(topic, topic.partitions(), request), deadlineNanos);
+    }
+    List<PartitionedEvents> candidates =
+        topic
+            .partitionCountsAfter(topicRef.cluster().clock().millis() - IdWindow.MAX_AGE_MS)
+            .stream()
+            .map(count -> partitionEvents(topic, count, request))
+            .toList();
+    return new RetryPartitioning(topicRef, request.producer().get(), deadlineNanos)
+        .select(candidates)
+        .then(partitioned -> append(topicRef, request, partitioned, deadlineNanos));
+  }
+
+  private ServiceResult<ProduceResult> append(
+      TopicRef topicRef,
+      ProduceRequest request,
+      PartitionedEvents partitioned,
+      long deadlineNanos) {
+    Topic topic = topicRef.topic();
     long nowMs = clock.millis();
-    PartitionedEvents partitioned = partitionEvents(topic, request);
     List<PartitionAppend> appends =
         buildAppends(topic, partitioned, request.producer(), nowMs, deadlineNanos);
     List<@Nullable CommandResult> outcomes =
@@ -136,11 +157,13 @@ public final class ProduceEvents {
     return Optional.empty();
   }
 
-  private PartitionedEvents partitionEvents(Topic topic, ProduceRequest request) {
+  private PartitionedEvents partitionEvents(
+      Topic topic, int partitionCount, ProduceRequest request) {
     List<Event> events = request.events();
     int[] partitions = new int[events.size()];
     for (int i = 0; i < partitions.length; i++) {
-      partitions[i] = partitioner.partition(topic, events.get(i), request.producer(), i);
+      partitions[i] =
+          partitioner.partition(topic.id(), partitionCount, events.get(i), request.producer(), i);
     }
     return PartitionedEvents.of(events, partitions, topic.partitions());
   }
@@ -185,7 +208,7 @@ public final class ProduceEvents {
    * Returns the line number and running checksum after the request's last event in each partition,
    * indexed by partition.
    */
-  private static Mark[] computeEndMarks(PartitionedEvents partitioned, int partitions) {
+  static Mark[] computeEndMarks(PartitionedEvents partitioned, int partitions) {
     EventChecksum checksum = new EventChecksum();
     Mark[] marks = new Mark[partitions];
     Arrays.fill(marks, Mark.START);

@@ -87,6 +87,20 @@ public record Topic(
     return new Topic(id, name, groups, newConfig, createdAtMs, origins, updated);
   }
 
+  /**
+   * Returns the recorded partition counts that the topic has had after a time in epoch
+   * milliseconds, newest first.
+   */
+  public List<Integer> partitionCountsAfter(long timeMs) {
+    List<Integer> counts = new ArrayList<>(List.of(partitions()));
+    for (TopicExpansion expansion : expansions.reversed()) {
+      if (expansion.timeMs() > timeMs) {
+        counts.add(expansion.previousPartitions());
+      }
+    }
+    return counts;
+  }
+
   /** Returns the number of partitions. */
   public int partitions() {
     return groupOfPartition.size();

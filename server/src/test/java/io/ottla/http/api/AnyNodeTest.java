@@ -144,6 +144,26 @@ class AnyNodeTest {
   }
 
   @Test
+  void everyNodeRecognizesRetriesAfterPartitionsAreAdded() {
+    JsonNode producerId = send("POST", "/producer", "{'name':'p'}").ok(201).get("producer_id");
+    String sequenced =
+        "{'producer_id':%s,'sequence':%d,'events':[{'value':1},{'value':2},{'value':3},{'value':4}]}";
+    String withIds = "{'events':[{'id':'a'},{'id':'b'},{'id':'c'},{'id':'d'},{'id':'e'}]}";
+    String path = "/events?topic=$";
+    JsonNode original = send("POST", path, sequenced.formatted(producerId, 0)).ok(201);
+    send("POST", path, withIds).ok(201);
+
+    send("PATCH", "/topic/$", "{'partitions':4}").ok(200);
+
+    for (int _ : nodes.ids()) {
+      assertThat(send("POST", path, sequenced.formatted(producerId, 0)).ok(201))
+          .isEqualTo(original);
+      assertThat(send("POST", path, withIds).ok(201).findValues("repeated")).hasSize(5);
+    }
+    send("POST", path, sequenced.formatted(producerId, 1)).ok(201);
+  }
+
+  @Test
   void takeRetriedOnAnotherNodeReturnsSameEvents() {
     send("POST", "/queue", "{'name':'$','topics':['$']}");
     for (int i = 0; i < 6; i++) {

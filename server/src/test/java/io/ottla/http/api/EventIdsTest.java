@@ -363,6 +363,27 @@ class EventIdsTest {
     return readEvents().findValuesAsString("uid");
   }
 
+  @Test
+  void producerSequenceIsRecognizedAfterPartitionsAreAdded() {
+    createTopic("'partitions':1");
+    JsonNode producerId = api.post("/producer", json("{'name':'p'}")).ok(201).get("producer_id");
+    Map<String, JsonNode> responses = new HashMap<>();
+
+    for (int partitions = 1; partitions <= 3; partitions++) {
+      String body =
+          "{'producer_id':%s,'sequence':%d,'events':[{'value':1},{'value':2},{'value':3},{'key':'k','value':4}]}"
+              .formatted(producerId, partitions);
+      JsonNode response = publish(body).ok(201);
+      assertThat(response.findValuesAsString("partition").stream().distinct()).hasSize(partitions);
+      responses.put(body, response);
+
+      setPartitions(partitions + 1);
+
+      responses.forEach(
+          (retry, original) -> assertThat(publish(retry).ok(201)).isEqualTo(original));
+    }
+  }
+
   private void setPartitions(int partitions) {
     api.send("PATCH", "/topic/" + topic, json("{'partitions':" + partitions + "}")).ok(200);
   }

@@ -4082,7 +4082,7 @@ components:
     EventId:
       description: |
         A deduplication id of up to 256 bytes, such as an order number. Deduplication is per partition, and the id selects the partition of
-        an event without a key. A duplicate may therefore go undetected after partitions are added. Consumers receive the id in the header
+        an event without a key. After partitions are added, its earlier partition is checked too. Consumers receive the id in the header
         `ottla-id`.
       type: string
       minLength: 1
