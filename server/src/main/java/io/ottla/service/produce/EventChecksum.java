@@ -77,6 +77,18 @@ final class EventChecksum {
     return crc32.getValue() << 32 | crc32c.getValue();
   }
 
+  /**
+   * Returns the checksum of {@code topic | int partition}, with -1 if the event has no explicit
+   * partition.
+   */
+  long checksumOfDestination(String topic, Event event) {
+    crc32.reset();
+    crc32c.reset();
+    add(ByteBuffer.wrap(topic.getBytes(StandardCharsets.UTF_8)));
+    addInt(event.partition() == null ? -1 : event.partition());
+    return crc32.getValue() << 32 | crc32c.getValue();
+  }
+
   private void add(@Nullable ByteBuffer bytes) {
     addInt(bytes == null ? NULL_LENGTH : bytes.remaining());
     if (bytes != null) {

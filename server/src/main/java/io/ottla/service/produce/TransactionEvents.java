@@ -26,7 +26,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Collectors;
@@ -73,7 +72,7 @@ public final class TransactionEvents {
           .add(event);
       mark =
           checksum.advance(
-              new Mark(i, mark.checksum() + Objects.hash(topic.name(), event.partition())),
+              new Mark(i, mark.checksum() + checksum.checksumOfDestination(topic.name(), event)),
               i,
               event);
     }

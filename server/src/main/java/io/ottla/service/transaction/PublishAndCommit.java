@@ -261,8 +261,8 @@ public final class PublishAndCommit {
 
   /**
    * Atomically publishes events and commits a consumer's offsets. Fails with {@code STALE_CURSOR}
-   * if any of the cursor's events are already committed, or with {@code ALREADY_COMMITTED} if this
-   * same transaction committed them.
+   * if the cursor's response is known to include committed events, or with {@code
+   * ALREADY_COMMITTED} if this same transaction committed them.
    *
    * @throws IllegalArgumentException if the commit specifies neither a cursor nor explicit offsets
    */
@@ -280,6 +280,7 @@ public final class PublishAndCommit {
                               + offset.partition()
                               + "@"
                               + offset.offset()
+                              + ":"
                               + offset.metadata().orElse(""))
                   .collect(Collectors.joining(","));
           case CommitRequest.Position _ ->
@@ -291,14 +292,15 @@ public final class PublishAndCommit {
   private ServiceResult<CommittedTransaction> commit(
       TransactionRequest request, PlannedCommit plan, String inputFingerprint) {
     ServingCluster cluster = plan.consumerRef().cluster();
+    String group = plan.consumerRef().consumer().group();
     long commitBytes =
         (long) plan.partitionCount() * MAX_OFFSET_RECORD_BYTES
             + (long) inputFingerprint.length() * MAX_BYTES_PER_CHAR;
     var strategy =
         new CommitStrategy(
-            inputFingerprint,
+            group + "\n" + inputFingerprint,
             false,
-            _ -> coordinators.coordinatorFor(cluster, plan.consumerRef().consumer().group()),
+            _ -> coordinators.coordinatorFor(cluster, group),
             (coordinator, transaction) ->
                 decideWithOffsets(coordinator, transaction, plan, commitBytes));
     return execute(cluster, request, strategy);
@@ -344,11 +346,15 @@ public final class PublishAndCommit {
           || (key.isEmpty() && strategy.inputFingerprint().isEmpty())) {
         return Optional.empty();
       }
-      long checksum = hash(events.mark().checksum() + "/" + strategy.inputFingerprint());
+      long checksum = checksum();
       return Optional.of(
           key.isPresent()
               ? new CommitReceipt(owner, CommitReceipt.ReceiptType.KEY, hash(key.get()), checksum)
               : new CommitReceipt(owner, CommitReceipt.ReceiptType.INPUT, checksum, checksum));
+    }
+
+    private long checksum() {
+      return hash(events.mark().checksum() + "/" + strategy.inputFingerprint());
     }
 
     private static long hash(String text) {
@@ -360,7 +366,7 @@ public final class PublishAndCommit {
         return Optional.empty();
       }
       ProducerSequence producer = request.producer().get();
-      Mark end = new Mark(0, events.mark().checksum() + strategy.inputFingerprint().hashCode());
+      Mark end = new Mark(0, checksum());
       return Optional.of(
           new SequenceDedupToken(
               ProducerKey.ofHttp(producer.producerId()),
@@ -395,9 +401,12 @@ public final class PublishAndCommit {
       PreparedTransaction prepared, ServiceError error) {
     boolean isInputGone =
         error.code() == ErrorCode.LEASE_LOST || error.code() == ErrorCode.STALE_CURSOR;
-    boolean identifiesRetry =
-        prepared.request().coordinatorName().isPresent() || prepared.strategy().isInputUnique();
-    if (error.mayHaveAppended() || (!isInputGone && !identifiesRetry)) {
+    boolean mayBeReplay = !isInputGone && !prepared.strategy().isInputUnique();
+    boolean needsLookup =
+        !mayBeReplay
+            || prepared.request().coordinatorName().isPresent()
+            || (error.code() == ErrorCode.DISK_FULL && prepared.receipt().isPresent());
+    if (error.mayHaveAppended() || !needsLookup) {
       return ServiceResult.rejected(error);
     }
     TransactionCoordinator coordinator = prepared.strategy().coordinator().apply(List.of());
@@ -418,7 +427,10 @@ public final class PublishAndCommit {
           }
           boolean hasReceipt =
               prepared.receipt().map(state.receipts()::check).equals(Optional.of(DUPLICATE));
-          return ServiceResult.rejected(hasReceipt ? ALREADY_COMMITTED : error);
+          if (!hasReceipt) {
+            return ServiceResult.rejected(error);
+          }
+          return ServiceResult.rejected(mayBeReplay ? error.possiblyAppended() : ALREADY_COMMITTED);
         });
   }
 
@@ -471,7 +483,6 @@ public final class PublishAndCommit {
       TransactionCoordinator coordinator,
       DataGroupTransactions state,
       CommitTransaction transaction) {
-
     Optional<LimitExceeded> exceeded = state.checkProducerLimit(transaction);
     if (exceeded.isPresent()) {
       return ServiceResult.rejected(cluster.reject(exceeded.get()));
@@ -558,14 +569,15 @@ public final class PublishAndCommit {
       DecisionContext context) {
     TransactionResult dedupResult = state.checkCommit(transaction, context.nowMs());
     if (dedupResult != DONE) {
-      return withoutRecords(dedupResult);
+      return withoutRecords(dedupResult, 0);
     }
     boolean hasEvents = !transaction.parts().isEmpty();
-    String group = plan.consumerRef().consumer().group();
-    if (hasEvents
-        && plan.cursor().isPresent()
-        && context.http().overlapsCommitted(group, plan.cursor().get(), context.bounds())) {
-      return withoutRecords(STALE_CURSOR);
+    if (hasEvents && plan.cursorCommit().isPresent()) {
+      Decision<Boolean> overlap =
+          context.http().overlapsCommitted(plan.cursorCommit().get(), context.bounds());
+      if (overlap.outcome() instanceof Decision.Granted<Boolean>(Boolean overlaps) && overlaps) {
+        return withoutRecords(STALE_CURSOR, overlap.sequence());
+      }
     }
     Decision<GroupReply.Committed> decision = plan.operation().apply(context);
     return switch (decision.outcome()) {
@@ -581,9 +593,12 @@ public final class PublishAndCommit {
     };
   }
 
-  private static Decision<CoordinatorOutcome> withoutRecords(TransactionResult result) {
+  private static Decision<CoordinatorOutcome> withoutRecords(
+      TransactionResult result, long sequence) {
     return new Decision<>(
-        List.of(), 0, new Decision.Granted<>(new CoordinatorOutcome(result, Optional.empty())));
+        List.of(),
+        sequence,
+        new Decision.Granted<>(new CoordinatorOutcome(result, Optional.empty())));
   }
 
   private static ServiceResult<CoordinatorOutcome> toServiceResult(CoordinatorOutcome outcome) {

@@ -8,7 +8,6 @@ import io.ottla.state.group.GroupReply.Membership;
 import io.ottla.state.group.GroupReply.PollPlan;
 import io.ottla.state.group.GroupReply.RemovedMembers;
 import io.ottla.state.group.Sessions.Savepoint;
-import io.ottla.state.group.cursor.Cursor;
 import io.ottla.state.group.decision.Decision;
 import io.ottla.state.group.decision.ExistingTopics;
 import io.ottla.state.group.decision.GroupDraft;
@@ -333,10 +332,18 @@ public final class HttpGroupCoordinator {
 
   /**
    * Returns whether a cursor's response is known to contain events below the committed offsets, as
-   * it does after a seek backwards. A transaction would then store their results a second time.
+   * it does after a seek backwards. A transaction would then store their results a second time. The
+   * result includes pending commits, so it is valid only once they are applied. It is false for
+   * another member's cursor, which a commit rejects.
    */
-  public boolean overlapsCommitted(String group, Cursor cursor, LogBounds bounds) {
-    return OffsetCommits.overlapsCommitted(groups.draft(group).group(), cursor, bounds);
+  public Decision<Boolean> overlapsCommitted(GroupRequest.CommitCursor request, LogBounds bounds) {
+    groups.refreshOffsets(request.group());
+    GroupDraft draft = groups.draft(request.group());
+    boolean isOwnCursor =
+        Polls.validateCursor(draft.group(), request.cursor(), request.memberId()).isEmpty();
+    return grant(
+        draft,
+        isOwnCursor && OffsetCommits.overlapsCommitted(draft.group(), request.cursor(), bounds));
   }
 
   /** Commits the positions in the cursor. Never lowers a committed offset. */

@@ -31,6 +31,8 @@ class RetriesOnFullDiskTest {
       post("/topic", "{'name':'t','partitions':2}").ok(201);
       post("/producer", "{'name':'p'}").ok(201);
       publishInEveryWay(1).forEach(response -> response.ok(201));
+      List<String> withInput = transactionsWithInput();
+      withInput.forEach(path -> post(path, TRANSACTION).ok(201));
 
       disk.setSpace(_ -> new DiskSpace(90_000_000, 1_000_000_000));
       await().until(() -> post("/events?topic=t", "{'value':0}").status() == 507);
@@ -39,11 +41,28 @@ class RetriesOnFullDiskTest {
       publishInEveryWay(2)
           .forEach(
               response -> assertThat(response.text()).contains("disk_full", "\"appended\":false"));
+      assertThat(post(withInput.getFirst(), TRANSACTION).text())
+          .contains("disk_full", "\"appended\":\"unknown\"");
+      post(withInput.getLast(), TRANSACTION).problem(409, "already_committed");
+      for (String path : withInput) {
+        assertThat(post(path, TRANSACTION.replace('1', '2')).text()).contains("\"appended\":false");
+      }
       JsonNode mixed =
           post("/events?topic=t", "{'events':[{'id':'1','key':'k'},{'id':'2','key':'k'}]}").ok(207);
       assertThat(mixed.at("/events/0/repeated").asBoolean()).isTrue();
       assertThat(mixed.at("/events/1/error/code").asString()).isEqualTo("disk_full");
     }
+  }
+
+  /** Returns the paths of transactions that commit a cursor and a lease. */
+  private List<String> transactionsWithInput() {
+    JsonNode poll = api.get("/events?topic=t&from=earliest&auto_commit=false").ok(200);
+    post("/queue", "{'name':'q','topics':['t'],'from':'earliest'}").ok(201);
+    JsonNode job = post("/queue/q/take", "{'wait_ms':30000}").ok(200);
+    return List.of(
+        "/transaction?consumer_id=%s&cursor=%s"
+            .formatted(poll.get("consumer_id"), poll.get("cursor").asString()),
+        "/transaction?queue=q&accept=" + job.get("lease").asString());
   }
 
   private List<Api.Response> publishInEveryWay(int number) {

@@ -51,11 +51,12 @@ class TransactionsTest {
             .mapToObj(
                 _ ->
                     CompletableFuture.supplyAsync(
-                        () -> transact(request).status(), Thread::startVirtualThread))
+                        () -> transact(request), Thread::startVirtualThread))
             .toList();
     assertThat(attempts.stream().map(CompletableFuture::join))
-        .containsOnly(201, 409)
-        .containsOnlyOnce(201);
+        .filteredOn(response -> response.status() != 201)
+        .hasSize(7)
+        .allSatisfy(response -> response.problem(409, "already_committed"));
     transact(request).problem(409, "already_committed");
     assertThat(publishedValues()).containsExactlyInAnyOrder("{\"n\":1}", "2", "3", "4");
     assertThat(get("/offset?group=#").findValuesAsString("committed")).containsExactly("2");
@@ -128,6 +129,29 @@ class TransactionsTest {
         });
 
     assertThat(publishedValues()).hasSize(12);
+  }
+
+  @Test
+  void sameOffsetsOfAnotherGroupAreNotARetry() {
+    // With four groups in three data groups, at least two have the same coordinator.
+    for (int group = 0; group < 4; group++) {
+      JsonNode consumer = get("/events?topic=#&auto_commit=false&group=#-" + group);
+      String request =
+          "'offsets':[{'partition':0,'offset':1}],'consumer_id':" + consumer.get("consumer_id");
+
+      assertThat(transactWithKey("k", request).text())
+          .containsAnyOf("\"offsets\"", "id_reused")
+          .doesNotContain("repeated");
+    }
+  }
+
+  @Test
+  void topicWithTheSameHashCodeIsNotARetry() {
+    post("/topic", "'name':'#-Aa','partitions':1").ok(201);
+    post("/topic", "'name':'#-BB','partitions':1").ok(201);
+    transactWithKey("k", "'events':[{'topic':'#-Aa','value':1}]").ok(201);
+
+    transactWithKey("k", "'events':[{'topic':'#-BB','value':1}]").problem(422, "id_reused");
   }
 
   @Test

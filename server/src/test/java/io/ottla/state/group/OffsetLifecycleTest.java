@@ -3,6 +3,8 @@ package io.ottla.state.group;
 import static io.ottla.state.group.HttpGroupTestContext.pollRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.state.group.cursor.Cursor;
+import io.ottla.state.group.decision.Decision;
 import io.ottla.state.group.decision.GroupMemoryLimit;
 import io.ottla.state.group.model.CommittedOffset;
 import io.ottla.state.group.model.GroupRecord;
@@ -34,6 +36,26 @@ class OffsetLifecycleTest {
     unstable.clear();
 
     assertThat(context.beginPoll(pollRequest("g", "m")).positions()).containsEntry(partition, 3L);
+  }
+
+  @Test
+  void overlapWithPendingCommitIsReportedOnlyOnceThatIsApplied() {
+    Cursor cursor =
+        context
+            .poll(HttpGroupTestContext.manualCommit(pollRequest("g", "m", "b")), 2)
+            .cursor()
+            .withSpan(2);
+    var request = new GroupRequest.CommitCursor("g", "m", cursor);
+    var pending =
+        context.propose(context.coordinator.commit(request, context, context, context.nowMs));
+
+    Decision<Boolean> overlap = context.coordinator.overlapsCommitted(request, context);
+
+    assertThat(overlap.outcome()).isEqualTo(new Decision.Granted<>(true));
+    assertThat(overlap.sequence()).isPositive().isEqualTo(pending.sequence());
+    var foreign = new GroupRequest.CommitCursor("g", "other", cursor);
+    assertThat(context.coordinator.overlapsCommitted(foreign, context).outcome())
+        .isEqualTo(new Decision.Granted<>(false));
   }
 
   @Test

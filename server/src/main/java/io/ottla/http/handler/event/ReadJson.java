@@ -49,7 +49,6 @@ final class ReadJson {
     out.raw(",\"events\":[");
     boolean needsComma = false;
     for (PartitionRecords records : result.records()) {
-
       needsComma =
           writeEvents(
               out, records.topic(), records.partition(), records.records(), needsComma, asText);

@@ -91,14 +91,14 @@ public final class CommitOffsets {
    * @param partitionCount the number of partitions listed in the request; 0 for a commit of the
    *     current position
    * @param operation the operation to run on the coordinator
-   * @param cursor the cursor to commit, if the request has one
+   * @param cursorCommit present if the request commits a cursor
    */
   public record PlannedCommit(
       ConsumerRef consumerRef,
       CoordinatorRuntime runtime,
       int partitionCount,
       Function<DecisionContext, Decision<GroupReply.Committed>> operation,
-      Optional<Cursor> cursor) {
+      Optional<GroupRequest.CommitCursor> cursorCommit) {
     public CommitResult result(GroupReply.Committed reply) {
       return new CommitResult(
           OptionalLong.of(consumerRef.consumer().id()),
@@ -154,7 +154,7 @@ public final class CommitOffsets {
             cursor.get().positions().size(),
             context ->
                 context.http().commit(commit, context.topics(), context.bounds(), context.nowMs()),
-            cursor));
+            Optional.of(commit)));
   }
 
   private ServiceResult<PlannedCommit> planOffsets(
