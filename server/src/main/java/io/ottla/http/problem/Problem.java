@@ -189,66 +189,18 @@ public record Problem(
    * given a status here.
    */
   static int statusOf(ErrorCode code) {
-    return switch (code) {
-      case INVALID_REQUEST, CLUSTER_REQUIRED -> 400;
-      case INTERNAL_TOPIC, FORBIDDEN -> 403;
-      case CLUSTER_NOT_FOUND,
-          BROKER_NOT_FOUND,
-          NODE_NOT_FOUND,
-          TOPIC_NOT_FOUND,
-          CONSUMER_NOT_FOUND,
-          TRANSACTION_NOT_FOUND,
-          QUEUE_NOT_FOUND,
-          GROUP_NOT_FOUND ->
-          404;
-      case CLUSTER_EXISTS,
-          LOG_DIRECTORY_IN_USE,
-          PORT_IN_USE,
-          BROKER_FAILED,
-          NODE_IN_USE,
-          TOPIC_EXISTS,
-          QUEUE_EXISTS,
-          GROUP_ACTIVE,
-          TRANSACTION_OPEN,
-          GROUP_PROTOCOL,
-          NOT_ASSIGNED,
-          ALREADY_COMMITTED,
-          STALE_CURSOR,
-          LEASE_LOST,
-          POSITION_LOST,
-          POLL_SUPERSEDED,
-          UNKNOWN_PRODUCER,
-          PRODUCER_EXPIRED,
-          SEQUENCE_REUSED,
-          SEQUENCE_TOO_OLD ->
-          409;
-      case OFFSET_OUT_OF_RANGE -> 410;
-      case RECORD_TOO_LARGE, BATCH_TOO_LARGE -> 413;
-      case ASSIGNMENT_TOO_LARGE,
-          COMPRESSION_UNAVAILABLE,
-          PARTITIONS_CANNOT_SHRINK,
-          PARTITION_OUT_OF_RANGE,
-          NOT_ENOUGH_NODES,
-          KEY_REQUIRED,
-          ID_REUSED,
-          TOPIC_COMPACTED,
-          DELAY_EXCEEDS_RETENTION,
-          OFFSET_BEYOND_END,
-          DAMAGED_BACKUP ->
-          422;
-      case TOO_MANY_CLUSTERS,
-          TOO_MANY_CONSUMERS,
-          TOO_MANY_GROUPS,
-          TOO_MANY_PARTITIONS,
-          TOO_MANY_PRODUCERS,
-          TOO_MANY_QUEUES,
-          TOO_MANY_DELAYED,
-          TOO_MANY_TRANSACTIONS,
-          BACKUP_RUNNING ->
-          429;
-      case DAMAGED_RECORD, CLUSTER_DAMAGED -> 500;
-      case NOT_COMMITTED, NO_LEADER, OVERLOADED, COORDINATOR_CHANGED, NOT_READY -> 503;
-      case DISK_FULL -> 507;
+    return switch (code.category()) {
+      case MALFORMED -> 400;
+      case NOT_PERMITTED -> 403;
+      case NOT_FOUND -> 404;
+      case CONFLICT -> 409;
+      case DELETED -> 410;
+      case TOO_LARGE -> 413;
+      case UNPROCESSABLE -> 422;
+      case LIMIT_REACHED -> 429;
+      case CORRUPTION -> 500;
+      case UNAVAILABLE -> 503;
+      case NO_DISK_SPACE -> 507;
     };
   }
 }

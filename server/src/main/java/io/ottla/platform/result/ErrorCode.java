@@ -2,78 +2,110 @@ package io.ottla.platform.result;
 
 /** The reasons why a service can reject a request. */
 public enum ErrorCode {
-  INVALID_REQUEST(false),
-  FORBIDDEN(false),
-  CLUSTER_REQUIRED(false),
-  CLUSTER_NOT_FOUND(false),
-  CLUSTER_EXISTS(false),
-  CLUSTER_DAMAGED(false),
-  LOG_DIRECTORY_IN_USE(false),
-  PORT_IN_USE(false),
-  TOO_MANY_CLUSTERS(false),
-  NOT_ENOUGH_NODES(false),
-  NODE_NOT_FOUND(false),
-  NODE_IN_USE(false),
-  BROKER_NOT_FOUND(false),
-  BROKER_FAILED(false),
-  COMPRESSION_UNAVAILABLE(false),
-  TOPIC_NOT_FOUND(false),
-  TOPIC_EXISTS(false),
-  TOPIC_COMPACTED(false),
-  DELAY_EXCEEDS_RETENTION(false),
-  INTERNAL_TOPIC(false),
-  PARTITIONS_CANNOT_SHRINK(false),
-  PARTITION_OUT_OF_RANGE(false),
-  KEY_REQUIRED(false),
-  ID_REUSED(false),
-  RECORD_TOO_LARGE(false),
-  BATCH_TOO_LARGE(false),
-  TOO_MANY_PRODUCERS(true),
-  TOO_MANY_CONSUMERS(true),
-  TOO_MANY_GROUPS(true),
-  TOO_MANY_PARTITIONS(true),
-  ASSIGNMENT_TOO_LARGE(false),
-  UNKNOWN_PRODUCER(false),
-  PRODUCER_EXPIRED(false),
-  SEQUENCE_REUSED(false),
-  SEQUENCE_TOO_OLD(false),
-  NOT_COMMITTED(true),
-  NO_LEADER(true),
-  OVERLOADED(true),
-  DISK_FULL(true),
-  OFFSET_OUT_OF_RANGE(false),
-  OFFSET_BEYOND_END(false),
-  DAMAGED_RECORD(false),
-  CONSUMER_NOT_FOUND(false),
-  GROUP_NOT_FOUND(false),
-  GROUP_ACTIVE(false),
-  GROUP_PROTOCOL(false),
-  QUEUE_NOT_FOUND(false),
-  QUEUE_EXISTS(false),
-  TOO_MANY_QUEUES(false),
-  TOO_MANY_DELAYED(true),
-  TOO_MANY_TRANSACTIONS(true),
-  NOT_ASSIGNED(false),
-  POSITION_LOST(false),
+  INVALID_REQUEST(Category.MALFORMED, false),
+  FORBIDDEN(Category.NOT_PERMITTED, false),
+  CLUSTER_REQUIRED(Category.MALFORMED, false),
+  CLUSTER_NOT_FOUND(Category.NOT_FOUND, false),
+  CLUSTER_EXISTS(Category.CONFLICT, false),
+  CLUSTER_DAMAGED(Category.CORRUPTION, false),
+  LOG_DIRECTORY_IN_USE(Category.CONFLICT, false),
+  PORT_IN_USE(Category.CONFLICT, false),
+  TOO_MANY_CLUSTERS(Category.LIMIT_REACHED, false),
+  NOT_ENOUGH_NODES(Category.UNPROCESSABLE, false),
+  NODE_NOT_FOUND(Category.NOT_FOUND, false),
+  NODE_IN_USE(Category.CONFLICT, false),
+  BROKER_NOT_FOUND(Category.NOT_FOUND, false),
+  BROKER_FAILED(Category.CONFLICT, false),
+  COMPRESSION_UNAVAILABLE(Category.UNPROCESSABLE, false),
+  TOPIC_NOT_FOUND(Category.NOT_FOUND, false),
+  TOPIC_EXISTS(Category.CONFLICT, false),
+  TOPIC_COMPACTED(Category.UNPROCESSABLE, false),
+  DELAY_EXCEEDS_RETENTION(Category.UNPROCESSABLE, false),
+  INTERNAL_TOPIC(Category.NOT_PERMITTED, false),
+  PARTITIONS_CANNOT_SHRINK(Category.UNPROCESSABLE, false),
+  PARTITION_OUT_OF_RANGE(Category.UNPROCESSABLE, false),
+  KEY_REQUIRED(Category.UNPROCESSABLE, false),
+  ID_REUSED(Category.UNPROCESSABLE, false),
+  RECORD_TOO_LARGE(Category.TOO_LARGE, false),
+  BATCH_TOO_LARGE(Category.TOO_LARGE, false),
+  TOO_MANY_PRODUCERS(Category.LIMIT_REACHED, true),
+  TOO_MANY_CONSUMERS(Category.LIMIT_REACHED, true),
+  TOO_MANY_GROUPS(Category.LIMIT_REACHED, true),
+  TOO_MANY_PARTITIONS(Category.LIMIT_REACHED, true),
+  ASSIGNMENT_TOO_LARGE(Category.UNPROCESSABLE, false),
+  UNKNOWN_PRODUCER(Category.CONFLICT, false),
+  PRODUCER_EXPIRED(Category.CONFLICT, false),
+  SEQUENCE_REUSED(Category.CONFLICT, false),
+  SEQUENCE_TOO_OLD(Category.CONFLICT, false),
+  NOT_COMMITTED(Category.UNAVAILABLE, true),
+  NO_LEADER(Category.UNAVAILABLE, true),
+  OVERLOADED(Category.UNAVAILABLE, true),
+  DISK_FULL(Category.NO_DISK_SPACE, true),
+  OFFSET_OUT_OF_RANGE(Category.DELETED, false),
+  OFFSET_BEYOND_END(Category.UNPROCESSABLE, false),
+  DAMAGED_RECORD(Category.CORRUPTION, false),
+  CONSUMER_NOT_FOUND(Category.NOT_FOUND, false),
+  GROUP_NOT_FOUND(Category.NOT_FOUND, false),
+  GROUP_ACTIVE(Category.CONFLICT, false),
+  GROUP_PROTOCOL(Category.CONFLICT, false),
+  QUEUE_NOT_FOUND(Category.NOT_FOUND, false),
+  QUEUE_EXISTS(Category.CONFLICT, false),
+  TOO_MANY_QUEUES(Category.LIMIT_REACHED, false),
+  TOO_MANY_DELAYED(Category.LIMIT_REACHED, true),
+  TOO_MANY_TRANSACTIONS(Category.LIMIT_REACHED, true),
+  NOT_ASSIGNED(Category.CONFLICT, false),
+  POSITION_LOST(Category.CONFLICT, false),
   /** An earlier request committed the same transaction, so nothing is published. */
-  ALREADY_COMMITTED(false),
+  ALREADY_COMMITTED(Category.CONFLICT, false),
   /** The transaction's cursor covers no events, or some that are already committed. */
-  STALE_CURSOR(false),
+  STALE_CURSOR(Category.CONFLICT, false),
   /** The lease that the transaction acknowledges no longer covers all of its events. */
-  LEASE_LOST(false),
+  LEASE_LOST(Category.CONFLICT, false),
   /** The transactional id has no open transaction. */
-  TRANSACTION_NOT_FOUND(false),
-  POLL_SUPERSEDED(false),
-  COORDINATOR_CHANGED(true),
-  BACKUP_RUNNING(true),
-  TRANSACTION_OPEN(true),
-  DAMAGED_BACKUP(false),
-  NOT_READY(true);
+  TRANSACTION_NOT_FOUND(Category.NOT_FOUND, false),
+  POLL_SUPERSEDED(Category.CONFLICT, false),
+  COORDINATOR_CHANGED(Category.UNAVAILABLE, true),
+  BACKUP_RUNNING(Category.LIMIT_REACHED, true),
+  TRANSACTION_OPEN(Category.CONFLICT, true),
+  DAMAGED_BACKUP(Category.UNPROCESSABLE, false),
+  NOT_READY(Category.UNAVAILABLE, true);
 
+  /** The classes of errors, for protocols that have a status as well as an error code. */
+  public enum Category {
+    /** The request is invalid in itself. */
+    MALFORMED,
+    /** The principal may not make the request. */
+    NOT_PERMITTED,
+    /** An object that the request names does not exist. */
+    NOT_FOUND,
+    /** The request conflicts with the current state of an object. */
+    CONFLICT,
+    /** The requested records are no longer in the log. */
+    DELETED,
+    /** The request exceeds a size limit. */
+    TOO_LARGE,
+    /** The request is well-formed, but its values cannot be applied. */
+    UNPROCESSABLE,
+    /** A limit on the number of objects or operations is reached. */
+    LIMIT_REACHED,
+    /** Stored data is corrupt or missing. */
+    CORRUPTION,
+    /** The server cannot handle the request at present. */
+    UNAVAILABLE,
+    /** Free disk space is below the reserve. */
+    NO_DISK_SPACE
+  }
+
+  private final Category category;
   private final boolean retriable;
 
-  ErrorCode(boolean retriable) {
+  ErrorCode(Category category, boolean retriable) {
+    this.category = category;
     this.retriable = retriable;
+  }
+
+  public Category category() {
+    return category;
   }
 
   /** Returns whether the same request may succeed later. */
