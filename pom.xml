@@ -74,6 +74,8 @@
     <!-- Test JVMs are short-lived, so they use only the C1 compiler. -->
     <test.jvm.flags>${jvm.flags} -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms768m -Xmx768m ${test.memory.flags} -Dottla.full=${ottla.full}</test.jvm.flags>
     <ottla.full>false</ottla.full>
+    <!-- To save time, test sources get the warning-level checks only with -Pfull. Tests pass null deliberately. -->
+    <errorprone.test.checks>-XepDisableAllWarnings -Xep:NullAway:OFF</errorprone.test.checks>
     <!-- Tests with @Tag("slow") run only with -Pfull, or when -Dtest or -Dit.test selects them. -->
     <unit.excluded.tags>slow</unit.excluded.tags>
     <integration.excluded.tags>slow</integration.excluded.tags>
@@ -373,8 +375,7 @@
                   <id>default-testCompile</id>
                   <configuration>
                     <compilerArgs combine.children="append">
-                      <!-- Tests pass null deliberately, and initialize fields in setup methods. -->
-                      <arg>-Xplugin:ErrorProne -Xep:NullAway:OFF</arg>
+                      <arg>-Xplugin:ErrorProne ${errorprone.test.checks}</arg>
                     </compilerArgs>
                   </configuration>
                 </execution>
@@ -399,6 +400,7 @@
         <unit.excluded.tags/>
         <integration.excluded.tags/>
         <ottla.full>true</ottla.full>
+        <errorprone.test.checks>-Xep:NullAway:OFF</errorprone.test.checks>
       </properties>
     </profile>
     <profile>

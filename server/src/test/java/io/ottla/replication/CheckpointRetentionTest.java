@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.zip.CRC32C;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -133,6 +134,7 @@ class CheckpointRetentionTest {
   }
 
   @Test
+  @Tag("slow")
   void entriesRetainedForStoppedBrokerAreBounded() throws Exception {
     int maxRetainedEntries = 400;
     try (TestCluster cluster =

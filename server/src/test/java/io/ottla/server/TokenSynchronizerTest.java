@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -156,6 +157,7 @@ class TokenSynchronizerTest {
   }
 
   @Test
+  @Tag("slow")
   void filesConvergeUnderRandomInterleaving() throws Exception {
     createThreeNodes();
     SplittableRandom random = new SplittableRandom(7);

@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
@@ -61,6 +62,7 @@ class ServerProcessIT {
    * afterwards.
    */
   @Test
+  @Tag("slow")
   void serverStaysReadyAfterReportingReady() throws IOException, InterruptedException {
     for (int restart = 0; restart < 3; restart++) {
       server.kill();

@@ -9,10 +9,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests what the server logs at the default level. */
+@Tag("slow")
 class StartupLogIT {
   private static final int MAX_LINES = 12;
   private static final Duration TIMEOUT = Duration.ofSeconds(60);

@@ -45,6 +45,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -55,6 +56,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * replicas may restart from their older checkpoint, disks are lost, and commands are dropped,
  * delayed or duplicated.
  */
+@Tag("slow")
 class SplitModelTest {
   private static final Path DATA_DIRECTORY = Path.of("/data");
   private static final UUID TOPIC = new UUID(3, 3);

@@ -33,12 +33,14 @@ import java.util.OptionalDouble;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests that a missing compression library does not block compaction of topics with other codecs.
  */
+@Tag("slow")
 class CompactionWithoutCodecTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
   private static final int GROUPS = 3;

@@ -21,6 +21,7 @@ import org.apache.ratis.server.raftlog.RaftLogBase;
 import org.apache.ratis.util.AutoCloseableLock;
 import org.apache.ratis.util.TimeDuration;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.parallel.Isolated;
  * which would depose the leaders of other tests.
  */
 @Isolated
+@Tag("slow")
 class HangingJournalTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -58,6 +59,7 @@ class BackupReaderTest {
   }
 
   @Test
+  @Tag("slow")
   void rejectsBackupTruncatedAtAnyLength() throws IOException {
     byte[] intact = new RandomBackup(random).bytes;
     for (int length = 0; length < intact.length; length++) {

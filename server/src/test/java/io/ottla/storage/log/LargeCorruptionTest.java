@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -81,6 +82,7 @@ class LargeCorruptionTest {
   }
 
   @Test
+  @Tag("slow")
   void limitsRepairWorkPerRead() throws IOException {
     Path peerDir = Path.of("/broker-2/liked-0");
     LogCheckpoint checkpoint;

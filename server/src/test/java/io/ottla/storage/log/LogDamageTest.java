@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -98,6 +99,7 @@ class LogDamageTest {
   }
 
   @Test
+  @Tag("slow")
   void toleratesAnyBitFlipInIndex() throws IOException {
     for (Path path : disk.list(directory)) {
       if (!path.toString().endsWith("index")) {
