@@ -118,9 +118,9 @@ final class KafkaConnection {
       LOG.error("closed connection after request failure: client={}", transport.remoteAddress(), e);
     } finally {
       pending.endWait();
-      pending.close();
       close();
-      authenticator.endSession();
+      // A share fetch that is still running may acquire records, which the session must release.
+      pending.close(authenticator::endSession);
     }
   }
 

@@ -23,6 +23,8 @@ final class PendingResponses {
   private static final int MAX_REQUESTS = 16;
   private static final long MAX_BYTES = 8 << 20;
 
+  private volatile Runnable onWriterExit = () -> {};
+
   /** Guards all fields below. */
   private final ReentrantLock lock = new ReentrantLock();
 
@@ -129,15 +131,23 @@ final class PendingResponses {
 
   /**
    * Lets the writer thread exit once the queue has drained. No requests may be added afterwards.
+   *
+   * @param afterLastRequest runs once no request is in progress: on the calling thread if there is
+   *     none now, and otherwise on the writer thread
    */
-  void close() {
+  void close(Runnable afterLastRequest) {
     lock.lock();
     try {
       closed = true;
       changed.signalAll();
+      if (!queue.isEmpty()) {
+        onWriterExit = afterLastRequest;
+        return;
+      }
     } finally {
       lock.unlock();
     }
+    afterLastRequest.run();
   }
 
   private void runWriter() {
@@ -149,6 +159,7 @@ final class PendingResponses {
         remove(oldest);
         oldest = awaitOldest();
       }
+      onWriterExit.run();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
