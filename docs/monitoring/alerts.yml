@@ -192,6 +192,15 @@ groups:
           summary: The oldest unfinished event of queue {{ $labels.queue }} has been due for {{ $value | humanizeDuration }}.
           description: GET /queue/{{ $labels.queue }} shows whether it is paused or blocked, and its recent failures. Check that its workers are running, and add more if they are saturated.
 
+      - alert: OttlaWebhookNotSending
+        expr: max by (cluster, queue, state) (ottla_webhook_state{state=~"down|throttled"}) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: Webhook {{ $labels.queue }} is {{ $labels.state }}.
+          description: GET /webhook/{{ $labels.queue }} shows the recent attempts. Once the endpoint works, POST /webhook/{{ $labels.queue }}/test resumes delivery.
+
       - alert: OttlaLongRunningTransaction
         expr: ottla_transaction_oldest_seconds > 300
         for: 1m

@@ -22,11 +22,15 @@ final class CircuitBreaker {
   private static final long MIN_BACKOFF_MS = 1000;
   private static final long MAX_BACKOFF_MS = 30_000;
 
+  /** How long failures count if no request follows. Twice the longest default retry delay. */
+  private static final long FAILURE_EXPIRY_MS = 7_200_000;
+
   private final LongSupplier monotonicMs;
   private boolean isOpen;
   private long consecutiveFailures;
   private long backoffMs;
   private long downSinceMs;
+  private long lastFailureMs;
   private long nextProbeMs;
   private long throttledUntilMs;
 
@@ -55,7 +59,8 @@ final class CircuitBreaker {
         nextProbeMs = throttledUntilMs;
       }
       case UNAVAILABLE -> {
-        consecutiveFailures++;
+        consecutiveFailures = hasRecentFailure() ? consecutiveFailures + 1 : 1;
+        lastFailureMs = monotonicMs.getAsLong();
         if (consecutiveFailures == DOWN_AFTER_FAILURES) {
           downSinceMs = monotonicMs.getAsLong();
         }
@@ -95,7 +100,16 @@ final class CircuitBreaker {
   }
 
   synchronized boolean isDown() {
-    return consecutiveFailures >= DOWN_AFTER_FAILURES;
+    return consecutiveFailures >= DOWN_AFTER_FAILURES && hasRecentFailure();
+  }
+
+  private boolean hasRecentFailure() {
+    return monotonicMs.getAsLong() - lastFailureMs < FAILURE_EXPIRY_MS;
+  }
+
+  /** Stops considering the endpoint down. An open breaker still waits for a probe. */
+  synchronized void forgetFailures() {
+    consecutiveFailures = 0;
   }
 
   /** Returns how long the endpoint has been down, or zero if it is not down. */

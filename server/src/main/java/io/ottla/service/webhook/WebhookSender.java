@@ -19,6 +19,7 @@ import io.ottla.state.queue.DeliveryRange;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckType;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -99,6 +100,10 @@ final class WebhookSender {
             .orElse(null);
     if (queue == null || freeSlots == 0) {
       return queue != null;
+    }
+    if (queue.partitions().isEmpty()) {
+      // Other nodes lead all partitions, so this one would never notice a recovery.
+      breaker().forgetFailures();
     }
     TakeRequest request = nextTake(queue.queue().settings().ordered() ? 1 : freeSlots);
     List<CompletableFuture<?>> deliveries = new ArrayList<>();
@@ -206,13 +211,18 @@ final class WebhookSender {
           case ACCEPTED, REJECTED -> false;
           // Probes and retries count, or an event that is always throttled would never finish.
           case THROTTLED -> !delivery.isProbe() && event.range().deliveries() == 1;
-          case UNAVAILABLE ->
-              delivery.breaker().downtime().compareTo(PAUSE_AFTER_DOWNTIME) > 0 && pause(attempt);
+          case UNAVAILABLE -> isDownForAllNodes(delivery.breaker()) && pause(attempt);
           case GONE -> !isCurrent(delivery.breaker()) || pause(attempt);
         };
     AckType onFailure = isReturned ? AckType.RETURN : AckType.RELEASE;
     acknowledge(
         event, outcome == DeliveryOutcome.ACCEPTED ? AckType.ACCEPT : onFailure, attempt.detail());
+  }
+
+  /** Returns whether no node has reached the endpoint for {@link #PAUSE_AFTER_DOWNTIME}. */
+  private boolean isDownForAllNodes(CircuitBreaker local) {
+    return local.downtime().compareTo(PAUSE_AFTER_DOWNTIME) > 0
+        && !webhooks.hasRespondedSince(initialQueue, Instant.now().minus(PAUSE_AFTER_DOWNTIME));
   }
 
   /** If the acknowledgement fails, the event is redelivered after its lease has expired. */

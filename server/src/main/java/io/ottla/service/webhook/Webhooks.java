@@ -24,6 +24,7 @@ import io.ottla.state.queue.RetryPolicy;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Base64;
 import java.util.Comparator;
 import java.util.List;
@@ -231,10 +232,17 @@ public final class Webhooks implements AutoCloseable {
    * block to query the other nodes.
    */
   public String state(ServedQueue queue) {
-    if (queue.queue().settings().paused()) {
-      return "paused";
-    }
-    List<SenderState> states = statesOnAllNodes(queue).toList();
+    return queue.queue().settings().paused() ? "paused" : stateOf(statesOnAllNodes(queue).toList());
+  }
+
+  /** Returns the {@link #state} as this node alone sees it. Does not block. */
+  public String stateOnThisNode(ServedQueue queue) {
+    return queue.queue().settings().paused()
+        ? "paused"
+        : stateOf(List.of(localState(queue.queue().id())));
+  }
+
+  private static String stateOf(List<SenderState> states) {
     if (states.stream().anyMatch(SenderState::isDown)) {
       return "down";
     }
@@ -251,6 +259,14 @@ public final class Webhooks implements AutoCloseable {
         .sorted(Comparator.comparing(DeliveryAttempt::at).reversed())
         .limit(WebhookSender.MAX_RECENT_ATTEMPTS)
         .toList();
+  }
+
+  /** Returns whether a recent attempt of any node reached the endpoint after the given time. */
+  boolean hasRespondedSince(ServedQueue queue, Instant time) {
+    return statesOnAllNodes(queue)
+        .flatMap(state -> state.recentAttempts().stream())
+        .filter(attempt -> DeliveryOutcome.of(attempt) != DeliveryOutcome.UNAVAILABLE)
+        .anyMatch(attempt -> attempt.at().isAfter(time));
   }
 
   /** Starts no further requests. Does not block. */

@@ -201,6 +201,7 @@ class WebhooksTest {
     await().until(() -> field("in_flight"), "0"::equals);
     assertThat(field("dead")).isEqualTo("0");
     assertThat(field("state")).isEqualTo("throttled");
+    assertThat(api.get("/metrics").text()).contains(name + "\",state=\"throttled\"} 1");
     publish(3);
     awaitField("new", "4");
     passTestMessage();
@@ -216,6 +217,7 @@ class WebhooksTest {
     }
     HttpExchange firstProbe = nextRequest();
     assertThat(field("state")).isEqualTo("down");
+    assertThat(api.get("/metrics").text()).contains(name + "\",state=\"down\"} 1");
     publish(1);
 
     respond(firstProbe, 503);

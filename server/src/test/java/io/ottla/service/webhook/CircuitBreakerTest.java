@@ -3,9 +3,11 @@ package io.ottla.service.webhook;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.service.webhook.WebhookClient.DeliveryAttempt;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -59,6 +61,19 @@ class CircuitBreakerTest {
           .isBetween(askedUntilMs, Math.max(askedUntilMs, nowMs + 30_000));
       nowMs += random.nextLong(10_000);
     }
+  }
+
+  @Test
+  void failuresAreForgottenAfterALongTimeWithoutRequests() {
+    for (int i = 0; i < CircuitBreaker.DOWN_AFTER_FAILURES; i++) {
+      record(503, 0, false);
+    }
+
+    nowMs += Duration.ofDays(6).toMillis();
+
+    assertThat(breaker.isDown()).isFalse();
+    record(503, 0, true);
+    assertThat(breaker.downtime()).isZero();
   }
 
   private void record(int status, long retryAfterMs, boolean isProbe) {

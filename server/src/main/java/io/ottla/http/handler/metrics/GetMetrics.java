@@ -174,8 +174,12 @@ public final class GetMetrics implements RequestHandler {
     scrape.add(Metric.STREAMS, counts.streams());
   }
 
-  /** Adds a queue's metrics if this node is the controller and the counts are available. */
-  private static void addQueue(Scrape scrape, ServedQueue queue) {
+  /** Adds a queue's metrics. Only the controller adds the counts, if they are available. */
+  private void addQueue(Scrape scrape, ServedQueue queue) {
+    if (queue.queue().webhook().isPresent()) {
+      String state = services.webhooks().stateOnThisNode(queue);
+      scrape.add(Metric.WEBHOOK_STATE, 1, queue.cluster().name(), queue.queue().name(), state);
+    }
     if (queue.cluster().isController()
         && queue.counts() instanceof ServiceResult.Ok<QueueCounts>(QueueCounts totals)) {
       String cluster = queue.cluster().name();

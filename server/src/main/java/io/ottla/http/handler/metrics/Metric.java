@@ -38,6 +38,13 @@ enum Metric {
   CONNECTIONS(GAUGE, "ottla_http_connections", "Open HTTP connections."),
   STREAMS(GAUGE, "ottla_http_streams", "Open event streams."),
 
+  WEBHOOK_STATE(
+      GAUGE,
+      "ottla_webhook_state",
+      "1 for the current state of a webhook on this node: sending, throttled, down or paused.",
+      "cluster",
+      "queue",
+      "state"),
   QUEUE_EVENTS(
       GAUGE,
       "ottla_queue_events",
