@@ -10,11 +10,13 @@ import io.ottla.kafka.handler.topic.TopicApis;
 import io.ottla.kafka.handler.transaction.TransactionApis;
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Call;
+import io.ottla.kafka.request.Client;
 import io.ottla.kafka.request.Response;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -60,6 +62,12 @@ public final class ApiTable {
 
   /** Returns the table of all APIs that the server implements. */
   static ApiTable standard(AutoTopicCreation autoCreation) {
+    return standard(autoCreation, (_, _) -> {});
+  }
+
+  /** Returns the standard table with a listener; see {@link ShareGroups#apis}. */
+  static ApiTable standard(
+      AutoTopicCreation autoCreation, BiConsumer<Client, String> onQueueChange) {
     return of(
         Stream.of(
                 ClusterApis.all(autoCreation),
@@ -67,7 +75,7 @@ public final class ApiTable {
                 FetchApis.all(),
                 TransactionApis.all(),
                 GroupApis.all(),
-                ShareGroups.apis(),
+                ShareGroups.apis(onQueueChange),
                 TopicApis.all(autoCreation.isEnabled()))
             .<Api<?>>flatMap(List::stream)
             .toList());

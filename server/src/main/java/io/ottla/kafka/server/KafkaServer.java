@@ -1,6 +1,7 @@
 package io.ottla.kafka.server;
 
 import io.ottla.kafka.handler.cluster.AutoTopicCreation;
+import io.ottla.kafka.request.Client;
 import io.ottla.kafka.request.ListenerBroker;
 import io.ottla.platform.memory.MemoryBudget;
 import io.ottla.platform.memory.MemoryPool;
@@ -92,17 +93,12 @@ public final class KafkaServer implements AutoCloseable {
     AutoTopicCreation autoCreation =
         new AutoTopicCreation(
             autoCreateTopics,
-            (client, topic) ->
-                config
-                    .audit()
-                    .add(
-                        new Audit.Entry(
-                            Optional.of(client.principal()),
-                            client.address(),
-                            ApiKeys.METADATA.name,
-                            "created=" + topic,
-                            Audit.Outcome.DONE)));
-    return start(config, services, ApiTable.standard(autoCreation));
+            (client, topic) -> audit(config, client, ApiKeys.METADATA, "created=" + topic));
+    ApiTable apis =
+        ApiTable.standard(
+            autoCreation,
+            (client, change) -> audit(config, client, ApiKeys.SHARE_GROUP_HEARTBEAT, change));
+    return start(config, services, apis);
   }
 
   static KafkaServer start(Config config, Services services, ApiTable apis) {
@@ -116,6 +112,18 @@ public final class KafkaServer implements AutoCloseable {
                 config.timeouts().write()));
     return new KafkaServer(
         new KafkaServerContext(config, apis, services, quotas, new KafkaCounts()));
+  }
+
+  /** Audits a change made by a request that usually changes nothing. */
+  private static void audit(Config config, Client client, ApiKeys api, String change) {
+    var entry =
+        new Audit.Entry(
+            Optional.of(client.principal()),
+            client.address(),
+            api.name,
+            change,
+            Audit.Outcome.DONE);
+    config.audit().add(entry);
   }
 
   /**

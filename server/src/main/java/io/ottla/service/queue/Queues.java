@@ -301,7 +301,7 @@ public final class Queues {
             : Optional.empty();
     ServiceResult<Queue> updated =
         error.isEmpty() ? update.apply(before) : ServiceResult.rejected(error.get());
-    updated = updated.then(Queues::validateRetryPolicy);
+    updated = updated.then(queue -> validateRetryPolicy(queue.settings().retry()).map(_ -> queue));
     for (String topic : topics) {
       updated = updated.then(queue -> withTopic(cluster, queue, topic));
     }
@@ -311,10 +311,10 @@ public final class Queues {
                 cluster, before, after, () -> applyUpdate(cluster, name, topics, update)));
   }
 
-  private static ServiceResult<Queue> validateRetryPolicy(Queue queue) {
-    RetryPolicy retry = queue.settings().retry();
+  /** Returns the policy, or an error if its initial backoff exceeds its maximum. */
+  public static ServiceResult<RetryPolicy> validateRetryPolicy(RetryPolicy retry) {
     if (retry.backoffMs() <= retry.backoffMaxMs()) {
-      return ServiceResult.ok(queue);
+      return ServiceResult.ok(retry);
     }
     return ServiceResult.rejected(
         ServiceError.invalid(

@@ -133,6 +133,21 @@ class OwnershipTest {
   }
 
   @Test
+  void heartbeatIsAuditedOnlyIfItCreatesOrChangesQueue() {
+    for (String topic : List.of("orders", "orders", "extra")) {
+      assertThat(server.kafkaError("ada", 1, queue("team-audit", topic).joinShareGroup()))
+          .isEqualTo(Errors.NONE);
+    }
+
+    assertThat(server.auditEntries)
+        .map(Audit.Entry::toString)
+        .filteredOn(entry -> entry.contains("team-audit"))
+        .satisfiesExactly(
+            entry -> assertThat(entry).contains("ada", "created=team-audit topics=[orders]"),
+            entry -> assertThat(entry).contains("altered=team-audit topics=[orders, extra]"));
+  }
+
+  @Test
   void onlyOwnerChangesQueueOverKafka() throws Exception {
     SampleRequests extra = queue("team-shared", "extra");
     assertThat(server.kafkaError("ada", 1, queue("team-shared", "orders").joinShareGroup()))

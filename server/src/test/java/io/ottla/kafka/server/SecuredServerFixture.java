@@ -2,9 +2,9 @@ package io.ottla.kafka.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.cluster.api.ServingCluster;
 import io.ottla.http.server.HttpServer;
 import io.ottla.http.wire.head.AllowedOrigins;
-import io.ottla.kafka.handler.cluster.AutoTopicCreation;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.memory.MemoryPool;
 import io.ottla.security.authentication.Authentication;
@@ -27,6 +27,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
@@ -41,6 +42,8 @@ import tools.jackson.databind.json.JsonMapper;
  */
 final class SecuredServerFixture implements AutoCloseable {
   private static final JsonMapper JSON = new JsonMapper();
+
+  final List<Audit.Entry> auditEntries = new CopyOnWriteArrayList<>();
 
   private final HttpClient client = HttpClient.newHttpClient();
   private final KafkaClusterFixture cluster;
@@ -80,9 +83,9 @@ final class SecuredServerFixture implements AutoCloseable {
                 100,
                 new MemoryPool(64 << 20),
                 KafkaServer.Timeouts.DEFAULT,
-                Audit.NONE),
+                auditEntries::add),
             cluster.services(),
-            ApiTable.standard(AutoTopicCreation.disabled()));
+            /* autoCreateTopics= */ false);
     var security =
         new HttpServer.Security(
             authenticators, Optional.of(tokens), Optional.empty(), AllowedOrigins.of("127.0.0.1"));
@@ -115,6 +118,10 @@ final class SecuredServerFixture implements AutoCloseable {
 
   AbstractResponse kafka(String caller, int version, ApiMessage body) {
     return InMemoryRequests.send(kafka, cluster, caller, version, body);
+  }
+
+  ServingCluster servingCluster() {
+    return cluster.services().servedClusters().getFirst();
   }
 
   Errors kafkaError(String caller, int version, ApiMessage body) {

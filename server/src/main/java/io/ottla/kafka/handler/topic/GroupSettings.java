@@ -1,12 +1,13 @@
 package io.ottla.kafka.handler.topic;
 
+import io.ottla.cluster.api.ServingCluster;
 import io.ottla.kafka.request.Call;
-import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Action;
 import io.ottla.service.queue.Queues;
 import io.ottla.service.queue.ServedQueue;
+import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Queue.QueueSettings;
 import io.ottla.state.queue.RetryPolicy;
 import java.time.Duration;
@@ -14,6 +15,7 @@ import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterConfigsResource;
@@ -84,15 +86,23 @@ final class GroupSettings {
     }
     Queues queues = call.services().queues(call.permissions(), Action.MANAGE_QUEUE);
     return validateOnly
-        ? queues
-            .checkManage(call.broker().cluster(), resource.resourceName())
-            .map(ServiceResult::<Done>rejected)
-            .orElse(ServiceResult.ok(Done.DONE))
+        ? validate(queues, call.broker().cluster(), resource)
         : queues.createOrUpdate(
             call.broker().cluster(),
             resource.resourceName(),
             List.of(),
             current -> current.with(applyChanges(current.settings(), resource)));
+  }
+
+  private static ServiceResult<?> validate(
+      Queues queues, ServingCluster cluster, AlterConfigsResource resource) {
+    Optional<ServiceError> forbidden = queues.checkManage(cluster, resource.resourceName());
+    if (forbidden.isPresent()) {
+      return ServiceResult.rejected(forbidden.get());
+    }
+    QueueSettings current =
+        cluster.view().queue(resource.resourceName()).map(Queue::settings).orElse(DEFAULTS);
+    return Queues.validateRetryPolicy(applyChanges(current, resource).retry());
   }
 
   private static QueueSettings applyChanges(QueueSettings current, AlterConfigsResource resource) {

@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -23,6 +24,7 @@ import java.util.Set;
 import java.util.UUID;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.AlterConfigsOptions;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.ListGroupsOptions;
 import org.apache.kafka.clients.admin.ListShareGroupOffsetsSpec;
@@ -187,6 +189,20 @@ class ShareConsumersTest {
     var record = new ProducerRecord<String, String>(name, dueTime);
     record.headers().add("ottla-due", dueTime.getBytes(StandardCharsets.UTF_8));
     return record;
+  }
+
+  @Test
+  void validateOnlyChecksTheBackoffAgainstTheCurrentMaximum() throws Exception {
+    var backoff = new ConfigEntry("ottla.retry.backoff.ms", "7200000");
+    Map<ConfigResource, Collection<AlterConfigOp>> changes =
+        Map.of(group, List.of(new AlterConfigOp(backoff, AlterConfigOp.OpType.SET)));
+    var validateOnly = new AlterConfigsOptions().validateOnly(true);
+
+    assertThatThrownBy(() -> admin.incrementalAlterConfigs(changes, validateOnly).all().get())
+        .hasMessageContaining("must not exceed");
+
+    setGroupConfig("ottla.retry.backoff.max.ms", "7200000");
+    admin.incrementalAlterConfigs(changes, validateOnly).all().get();
   }
 
   @Test
