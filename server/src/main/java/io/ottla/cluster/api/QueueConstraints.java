@@ -49,23 +49,25 @@ public final class QueueConstraints {
   }
 
   /**
-   * Returns {@code DELAY_EXCEEDS_RETENTION} unless the topic retains a new event for longer than
-   * the delay.
+   * Returns {@code DELAY_EXCEEDS_RETENTION} unless the topic retains an event until its delay has
+   * ended.
+   *
+   * @param ageMs how much of the retention has already passed for the event
    */
-  public static Optional<ServiceError> checkDelay(Topic topic, long delayMs) {
-    if (retainsLongerThan(topic.config(), delayMs)) {
+  public static Optional<ServiceError> checkDelay(Topic topic, long ageMs, long delayMs) {
+    if (retainsLongerThan(topic.config(), ageMs + delayMs)) {
       return Optional.empty();
     }
     return Optional.of(
         ServiceError.of(
             ErrorCode.DELAY_EXCEEDS_RETENTION,
-            ("the event is due in %s, but topic %s deletes events after %s: use a shorter delay,"
+            ("the event is due in %s, but topic %s may delete it in %s: use a shorter delay,"
                     + " or raise the topic's retention_hours to at least %d")
                 .formatted(
                     format(delayMs),
                     topic.name(),
-                    format(topic.config().retentionMs()),
-                    hoursAbove(delayMs))));
+                    format(Math.max(0, topic.config().retentionMs() - ageMs)),
+                    hoursAbove(ageMs + delayMs))));
   }
 
   /**

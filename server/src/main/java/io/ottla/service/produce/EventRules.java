@@ -90,7 +90,7 @@ final class EventRules {
                   .formatted(delayMs, Event.MAX_DELAY_MS))
           .notAppended();
     }
-    return QueueConstraints.checkDelay(topic, delayMs)
+    return QueueConstraints.checkDelay(topic, /* ageMs= */ 0, delayMs)
         .map(error -> error.inField(field).notAppended())
         .orElse(null);
   }

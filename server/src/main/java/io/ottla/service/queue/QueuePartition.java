@@ -21,12 +21,14 @@ import io.ottla.state.queue.QueueCommand;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckAndTake;
 import io.ottla.state.queue.QueueCommand.QueueRules;
+import io.ottla.state.queue.QueueCommand.TakeMode;
 import io.ottla.state.queue.QueueState.AckAndTakeResult;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.storage.record.DueTime;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.RecordScanner;
+import io.ottla.storage.segment.SegmentSummary;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.List;
@@ -136,17 +138,40 @@ public record QueuePartition(
   }
 
   /**
-   * Returns the acknowledgement, or {@code DELAY_EXCEEDS_RETENTION} if it is a release whose delay
-   * is not shorter than the topic's retention.
+   * Returns the acknowledgements, or {@code DELAY_EXCEEDS_RETENTION} if retention could delete a
+   * released event before its delay ends. May block to query the leader.
    */
-  public ServiceResult<Ack> validate(Ack ack) {
-    Optional<ServiceError> error =
-        ack.type() == QueueCommand.AckType.RELEASE
-            ? QueueConstraints.checkDelay(topic, ack.delayMs())
-            : Optional.empty();
-    return error.isPresent()
-        ? ServiceResult.rejected(error.get().inField("delay_ms"))
-        : ServiceResult.ok(ack);
+  public ServiceResult<List<Ack>> validate(List<Ack> acks) {
+    List<Ack> delayed =
+        acks.stream()
+            .filter(ack -> ack.type() == QueueCommand.AckType.RELEASE && ack.delayMs() > 0)
+            .toList();
+    if (delayed.isEmpty()) {
+      return ServiceResult.ok(acks);
+    }
+    List<SegmentSummary> segments =
+        group()
+            .leaderReader()
+            .map(reader -> reader.segments(key.topicId(), key.partition()))
+            .orElse(List.of());
+    for (Ack ack : delayed) {
+      Optional<ServiceError> error =
+          QueueConstraints.checkDelay(topic, retentionAgeMs(segments, ack.first()), ack.delayMs());
+      if (error.isPresent()) {
+        return ServiceResult.rejected(error.get().inField("delay_ms"));
+      }
+    }
+    return ServiceResult.ok(acks);
+  }
+
+  /** Returns the time since the last append to an offset's segment, or 0 if that is unknown. */
+  private long retentionAgeMs(List<SegmentSummary> segments, long offset) {
+    for (SegmentSummary segment : segments.reversed()) {
+      if (segment.baseOffset() <= offset && segment.sizeBytes() > 0) {
+        return Math.max(0, cluster.clock().millis() - segment.lastAppendTimeMs());
+      }
+    }
+    return 0;
   }
 
   /** Applies acknowledgements, and blocks until they are committed by a majority of replicas. */
@@ -169,7 +194,7 @@ public record QueuePartition(
             rules,
             command.lease(),
             command.maxEvents(),
-            isLeaseExclusive,
+            isLeaseExclusive ? TakeMode.SERVER_RETRY : TakeMode.NEW,
             command.prefersUntried(),
             command.acks());
     return LeaderRetry.callAcrossCoordinators(

@@ -9,6 +9,7 @@ import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.service.queue.WorkerWaitQueues.Reservation;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckAndTake;
+import io.ottla.state.queue.QueueCommand.TakeMode;
 import io.ottla.state.queue.QueueState.AckAndTakeResult;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import java.util.HashMap;
@@ -144,7 +145,7 @@ public final class TakeEvents {
           takeFromPartition(
               reservation.partition(),
               acksOf(reservation.partition()),
-              request.scope() == LeaseScope.REQUEST);
+              request.scope() == LeaseScope.REQUEST ? TakeMode.WORKER_RETRY : TakeMode.NEW);
         }
       } finally {
         if (reservation != null) {
@@ -214,7 +215,7 @@ public final class TakeEvents {
                 : waitQueues.reserve(queue, 0, maxEvents, false);
         if (reservation != null) {
           try {
-            takeFromPartition(reservation.partition(), List.of(), false);
+            takeFromPartition(reservation.partition(), List.of(), TakeMode.NEW);
           } finally {
             waitQueues.release(reservation);
           }
@@ -247,13 +248,13 @@ public final class TakeEvents {
       return error == null;
     }
 
-    private void takeFromPartition(QueuePartition partition, List<Ack> acks, boolean reuseLease) {
+    private void takeFromPartition(QueuePartition partition, List<Ack> acks, TakeMode mode) {
       AckAndTake command =
           new AckAndTake(
               partition.rules(),
               request.lease(),
               offsetsToLease,
-              reuseLease,
+              mode,
               request.prefersUntried(),
               acks);
       Optional<AckAndTakeResult> result =

@@ -410,6 +410,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     PartitionReplica replica = find(topicId, partition);
     if (replica != null) {
       replica.log().endTransaction(end.producerId(), end.commit());
+      queues.table().endTransaction(topicId, partition, end.producerId(), end.commit());
       listener.onAppend(topicId, partition, replica.endOffset());
     }
   }

@@ -139,6 +139,16 @@ final class PartitionAppender {
     producers.recordAppend(replica, append.dedupToken(), batch, baseOffset, entry.appendTimeMs());
     if (!append.delays().isEmpty()) {
       state.queues().schedule(append.topicId(), append.partition(), baseOffset, append.delays());
+      if (batch.isTransactional()) {
+        state
+            .queues()
+            .markUncommitted(
+                append.topicId(),
+                append.partition(),
+                batch.producerId(),
+                baseOffset,
+                replica.endOffset());
+      }
     }
     if (replica.topicName().equals(Names.CONSUMER_OFFSETS)) {
       applyToGroups(batch, Long.MAX_VALUE);

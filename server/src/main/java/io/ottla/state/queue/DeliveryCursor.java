@@ -4,6 +4,8 @@ import io.ottla.state.queue.DueIndex.Position;
 import java.io.DataInput;
 import java.io.DataOutput;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -93,6 +95,26 @@ final class DeliveryCursor {
       nextOffset = range.end();
     }
     return range;
+  }
+
+  /**
+   * Takes all skipped events that are due, or none if they form more than {@code maxRanges} ranges.
+   *
+   * @return the ranges in offset order, without due times
+   */
+  List<DeliveryRange> takeAllDueSkipped(DueIndex index, long nowMs, long maxRanges) {
+    List<DeliveryRange> ranges = new ArrayList<>();
+    index.forEach(
+        entry -> {
+          if (ranges.size() <= maxRanges && entry.dueMs() <= nowMs && isSkipped(entry)) {
+            DeliveryRange.unleased(entry.offset(), entry.offset() + 1, 0, 0).appendTo(ranges);
+          }
+        });
+    if (ranges.size() > maxRanges) {
+      return List.of();
+    }
+    taken = Position.endOf(nowMs);
+    return ranges;
   }
 
   private @Nullable DeliveryRange unscheduledRange(DueIndex index, long endOffset) {

@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>{@code
  * long retainedUntilMs | int chunks | chunks × (long baseOffset | int n | n × entry | n × short)
+ * | int batches | batches × (long producerId, baseOffset, endOffset)
  * entry   a long: 0 | 43 bits dueMs | 20 bits offset - baseOffset
  * }</pre>
  */
@@ -41,9 +42,13 @@ final class DueIndex {
   private static final long MAX_DUE_MS = Long.MAX_VALUE >> OFFSET_BITS;
 
   private static final int MAX_CHUNK_ENTRIES = 4096;
+  private static final int UNCOMMITTED_BATCH_BYTES = 48;
 
   /** The chunks by base offset. None is empty. */
   private final TreeMap<Long, Chunk> chunks = new TreeMap<>();
+
+  /** The batches of open transactions for which entries were added, in offset order. */
+  private final List<UncommittedBatch> uncommitted = new ArrayList<>();
 
   private long size;
 
@@ -64,6 +69,8 @@ final class DueIndex {
       return dueMs == other.dueMs ? offset > other.offset : dueMs > other.dueMs;
     }
   }
+
+  private record UncommittedBatch(long producerId, long baseOffset, long endOffset) {}
 
   /** Adds an entry, whose offset must be higher than all others. */
   void add(long offset, long dueMs) {
@@ -164,8 +171,39 @@ final class DueIndex {
     }
   }
 
+  void removeBelow(long offset) {
+    removeIf(MAX_DUE_MS, entry -> entry.offset() < offset);
+    uncommitted.removeIf(batch -> batch.endOffset() <= offset);
+  }
+
+  /** Assigns the entries in {@code [baseOffset, endOffset)} to a producer's open transaction. */
+  void markUncommitted(long producerId, long baseOffset, long endOffset) {
+    if (lowestAfter(Position.START, baseOffset, endOffset) != null) {
+      uncommitted.add(new UncommittedBatch(producerId, baseOffset, endOffset));
+    }
+  }
+
+  /** Forgets a producer's open transaction, and removes its entries unless it has committed. */
+  void endTransaction(long producerId, boolean commit) {
+    TreeMap<Long, Long> abortedEnds = new TreeMap<>();
+    for (UncommittedBatch batch : uncommitted) {
+      if (!commit && batch.producerId() == producerId) {
+        abortedEnds.put(batch.baseOffset(), batch.endOffset());
+      }
+    }
+    uncommitted.removeIf(batch -> batch.producerId() == producerId);
+    if (!abortedEnds.isEmpty()) {
+      removeIf(
+          MAX_DUE_MS,
+          entry -> {
+            var batch = abortedEnds.floorEntry(entry.offset());
+            return batch != null && entry.offset() < batch.getValue();
+          });
+    }
+  }
+
   long heapBytes() {
-    return size * ENTRY_BYTES;
+    return size * ENTRY_BYTES + (long) uncommitted.size() * UNCOMMITTED_BATCH_BYTES;
   }
 
   void writeTo(DataOutput out) throws IOException {
@@ -178,6 +216,12 @@ final class DueIndex {
       bytes.asLongBuffer().put(chunk.entries, 0, chunk.size);
       bytes.position(chunk.size * Long.BYTES).asShortBuffer().put(chunk.dueOrder, 0, chunk.size);
       out.write(bytes.array());
+    }
+    out.writeInt(uncommitted.size());
+    for (UncommittedBatch batch : uncommitted) {
+      out.writeLong(batch.producerId());
+      out.writeLong(batch.baseOffset());
+      out.writeLong(batch.endOffset());
     }
   }
 
@@ -192,6 +236,9 @@ final class DueIndex {
       bytes.position(chunk.size * Long.BYTES).asShortBuffer().get(chunk.dueOrder);
       index.chunks.put(chunk.baseOffset, chunk);
       index.size += chunk.size;
+    }
+    for (int remaining = in.readInt(); remaining > 0; remaining--) {
+      index.uncommitted.add(new UncommittedBatch(in.readLong(), in.readLong(), in.readLong()));
     }
     return index;
   }

@@ -43,6 +43,7 @@ final class PackedRangeSet {
   private static final int PAGE_BYTES = 230;
 
   private static final int MAX_RANGE_BYTES_WITHOUT_REASON = 40;
+  private static final int TYPICAL_RANGE_BYTES = 8;
   private static final int HAS_STATE = 1;
   private static final int HAS_REASON = 2;
   private static final int FLAG_BITS = 2;
@@ -55,6 +56,11 @@ final class PackedRangeSet {
 
   private long eventCount;
   private long heapBytes;
+
+  /** Estimates how many ranges without reasons fit in the given space. */
+  static long capacityOf(long bytes) {
+    return Math.max(0, bytes - PAGE_BYTES) / TYPICAL_RANGE_BYTES;
+  }
 
   void add(DeliveryRange range) {
     addAll(List.of(range));

@@ -41,8 +41,6 @@ public sealed interface QueueCommand {
   /**
    * Applies acknowledgements, and then assigns up to {@code maxEvents} events to a lease. Kind 3.
    *
-   * @param isRetry if true and the lease already holds events, those are redelivered instead of new
-   *     ones
    * @param prefersUntried whether an unordered queue delivers events without a counted delivery
    *     before it retries others
    */
@@ -50,15 +48,37 @@ public sealed interface QueueCommand {
       QueueRules rules,
       long lease,
       int maxEvents,
-      boolean isRetry,
+      TakeMode mode,
       boolean prefersUntried,
       List<Ack> acks)
       implements QueueCommand {
-    /** Creates a command with no preference for untried events. */
+    /** Creates a worker's take, or its retry, with no preference for untried events. */
     public AckAndTake(
         QueueRules rules, long lease, int maxEvents, boolean isRetry, List<Ack> acks) {
-      this(rules, lease, maxEvents, isRetry, false, acks);
+      this(rules, lease, maxEvents, isRetry ? TakeMode.WORKER_RETRY : TakeMode.NEW, false, acks);
     }
+  }
+
+  /**
+   * What a take does if its lease already holds events. Ordinals are persisted in the journal, so
+   * add new constants only at the end.
+   */
+  enum TakeMode {
+    /** Adds further events to the lease. */
+    NEW,
+
+    /**
+     * Delivers the same events again. This uses an attempt, since they may have crashed the worker.
+     */
+    WORKER_RETRY,
+
+    /**
+     * Returns the same events without using an attempt, because the server did not learn the
+     * outcome of its own proposal, and so has not responded yet.
+     */
+    SERVER_RETRY;
+
+    private static final List<TakeMode> BY_CODE = List.of(values());
   }
 
   /**
@@ -151,7 +171,7 @@ public sealed interface QueueCommand {
     out.writeBoolean(command.rules().ordered());
     out.writeLong(command.lease());
     out.writeInt(command.maxEvents());
-    out.writeBoolean(command.isRetry());
+    out.writeByte(TakeMode.BY_CODE.indexOf(command.mode()));
     out.writeBoolean(command.prefersUntried());
     out.writeInt(command.acks().size());
     for (Ack ack : command.acks()) {
@@ -177,10 +197,18 @@ public sealed interface QueueCommand {
         var retry = new RetryPolicy(in.readInt(), in.readInt(), in.readInt());
         var rules = new QueueRules(leaseMs, retry, in.readBoolean());
         yield new AckAndTake(
-            rules, in.readLong(), in.readInt(), in.readBoolean(), in.readBoolean(), readAcks(in));
+            rules, in.readLong(), in.readInt(), readMode(in), in.readBoolean(), readAcks(in));
       }
       default -> throw new IOException("unknown queue command kind: kind=" + copy[0]);
     };
+  }
+
+  private static TakeMode readMode(DataInput in) throws IOException {
+    int code = in.readUnsignedByte();
+    if (code >= TakeMode.BY_CODE.size()) {
+      throw new IOException("unknown take mode: mode=" + code);
+    }
+    return TakeMode.BY_CODE.get(code);
   }
 
   private static List<Ack> readAcks(DataInput in) throws IOException {

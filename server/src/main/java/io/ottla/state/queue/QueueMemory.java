@@ -6,8 +6,8 @@ import io.ottla.state.limit.UsageCounter;
 import io.ottla.state.queue.QueueState.Eviction;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -17,9 +17,9 @@ import java.util.TreeMap;
  * by the lock of the {@link QueueTable}.
  *
  * <p>A failure cannot be rejected, and must not stop other deliveries. So state is evicted at the
- * limit, from the queue that uses the most. A queue that uses no more than an equal share of what
- * guaranteed leases leave therefore loses nothing, whatever the others do. Only leases are limited
- * in advance, since they end without help.
+ * limit: first the failure reasons of all queues, and then other state of the queue that uses the
+ * most. A queue that uses no more than an equal share of what leases leave therefore loses no
+ * event, whatever the others do. Only leases are limited in advance, since they end without help.
  */
 final class QueueMemory {
   /** The limit divided by this value is shared out for leases. */
@@ -27,6 +27,9 @@ final class QueueMemory {
 
   /** The limit divided by this value may be used before retry times are rounded. */
   private static final int EXACT_DIVISOR = 4;
+
+  private static final EnumSet<Eviction> REASONS =
+      EnumSet.of(Eviction.DEAD_LETTER_REASONS, Eviction.RECENT_FAILURES);
 
   final UsageCounter usage = new UsageCounter(StateKind.QUEUE_STATE);
   private final SortedMap<QueueKey, QueueState> states;
@@ -84,15 +87,20 @@ final class QueueMemory {
     return usage.used() > exactBytes && state.retrying.heapBytes() > exactBytes / states.size();
   }
 
+  /** Returns how much state can be added without affecting any queue. May be negative. */
+  long spareBytes() {
+    return limitBytes / EXACT_DIVISOR - usage.used();
+  }
+
   /** Evicts state until the limit is met, or only guaranteed leases are left. */
   void enforceLimit() {
     boolean hasEvicted = true;
     while (hasEvicted && usage.used() > limitBytes) {
-      hasEvicted = evictFromLargestQueue();
+      hasEvicted = evictLeastValuable();
     }
   }
 
-  private boolean evictFromLargestQueue() {
+  private boolean evictLeastValuable() {
     SortedMap<Long, List<QueueKey>> bySource = new TreeMap<>();
     states.forEach(
         (key, state) -> {
@@ -100,27 +108,43 @@ final class QueueMemory {
             bySource.computeIfAbsent(key.sourceId(), _ -> new ArrayList<>()).add(key);
           }
         });
-    return evictFrom(
-        Collections.max(bySource.values(), Comparator.comparingLong(this::evictableBytes)));
+    List<List<QueueKey>> queues = new ArrayList<>(bySource.values());
+    queues.sort(Comparator.comparingLong(this::evictableBytes).reversed());
+    for (List<QueueKey> queue : queues) {
+      if (evictFrom(queue, REASONS)) {
+        return true;
+      }
+    }
+    return evictFrom(queues.getFirst(), EnumSet.complementOf(REASONS));
+  }
+
+  /**
+   * Returns how many leased ranges of a state are exempt from eviction. Revoking a lease repeats
+   * its job, so none is revoked unless leases exceed their share, as partial acknowledgements can
+   * cause.
+   */
+  private long irrevocableRanges() {
+    return leasedRanges <= sharedLeasedRanges() ? Long.MAX_VALUE : guaranteedLeasedRanges();
   }
 
   private long evictableBytes(List<QueueKey> partitions) {
     long bytes = 0;
     for (QueueKey key : partitions) {
       QueueState state = states.get(key);
-      long guaranteed = Math.min(state.leased.size(), guaranteedLeasedRanges());
-      bytes += state.heapBytes() - guaranteed * LeasedRangeSet.RANGE_BYTES;
+      long irrevocable = Math.min(state.leased.size(), irrevocableRanges());
+      bytes += state.heapBytes() - irrevocable * LeasedRangeSet.RANGE_BYTES;
     }
     return bytes;
   }
 
-  private boolean evictFrom(List<QueueKey> partitions) {
+  private boolean evictFrom(List<QueueKey> partitions, EnumSet<Eviction> types) {
+    long maxLeasedRanges = irrevocableRanges();
     partitions.sort(Comparator.comparingLong(key -> -states.get(key).heapBytes()));
-    for (Eviction type : Eviction.values()) {
+    for (Eviction type : types) {
       for (QueueKey key : partitions) {
         QueueState state = states.get(key);
         release(key, state);
-        boolean hasEvicted = state.evict(type, guaranteedLeasedRanges());
+        boolean hasEvicted = state.evict(type, maxLeasedRanges);
         charge(key, state);
         if (hasEvicted) {
           return true;

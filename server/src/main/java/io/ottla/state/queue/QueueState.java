@@ -59,7 +59,8 @@ public final class QueueState {
   final LeasedRangeSet leased = new LeasedRangeSet();
 
   /**
-   * Events behind the cursor without a counted delivery, because they were returned or redriven.
+   * Events behind the cursor without a counted delivery, because they were returned, deferred,
+   * redriven or long overdue.
    */
   final PackedRangeSet untried = new PackedRangeSet();
 

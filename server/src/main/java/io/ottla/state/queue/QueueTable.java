@@ -51,6 +51,11 @@ public final class QueueTable {
   /** The interval at which entries that no queue needs any more are removed from the indexes. */
   private static final long SWEEP_INTERVAL_MS = 5000;
 
+  /**
+   * How long a queue may leave a due entry in the index before it has to track the event itself.
+   */
+  private static final long MAX_OVERDUE_MS = 600_000;
+
   /** How long restored entries are kept after they elapse, if no queue opens the partition. */
   private static final long RESTORE_RETENTION_MS = 86_400_000;
 
@@ -123,8 +128,31 @@ public final class QueueTable {
 
   private void sweep(QueueKey key) {
     if (indexOf(key).retainedUntilMs <= nowMs) {
+      moveOverdueToQueue(key);
       updateIndex(key, index -> index.removeIf(nowMs, isUnneeded(key, nowMs)));
     }
+  }
+
+  /**
+   * Moves the due entries that a paused or abandoned queue has skipped into that queue's own state,
+   * if there is space, so that they stop counting against the topic. This scans the index, so each
+   * sweep handles only one queue.
+   */
+  private void moveOverdueToQueue(QueueKey partitionKey) {
+    DueIndex index = indexOf(partitionKey);
+    List<QueueKey> overdue =
+        statesOf(partitionKey).keySet().stream()
+            .filter(key -> states.get(key).cursor.hasDueSkipped(index, nowMs - MAX_OVERDUE_MS))
+            .toList();
+    if (overdue.isEmpty()) {
+      return;
+    }
+    QueueKey key = overdue.get(Math.floorMod(nowMs / SWEEP_INTERVAL_MS, overdue.size()));
+    QueueState state = states.get(key);
+    long maxRanges = PackedRangeSet.capacityOf(memory.spareBytes());
+    memory.release(key, state);
+    state.untried.addAll(state.cursor.takeAllDueSkipped(index, nowMs, maxRanges));
+    memory.charge(key, state);
   }
 
   /** Returns a test for elapsed entries that no queue has skipped and has yet to take. */
@@ -270,6 +298,32 @@ public final class QueueTable {
   }
 
   /**
+   * Records that the batch that was just {@linkplain #schedule scheduled} is part of a producer's
+   * open transaction.
+   *
+   * @param endOffset the exclusive end of the batch
+   */
+  public synchronized void markUncommitted(
+      UUID topicId, int partition, long producerId, long baseOffset, long endOffset) {
+    updateIndex(
+        new QueueKey(topicId, partition, 0),
+        index -> index.markUncommitted(producerId, baseOffset, endOffset));
+  }
+
+  /**
+   * Ends a producer's transaction in a partition. An abort removes its due times, so that queues
+   * pass over its records without waiting. No queue has skipped them yet, because they were not
+   * below the last stable offset.
+   */
+  public synchronized void endTransaction(
+      UUID topicId, int partition, long producerId, boolean commit) {
+    QueueKey key = new QueueKey(topicId, partition, 0);
+    if (indexes.containsKey(key)) {
+      updateIndex(key, index -> index.endTransaction(producerId, commit));
+    }
+  }
+
+  /**
    * Indexes all due times of a restored batch. Those that elapse before the topic's queues are
    * opened are kept for them. The caller must have checked the limit.
    */
@@ -328,8 +382,7 @@ public final class QueueTable {
               state.trim(indexOf(key), startOffset);
               memory.charge(key, state);
             });
-    updateIndex(
-        partitionKey, index -> index.removeIf(NEVER, entry -> entry.offset() < startOffset));
+    updateIndex(partitionKey, index -> index.removeBelow(startOffset));
   }
 
   /** Removes the queue states and the index of a deleted partition. */

@@ -3,6 +3,7 @@ package io.ottla.state.queue;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckAndTake;
 import io.ottla.state.queue.QueueCommand.QueueRules;
+import io.ottla.state.queue.QueueCommand.TakeMode;
 import io.ottla.state.queue.QueueState.AckAndTakeResult;
 import java.util.ArrayList;
 import java.util.List;
@@ -59,7 +60,7 @@ final class QueueUpdate {
     List<Ack> staleAcks = command.acks().stream().filter(view::isStale).toList();
     List<Long> settledCounts = new ArrayList<>();
     command.acks().forEach(ack -> settledCounts.add(settle(ack)));
-    if (command.isRetry() && view.hasLease(command.lease())) {
+    if (command.mode() != TakeMode.NEW && view.hasLease(command.lease())) {
       repeatTake();
     }
     if (delivered.isEmpty()) {
@@ -158,10 +159,20 @@ final class QueueUpdate {
   /** Delivers the events of a take again, because its response was lost. */
   private void repeatTake() {
     for (DeliveryRange range : state.leased.within(0, QueueState.NEVER)) {
-      if (range.lease() == command.lease() && (isFull() || !deliver(range, false))) {
+      if (range.lease() == command.lease() && (isFull() || !repeat(range))) {
         return;
       }
     }
+  }
+
+  private boolean repeat(DeliveryRange range) {
+    if (command.mode() == TakeMode.WORKER_RETRY) {
+      return deliver(range);
+    }
+    DeliveryRange prefix = range.slice(0, range.first() + remaining);
+    state.leased.remove(prefix);
+    lease(prefix, prefix.deliveries());
+    return true;
   }
 
   private void take() {
@@ -193,12 +204,12 @@ final class QueueUpdate {
     // Expired leases further ahead must not prevent the delivery of the first range.
     boolean mayDeliver = delivered.isEmpty() ? state.leased.lastDueMs() <= nowMs : canAddLease();
     DeliveryRange range = mayDeliver ? view.ifDue(view.lowestUnfinished()) : null;
-    return range != null && deliver(range, true);
+    return range != null && deliverAfterBackoff(range);
   }
 
   private boolean deliverRetry() {
     DeliveryRange range = view.ifDue(canAddLease() ? view.nextRetry() : state.leased.firstDue());
-    return range != null && deliver(range, true);
+    return range != null && deliverAfterBackoff(range);
   }
 
   private boolean deliverUntried() {
@@ -207,35 +218,37 @@ final class QueueUpdate {
     }
     DeliveryRange requeued = view.ifDue(state.untried.firstDue());
     if (requeued != null) {
-      return deliver(requeued, true);
+      return deliver(requeued);
     }
     DeliveryRange range = state.cursor.takeDue(view.index, view.endOffset, nowMs, remaining);
     if (range != null) {
-      lease(range);
+      lease(range, 1);
     }
     return range != null;
   }
 
   /**
-   * Leases a prefix of a range, unless the range must be dead-lettered or must back off first.
-   *
-   * @param backsOff whether an unacknowledged delivery is followed by the retry policy's delay. The
-   *     duration of the lease counts toward that delay
-   * @return whether anything changed
+   * Like {@link #deliver}, except that a range whose lease has expired first waits for the retry
+   * policy's delay. The duration of the lease counts toward that delay.
    */
-  private boolean deliver(DeliveryRange range, boolean backsOff) {
-    if (isExhausted(range)) {
-      removeForRetry(range);
-      state.deadLetter(range, range.lease() != 0 ? LEASE_EXPIRED : NO_ATTEMPTS_LEFT);
-      return true;
-    }
-    if (backsOff && range.lease() != 0) {
+  private boolean deliverAfterBackoff(DeliveryRange range) {
+    if (range.lease() != 0 && !isExhausted(range)) {
       long delayMs = range.dueMs() - rules.leaseMs() + backoffMs(range) - nowMs;
       if (delayMs > 0) {
         removeForRetry(range);
         retryAfter(range, delayMs);
         return true;
       }
+    }
+    return deliver(range);
+  }
+
+  /** Leases a prefix of a range, or dead-letters the range. Returns whether anything changed. */
+  private boolean deliver(DeliveryRange range) {
+    if (isExhausted(range)) {
+      removeForRetry(range);
+      state.deadLetter(range, range.lease() != 0 ? LEASE_EXPIRED : NO_ATTEMPTS_LEFT);
+      return true;
     }
     int delivery = range.deliveries() + 1;
     if (delivery > 1
@@ -247,7 +260,7 @@ final class QueueUpdate {
     }
     DeliveryRange prefix = range.slice(0, range.first() + remaining);
     removeForRetry(prefix);
-    lease(prefix);
+    lease(prefix, delivery);
     return true;
   }
 
@@ -268,8 +281,8 @@ final class QueueUpdate {
     }
   }
 
-  private void lease(DeliveryRange range) {
-    leased(range, range.deliveries() + 1, command.lease()).appendTo(delivered);
+  private void lease(DeliveryRange range, int delivery) {
+    leased(range, delivery, command.lease()).appendTo(delivered);
     remaining -= range.count();
   }
 

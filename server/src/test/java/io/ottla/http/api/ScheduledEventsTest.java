@@ -3,14 +3,20 @@ package io.ottla.http.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.slf4j.LoggerFactory;
 import tools.jackson.databind.JsonNode;
 
 /**
@@ -116,6 +122,18 @@ class ScheduledEventsTest {
   }
 
   @Test
+  void releaseDelayMustBeShorterThanTheRemainingRetention() {
+    publish("{'value':1}").ok(201);
+    String release = "{'release':" + take().get("lease") + ",'delay_ms':";
+    long takenMs = deployment.clusterTimeMs();
+    await().until(() -> deployment.clusterTimeMs() > takenMs + 10);
+
+    send("POST", "/queue/$/ack", release + (168 * HOUR_MS - 1) + "}")
+        .problem(422, "delay_exceeds_retention");
+    send("POST", "/queue/$/ack", release + 167 * HOUR_MS + "}").ok(200);
+  }
+
+  @Test
   void retentionCannotBeReducedBelowAPendingDueTime() {
     publish("{'delay_ms':9000000}").ok(201);
     publish("{'value':'" + "x".repeat(5000) + "'}").ok(201);
@@ -127,6 +145,28 @@ class ScheduledEventsTest {
 
     api.delete("/topic/" + name + "/events").ok(200);
     alter("'retention_hours':2,'retention_bytes':4096").ok(200);
+  }
+
+  @Test
+  void expiredEventsAreLoggedWithTheirQueue() {
+    var logger = (Logger) LoggerFactory.getLogger("io.ottla.cluster.maintenance.QueueLossLog");
+    var appender = new ListAppender<ILoggingEvent>();
+    appender.list = new CopyOnWriteArrayList<>();
+    appender.start();
+    logger.addAppender(appender);
+    logger.setLevel(Level.WARN);
+    try {
+      publish("[{'value':1},{'value':2,'delay_ms':3600000}]").ok(201);
+
+      api.delete("/topic/" + name + "/events").ok(200);
+
+      String warning = "\\[WARN].* queue=" + name + " .* expiredTotal=2 .*";
+      await()
+          .until(() -> appender.list.stream().anyMatch(line -> line.toString().matches(warning)));
+    } finally {
+      logger.setLevel(null);
+      logger.detachAppender(appender);
+    }
   }
 
   @Test

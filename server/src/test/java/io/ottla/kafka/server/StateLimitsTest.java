@@ -3,13 +3,18 @@ package io.ottla.kafka.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.state.limit.StateKind;
+import io.ottla.state.metadata.Topic;
+import io.ottla.state.queue.QueueTable;
+import io.ottla.storage.record.Delay;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
@@ -47,6 +52,39 @@ class StateLimitsTest {
     assertThat(server.http("root", "GET /metrics").body())
         .containsPattern("ottla_state_rejections_total\\S*queue_partitions\\S* 1")
         .containsPattern("ottla_state_used\\S*queue_partitions\\S* " + queues);
+  }
+
+  @Tag("slow")
+  @Timeout(600)
+  @Test
+  void fullDueTimeIndexRejectsOnlyDelayedEvents() throws Exception {
+    server.ok("root", "POST /topic {'name':'later','partitions':1}");
+    fillDueTimeIndex("later");
+    String event = "{'topic':'later','value':1,'delay_ms':3600000}";
+
+    for (String request :
+        List.of("POST /events " + event, "POST /transaction {'events':[" + event + "]}")) {
+      var response = server.http("ada", request);
+      assertThat(response.statusCode()).isEqualTo(429);
+      assertThat(response.body()).contains("too_many_delayed", "scheduled_events");
+    }
+
+    server.ok("ada", "POST /events {'topic':'later','value':1}");
+    server.ok("root", "DELETE /topic/later");
+  }
+
+  /** Writes to the index of the only replica, because publishing that many events is slow. */
+  private static void fillDueTimeIndex(String name) {
+    Topic topic = server.servingCluster().view().topic(name).orElseThrow();
+    QueueTable table =
+        server.servingCluster().dataGroup(topic, 0).localLeader().orElseThrow().queues();
+    long offset = 0;
+    for (int events = 1 << 16; events > 0; events /= 2) {
+      while (table.checkSchedule(topic.id(), events).isEmpty()) {
+        table.schedule(topic.id(), 0, offset, List.of(new Delay(0, events, Long.MAX_VALUE)));
+        offset += events;
+      }
+    }
   }
 
   @Test

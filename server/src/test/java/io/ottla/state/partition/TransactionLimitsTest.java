@@ -27,6 +27,7 @@ import io.ottla.state.transaction.TransactionStep.AddParticipants;
 import io.ottla.state.transaction.TransactionStep.EndTxn;
 import io.ottla.state.transaction.TransactionStep.InitProducer;
 import io.ottla.state.transaction.TransactionalId;
+import io.ottla.storage.record.Delay;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -93,6 +94,15 @@ class TransactionLimitsTest {
               id.producer().producerId(), id.producer().epoch(), sequence, "v");
       var token = new DedupToken.OfBatch(isOldest, id.transactionNumber(), owner);
       return apply(new DataCommand.Append(TOPIC, partition, batch, Optional.of(token)));
+    }
+
+    void schedule(long dueMs) throws IOException {
+      ByteBuffer batch =
+          KafkaBatches.transactional(id.producer().producerId(), id.producer().epoch(), 0, "v");
+      var token = new DedupToken.OfBatch(false, id.transactionNumber(), owner);
+      List<Delay> delays = List.of(new Delay(0, 1, dueMs));
+      assertThat(apply(new DataCommand.Append(TOPIC, 0, batch, Optional.of(token), delays)))
+          .isInstanceOf(Appended.class);
     }
 
     CommandResult stage(String group) throws IOException {
@@ -262,6 +272,28 @@ class TransactionLimitsTest {
     assertThat(idle.write(0, 2, false)).isInstanceOf(NotAppended.class);
     assertThat(idle.write(0, 1, true)).isInstanceOf(Appended.class);
     assertThat(idle.write(0, 2, false)).isInstanceOf(Appended.class);
+  }
+
+  @Test
+  void abortRemovesOnlyTheDueTimesOfItsTransaction() throws IOException {
+    Producer aborted = new Producer(OTHER, "aborted");
+    Producer committed = new Producer(OTHER, "committed");
+    for (Producer producer : List.of(aborted, committed)) {
+      producer.begin(1);
+      producer.schedule(nowMs + 3_600_000);
+    }
+    restarting.checkpoint();
+    restarting.simulatePowerFailure(random);
+
+    aborted.end(false);
+    committed.end(true);
+
+    for (RestartableReplica replica : List.of(reference, restarting)) {
+      List<Long> offsets = new ArrayList<>();
+      replica.stateMachine.queues().forEachScheduled(TOPIC, 0, (offset, _) -> offsets.add(offset));
+      assertThat(offsets).containsExactly(1L);
+      assertThat(replica.stateMachine.queues().heapBytes()).isEqualTo(10);
+    }
   }
 
   @Test

@@ -75,7 +75,7 @@ class QueueModelTest {
           finality     ~ QueueUpdate ~ state.accepted += range.count() ~ requeue(range, 1, 0)
           ownership    ~ QueueUpdate ~ if (range.lease() == ack.lease()) ~ if (true)
           deliveries   ~ QueueUpdate ~ range.deliveries() >= rules ~ range.deliveries() > rules
-          repetition   ~ QueueUpdate ~ if (command.isRetry() && ~ if (false &&
+          repetition   ~ QueueUpdate ~ if (command.mode() != TakeMode.NEW && ~ if (false &&
           progress     ~ DeliveryCursor ~ return takeDue(index, endOffset, nowMs, maxEvents) ~ return null
           fairness     ~ QueueUpdate ~ !state.lastTakeBeganWithRetry ~ true
           fairness     ~ QueueUpdate ~ !state.lastTakeBeganWithRetry ~ false

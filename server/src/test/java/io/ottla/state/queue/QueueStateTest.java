@@ -8,13 +8,16 @@ import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckAndTake;
 import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.QueueRules;
+import io.ottla.state.queue.QueueCommand.TakeMode;
 import io.ottla.state.queue.QueueState.AckAndTakeResult;
 import io.ottla.state.queue.QueueState.QueueCounts;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.storage.record.Delay;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Function;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -92,6 +95,18 @@ class QueueStateTest {
   }
 
   @Test
+  void takeThatTheServerProposesTwiceUsesOneAttempt() {
+    rules = new QueueRules(1000, new RetryPolicy(1, 0, 0), false);
+    endOffset = 10;
+    List<DeliveryRange> first = worker.take(3);
+
+    var retry = new AckAndTake(rules, lastLease, 3, TakeMode.SERVER_RETRY, false, List.of());
+
+    assertThat(worker.apply(retry).delivered()).isEqualTo(first);
+    assertThat(worker.counts()).isEqualTo(new QueueCounts(7, 3, 0, 0, 0, 0, 0, 0, 0, 0));
+  }
+
+  @Test
   void loweredMaxDeliveriesAppliesToRetryingEvents() {
     endOffset = 1;
     worker.process(1, _ -> AckType.RELEASE);
@@ -137,7 +152,25 @@ class QueueStateTest {
   }
 
   @Test
-  void abandonedQueueKeepsOnlyTheEntriesThatItHadSkipped() {
+  void abandonedQueueFreesTheIndexAndLosesNothing() {
+    limits = limits.with(StateKind.SCHEDULED_EVENTS, 1200);
+    for (int i = 0; i < 100; i++) {
+      schedule(HOUR_MS - i);
+    }
+    schedule(2 * DAY_MS);
+    assertThat(worker.take(1)).isEmpty();
+    assertThat(table.checkSchedule(TOPIC, 100)).isPresent();
+
+    advance(DAY_MS);
+
+    assertThat(table.checkSchedule(TOPIC, 100)).isEmpty();
+    worker.process(10, _ -> AckType.ACCEPT);
+    assertThat(worker.counts()).isEqualTo(new QueueCounts(0, 0, 1, 0, 0, 100, 0, 0, 0, 0));
+  }
+
+  @Test
+  void abandonedQueueWithoutSpaceKeepsOnlyTheEntriesThatItHadSkipped() {
+    setLimit(900);
     schedule(HOUR_MS);
     assertThat(worker.take(1)).isEmpty();
 
@@ -213,6 +246,48 @@ class QueueStateTest {
     assertThat(counts.dropped()).isPositive().isEqualTo(3000 - counts.retrying());
     assertThat(small.counts()).isEqualTo(new QueueCounts(0, 0, 0, 100, 0, 5900, 100, 0, 0, 0));
     assertThat(table.heapBytes()).isLessThanOrEqualTo(8000);
+  }
+
+  @Test
+  void reasonsOfAllQueuesAreEvictedBeforeAnyEventIsDropped() {
+    setLimit(20_000);
+    endOffset = 3000;
+    for (long sourceId = 2; sourceId < 6; sourceId++) {
+      Worker other = new Worker(sourceId);
+      for (int offset = 0; offset < 10; offset++) {
+        long lease = other.take(1).getFirst().lease();
+        other.ack(new Ack(AckType.REJECT, lease, offset, offset + 1L, 0, "x".repeat(196) + offset));
+      }
+    }
+
+    worker.process(1, QueueStateTest::failEveryOther);
+
+    assertThat(worker.counts().retrying()).isEqualTo(1500);
+  }
+
+  @Test
+  void grantedLeasesAreKeptWhileDeadLettersFillTheLimit() {
+    setLimit(10_000);
+    LongStream.range(2, 20).forEach(Worker::new);
+    endOffset = 6000;
+    worker.process(1, range -> range.first() % 2 == 0 ? AckType.REJECT : AckType.ACCEPT);
+    endOffset += 10;
+
+    worker.processConcurrently(10);
+
+    assertThat(worker.counts().accepted()).isEqualTo(3010);
+  }
+
+  @Test
+  void moreWorkersThanLeasesFinishEveryEventWithoutRedelivery() {
+    setLimit(64_000);
+    endOffset = 1000;
+
+    for (int round = 0; round < 20; round++) {
+      worker.processConcurrently(300);
+    }
+
+    assertThat(worker.counts()).isEqualTo(new QueueCounts(0, 0, 0, 0, 0, 1000, 0, 0, 0, 0));
   }
 
   @Test
@@ -308,6 +383,15 @@ class QueueStateTest {
       for (var ranges = take(maxEvents); !ranges.isEmpty(); ranges = take(maxEvents)) {
         ranges.forEach(range -> ack(ackOf(ackTypeOf.apply(range), range)));
       }
+    }
+
+    /** Takes one event for each of several workers, and then accepts them all. */
+    void processConcurrently(int workers) {
+      List<DeliveryRange> leased = new ArrayList<>();
+      for (int i = 0; i < workers; i++) {
+        leased.addAll(take(1));
+      }
+      leased.forEach(range -> ack(ackOf(AckType.ACCEPT, range)));
     }
 
     List<DeliveryRange> take(int maxEvents) {

@@ -159,9 +159,7 @@ public final class QueueEventRoutes {
   private static void checkReleaseDelays(ServedQueue queue, Map<QueueKey, List<Ack>> acks)
       throws ProblemException {
     for (QueuePartition partition : queue.partitions()) {
-      for (Ack ack : acks.getOrDefault(partition.key(), List.of())) {
-        orProblem(partition.validate(ack));
-      }
+      orProblem(partition.validate(acks.getOrDefault(partition.key(), List.of())));
     }
   }
 
