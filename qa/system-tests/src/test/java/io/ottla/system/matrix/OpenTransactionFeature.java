@@ -127,7 +127,9 @@ final class OpenTransactionFeature extends KafkaTransactionFeature {
 
     commit();
 
-    eventually(() -> assertThat(topic.read()).containsExactly("open", "blocked"));
+    // Compaction runs again only when at least half of the log is new.
+    topic.publish("newer", "newest");
+    eventually(() -> assertThat(topic.read()).doesNotContain("stable", "open").endsWith("newest"));
   }
 
   private void deletionSucceedsOnlyAfterCommit() throws Exception {
