@@ -6,14 +6,11 @@ import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
 import io.ottla.cluster.api.TopicsSnapshot;
-import io.ottla.cluster.append.Event;
-import io.ottla.cluster.append.PartitionAppend;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
-import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.security.authorization.Owner;
 import io.ottla.service.coordinator.CoordinatorBatch.BatchOutcome;
 import io.ottla.service.coordinator.CoordinatorBatch.EncodedRecords;
@@ -33,17 +30,9 @@ import io.ottla.state.group.model.TopicPartition;
 import io.ottla.state.limit.LimitExceeded;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.metadata.ClusterView;
-import io.ottla.state.metadata.Names;
-import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.CommandResult;
-import io.ottla.state.partition.DataCommand;
-import io.ottla.state.partition.DataCommand.OfTransaction;
-import io.ottla.state.partition.DataEntryCodec;
 import io.ottla.state.partition.LeaderReplica;
 import io.ottla.state.transaction.TransactionCommand.CommitTransaction;
-import io.ottla.state.transaction.TransactionOutbox.TransactionPart;
-import io.ottla.state.transaction.TransactionResult;
-import io.ottla.storage.record.Compression;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -53,7 +42,6 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.function.LongUnaryOperator;
@@ -90,7 +78,6 @@ public final class CoordinatorRuntime {
   public static final int MAX_RECORD_BYTES = EncodedRecords.MAX_BYTES;
 
   private static final Logger LOG = LoggerFactory.getLogger(CoordinatorRuntime.class);
-  private static final Duration SEND_TIMEOUT = Duration.ofSeconds(10);
 
   /**
    * Backoff between attempts to resolve an unknown outcome. It is fixed because a rejection does
@@ -102,6 +89,7 @@ public final class CoordinatorRuntime {
   private final ServingCluster cluster;
   private final DataGroup dataGroup;
   private final GuardedClock clock;
+  private final CoordinatorWriter writer;
   private final WaitingPolls polls = new WaitingPolls();
 
   private final Object lock = new Object();
@@ -116,6 +104,7 @@ public final class CoordinatorRuntime {
     this.cluster = cluster;
     this.dataGroup = dataGroup;
     this.clock = clock;
+    this.writer = new CoordinatorWriter(cluster, dataGroup, clock);
   }
 
   /**
@@ -468,7 +457,7 @@ public final class CoordinatorRuntime {
   private boolean sendBatch(ActiveCoordinator coordinator, CoordinatorBatch batch) {
     Optional<String> unknownReason = Optional.empty();
     try {
-      switch (append(coordinator, batch)) {
+      switch (writer.append(coordinator.term, batch)) {
         case CommandResult.Appended _, CommandResult.Done _ -> onCommitted(coordinator, batch);
         case CommandResult.NotAppended rejected -> {
           onRejected(coordinator, rejected.detail());
@@ -510,57 +499,6 @@ public final class CoordinatorRuntime {
     }
   }
 
-  private CommandResult append(ActiveCoordinator coordinator, CoordinatorBatch batch) {
-    Optional<Topic> offsetsTopic = cluster.view().topic(Names.CONSUMER_OFFSETS);
-    if (offsetsTopic.isEmpty()) {
-      return new CommandResult.NotAppended(
-          CommandResult.Reason.NO_SUCH_PARTITION, "the cluster is not ready");
-    }
-    List<Event> events = batch.events();
-    if (!batch.transaction().equals(CommitTransaction.EMPTY)) {
-      return appendWithTransaction(coordinator, batch);
-    }
-    PartitionAppend append =
-        new PartitionAppend(
-            offsetsTopic.get().id(),
-            dataGroup.number() - 1,
-            Compression.NONE,
-            events,
-            clock.millis(),
-            new PartitionAppend.Condition.Term(coordinator.term),
-            System.nanoTime() + SEND_TIMEOUT.toNanos());
-    return dataGroup.accumulator().append(append).await();
-  }
-
-  /**
-   * Appends the batch's records as an additional part of its transaction, so that both are applied
-   * atomically.
-   */
-  private CommandResult appendWithTransaction(
-      ActiveCoordinator coordinator, CoordinatorBatch batch) {
-    // A part for the coordinator's own group never enters the outbox, so no owner is charged.
-    var offsetsPart =
-        new TransactionPart(
-            Owner.ANONYMOUS,
-            dataGroup.number(),
-            TransactionPart.ANY_GROUP_COUNT,
-            encodeAppend(batch.events()));
-    CommitTransaction transaction =
-        batch.transaction().merge(new CommitTransaction(Optional.empty(), List.of(offsetsPart)));
-    return switch (dataGroup
-        .accumulator()
-        .submitInTerm(coordinator.term, List.of(OfTransaction.of(transaction)))) {
-      case ProposalOutcome.Applied applied
-          when applied
-              .result()
-              .equals(List.of(new CommandResult.TransactionOutcome(TransactionResult.DONE))) ->
-          CommandResult.DONE;
-      case ProposalOutcome.Unknown(String reason) -> new CommandResult.Unknown(reason);
-      case ProposalOutcome rejected ->
-          new CommandResult.NotAppended(CommandResult.Reason.DOES_NOT_APPLY, rejected.toString());
-    };
-  }
-
   /**
    * Encodes the payload of a Raft entry that appends these records. Returns empty if they do not
    * fit into one entry.
@@ -568,20 +506,8 @@ public final class CoordinatorRuntime {
   public Optional<ByteBuffer> encodeEntry(List<GroupRecord> records) {
     List<EncodedRecords> chunks = EncodedRecords.encodeInChunks(records);
     return chunks.size() == 1
-        ? Optional.of(encodeAppend(chunks.getFirst().events()))
+        ? Optional.of(writer.encodeAppend(chunks.getFirst().events()))
         : Optional.empty();
-  }
-
-  private ByteBuffer encodeAppend(List<Event> records) {
-    UUID offsetsTopicId = cluster.view().topic(Names.CONSUMER_OFFSETS).orElseThrow().id();
-    ByteBuffer batch =
-        dataGroup
-            .accumulator()
-            .buildBatch(new PartitionAppend.Events(Compression.NONE, records, clock.millis()));
-    return DataEntryCodec.encode(
-        List.of(
-            new DataCommand.Append(
-                offsetsTopicId, dataGroup.number() - 1, batch, Optional.empty())));
   }
 
   private void onCommitted(ActiveCoordinator coordinator, CoordinatorBatch batch) {
