@@ -175,3 +175,12 @@ var DeadLetter;
 
 /** @typedef {{transactional_id: string, since: string, partitions: !Array<{topic: string}>}} */
 var OpenTransaction;
+
+/**
+ * @typedef {{kind: string, evicts: boolean, remedy: string, usage: {unit: string, used: number, limit: number},
+ *   largest_holders: !Array<{name: string, used: number}>}}
+ */
+var LimitDocument;
+
+/** @typedef {{limits: !Array<!LimitDocument>, unavailable_groups: !Array<?>}} */
+var LimitList;

@@ -20,11 +20,17 @@ class KafkaLibraryTest {
           Pattern.MULTILINE);
 
   /**
-   * Files that may import other Kafka classes. The last two use the Kafka producer, for a training
-   * run and a benchmark.
+   * Files that may import other Kafka classes. All but the first use the public clients: for a
+   * training run, a benchmark and fault injection.
    */
   private static final List<String> EXEMPT_FILES =
-      List.of("Records.java", "KafkaLoad.java", "MultiNodeLoad.java");
+      List.of(
+          "Records.java",
+          "KafkaLoad.java",
+          "MultiNodeLoad.java",
+          "KafkaProcessor.java",
+          "KafkaPublisher.java",
+          "TransactionalProducer.java");
 
   private final SourceTree tree = SourceTree.read();
 
