@@ -6,7 +6,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Set;
 import java.util.function.Supplier;
-import org.junit.jupiter.api.Tag;
 
 /** The limits on a data group's state, as a {@link StateComponent}. Any thread may read them. */
 final class DataGroupLimits implements StateComponent {
