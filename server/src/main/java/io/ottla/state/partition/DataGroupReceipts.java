@@ -118,7 +118,7 @@ public final class DataGroupReceipts implements StateComponent {
     removeEmptyWindows();
   }
 
-  private void enforceLimit(long limitBytes) {
+  synchronized void enforceLimit(long limitBytes) {
     while (windows.values().stream().mapToLong(DataGroupReceipts::heapBytes).sum() > limitBytes) {
       IdWindow largest = Collections.max(windows.values(), EVICTION_PRIORITY);
       largest.keepLast(largest.size() - Math.ceilDiv(largest.size(), EVICTION_DIVISOR));

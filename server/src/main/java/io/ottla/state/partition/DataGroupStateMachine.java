@@ -449,6 +449,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
   private CommandResult setLimits(StateLimits newLimits) {
     limits.set(newLimits);
     eventIds.enforceLimit();
+    transactions.enforceLimits();
     return CommandResult.DONE;
   }
 

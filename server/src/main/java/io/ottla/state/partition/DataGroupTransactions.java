@@ -8,6 +8,7 @@ import io.ottla.replication.api.Entry;
 import io.ottla.security.authorization.Owner;
 import io.ottla.state.limit.LimitExceeded;
 import io.ottla.state.limit.StateKind;
+import io.ottla.state.limit.StateLimits;
 import io.ottla.state.limit.UsageReport;
 import io.ottla.state.partition.DataCommand.OfQueue;
 import io.ottla.state.partition.DataCommand.OfTransaction;
@@ -128,8 +129,7 @@ public final class DataGroupTransactions implements StateComponent {
   }
 
   /**
-   * Returns whether the group has ever had a transaction or a split. If not, its files are still
-   * readable by older versions.
+   * Returns whether the group has ever had a transaction or a split.
    */
   public boolean isUsed() {
     return isUsed;
@@ -401,6 +401,14 @@ public final class DataGroupTransactions implements StateComponent {
     discardSequences(fences.end(fence, stateMachine.limits()));
   }
 
+  /** Evicts the finished ids, fences and receipts that exceed the current limits. */
+  void enforceLimits() {
+    StateLimits limits = stateMachine.limits();
+    table.evictDownTo(limits.of(StateKind.TRANSACTIONAL_IDS));
+    discardSequences(fences.evict(limits));
+    receipts.enforceLimit(limits.of(StateKind.IDEMPOTENCY_KEYS));
+  }
+
   /**
    * Discards the sequence state of producers that are between transactions. It is not needed for
    * deduplication, because all batches of an ended transaction are rejected.
@@ -420,7 +428,7 @@ public final class DataGroupTransactions implements StateComponent {
 
   /**
    * Registers a child group, and returns the transaction section of its initial checkpoint. The
-   * child inherits the open transactions, but not their pending offset commits.
+   * child inherits the fences and the open transactions, but no pending offset commits.
    */
   @Override
   public byte[] split(int child, int groupCount, Set<PartitionId> moved) {
@@ -443,7 +451,7 @@ public final class DataGroupTransactions implements StateComponent {
             new OutboxSnapshot(List.of(), new TreeMap<>()),
             List.of(),
             inherited,
-            new TransactionFences().snapshot(),
+            fences.snapshot(),
             new TreeMap<>(),
             pausedUntilMs,
             ByteBuffer.allocate(0)));

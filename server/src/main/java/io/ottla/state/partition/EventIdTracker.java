@@ -7,10 +7,13 @@ import io.ottla.state.producer.IdDedupToken.Fingerprint;
 import io.ottla.state.producer.IdWindow;
 import io.ottla.state.producer.IdWindow.IdEntry;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 
 /**
  * Tracks the recent event ids of a data group's partitions, to deduplicate appends. See decision
@@ -129,29 +132,38 @@ final class EventIdTracker {
   }
 
   /**
-   * If the limit is exceeded, evicts ids down to 7/8 of it. Only the largest windows shrink, so
+   * If the limit is exceeded, evicts ids down to 7/8 of it. Only the largest windows of the largest topics shrink, so
    * that a busy topic does not shorten the window of a quiet one (max-min fairness).
    */
-  void enforceLimit() {
+  synchronized void enforceLimit() {
     long bytesForIds =
         limits.get().of(StateKind.EVENT_IDS) - (long) windows.size() * WINDOW_OVERHEAD_BYTES;
     int maxIds = Math.clamp(bytesForIds / IdWindow.HEAP_BYTES_PER_ID, 1, Integer.MAX_VALUE);
-    if (idCount > maxIds) {
-      int windowLimit = fairWindowLimit(maxIds - maxIds / 8);
-      evict(window -> window.keepLast(windowLimit));
+    if (idCount <= maxIds) {
+      return;
     }
+    Map<UUID, List<IdWindow>> byTopic = new HashMap<>();
+    windows.forEach((partition, window) -> byTopic.computeIfAbsent(partition.topicId(), _ -> new ArrayList<>()).add(window));
+    int topicLimit = fairLimit(byTopic.values().stream().mapToInt(ofTopic -> sizesOf(ofTopic).sum()), maxIds - maxIds / 8);
+    for (List<IdWindow> ofTopic : byTopic.values()) {
+      int windowLimit = fairLimit(sizesOf(ofTopic), topicLimit);
+      ofTopic.forEach(window -> window.keepLast(windowLimit));
+    }
+    recount();
   }
 
-  /**
-   * Returns the per-window size limit at which all windows fit into the capacity, but at least 1.
-   */
-  private int fairWindowLimit(int capacity) {
-    int[] sizes = windows.values().stream().mapToInt(IdWindow::size).sorted().toArray();
+  private static IntStream sizesOf(List<IdWindow> ofTopic) {
+    return ofTopic.stream().mapToInt(IdWindow::size);
+  }
+
+  /** Returns the limit on each size at which their sum fits into the capacity, but at least 1. */
+  private static int fairLimit(IntStream unsortedSizes, int capacity) {
+    int[] sizes = unsortedSizes.sorted().toArray();
     int remaining = capacity;
     for (int i = 0; i < sizes.length; i++) {
-      int windowLimit = remaining / (sizes.length - i);
-      if (sizes[i] > windowLimit) {
-        return Math.max(1, windowLimit);
+      int limit = remaining / (sizes.length - i);
+      if (sizes[i] > limit) {
+        return Math.max(1, limit);
       }
       remaining -= sizes[i];
     }

@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongPredicate;
 import java.util.stream.Stream;
 
 /**
@@ -128,12 +129,13 @@ public final class KafkaProducerStates {
    * Removes the producers whose last append was before the given time, and returns their ids.
    *
    * @param owner if present, the producers of other owners are kept
+   * @param hasOpenTransaction matches the ids of producers that are kept even if they are idle
    */
-  public List<Long> expireIdle(long idleBeforeMs, Optional<Owner> owner) {
+  public List<Long> expireIdle(long idleBeforeMs, Optional<Owner> owner, LongPredicate hasOpenTransaction) {
     List<Long> expired = new ArrayList<>();
     producers.forEach(
         (id, producer) -> {
-          if (isIdle(producer, idleBeforeMs, owner)) {
+          if (isIdle(producer, idleBeforeMs, owner) && !hasOpenTransaction.test(id)) {
             expired.add(id);
             charge(producer, -1);
           }
@@ -142,7 +144,7 @@ public final class KafkaProducerStates {
     return expired;
   }
 
-  /** Returns whether {@link #expireIdle} would currently remove any producer. */
+  /** Returns whether any producer is idle, as defined by {@link #expireIdle}. */
   public boolean hasIdle(long idleBeforeMs, Optional<Owner> owner) {
     return producers.values().stream().anyMatch(producer -> isIdle(producer, idleBeforeMs, owner));
   }

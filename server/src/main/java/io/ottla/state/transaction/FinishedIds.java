@@ -20,6 +20,9 @@ import java.util.regex.Pattern;
  * {@code prefix-subtask-checkpoint}. An application that keeps generating ids therefore evicts its
  * own, even if it shares its owner with others, as all clients do without authentication.
  *
+ * <p>All small series of an owner count as one. Otherwise, ids with unrelated names would never be
+ * evicted while any series is larger, and would leave no space for an active application.
+ *
  * <p>Invariant: the order depends only on the set of ids, so a restored replica evicts the same ids
  * as one that applied every entry.
  */
@@ -32,16 +35,13 @@ final class FinishedIds {
               + "|(?<!\\p{Alnum})\\d++(?!\\p{Alnum})"
               + "|\\d++$");
 
-  /**
-   * Series of up to this many ids count as equally large, so that age decides among them.
-   * Otherwise, many abandoned series would leave an active one with only its newest id.
-   */
+  /** The maximum number of ids in a small series. */
   private static final int SMALL_SERIES = 8;
 
   private static final Comparator<TransactionalId> OLDEST_FIRST =
       Comparator.comparingLong(TransactionalId::phaseStartMs).thenComparing(TransactionalId::name);
   private static final Comparator<Series> LARGEST_FIRST =
-      Comparator.<Series>comparingInt(series -> Math.max(SMALL_SERIES, series.ids.size()))
+      Comparator.<Series>comparingInt(series -> series.ids.size())
           .reversed()
           .thenComparing(series -> series.ids.first(), OLDEST_FIRST);
 
@@ -55,7 +55,30 @@ final class FinishedIds {
   /** The non-empty series of one owner. */
   private static final class OwnedSeries {
     final Map<String, Series> byPattern = new HashMap<>();
-    final NavigableSet<Series> largestFirst = new TreeSet<>(LARGEST_FIRST);
+    final NavigableSet<Series> large = new TreeSet<>(LARGEST_FIRST);
+    final NavigableSet<TransactionalId> idsOfSmallSeries = new TreeSet<>(OLDEST_FIRST);
+
+    void index(Series series) {
+      if (series.ids.size() > SMALL_SERIES) {
+        large.add(series);
+      } else {
+        idsOfSmallSeries.addAll(series.ids);
+      }
+    }
+
+    void unindex(Series series) {
+      if (series.ids.size() > SMALL_SERIES) {
+        large.remove(series);
+      } else {
+        series.ids.forEach(idsOfSmallSeries::remove);
+      }
+    }
+
+    TransactionalId nextToEvict() {
+      return large.isEmpty() || large.first().ids.size() < idsOfSmallSeries.size()
+          ? idsOfSmallSeries.first()
+          : large.first().ids.first();
+    }
   }
 
   UsageCounter usage() {
@@ -77,14 +100,12 @@ final class FinishedIds {
     OwnedSeries owned = byOwner.computeIfAbsent(id.owner().id(), _ -> new OwnedSeries());
     String pattern = GENERATED_PART.matcher(id.name()).replaceAll("#");
     Series series = owned.byPattern.computeIfAbsent(pattern, _ -> new Series());
-    if (!series.ids.isEmpty()) {
-      owned.largestFirst.remove(series);
-    }
+    owned.unindex(series);
     update.accept(series);
     if (series.ids.isEmpty()) {
       owned.byPattern.remove(pattern);
     } else {
-      owned.largestFirst.add(series);
+      owned.index(series);
     }
     if (owned.byPattern.isEmpty()) {
       byOwner.remove(id.owner().id());
@@ -95,6 +116,6 @@ final class FinishedIds {
   Optional<TransactionalId> nextToEvict() {
     return usage
         .largestHolder()
-        .map(owner -> Objects.requireNonNull(byOwner.get(owner)).largestFirst.first().ids.first());
+        .map(owner -> Objects.requireNonNull(byOwner.get(owner)).nextToEvict());
   }
 }

@@ -94,8 +94,12 @@ public final class TransactionFences {
     partitionCount += fence.partitionCount() - (replaced == null ? 0 : replaced.partitionCount());
   }
 
-  /** Always keeps the newest fence, so that a confirmation has an effect under any limit. */
-  private List<Long> evict(StateLimits limits) {
+  /**
+   * Evicts the fences that exceed the limits. Always keeps the newest one, so that a confirmation has an effect under any limit.
+   *
+   * @return the producers that are left without a fence, as for {@link #end}
+   */
+  public synchronized List<Long> evict(StateLimits limits) {
     long maxPartitionCount =
         limits.of(StateKind.KAFKA_PRODUCER_STATE)
             / PRODUCER_STATE_DIVISOR

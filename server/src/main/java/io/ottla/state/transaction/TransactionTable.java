@@ -190,7 +190,8 @@ public final class TransactionTable {
     return DONE;
   }
 
-  private void evictDownTo(long maxBytes) {
+  /** Evicts ids without an open transaction until they use at most this many bytes. */
+  public synchronized void evictDownTo(long maxBytes) {
     while (finished.usage().used() > Math.max(0, maxBytes)) {
       remove(finished.nextToEvict().orElseThrow());
     }

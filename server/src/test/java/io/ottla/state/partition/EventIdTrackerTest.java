@@ -162,6 +162,24 @@ class EventIdTrackerTest {
   }
 
   @Test
+  void topicWithManyPartitionsGetsNoLargerShare() {
+    DataGroupLimits limits = new DataGroupLimits();
+    limits.set(StateLimits.UNLIMITED.with(StateKind.EVENT_IDS, 100_000));
+    EventIdTracker tracker = new EventIdTracker(limits);
+    PartitionId narrow = new PartitionId(new UUID(5, 6), 0);
+
+    for (int id = 1; id <= 5_000; id++) {
+      tracker.recordAppend(
+          id <= 500 ? narrow : new PartitionId(TOPIC, id % 20),
+          new IdDedupToken(List.of(new Fingerprint(id, id, 500))),
+          new CommandResult.Appended(id),
+          nowMs++);
+    }
+
+    assertThat(tracker.windowMs(narrow, nowMs)).isEqualTo(EventIdTracker.WINDOW_MS);
+  }
+
+  @Test
   void droppingPartitionRemovesItsIds() throws IOException {
     append(0, 1);
 

@@ -13,6 +13,8 @@ import io.ottla.state.partition.CommandResult.NotAppended;
 import io.ottla.state.partition.CommandResult.OverLimit;
 import io.ottla.state.partition.CommandResult.TransactionOutcome;
 import io.ottla.state.producer.DedupToken;
+import io.ottla.state.transaction.CommitReceipt;
+import io.ottla.state.transaction.OpenTransactions;
 import io.ottla.state.transaction.OpenTransactions.PendingOffsets;
 import io.ottla.state.transaction.TransactionCommand;
 import io.ottla.state.transaction.TransactionCommand.ApplyStep;
@@ -32,16 +34,19 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -183,6 +188,67 @@ class TransactionLimitsTest {
     assertThat(resultOf(zombie.begin(1))).isEqualTo(TransactionResult.UNKNOWN_ID);
     new Producer(GREEDY, "zombie").writeAndCommit();
     assertThat(resultOf(zombie.begin(1))).isEqualTo(TransactionResult.FENCED);
+  }
+
+  @Test
+  void unrelatedNamesDoNotCrowdOutANumberedApplication() throws IOException {
+    limit(StateKind.TRANSACTIONAL_IDS, LIMIT_BYTES);
+    for (int i = 0; i < 60; i++) {
+      var _ = new Producer(GREEDY, "x" + i + "x");
+    }
+
+    List<Producer> workers = new ArrayList<>();
+    for (int i = 0; i < 16; i++) {
+      workers.add(new Producer(GREEDY, "worker-" + i));
+    }
+
+    for (Producer worker : workers) {
+      assertThat(resultOf(worker.begin(1))).isEqualTo(TransactionResult.DONE);
+    }
+  }
+
+  @Test
+  void expiryKeepsTheSequencesOfAnOpenTransaction() throws IOException {
+    Producer open = new Producer(GREEDY, "open");
+    open.begin(1);
+    open.write(0, 0, true);
+    var expireAll = new DataCommand.ExpireKafkaProducers(Long.MAX_VALUE, Optional.of(GREEDY));
+
+    apply(expireAll);
+
+    assertThat(open.write(0, 0, true)).isInstanceOf(CommandResult.Duplicate.class);
+    open.end(true);
+    apply(expireAll);
+    assertThat(used(StateKind.KAFKA_PRODUCER_STATE)).isZero();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"TRANSACTIONAL_IDS", "TRANSACTION_FENCES", "IDEMPOTENCY_KEYS"})
+  void loweringALimitEvictsImmediately(StateKind kind) throws IOException {
+    commitWithNewIds(20);
+    for (int key = 1; key <= 20; key++) {
+      var receipt = new CommitReceipt(GREEDY, CommitReceipt.ReceiptType.KEY, key, key);
+      apply(new CommitTransaction(Optional.empty(), List.of(), List.of(receipt)));
+    }
+
+    limit(kind, 2_000);
+
+    assertThat(used(kind)).isBetween(1L, 2_000L);
+  }
+
+  @Test
+  void childOfASplitInheritsTheFences() throws IOException {
+    TransactionalId ended = new Producer(GREEDY, "ended").writeAndCommit().id;
+    apply(new DataCommand.SplitGroup(6, new TreeMap<>(Map.of(4, List.of()))));
+
+    RestartableReplica child = new RestartableReplica(List.of());
+    child.group = 4;
+    child.bootstrapFrom(reference, 4);
+    child.restart();
+
+    OpenTransactions inChild = child.stateMachine.transactions().openTransactions();
+    assertThat(inChild.checkWrite(ended.producer().producerId(), ended.transactionNumber()))
+        .isEqualTo(TransactionResult.FENCED);
   }
 
   @Test

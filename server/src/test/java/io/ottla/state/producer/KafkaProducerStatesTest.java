@@ -106,7 +106,7 @@ class KafkaProducerStatesTest {
     assertThat(producers.hasIdle(0, Optional.empty())).isFalse();
     assertThat(producers.hasIdle(1, Optional.empty())).isTrue();
 
-    expired.addKafka(producers.expireIdle(1, Optional.empty()));
+    expired.addKafka(producers.expireIdle(1, Optional.empty(), _ -> false));
 
     assertThat(usage.used()).isZero();
     assertThat(checkSequence(0, 10, 1)).isEqualTo(new Expired());
@@ -128,7 +128,7 @@ class KafkaProducerStatesTest {
         .isEqualTo(new Gap());
     assertThat(producers.checkSequence(batch(1, 16, 1), true, expired.kafka()))
         .isEqualTo(new Gap());
-    expired.addKafka(producers.expireIdle(Long.MAX_VALUE, Optional.empty()));
+    expired.addKafka(producers.expireIdle(Long.MAX_VALUE, Optional.empty(), _ -> false));
     assertThat(producers.checkSequence(batch(0, 15, 1), true, expired.kafka()))
         .isEqualTo(new Expired());
   }
