@@ -119,7 +119,7 @@ public final class Placement {
                     node ->
                         !isUp(node)
                             || brokersByNode.get(node).size() + Collections.frequency(chosen, node)
-                                < capacity(node).maxBrokers())
+                                < capacity(node).maxBrokersForState())
                 .min(
                     Comparator.comparing((Integer node) -> !isUp(node))
                         .thenComparing(
@@ -187,6 +187,7 @@ public final class Placement {
                     .filter(to -> canHost(to, name))
                     .map(to -> evaluate(name, to)))
         .filter(Candidate::isWorthwhile)
+        .filter(candidate -> candidate.isRequired() || existingStateFits(candidate))
         .max(Candidate.BY_BENEFIT)
         .map(this::toCommand);
   }
@@ -200,6 +201,11 @@ public final class Placement {
         || isDown(reassignment.to())
         || topology.draining().contains(reassignment.to())
         || (reassignment.isHandingOver() && !areCellPeersInSync(reassignment.name()));
+  }
+
+  private boolean existingStateFits(Candidate candidate) {
+    int node = candidate.to();
+    return isVoter(candidate.name()) || brokersByNode.get(node).size() < capacity(node).maxBrokersForState();
   }
 
   private TopologyCommand toCommand(Candidate candidate) {

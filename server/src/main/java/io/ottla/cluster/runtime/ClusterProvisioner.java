@@ -106,7 +106,7 @@ final class ClusterProvisioner {
     return idleTracker;
   }
 
-  /** Returns the client memory accounting shared by all clusters. */
+  /** Returns the state budget shared by all clusters. */
   StateBudget stateBudget() {
     return stateBudget;
   }
@@ -396,13 +396,11 @@ final class ClusterProvisioner {
       }
     }
     int cellSize = ClusterLayout.CELL_BROKERS;
-    return new NodeCapacity(
-        zone,
-        fullest.capacityBytes(),
-        fullest.usableBytes(),
+    int maxBrokers =
         Math.min(
             config.settings().memory().maxBrokers() / cellSize,
-            config.settings().maxGroupReplicas() / ClusterLayout.replicaCount(cellSize)));
+            config.settings().maxGroupReplicas() / ClusterLayout.replicaCount(cellSize));
+    return new NodeCapacity(zone, fullest.capacityBytes(), fullest.usableBytes(), maxBrokers, stateBudget.maxBrokersForState(maxBrokers));
   }
 
   /**

@@ -10,6 +10,7 @@ import io.ottla.state.limit.StateUsage;
 import io.ottla.state.metadata.MetadataUsage;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -28,6 +29,7 @@ final class StateBudget {
   /** The smallest outbox in which one owner's share holds the largest transaction. */
   private static final long MIN_OUTBOX_BYTES = 4352 * 1024;
 
+  private static final int OUTBOX_PERCENT = 7;
   private static final int PARTITIONS_PER_QUEUE = 5;
 
   private final MemoryBudget budget;
@@ -67,7 +69,13 @@ final class StateBudget {
   StateLimits limitsFor(int dataGroupCount, Load load) {
     int clusterCount = Math.max(1, load.clusters());
     int replicas = Math.max(1, load.replicas());
-    long percentBytes = budget.stateBytesFor(load.dataGroups()) / replicas / 100;
+    int groups = Math.max(1, load.dataGroups());
+    long stateBytes = budget.stateBytesFor(load.dataGroups());
+    // The local replicas of a group share one copy of its outbox entries.
+    long outboxBytes = Math.max(MIN_OUTBOX_BYTES, stateBytes / groups / 100 * OUTBOX_PERCENT);
+    // Outboxes of the minimum size reduce the other limits, but by no more than about half.
+    long otherBytes = Math.max(stateBytes - groups * outboxBytes, stateBytes / 2);
+    long percentBytes = otherBytes / replicas / (100 - OUTBOX_PERCENT);
     long queuePartitions = (long) budget.queuePartitionReplicas() * dataGroupCount / replicas;
     Map<StateKind, Long> limits = new EnumMap<>(StateKind.class);
     for (StateKind kind : StateKind.values()) {
@@ -78,7 +86,7 @@ final class StateBudget {
             case CONSUMERS -> budget.consumers() / clusterCount;
             case QUEUES -> queuePartitions / PARTITIONS_PER_QUEUE;
             case QUEUE_PARTITIONS -> queuePartitions;
-            // The percentages add up to 100.
+            // With the outbox, the percentages add up to 100.
             case HTTP_PRODUCER_STATE -> 17 * percentBytes;
             case KAFKA_PRODUCER_STATE -> 10 * percentBytes;
             case EVENT_IDS -> 12 * percentBytes;
@@ -89,7 +97,7 @@ final class StateBudget {
             case TRANSACTION_FENCES -> percentBytes;
             case OPEN_TRANSACTIONS -> 2 * percentBytes;
             case PENDING_OFFSETS -> 3 * percentBytes;
-            case TRANSACTION_OUTBOX -> Math.max(MIN_OUTBOX_BYTES, 7 * percentBytes);
+            case TRANSACTION_OUTBOX -> outboxBytes;
             case IDEMPOTENCY_KEYS -> 2 * percentBytes;
           };
       limits.put(
@@ -131,11 +139,33 @@ final class StateBudget {
           "this process has memory for %d brokers; with this cluster there would be %d"
               .formatted(budget.maxBrokers(), load.dataGroups()));
     }
-    for (Cluster cluster : clusters) {
+    return checkExistingState(load, localUsage());
+  }
+
+  /**
+   * Returns how many brokers a node of a multi-node deployment can host before a limit falls below
+   * the existing state. Assumes that each further broker belongs to another cluster.
+   *
+   * @param maxBrokers the number of brokers that the node could host without any state
+   */
+  int maxBrokersForState(int maxBrokers) {
+    Load load = load();
+    Map<Cluster, List<StateUsage>> usage = localUsage();
+    for (int brokers = load.dataGroups() / ClusterLayout.CELL_BROKERS; brokers < maxBrokers; brokers++) {
+      load = load.plusCluster(ClusterLayout.CELL_BROKERS, 1);
+      if (checkExistingState(load, usage).isPresent()) {
+        return brokers;
+      }
+    }
+    return maxBrokers;
+  }
+
+  private Optional<ServiceError> checkExistingState(Load load, Map<Cluster, List<StateUsage>> usageByCluster) {
+    for (Cluster cluster : usageByCluster.keySet()) {
       StateLimits lowered = limitsFor(cluster.dataGroups().size(), load);
-      for (StateUsage usage : localUsage(cluster)) {
+      for (StateUsage usage : usageByCluster.get(cluster)) {
         long limit = lowered.of(usage.kind());
-        if (!usage.kind().evicts() && usage.used() > limit) {
+        if (!usage.kind().evicts() && limit < usage.limit() && limit < usage.used()) {
           return tooManyClusters(
               ("another cluster would lower the limit on %s in cluster %s to %d, but %d are"
                       + " in use; raise the server's --memory")
@@ -146,10 +176,14 @@ final class StateBudget {
     return Optional.empty();
   }
 
-  private static List<StateUsage> localUsage(Cluster cluster) {
-    List<StateUsage> usage = new ArrayList<>(MetadataUsage.of(cluster.view()));
-    cluster.localStateMachines().forEach(replica -> usage.addAll(replica.usage()));
-    return usage;
+  private Map<Cluster, List<StateUsage>> localUsage() {
+    Map<Cluster, List<StateUsage>> byCluster = new HashMap<>();
+    for (Cluster cluster : clusters) {
+      List<StateUsage> usage = new ArrayList<>(MetadataUsage.of(cluster.view()));
+      cluster.localStateMachines().forEach(replica -> usage.addAll(replica.usage()));
+      byCluster.put(cluster, usage);
+    }
+    return byCluster;
   }
 
   private static Optional<ServiceError> tooManyClusters(String detail) {

@@ -1,6 +1,7 @@
 package io.ottla.state.transaction;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import com.github.benmanes.caffeine.cache.Interner;
 import io.ottla.replication.api.Entry;
 import io.ottla.security.authorization.Owner;
 import io.ottla.state.limit.LimitExceeded;
@@ -30,6 +31,9 @@ import java.util.TreeMap;
  * once.
  */
 public final class TransactionOutbox {
+  /** Lets the replicas in this process share their entries, which the memory budget relies on. */
+  private static final Interner<OutboxEntry> ENTRIES = Interner.newWeakInterner();
+
   private final SortedMap<Integer, NavigableMap<PartSequence, OutboxEntry>> pendingByGroup =
       new TreeMap<>();
   private final SortedMap<Integer, PartSequence> lastAppliedByCoordinator = new TreeMap<>();
@@ -49,7 +53,7 @@ public final class TransactionOutbox {
    * @param group the destination data group
    * @param groupCount the number of data groups in the cluster when the destination was chosen. A
    *     later split may have moved its partitions to a child group
-   * @param commands the commands, encoded as the payload of a journal entry
+   * @param commands the commands, encoded as the payload of a journal entry. The buffer is shared, so its position must not change
    */
   public record TransactionPart(
       @JsonProperty("owner") Owner owner,
@@ -143,7 +147,8 @@ public final class TransactionOutbox {
     add(new OutboxEntry(lastSequence, journalEntry.appendTimeMs(), forwarded, part));
   }
 
-  private void add(OutboxEntry entry) {
+  private void add(OutboxEntry added) {
+    OutboxEntry entry = ENTRIES.intern(added);
     pendingByGroup
         .computeIfAbsent(entry.part().group(), _ -> new TreeMap<>())
         .put(entry.sequence(), entry);

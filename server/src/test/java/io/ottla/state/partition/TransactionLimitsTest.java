@@ -305,6 +305,16 @@ class TransactionLimitsTest {
   }
 
   @Test
+  void replicasInOneProcessShareTheirOutboxEntries() throws IOException {
+    commitOverHttp(GREEDY);
+    restarting.checkpoint();
+    restarting.restart();
+
+    assertThat(restarting.stateMachine.transactions().outbox().snapshot().pending().getFirst())
+        .isSameAs(reference.stateMachine.transactions().outbox().snapshot().pending().getFirst());
+  }
+
+  @Test
   void evictedFenceStopsALateWriteButNotALongTransaction() throws IOException {
     limit(StateKind.TRANSACTION_FENCES, 500);
     Producer slow = new Producer(OTHER, "slow");
