@@ -66,6 +66,9 @@ public final class RemoteBrokers {
   private record DigestRequest(RemotePartition partition, SegmentSummary upTo)
       implements RpcRequest<Optional<SegmentDigest>> {}
 
+  @JsonTypeName("state_digest")
+  private record StateDigestRequest(UUID clusterId, int group, long checkId) implements RpcRequest<Optional<String>> {}
+
   /** Looks up the replicas of local brokers. Thread-safe. */
   @FunctionalInterface
   public interface LocalReplicas {
@@ -98,6 +101,7 @@ public final class RemoteBrokers {
           RemotePartition partition = request.partition();
           return localReplica(replicas, partition).layout(partition.topicId(), partition.number());
         });
+    rpc.register(StateDigestRequest.class, request -> localReplica(replicas, request.clusterId(), request.group()).stateDigest(request.checkId()));
     rpc.register(
         DigestRequest.class,
         request -> {
@@ -109,8 +113,11 @@ public final class RemoteBrokers {
 
   private static SegmentSource localReplica(LocalReplicas replicas, RemotePartition partition)
       throws IOException {
-    return replicas
-        .find(partition.clusterId(), partition.group())
+    return localReplica(replicas, partition.clusterId(), partition.group());
+  }
+
+  private static SegmentSource localReplica(LocalReplicas replicas, UUID clusterId, int group) throws IOException {
+    return replicas.find(clusterId, group)
         .orElseThrow(() -> new IOException("the replica is not running"));
   }
 
@@ -141,6 +148,11 @@ public final class RemoteBrokers {
         var request =
             new BatchRequest(new RemotePartition(clusterId, group, topicId, partition), position);
         return rpc.callReadOnly(node, request, READ_TIMEOUT);
+      }
+
+      @Override
+      public Optional<String> stateDigest(long checkId) throws IOException {
+        return rpc.callReadOnly(node, new StateDigestRequest(clusterId, group, checkId), READ_TIMEOUT);
       }
 
       @Override

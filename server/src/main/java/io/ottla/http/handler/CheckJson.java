@@ -5,6 +5,7 @@ import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import io.ottla.service.admin.verification.CheckCursor;
 import io.ottla.service.admin.verification.ClusterCheck;
 import io.ottla.service.admin.verification.ClusterCheck.Damage;
+import io.ottla.service.admin.verification.ClusterCheck.GroupCheck;
 import io.ottla.service.admin.verification.ClusterCheck.PartitionCheck;
 import java.util.List;
 import java.util.Optional;
@@ -15,7 +16,16 @@ record CheckJson(
     boolean equal,
     boolean complete,
     @JsonInclude(Include.NON_ABSENT) Optional<String> cursor,
+    @JsonInclude(Include.NON_EMPTY) List<GroupCheckJson> groups,
     List<PartitionCheckJson> partitions) {
+
+  /** The check result for the state of one data group. */
+  private record GroupCheckJson(int group, List<Integer> brokers, List<Integer> missing, List<Integer> differing) {
+
+    static GroupCheckJson of(GroupCheck check) {
+      return new GroupCheckJson(check.group(), check.brokers(), check.missing(), check.differing());
+    }
+  }
 
   /** The check result for one partition. */
   private record PartitionCheckJson(
@@ -73,6 +83,7 @@ record CheckJson(
         check.equal(),
         check.complete(),
         check.next().map(CheckCursor::toString),
+        check.groups().stream().map(GroupCheckJson::of).toList(),
         check.partitions().stream().map(PartitionCheckJson::of).toList());
   }
 }

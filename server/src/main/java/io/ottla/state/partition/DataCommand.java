@@ -180,4 +180,11 @@ public sealed interface DataCommand {
 
   /** Replaces the limits on the group's state. State that exceeds a new limit cannot grow. */
   record SetLimits(StateLimits limits) implements DataCommand {}
+
+  /**
+   * Has every replica hash its state at this position in the journal. Changes no replicated state.
+   *
+   * @param checkId the key for {@link SegmentSource#stateDigest}
+   */
+  record DigestState(long checkId) implements DataCommand {}
 }

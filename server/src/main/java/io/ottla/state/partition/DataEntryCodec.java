@@ -8,6 +8,7 @@ import io.ottla.state.partition.DataCommand.Append;
 import io.ottla.state.partition.DataCommand.AppendAt;
 import io.ottla.state.partition.DataCommand.Compact;
 import io.ottla.state.partition.DataCommand.CreatePartition;
+import io.ottla.state.partition.DataCommand.DigestState;
 import io.ottla.state.partition.DataCommand.DropPartition;
 import io.ottla.state.partition.DataCommand.DropSplitCheckpoints;
 import io.ottla.state.partition.DataCommand.EvictSequences;
@@ -75,6 +76,7 @@ import java.util.UUID;
  * 16 drop split checkpoints   int groupCount
  * 17 transaction              TransactionCommand
  * 18 set limits               StateLimits
+ * 19 digest state             long checkId
  *
  * token: a type byte, followed by
  *  0 no token         nothing
@@ -134,6 +136,7 @@ public final class DataEntryCodec {
   private static final byte DROP_SPLIT_CHECKPOINTS = 16;
   private static final byte TRANSACTION = 17;
   private static final byte SET_LIMITS = 18;
+  private static final byte DIGEST_STATE = 19;
 
   private DataEntryCodec() {}
 
@@ -164,6 +167,7 @@ public final class DataEntryCodec {
                   .mapToInt(ids -> 2 * Integer.BYTES + ids.size() * PARTITION_ID_BYTES)
                   .sum();
       case DropSplitCheckpoints _ -> Integer.BYTES;
+      case DigestState _ -> Long.BYTES;
       case SetLimits set -> set.limits().toBytes().length;
       case OfTransaction transaction -> transaction.payload().remaining();
     };
@@ -231,6 +235,7 @@ public final class DataEntryCodec {
           case EvictSequences evict -> EVICT_SEQUENCES;
           case ExpireKafkaProducers expire -> EXPIRE_KAFKA_PRODUCERS;
           case SplitGroup _ -> SPLIT;
+          case DigestState _ -> DIGEST_STATE;
           case SetLimits _ -> SET_LIMITS;
           case DropSplitCheckpoints _ -> DROP_SPLIT_CHECKPOINTS;
           case OfTransaction _ -> TRANSACTION;
@@ -248,6 +253,7 @@ public final class DataEntryCodec {
         expire.owner().ifPresent(owner -> writeOwner(owner, out));
       }
       case SplitGroup split -> writeSplit(split, out);
+      case DigestState digest -> out.putLong(digest.checkId());
       case SetLimits set -> out.put(set.limits().toBytes());
       case DropSplitCheckpoints drop -> out.putInt(drop.groupCount());
       case OfTransaction transaction -> out.put(transaction.payload().duplicate());
@@ -413,6 +419,7 @@ public final class DataEntryCodec {
           case EXPIRE_PRODUCERS -> readExpire(body);
           case EVICT_SEQUENCES -> readEvictSequences(body);
           case SPLIT -> readSplit(body);
+          case DIGEST_STATE -> new DigestState(body.getLong());
           case SET_LIMITS -> new SetLimits(readLimits(body));
           case TRANSACTION -> new OfTransaction(readRemaining(body));
           case DROP_SPLIT_CHECKPOINTS -> new DropSplitCheckpoints(body.getInt());

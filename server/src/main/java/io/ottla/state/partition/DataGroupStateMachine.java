@@ -109,6 +109,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
   private final DataGroupTransactions transactions;
   private final EventIdTracker eventIds;
   private final DataGroupQueues queues = new DataGroupQueues(new QueueTable(limits::get));
+  private final StateDigests stateDigests = new StateDigests();
   private final List<StateComponent> components;
 
   /**
@@ -297,6 +298,10 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     return partitions.get(new PartitionId(topicId, partition));
   }
 
+  StateDigests stateDigests() {
+    return stateDigests;
+  }
+
   PartitionAppender appender() {
     return appender;
   }
@@ -387,6 +392,10 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
       case EvictSequences evict -> producers.evictSequences(evict);
       case ExpireKafkaProducers expire -> producers.expireKafkaProducers(expire);
       case DataCommand.SetLimits set -> setLimits(set.limits());
+      case DataCommand.DigestState digest -> {
+        stateDigests.add(digest.checkId(), capture().state());
+        yield CommandResult.DONE;
+      }
       case SplitGroup split -> split(split, entry);
       case DropSplitCheckpoints drop ->
           drop.groupCount() == splitCheckpoints.groupCount()

@@ -162,6 +162,11 @@ final class LocalPartitionReader implements PartitionReader, SegmentSource {
   }
 
   @Override
+  public Optional<String> stateDigest(long checkId) {
+    return stateMachine.stateDigests().find(checkId);
+  }
+
+  @Override
   public Optional<CorruptOffsets> corruptRangeAt(UUID topicId, int partition, long offset) {
     PartitionReplica replica = stateMachine.find(topicId, partition);
     return replica == null

@@ -36,6 +36,12 @@ public interface SegmentSource {
       throws IOException;
 
   /**
+   * Returns the SHA-256 digest of the replica's state as of a {@link DataCommand.DigestState}.
+   * Returns empty if the replica has not applied that command, or no longer retains its result.
+   */
+  Optional<String> stateDigest(long checkId) throws IOException;
+
+  /**
    * The segment layout of a partition on one replica. Immutable.
    *
    * @param directory the partition directory, relative to the broker directory

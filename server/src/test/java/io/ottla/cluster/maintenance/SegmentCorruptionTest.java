@@ -22,6 +22,7 @@ import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.PartitionRead;
 import io.ottla.state.partition.PartitionReader;
 import io.ottla.storage.record.CorruptBatchException;
+import io.ottla.storage.record.Delay;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
@@ -41,6 +42,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.UUID;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -251,6 +253,24 @@ class SegmentCorruptionTest {
       assertThat(corrupted.damaged()).hasSize(3);
       assertThat(corrupted.damaged().getFirst().file())
           .isEqualTo(Path.of("topics/t-0/00000000000000000000.log"));
+    }
+  }
+
+  @Test
+  void checkReportsDivergentState() throws IOException {
+    try (var deployment = open(3)) {
+      publish(deployment, 3);
+      CheckCluster checker = new CheckCluster(deployment.deployment());
+      var request = new CheckCluster.CheckRequest("c1", Optional.empty(), Optional.empty(), Duration.ofHours(1));
+      var cluster = value(deployment.deployment().resolveCluster(Optional.of("c1")));
+      var broker = cluster.dataGroup(1).replicas().getLast();
+      var dueLater = List.of(new Delay(0, 1, System.currentTimeMillis() + 3_600_000));
+
+      broker.stateMachine(1).orElseThrow().queues().schedule(new UUID(1, 2), 0, 0, dueLater);
+
+      ClusterCheck check = await().until(() -> value(checker.check(request)), ClusterCheck::complete);
+      assertThat(check.equal()).isFalse();
+      assertThat(check.groups()).map(ClusterCheck.GroupCheck::differing).containsExactly(List.of(broker.id()), List.of(), List.of());
     }
   }
 

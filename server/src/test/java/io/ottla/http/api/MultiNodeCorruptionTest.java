@@ -113,6 +113,18 @@ class MultiNodeCorruptionTest {
   }
 
   @Test
+  void checkComparesTheStateOfRemoteReplicas() throws IOException {
+    publish("state");
+
+    JsonNode groups =
+        await().until(
+            () -> nodes.api(nodes.controllerId()).get("/cluster/c1/check").ok(200).get("groups"),
+            checked -> checked.valueStream().allMatch(group -> group.get("brokers").size() == 3));
+
+    assertThat(groups).hasSize(3).allMatch(group -> group.get("differing").isEmpty());
+  }
+
+  @Test
   void checkReportsDivergentReplicaWithValidChecksums() throws IOException {
     publish("forged");
     int follower = leader() % 3 + 1;

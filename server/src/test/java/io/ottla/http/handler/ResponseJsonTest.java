@@ -235,7 +235,7 @@ class ResponseJsonTest {
         new PartitionCheck("liked", 1, List.of(1), List.of(), 0, 9, 8, 700, List.of(), List.of());
     var check =
         new ClusterCheck(
-            "c1", List.of(partition, consistent), Optional.of(new CheckCursor("liked", 1, 1000)));
+            "c1", List.of(), List.of(partition, consistent), Optional.of(new CheckCursor("liked", 1, 1000)));
 
     assertThat(json(CheckJson.of(check)))
         .isEqualTo(
@@ -248,7 +248,7 @@ class ResponseJsonTest {
             "start_offset":0,"end_offset":9,"compared_offsets":8,"compared_bytes":700,"equal":true,\
             "differing":[],"damaged":[]}]}
             """);
-    assertThat(json(CheckJson.of(new ClusterCheck("c1", List.of(), Optional.empty()))))
+    assertThat(json(CheckJson.of(new ClusterCheck("c1", List.of(), List.of(), Optional.empty()))))
         .isEqualTo(
             """
             {"cluster":"c1","equal":true,"complete":true,"partitions":[]}

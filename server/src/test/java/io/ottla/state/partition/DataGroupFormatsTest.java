@@ -225,6 +225,7 @@ class DataGroupFormatsTest {
         new DataCommand.SplitGroup(
             12, new TreeMap<>(Map.of(7, List.of(new PartitionId(ORDERS, 0))))),
         new DataCommand.DropSplitCheckpoints(6),
+        new DataCommand.DigestState(7),
         new DataCommand.SetLimits(StateLimits.UNLIMITED.with(StateKind.EVENT_IDS, 1 << 20)));
   }
 

@@ -143,7 +143,8 @@ final class DataGroupModel {
           switch (command) {
             case DataCommand.OfTransaction _,
                 DataCommand.SplitGroup _,
-                DataCommand.SetLimits _,
+                DataCommand.DigestState _,
+DataCommand.SetLimits _,
                 DataCommand.DropSplitCheckpoints _ ->
                 throw new IllegalArgumentException("transactions and splits are not modeled");
             case DataCommand.Compact compact -> compact(compact, actual.get(results.size()));

@@ -7,6 +7,7 @@ import io.ottla.cluster.runtime.Deployment;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.admin.verification.ClusterCheck.GroupCheck;
 import io.ottla.service.admin.verification.ClusterCheck.PartitionCheck;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.SegmentSource;
@@ -20,7 +21,7 @@ import java.util.Optional;
 
 /**
  * Compares the replicas of a cluster's partitions, one partition at a time, within a time limit.
- * The check is read-only; any corruption that it finds is reported to the scrubber. Thread-safe.
+ * A check of all topics first compares the state of the data groups. The check changes no data; any corruption that it finds is reported to the scrubber. Thread-safe.
  */
 public final class CheckCluster {
   private final Deployment deployment;
@@ -63,6 +64,12 @@ public final class CheckCluster {
           ErrorCode.TOPIC_NOT_FOUND,
           "topic " + ServiceError.abbreviate(request.topic().get()) + " does not exist");
     }
+    List<GroupCheck> groups = new ArrayList<>();
+    if (request.topic().isEmpty() && request.cursor().isEmpty()) {
+      for (ClusterDataGroup group : cluster.dataGroups()) {
+        groups.add(StateComparison.run(group, replicas(cluster, group)));
+      }
+    }
     List<PartitionCheck> results = new ArrayList<>();
     for (Topic topic : topics) {
       for (int partition = 0; partition < topic.partitions(); partition++) {
@@ -72,21 +79,21 @@ public final class CheckCluster {
         }
         if (!results.isEmpty() && System.nanoTime() - deadlineNanos >= 0) {
           return toResult(
-              cluster, results, Optional.of(new CheckCursor(topic.name(), partition, 0)));
+              cluster, groups, results, Optional.of(new CheckCursor(topic.name(), partition, 0)));
         }
         Optional<CheckCursor> nextCursor =
             comparePartition(cluster, topic, partition, request.cursor(), deadlineNanos, results);
         if (nextCursor.isPresent()) {
-          return toResult(cluster, results, nextCursor);
+          return toResult(cluster, groups, results, nextCursor);
         }
       }
     }
-    return toResult(cluster, results, Optional.empty());
+    return toResult(cluster, groups, results, Optional.empty());
   }
 
   private static ServiceResult<ClusterCheck> toResult(
-      Cluster cluster, List<PartitionCheck> results, Optional<CheckCursor> nextCursor) {
-    return ServiceResult.ok(new ClusterCheck(cluster.name(), results, nextCursor));
+      Cluster cluster, List<GroupCheck> groups, List<PartitionCheck> results, Optional<CheckCursor> nextCursor) {
+    return ServiceResult.ok(new ClusterCheck(cluster.name(), groups, results, nextCursor));
   }
 
   private static List<Topic> selectTopics(Cluster cluster, Optional<String> name) {
@@ -114,7 +121,7 @@ public final class CheckCluster {
             && cursor.get().topic().equals(topic.name())
             && cursor.get().partition() == partition;
     PartitionComparison comparison =
-        new PartitionComparison(topic, partition, replicas(cluster, topic, partition));
+        new PartitionComparison(topic, partition, replicas(cluster, cluster.dataGroup(topic, partition)));
     Optional<Long> nextBaseOffset =
         comparison.run(
             isResuming ? cursor.get().baseOffset() : 0,
@@ -123,10 +130,9 @@ public final class CheckCluster {
     return nextBaseOffset.map(baseOffset -> new CheckCursor(topic.name(), partition, baseOffset));
   }
 
-  /** Returns the local and remote replicas of a partition, by broker id. */
+  /** Returns the local and remote replicas of a data group, by broker id. */
   private static Map<Integer, Optional<SegmentSource>> replicas(
-      Cluster cluster, Topic topic, int partition) {
-    ClusterDataGroup group = cluster.dataGroup(topic, partition);
+      Cluster cluster, ClusterDataGroup group) {
     Map<Integer, Optional<SegmentSource>> replicas = new LinkedHashMap<>();
     for (Broker broker : group.replicas()) {
       replicas.put(broker.id(), cluster.locator().replicaOf(broker, group.number()));

@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -197,7 +198,7 @@ final class PartitionComparison {
     long fromOffset = Math.max(startOffset, segment.shortest.baseOffset());
     comparedOffsets += Math.max(0, Math.min(endOffset, segment.nextOffset) - fromOffset);
     comparedBytes += segment.shortest.sizeBytes();
-    differingBrokers.addAll(segment.sizesConsistent ? outliers(digests) : digests.keySet());
+    differingBrokers.addAll(segment.sizesConsistent ? outliers(digests, SegmentDigest::sha256) : digests.keySet());
   }
 
   private Damage toDamage(int broker, CorruptRange range) {
@@ -214,11 +215,11 @@ final class PartitionComparison {
    * Returns the brokers whose digest differs from the majority, or all brokers if there is no
    * majority.
    */
-  private static Collection<Integer> outliers(Map<Integer, SegmentDigest> digests) {
+  static <T> Collection<Integer> outliers(Map<Integer, T> digests, Function<T, String> sha256) {
     Map<String, List<Integer>> byDigest = new HashMap<>();
     digests.forEach(
         (broker, digest) ->
-            byDigest.computeIfAbsent(digest.sha256(), _ -> new ArrayList<>()).add(broker));
+            byDigest.computeIfAbsent(sha256.apply(digest), _ -> new ArrayList<>()).add(broker));
     for (List<Integer> matchingBrokers : byDigest.values()) {
       if (2 * matchingBrokers.size() > digests.size()) {
         List<Integer> others = new ArrayList<>(digests.keySet());

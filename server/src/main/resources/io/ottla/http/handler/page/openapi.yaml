@@ -203,8 +203,8 @@ paths:
     get:
       operationId: checkCluster
       tags: [Operating]
-      summary: Compare the replicas of all partitions
-      description: The check is read-only. If the response has `complete` set to `false` and a `cursor`, send that `cursor` to continue.
+      summary: Compare the replicas of all partitions and data groups
+      description: The check changes no data. If the response has `complete` set to `false` and a `cursor`, send that `cursor` to continue.
       parameters:
         - name: topic
           in: query
@@ -3649,6 +3649,19 @@ components:
         equal: {description: Whether the compared data is intact and identical on all replicas, type: boolean}
         complete: {description: Whether every replica of every partition was checked, type: boolean}
         cursor: {description: 'The position to resume from, if the check timed out', type: string}
+        groups:
+          description: >-
+            The comparison of each data group's producers, event ids, consumer groups, queues and transactions. Present if the request has
+            neither `topic` nor `cursor`. It waits up to five seconds per group, regardless of `timeout_ms`.
+          type: array
+          items:
+            type: object
+            required: [group, brokers, missing, differing]
+            properties:
+              group: {type: integer}
+              brokers: {description: The brokers whose replicas were compared, type: array, items: {type: integer}}
+              missing: {description: The brokers whose replica could not be checked, type: array, items: {type: integer}}
+              differing: {description: The brokers whose state differs from the majority, type: array, items: {type: integer}}
         partitions:
           type: array
           items:

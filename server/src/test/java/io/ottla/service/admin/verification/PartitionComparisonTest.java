@@ -36,6 +36,11 @@ class PartitionComparisonTest {
           }
 
           @Override
+          public Optional<String> stateDigest(long checkId) {
+            throw new AssertionError("a partition comparison must not fetch state digests");
+          }
+
+          @Override
           public Optional<Layout> layout(UUID topicId, int partition) {
             return Optional.of(new Layout("topics/t-0", 0, 30, List.of(SEGMENT)));
           }
