@@ -67,7 +67,8 @@ public final class RemoteBrokers {
       implements RpcRequest<Optional<SegmentDigest>> {}
 
   @JsonTypeName("state_digest")
-  private record StateDigestRequest(UUID clusterId, int group, long checkId) implements RpcRequest<Optional<String>> {}
+  private record StateDigestRequest(UUID clusterId, int group, long checkId)
+      implements RpcRequest<Optional<String>> {}
 
   /** Looks up the replicas of local brokers. Thread-safe. */
   @FunctionalInterface
@@ -101,7 +102,11 @@ public final class RemoteBrokers {
           RemotePartition partition = request.partition();
           return localReplica(replicas, partition).layout(partition.topicId(), partition.number());
         });
-    rpc.register(StateDigestRequest.class, request -> localReplica(replicas, request.clusterId(), request.group()).stateDigest(request.checkId()));
+    rpc.register(
+        StateDigestRequest.class,
+        request ->
+            localReplica(replicas, request.clusterId(), request.group())
+                .stateDigest(request.checkId()));
     rpc.register(
         DigestRequest.class,
         request -> {
@@ -116,8 +121,10 @@ public final class RemoteBrokers {
     return localReplica(replicas, partition.clusterId(), partition.group());
   }
 
-  private static SegmentSource localReplica(LocalReplicas replicas, UUID clusterId, int group) throws IOException {
-    return replicas.find(clusterId, group)
+  private static SegmentSource localReplica(LocalReplicas replicas, UUID clusterId, int group)
+      throws IOException {
+    return replicas
+        .find(clusterId, group)
         .orElseThrow(() -> new IOException("the replica is not running"));
   }
 
@@ -152,7 +159,8 @@ public final class RemoteBrokers {
 
       @Override
       public Optional<String> stateDigest(long checkId) throws IOException {
-        return rpc.callReadOnly(node, new StateDigestRequest(clusterId, group, checkId), READ_TIMEOUT);
+        return rpc.callReadOnly(
+            node, new StateDigestRequest(clusterId, group, checkId), READ_TIMEOUT);
       }
 
       @Override

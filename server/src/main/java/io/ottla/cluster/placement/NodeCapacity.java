@@ -7,9 +7,11 @@ package io.ottla.cluster.placement;
  * @param totalBytes size of the node's fullest disk, excluding reserved blocks
  * @param usableBytes free space on that disk
  * @param maxBrokers the number of brokers that the node has memory for
- * @param maxBrokersForState the number of brokers, at most {@code maxBrokers}, above which the node would lower a state limit below its current usage
+ * @param maxBrokersForState the number of brokers, at most {@code maxBrokers}, above which the node
+ *     would lower a state limit below its current usage
  */
-public record NodeCapacity(String zone, long totalBytes, long usableBytes, int maxBrokers, int maxBrokersForState) {
+public record NodeCapacity(
+    String zone, long totalBytes, long usableBytes, int maxBrokers, int maxBrokersForState) {
   /** Placeholder for a node that has not reported its capacity. */
   public static final NodeCapacity UNKNOWN = new NodeCapacity("", 1, 1, 0, 0);
 

@@ -205,7 +205,8 @@ public final class Placement {
 
   private boolean existingStateFits(Candidate candidate) {
     int node = candidate.to();
-    return isVoter(candidate.name()) || brokersByNode.get(node).size() < capacity(node).maxBrokersForState();
+    return isVoter(candidate.name())
+        || brokersByNode.get(node).size() < capacity(node).maxBrokersForState();
   }
 
   private TopologyCommand toCommand(Candidate candidate) {

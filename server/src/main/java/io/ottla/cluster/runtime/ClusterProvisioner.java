@@ -400,7 +400,12 @@ final class ClusterProvisioner {
         Math.min(
             config.settings().memory().maxBrokers() / cellSize,
             config.settings().maxGroupReplicas() / ClusterLayout.replicaCount(cellSize));
-    return new NodeCapacity(zone, fullest.capacityBytes(), fullest.usableBytes(), maxBrokers, stateBudget.maxBrokersForState(maxBrokers));
+    return new NodeCapacity(
+        zone,
+        fullest.capacityBytes(),
+        fullest.usableBytes(),
+        maxBrokers,
+        stateBudget.maxBrokersForState(maxBrokers));
   }
 
   /**

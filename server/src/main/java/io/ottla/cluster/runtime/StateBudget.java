@@ -151,7 +151,9 @@ final class StateBudget {
   int maxBrokersForState(int maxBrokers) {
     Load load = load();
     Map<Cluster, List<StateUsage>> usage = localUsage();
-    for (int brokers = load.dataGroups() / ClusterLayout.CELL_BROKERS; brokers < maxBrokers; brokers++) {
+    for (int brokers = load.dataGroups() / ClusterLayout.CELL_BROKERS;
+        brokers < maxBrokers;
+        brokers++) {
       load = load.plusCluster(ClusterLayout.CELL_BROKERS, 1);
       if (checkExistingState(load, usage).isPresent()) {
         return brokers;
@@ -160,7 +162,8 @@ final class StateBudget {
     return maxBrokers;
   }
 
-  private Optional<ServiceError> checkExistingState(Load load, Map<Cluster, List<StateUsage>> usageByCluster) {
+  private Optional<ServiceError> checkExistingState(
+      Load load, Map<Cluster, List<StateUsage>> usageByCluster) {
     for (Cluster cluster : usageByCluster.keySet()) {
       StateLimits lowered = limitsFor(cluster.dataGroups().size(), load);
       for (StateUsage usage : usageByCluster.get(cluster)) {

@@ -20,7 +20,8 @@ record CheckJson(
     List<PartitionCheckJson> partitions) {
 
   /** The check result for the state of one data group. */
-  private record GroupCheckJson(int group, List<Integer> brokers, List<Integer> missing, List<Integer> differing) {
+  private record GroupCheckJson(
+      int group, List<Integer> brokers, List<Integer> missing, List<Integer> differing) {
 
     static GroupCheckJson of(GroupCheck check) {
       return new GroupCheckJson(check.group(), check.brokers(), check.missing(), check.differing());

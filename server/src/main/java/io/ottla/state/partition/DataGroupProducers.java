@@ -250,7 +250,10 @@ final class DataGroupProducers {
   CommandResult expireKafkaProducers(ExpireKafkaProducers command) {
     for (PartitionReplica replica : partitions) {
       expired.addKafka(
-          replica.kafkaProducers().expireIdle(command.idleBeforeMs(), command.owner(), replica.log().transactions()::isOpen));
+          replica
+              .kafkaProducers()
+              .expireIdle(
+                  command.idleBeforeMs(), command.owner(), replica.log().transactions()::isOpen));
     }
     return CommandResult.DONE;
   }

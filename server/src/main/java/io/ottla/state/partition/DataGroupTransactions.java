@@ -128,9 +128,7 @@ public final class DataGroupTransactions implements StateComponent {
     return openTransactions;
   }
 
-  /**
-   * Returns whether the group has ever had a transaction or a split.
-   */
+  /** Returns whether the group has ever had a transaction or a split. */
   public boolean isUsed() {
     return isUsed;
   }

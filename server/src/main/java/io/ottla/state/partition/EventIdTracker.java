@@ -132,8 +132,9 @@ final class EventIdTracker {
   }
 
   /**
-   * If the limit is exceeded, evicts ids down to 7/8 of it. Only the largest windows of the largest topics shrink, so
-   * that a busy topic does not shorten the window of a quiet one (max-min fairness).
+   * If the limit is exceeded, evicts ids down to 7/8 of it. Only the largest windows of the largest
+   * topics shrink, so that a busy topic does not shorten the window of a quiet one (max-min
+   * fairness).
    */
   synchronized void enforceLimit() {
     long bytesForIds =
@@ -143,8 +144,13 @@ final class EventIdTracker {
       return;
     }
     Map<UUID, List<IdWindow>> byTopic = new HashMap<>();
-    windows.forEach((partition, window) -> byTopic.computeIfAbsent(partition.topicId(), _ -> new ArrayList<>()).add(window));
-    int topicLimit = fairLimit(byTopic.values().stream().mapToInt(ofTopic -> sizesOf(ofTopic).sum()), maxIds - maxIds / 8);
+    windows.forEach(
+        (partition, window) ->
+            byTopic.computeIfAbsent(partition.topicId(), _ -> new ArrayList<>()).add(window));
+    int topicLimit =
+        fairLimit(
+            byTopic.values().stream().mapToInt(ofTopic -> sizesOf(ofTopic).sum()),
+            maxIds - maxIds / 8);
     for (List<IdWindow> ofTopic : byTopic.values()) {
       int windowLimit = fairLimit(sizesOf(ofTopic), topicLimit);
       ofTopic.forEach(window -> window.keepLast(windowLimit));

@@ -131,7 +131,8 @@ public final class KafkaProducerStates {
    * @param owner if present, the producers of other owners are kept
    * @param hasOpenTransaction matches the ids of producers that are kept even if they are idle
    */
-  public List<Long> expireIdle(long idleBeforeMs, Optional<Owner> owner, LongPredicate hasOpenTransaction) {
+  public List<Long> expireIdle(
+      long idleBeforeMs, Optional<Owner> owner, LongPredicate hasOpenTransaction) {
     List<Long> expired = new ArrayList<>();
     producers.forEach(
         (id, producer) -> {

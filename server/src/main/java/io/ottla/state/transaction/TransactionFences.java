@@ -95,7 +95,8 @@ public final class TransactionFences {
   }
 
   /**
-   * Evicts the fences that exceed the limits. Always keeps the newest one, so that a confirmation has an effect under any limit.
+   * Evicts the fences that exceed the limits. Always keeps the newest one, so that a confirmation
+   * has an effect under any limit.
    *
    * @return the producers that are left without a fence, as for {@link #end}
    */

@@ -53,7 +53,8 @@ public final class TransactionOutbox {
    * @param group the destination data group
    * @param groupCount the number of data groups in the cluster when the destination was chosen. A
    *     later split may have moved its partitions to a child group
-   * @param commands the commands, encoded as the payload of a journal entry. The buffer is shared, so its position must not change
+   * @param commands the commands, encoded as the payload of a journal entry. The buffer is shared,
+   *     so its position must not change
    */
   public record TransactionPart(
       @JsonProperty("owner") Owner owner,

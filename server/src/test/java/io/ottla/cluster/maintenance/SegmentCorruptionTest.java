@@ -261,16 +261,21 @@ class SegmentCorruptionTest {
     try (var deployment = open(3)) {
       publish(deployment, 3);
       CheckCluster checker = new CheckCluster(deployment.deployment());
-      var request = new CheckCluster.CheckRequest("c1", Optional.empty(), Optional.empty(), Duration.ofHours(1));
+      var request =
+          new CheckCluster.CheckRequest(
+              "c1", Optional.empty(), Optional.empty(), Duration.ofHours(1));
       var cluster = value(deployment.deployment().resolveCluster(Optional.of("c1")));
       var broker = cluster.dataGroup(1).replicas().getLast();
       var dueLater = List.of(new Delay(0, 1, System.currentTimeMillis() + 3_600_000));
 
       broker.stateMachine(1).orElseThrow().queues().schedule(new UUID(1, 2), 0, 0, dueLater);
 
-      ClusterCheck check = await().until(() -> value(checker.check(request)), ClusterCheck::complete);
+      ClusterCheck check =
+          await().until(() -> value(checker.check(request)), ClusterCheck::complete);
       assertThat(check.equal()).isFalse();
-      assertThat(check.groups()).map(ClusterCheck.GroupCheck::differing).containsExactly(List.of(broker.id()), List.of(), List.of());
+      assertThat(check.groups())
+          .map(ClusterCheck.GroupCheck::differing)
+          .containsExactly(List.of(broker.id()), List.of(), List.of());
     }
   }
 

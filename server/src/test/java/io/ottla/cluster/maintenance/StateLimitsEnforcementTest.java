@@ -102,7 +102,7 @@ class StateLimitsEnforcementTest {
 
   @Test
   void fullMemoryRejectsNewProducerStateButServesExistingProducers() throws IOException {
-    try (var deployment = open(MEMORY.withStateBytes(200_000))) {
+    try (var deployment = open(MEMORY.withStateBytes(370_000))) {
       List<Long> accepted = new ArrayList<>();
       ServiceResult<ProduceResult> result = null;
       long lastProducer = -1;
@@ -138,7 +138,7 @@ class StateLimitsEnforcementTest {
 
   @Test
   void memoryPressureEvictsOldSequencesWithoutCausingDuplicates() throws IOException {
-    try (var deployment = open(MEMORY.withStateBytes(1_000_000))) {
+    try (var deployment = open(MEMORY.withStateBytes(1_860_000))) {
       Cluster cluster = cluster(deployment);
       long idleProducer = value(register(deployment)).id();
       long busyProducer = value(register(deployment)).id();
@@ -169,7 +169,7 @@ class StateLimitsEnforcementTest {
 
   @Test
   void evictionWritesNoEntryWhenNothingIsEvictable() throws IOException {
-    try (var deployment = open(MEMORY.withStateBytes(200_000))) {
+    try (var deployment = open(MEMORY.withStateBytes(370_000))) {
       Cluster cluster = cluster(deployment);
       while (!usage(deployment).exceedsHalf()) {
         value(publish(deployment, value(register(deployment)).id(), 1, "first"));
@@ -220,7 +220,7 @@ class StateLimitsEnforcementTest {
 
   @Test
   void fullGroupMemoryRejectsNewConsumerButServesExistingOnes() throws IOException {
-    try (var deployment = open(MEMORY.withStateBytes(300_000));
+    try (var deployment = open(MEMORY.withStateBytes(560_000));
         var coordinators = GroupCoordinators.start(deployment.deployment())) {
       Consumers consumerService = new Consumers(deployment.deployment(), coordinators);
       List<Long> consumerIds = new ArrayList<>();

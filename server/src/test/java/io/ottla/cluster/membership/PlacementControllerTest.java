@@ -173,6 +173,6 @@ class PlacementControllerTest {
             0, OptionalLong.of(0), 0, Set.of(), FeatureLevel.INITIAL, FeatureLevel.LATEST),
         MigrationStatus.NONE,
         0,
-        new BrokersStatus(new NodeCapacity("", 100, 100, 10), Map.of(), Map.of()));
+        new BrokersStatus(new NodeCapacity("", 100, 100, 10, 10), Map.of(), Map.of()));
   }
 }

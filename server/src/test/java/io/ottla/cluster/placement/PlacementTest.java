@@ -90,6 +90,20 @@ class PlacementTest {
   }
 
   @Test
+  void nodeWithoutMemoryForItsStateReceivesOnlyRequiredMoves() {
+    bootstrap(2);
+    nodes.put(
+        4, new ObservedNode(Liveness.UP, new NodeCapacity("", DISK_BYTES, DISK_BYTES, 99, 0)));
+
+    assertThat(placement().placeNewCluster(1)).contains(List.of(1, 2, 3));
+    assertThat(rebalance()).isZero();
+
+    apply(new TopologyCommand.DrainNode(3, true));
+    rebalance();
+    assertThat(brokerCount(4)).isEqualTo(2);
+  }
+
+  @Test
   void cancelsHandoverWhenCellNeedsStoppedBroker() {
     bootstrap(2);
     putNode(4, Liveness.UP, "", DISK_BYTES);
@@ -156,7 +170,8 @@ class PlacementTest {
   }
 
   private void putNode(int id, Liveness presence, String zone, long usableBytes) {
-    nodes.put(id, new ObservedNode(presence, new NodeCapacity(zone, DISK_BYTES, usableBytes, 99)));
+    nodes.put(
+        id, new ObservedNode(presence, new NodeCapacity(zone, DISK_BYTES, usableBytes, 99, 99)));
   }
 
   private Placement placement() {

@@ -25,7 +25,15 @@ class StateBudgetTest {
   private static final StateBudget.Load ONE_CLUSTER = new StateBudget.Load(1, 3, 9);
 
   @ParameterizedTest
-  @CsvSource({"256, 1, 3, 9", "512, 1, 3, 9", "512, 3, 9, 27", "512, 9, 9, 9", "512, 1, 3, 3", "4096, 1, 3, 9", "4096, 3, 9, 27"})
+  @CsvSource({
+    "256, 1, 3, 9",
+    "512, 1, 3, 9",
+    "512, 3, 9, 27",
+    "512, 9, 9, 9",
+    "512, 1, 3, 3",
+    "4096, 1, 3, 9",
+    "4096, 3, 9, 27"
+  })
   void limitsOfAllReplicasFitTheBudget(long heapMib, int clusters, int groups, int replicas) {
     MemoryBudget budget = MemoryBudget.ofHeap(heapMib << 20);
 
@@ -36,14 +44,16 @@ class StateBudgetTest {
     long replicaBytes =
         StateKind.inScope(StateKind.Scope.DATA_GROUP).stream().mapToLong(limits::of).sum();
     long sharedBytes = limits.of(StateKind.TRANSACTION_OUTBOX);
-    assertThat(replicas * (replicaBytes - sharedBytes) + groups * sharedBytes).isLessThanOrEqualTo(budget.stateBytesFor(groups));
+    assertThat(replicas * (replicaBytes - sharedBytes) + groups * sharedBytes)
+        .isLessThanOrEqualTo(budget.stateBytesFor(groups));
     assertThat(clusters * limits.of(StateKind.PARTITIONS) * replicas / groups)
         .isLessThanOrEqualTo(budget.partitionReplicas());
   }
 
   @Test
   void documentedHeapFitsThousandProducersInHundredPartitions() {
-    StateLimits limits = new StateBudget(MemoryBudget.ofHeap(2560L << 20)).limitsFor(3, ONE_CLUSTER);
+    StateLimits limits =
+        new StateBudget(MemoryBudget.ofHeap(2560L << 20)).limitsFor(3, ONE_CLUSTER);
     long groupBytes = 1_000L * Math.ceilDiv(100, 3) * SequenceWindow.MIN_BYTES;
 
     assertThat(limits.check(StateKind.HTTP_PRODUCER_STATE, "owner", 0, 0, groupBytes)).isEmpty();

@@ -117,9 +117,12 @@ class MultiNodeCorruptionTest {
     publish("state");
 
     JsonNode groups =
-        await().until(
-            () -> nodes.api(nodes.controllerId()).get("/cluster/c1/check").ok(200).get("groups"),
-            checked -> checked.valueStream().allMatch(group -> group.get("brokers").size() == 3));
+        await()
+            .until(
+                () ->
+                    nodes.api(nodes.controllerId()).get("/cluster/c1/check").ok(200).get("groups"),
+                checked ->
+                    checked.valueStream().allMatch(group -> group.get("brokers").size() == 3));
 
     assertThat(groups).hasSize(3).allMatch(group -> group.get("differing").isEmpty());
   }

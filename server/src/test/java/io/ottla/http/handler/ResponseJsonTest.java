@@ -235,7 +235,10 @@ class ResponseJsonTest {
         new PartitionCheck("liked", 1, List.of(1), List.of(), 0, 9, 8, 700, List.of(), List.of());
     var check =
         new ClusterCheck(
-            "c1", List.of(), List.of(partition, consistent), Optional.of(new CheckCursor("liked", 1, 1000)));
+            "c1",
+            List.of(),
+            List.of(partition, consistent),
+            Optional.of(new CheckCursor("liked", 1, 1000)));
 
     assertThat(json(CheckJson.of(check)))
         .isEqualTo(

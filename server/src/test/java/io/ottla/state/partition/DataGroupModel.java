@@ -144,7 +144,7 @@ final class DataGroupModel {
             case DataCommand.OfTransaction _,
                 DataCommand.SplitGroup _,
                 DataCommand.DigestState _,
-DataCommand.SetLimits _,
+                DataCommand.SetLimits _,
                 DataCommand.DropSplitCheckpoints _ ->
                 throw new IllegalArgumentException("transactions and splits are not modeled");
             case DataCommand.Compact compact -> compact(compact, actual.get(results.size()));

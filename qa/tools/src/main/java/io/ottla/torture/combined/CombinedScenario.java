@@ -86,6 +86,7 @@ public final class CombinedScenario {
           FailoverClient client = deployment.newClient();
           await(() -> openTransactions(client));
           await(() -> FinalState.read(client).verify(ledger));
+          await(() -> compareState(client));
         }
       }
       if (!hasFailed()) {
@@ -173,6 +174,21 @@ public final class CombinedScenario {
         .valueStream()
         .map(transaction -> new Violation(Anomaly.STALL, "still open: " + transaction))
         .toList();
+  }
+
+  /** Records divergent replicas at once, and returns those that could not be compared yet. */
+  private List<Violation> compareState(FailoverClient client)
+      throws IOException, InterruptedException {
+    List<Violation> incomplete = new ArrayList<>();
+    String path = "/cluster/" + Deployment.CLUSTER + "/check?timeout_ms=1";
+    for (var group : client.get(path).expect(200).required("groups")) {
+      if (!group.required("differing").isEmpty()) {
+        run.findings().add(Anomaly.DIVERGENCE, "the replicas have different state: " + group);
+      } else if (!group.required("missing").isEmpty()) {
+        incomplete.add(new Violation(Anomaly.NOT_RECOVERED, "not compared: " + group));
+      }
+    }
+    return incomplete;
   }
 
   /** Repeats a check until it passes or the run has failed. Reports its violations on timeout. */

@@ -25,7 +25,7 @@ import tools.jackson.databind.JsonNode;
 final class Deployment implements AutoCloseable {
   static final int BROKERS = 3;
 
-  private static final String CLUSTER = "combined";
+  static final String CLUSTER = "combined";
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration READY_TIMEOUT = Duration.ofMinutes(3);
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(60);

@@ -20,8 +20,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Compares the replicas of a cluster's partitions, one partition at a time, within a time limit.
- * A check of all topics first compares the state of the data groups. The check changes no data; any corruption that it finds is reported to the scrubber. Thread-safe.
+ * Compares the replicas of a cluster's partitions, one partition at a time, within a time limit. A
+ * check of all topics first compares the state of the data groups. The check changes no data; any
+ * corruption that it finds is reported to the scrubber. Thread-safe.
  */
 public final class CheckCluster {
   private final Deployment deployment;
@@ -92,7 +93,10 @@ public final class CheckCluster {
   }
 
   private static ServiceResult<ClusterCheck> toResult(
-      Cluster cluster, List<GroupCheck> groups, List<PartitionCheck> results, Optional<CheckCursor> nextCursor) {
+      Cluster cluster,
+      List<GroupCheck> groups,
+      List<PartitionCheck> results,
+      Optional<CheckCursor> nextCursor) {
     return ServiceResult.ok(new ClusterCheck(cluster.name(), groups, results, nextCursor));
   }
 
@@ -121,7 +125,8 @@ public final class CheckCluster {
             && cursor.get().topic().equals(topic.name())
             && cursor.get().partition() == partition;
     PartitionComparison comparison =
-        new PartitionComparison(topic, partition, replicas(cluster, cluster.dataGroup(topic, partition)));
+        new PartitionComparison(
+            topic, partition, replicas(cluster, cluster.dataGroup(topic, partition)));
     Optional<Long> nextBaseOffset =
         comparison.run(
             isResuming ? cursor.get().baseOffset() : 0,

@@ -13,7 +13,10 @@ import java.util.Optional;
  * @param next the cursor from which to resume; empty if the check reached the end
  */
 public record ClusterCheck(
-    String cluster, List<GroupCheck> groups, List<PartitionCheck> partitions, Optional<CheckCursor> next) {
+    String cluster,
+    List<GroupCheck> groups,
+    List<PartitionCheck> partitions,
+    Optional<CheckCursor> next) {
   public ClusterCheck {
     groups = List.copyOf(groups);
     partitions = List.copyOf(partitions);
@@ -21,12 +24,14 @@ public record ClusterCheck(
 
   /** Returns whether all compared replicas are identical and free of corruption. */
   public boolean equal() {
-    return groups.stream().allMatch(group -> group.differing().isEmpty()) && partitions.stream().allMatch(PartitionCheck::equal);
+    return groups.stream().allMatch(group -> group.differing().isEmpty())
+        && partitions.stream().allMatch(PartitionCheck::equal);
   }
 
   /** Returns whether every replica of every data group and partition was checked. */
   public boolean complete() {
-    return next.isEmpty() && groups.stream().allMatch(group -> group.missing().isEmpty())
+    return next.isEmpty()
+        && groups.stream().allMatch(group -> group.missing().isEmpty())
         && partitions.stream().allMatch(partition -> partition.missing().isEmpty());
   }
 
@@ -34,10 +39,13 @@ public record ClusterCheck(
    * The result for the state of one data group.
    *
    * @param brokers the brokers whose replicas were compared
-   * @param missing the brokers whose replicas are unavailable or lagging; all brokers if the group accepts no entries
-   * @param differing the brokers whose state differs from the majority; all brokers if there is no majority
+   * @param missing the brokers whose replicas are unavailable or lagging; all brokers if the group
+   *     accepts no entries
+   * @param differing the brokers whose state differs from the majority; all brokers if there is no
+   *     majority
    */
-  public record GroupCheck(int group, List<Integer> brokers, List<Integer> missing, List<Integer> differing) {}
+  public record GroupCheck(
+      int group, List<Integer> brokers, List<Integer> missing, List<Integer> differing) {}
 
   /**
    * The result for one partition.

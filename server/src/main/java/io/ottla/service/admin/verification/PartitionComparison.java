@@ -198,7 +198,8 @@ final class PartitionComparison {
     long fromOffset = Math.max(startOffset, segment.shortest.baseOffset());
     comparedOffsets += Math.max(0, Math.min(endOffset, segment.nextOffset) - fromOffset);
     comparedBytes += segment.shortest.sizeBytes();
-    differingBrokers.addAll(segment.sizesConsistent ? outliers(digests, SegmentDigest::sha256) : digests.keySet());
+    differingBrokers.addAll(
+        segment.sizesConsistent ? outliers(digests, SegmentDigest::sha256) : digests.keySet());
   }
 
   private Damage toDamage(int broker, CorruptRange range) {

@@ -20,8 +20,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Compares everything that the replicas of a data group store in a checkpoint, including producers,
- * event ids, consumer groups, queues and transactions. A journal entry makes all replicas hash their
- * state at the same index, so concurrent writes cause no false alarm. Stateless.
+ * event ids, consumer groups, queues and transactions. A journal entry makes all replicas hash
+ * their state at the same index, so concurrent writes cause no false alarm. Stateless.
  */
 final class StateComparison {
   private static final Logger LOG = LoggerFactory.getLogger(StateComparison.class);
@@ -41,9 +41,15 @@ final class StateComparison {
     CompletableFuture<CommandResult> result =
         group.accumulator().submit(List.of(new DataCommand.DigestState(checkId)));
     BooleanSupplier shouldWait =
-        () -> System.nanoTime() - deadlineNanos < 0 && !(result.getNow(CommandResult.DONE) instanceof CommandResult.NotAppended);
+        () ->
+            System.nanoTime() - deadlineNanos < 0
+                && !(result.getNow(CommandResult.DONE) instanceof CommandResult.NotAppended);
     Map<Integer, String> digests = new TreeMap<>();
-    replicas.forEach((broker, replica) -> replica.flatMap(source -> awaitDigest(source, checkId, shouldWait)).ifPresent(digest -> digests.put(broker, digest)));
+    replicas.forEach(
+        (broker, replica) ->
+            replica
+                .flatMap(source -> awaitDigest(source, checkId, shouldWait))
+                .ifPresent(digest -> digests.put(broker, digest)));
     return new GroupCheck(
         group.number(),
         List.copyOf(digests.keySet()),
@@ -51,7 +57,8 @@ final class StateComparison {
         List.copyOf(PartitionComparison.outliers(digests, Function.identity())));
   }
 
-  private static Optional<String> awaitDigest(SegmentSource replica, long checkId, BooleanSupplier shouldWait) {
+  private static Optional<String> awaitDigest(
+      SegmentSource replica, long checkId, BooleanSupplier shouldWait) {
     try {
       Optional<String> digest = replica.stateDigest(checkId);
       while (digest.isEmpty() && shouldWait.getAsBoolean()) {
