@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -57,6 +58,21 @@ class StateBudgetTest {
     long groupBytes = 1_000L * Math.ceilDiv(100, 3) * SequenceWindow.MIN_BYTES;
 
     assertThat(limits.check(StateKind.HTTP_PRODUCER_STATE, "owner", 0, 0, groupBytes)).isEmpty();
+  }
+
+  @Test
+  void nodeOffersOnlyTheBrokersThatLeaveSpaceForItsState(@TempDir Path data) throws IOException {
+    try (var deployment = TestDeployment.open(data)) {
+      deployment.createCluster("c1", 1);
+      StateBudget budget = new StateBudget(DEFAULT.withPartitionReplicas(20));
+      budget.add(TestDeployment.value(deployment.deployment().resolveCluster(Optional.of("c1"))));
+      assertThat(budget.maxBrokersForState(3)).isEqualTo(3);
+
+      deployment.createTopic("t", 3);
+
+      // Four partitions fit into a quarter of the budget, but not into a seventh.
+      assertThat(budget.maxBrokersForState(3)).isOne();
+    }
   }
 
   @Test

@@ -10,7 +10,6 @@ import io.ottla.state.producer.SequenceDedupToken.Mark;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.producer.SequenceWindow;
 import java.lang.management.ManagementFactory;
-import java.lang.ref.Reference;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -22,11 +21,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Isolated
 @Tag("slow")
 class ProducerMemoryTest {
+  /** A field, so that the partitions stay reachable during the measurement. */
+  private final List<PartitionProducers> partitions = new ArrayList<>();
+
   @ParameterizedTest
   @ValueSource(ints = {5, SequenceWindow.MIN_SEQUENCES})
   void usageCoversTheHeapOfThousandProducersInHundredPartitions(int sequences) {
     UsageCounter usage = new UsageCounter(StateKind.HTTP_PRODUCER_STATE);
-    List<PartitionProducers> partitions = new ArrayList<>();
     long beforeBytes = usedHeapBytes();
 
     for (int i = 0; i < 100; i++) {
@@ -39,7 +40,6 @@ class ProducerMemoryTest {
     }
 
     long retainedBytes = usedHeapBytes() - beforeBytes;
-    Reference.reachabilityFence(partitions);
     System.out.println("retained " + retainedBytes + " bytes, charged " + usage.used());
     assertThat(retainedBytes).isLessThanOrEqualTo(usage.used());
   }
