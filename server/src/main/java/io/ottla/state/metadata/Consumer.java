@@ -19,5 +19,7 @@ public record Consumer(
     if (!Names.isLabel(group)) {
       throw new IllegalArgumentException("invalid group name");
     }
+    // The memory budget assumes that the replicas in a process share the name.
+    group = group.intern();
   }
 }

@@ -19,5 +19,7 @@ public record Producer(
     if (!Names.isLabel(name)) {
       throw new IllegalArgumentException("invalid producer name");
     }
+    // The memory budget assumes that the replicas in a process share the name.
+    name = name.intern();
   }
 }
