@@ -115,12 +115,13 @@ public final class ConsumerCoordinator {
       rebalances.invalidate(request.group());
       return rejected(KafkaGroupError.GROUP_FULL);
     }
-    Membership membership =
-        Membership.of(draft.group().generation(), draft.group().member(member.id()).orElseThrow());
+    Member rebalanced = draft.group().member(member.id()).orElseThrow();
+    Membership membership = Membership.of(draft.group().generation(), rebalanced);
     session.updateStableTime(membership.revoking().isEmpty(), nowMs);
     boolean forceSend = isJoining || request.owned().isPresent();
     Optional<Set<TopicPartition>> assigned =
         session.prepareAssignment(new TreeSet<>(membership.assigned().keySet()), forceSend);
+    session.trimReport(rebalanced);
     return grant(
         draft, new Ready<>(new ConsumerHeartbeatResult(membership.generation(), assigned)));
   }

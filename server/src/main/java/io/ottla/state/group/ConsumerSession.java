@@ -5,6 +5,7 @@ import io.ottla.state.group.model.Member.Ownership;
 import io.ottla.state.group.model.TopicPartition;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * The in-memory session of a member that uses the Kafka consumer protocol. Not thread-safe; owned
@@ -84,6 +85,17 @@ final class ConsumerSession {
         reportWasResent ? reportedPartitions.equals(assignment) : acknowledged && unchanged;
     sentAssignment = assignment;
     return canOmit ? Optional.empty() : assignment;
+  }
+
+  /**
+   * Forgets the reported partitions that the member does not own, once its heartbeat is handled. A
+   * client can report any number of them, and no limit covers their memory.
+   */
+  void trimReport(Member member) {
+    Set<TopicPartition> owned = member.owned().keySet();
+    reportedPartitions =
+        reportedPartitions.map(
+            reported -> reported.stream().filter(owned::contains).collect(Collectors.toSet()));
   }
 
   /** Restarts the rebalance timeout if the member has no pending revocations. */

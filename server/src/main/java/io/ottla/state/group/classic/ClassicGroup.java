@@ -502,7 +502,7 @@ final class ClassicGroup {
 
   /** Returns an upper estimate of the group's heap usage. */
   long heapBytes() {
-    return pendingIds.heapBytes() + members.heapBytes();
+    return ClassicRecords.maxHeapBytes(protocolType) + pendingIds.heapBytes() + members.heapBytes();
   }
 
   /**

@@ -51,13 +51,15 @@ final class ClassicLimits {
             .orElse(request.member().memberId());
     boolean isNew = group.member(id).isEmpty();
     long bytes = request.protocols().stream().mapToLong(ClassicLimits::metadataBytes).sum();
-    long growthBytes = bytes + (isNew ? MEMBER_BYTES : 0);
+    long growthBytes =
+        ClassicMember.joiningHeapBytes(request.member().instanceId(), request.protocols())
+            + ClassicRecords.maxHeapBytes(request.protocolType())
+            - ClassicRecords.maxHeapBytes(group.protocolType());
     for (ClassicMember member : group.members()) {
-      long memberBytes = member.protocols().stream().mapToLong(ClassicLimits::metadataBytes).sum();
       if (member.id().equals(id)) {
-        growthBytes -= memberBytes;
+        growthBytes -= member.unassignedHeapBytes();
       } else {
-        bytes += memberBytes;
+        bytes += member.protocols().stream().mapToLong(ClassicLimits::metadataBytes).sum();
       }
     }
     return (isNew && !group.isPendingMember(id) && group.size() >= MAX_MEMBERS)

@@ -161,10 +161,22 @@ final class ClassicMember {
 
   /** Returns an upper estimate of the member's heap usage. */
   long heapBytes() {
-    long bytes =
-        OVERHEAD_BYTES + assignment.bytes().remaining() + 24L * assignment.partitions().size();
+    return unassignedHeapBytes()
+        + assignment.bytes().remaining()
+        + 24L * assignment.partitions().size();
+  }
+
+  /** Returns the part of {@link #heapBytes} that the member's JoinGroup request determines. */
+  long unassignedHeapBytes() {
+    return joiningHeapBytes(instanceId, protocols);
+  }
+
+  /** Returns the heap usage of a member that joins with these fields. */
+  static long joiningHeapBytes(Optional<String> instanceId, List<Protocol> protocols) {
+    long bytes = OVERHEAD_BYTES + 2L * instanceId.map(String::length).orElse(0);
     for (Protocol protocol : protocols) {
-      bytes += 128 + protocol.metadata().remaining() + 64L * protocol.topics().size();
+      bytes += 128 + ClassicRecords.maxHeapBytes(protocol.name()) + protocol.metadata().remaining();
+      bytes += protocol.topics().stream().mapToLong(topic -> 64L + topic.length()).sum();
     }
     return bytes;
   }

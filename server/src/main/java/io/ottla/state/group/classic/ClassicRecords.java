@@ -54,8 +54,14 @@ import tools.jackson.databind.node.ObjectNode;
  */
 final class ClassicRecords {
   private static final JsonMapper JSON = new JsonMapper();
+  private static final int JSON_ESCAPE_CHARS = 6;
 
   private ClassicRecords() {}
+
+  /** Returns the heap usage of a string in the group's metadata if JSON escapes all of it. */
+  static long maxHeapBytes(String text) {
+    return (long) JSON_ESCAPE_CHARS * Character.BYTES * text.length();
+  }
 
   /** Adds the records that bring the draft up to date with the in-memory group. */
   static void write(GroupDraft draft, ClassicGroup group, ExistingTopics topics, long nowMs) {

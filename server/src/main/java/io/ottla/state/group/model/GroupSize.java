@@ -2,6 +2,9 @@ package io.ottla.state.group.model;
 
 import io.ottla.state.group.model.Member.Ownership;
 import java.nio.charset.StandardCharsets;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
 
 /**
  * Upper estimates of a group's heap usage on one replica, and of the size of its records.
@@ -28,6 +31,9 @@ public final class GroupSize {
 
   private static final int TOPIC_BYTES = 128;
 
+  /** The heap usage of a string without its characters. */
+  private static final int STRING_BYTES = 48;
+
   /**
    * The serialized size of a topic or partition entry (ids, numbers and field names), excluding the
    * topic name.
@@ -44,12 +50,16 @@ public final class GroupSize {
     if (group.isEmpty()) {
       return 0;
     }
-    long bytes = GROUP_BYTES + 2L * group.name().length();
+    long bytes = GROUP_BYTES + 2L * group.name().length() + subscribedNameBytes(group);
+    bytes += 2L * group.header().map(header -> header.metadata().length()).orElse(0);
     long ownedPartitions = 0;
     for (Member member : group.members().values()) {
       ownedPartitions += member.owned().size();
       bytes +=
-          MEMBER_BYTES + member.metadata().length() + 8L * member.subscription().topics().size();
+          MEMBER_BYTES
+              + 2L * member.id().length()
+              + member.metadata().length()
+              + 8L * member.subscription().topics().size();
     }
     for (CommittedOffset offset : group.offsets().values()) {
       bytes += 2L * offset.metadata().length();
@@ -60,6 +70,23 @@ public final class GroupSize {
         + OWNERSHIP_BYTES * ownedPartitions
         + COMMIT_BYTES * Math.max(ownedPartitions, group.offsets().size())
         + (long) TOPIC_BYTES * topicCount;
+  }
+
+  /**
+   * Counts each subscribed name once, because names are interned. The topics need not exist, so no
+   * other limit covers their names.
+   */
+  private static long subscribedNameBytes(Group group) {
+    Set<String> names = new HashSet<>();
+    List<String> previous = List.of();
+    for (Member member : group.members().values()) {
+      // Members usually have equal subscriptions, which are faster to compare than to add.
+      if (!member.subscription().topics().equals(previous)) {
+        previous = member.subscription().topics();
+        names.addAll(previous);
+      }
+    }
+    return names.stream().mapToLong(name -> STRING_BYTES + 2L * name.length()).sum();
   }
 
   /** Counts unassigned partitions too, so that moving a partition never needs more memory. */
