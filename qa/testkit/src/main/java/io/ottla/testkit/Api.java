@@ -114,6 +114,16 @@ public final class Api implements AutoCloseable {
             .POST(BodyPublishers.ofByteArray(MAPPER.writeValueAsBytes(body))));
   }
 
+  /** Sends a POST request with an {@code Idempotency-Key} header. */
+  public Reply postWithKey(String path, String idempotencyKey, JsonNode body)
+      throws IOException, InterruptedException {
+    return exchange(
+        request(path)
+            .header("Content-Type", "application/json")
+            .header("Idempotency-Key", idempotencyKey)
+            .POST(BodyPublishers.ofByteArray(MAPPER.writeValueAsBytes(body))));
+  }
+
   public Reply patch(String path, JsonNode body) throws IOException, InterruptedException {
     return exchange(
         request(path).method("PATCH", BodyPublishers.ofByteArray(MAPPER.writeValueAsBytes(body))));
