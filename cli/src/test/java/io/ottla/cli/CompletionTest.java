@@ -85,7 +85,7 @@ class CompletionTest {
             "--help --keep --nodes --url --version",
             "idle nodes producers read restart tail transact upload",
             "--connections",
-            "clients clock damage full heap idle kill nodes pause requests");
+            "clients clock combined damage full heap idle kill nodes pause requests");
   }
 
   /** Returns the completion candidates for the last argument of each command line. */
