@@ -23,6 +23,7 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -97,6 +98,7 @@ class OpenApiTest {
   }
 
   @Test
+  @Tag("slow")
   void rejectsRequestsThatViolateDescription() throws IOException {
     List<String> violations = new ArrayList<>();
     int sent = 0;

@@ -11,9 +11,7 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,7 +26,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * once. Each cell is then verified as a separate test. To add a feature, add a {@link Column}. A
  * new operation does not compile until every feature states what must hold after it.
  */
-@TestMethodOrder(MethodOrderer.MethodName.class)
+@Tag("slow")
 class FeatureMatrixIT {
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   private static Path directory;
@@ -67,29 +65,15 @@ class FeatureMatrixIT {
   }
 
   @ParameterizedTest(name = "{0}, {1}")
-  @MethodSource("fastCells")
+  @MethodSource("cells")
   void featureHoldsAfterOperation(Operation operation, Column column) throws Throwable {
     rowOf(operation).verify(column);
   }
 
-  @Tag("slow")
-  @ParameterizedTest(name = "{0}, {1}")
-  @MethodSource("slowCells")
-  void featureHoldsAfterSlowOperation(Operation operation, Column column) throws Throwable {
-    rowOf(operation).verify(column);
-  }
-
-  static Stream<Arguments> fastCells() {
-    return cells(Stream.of(Operation.values()).filter(operation -> !operation.isSlow()));
-  }
-
-  static Stream<Arguments> slowCells() {
-    return cells(Stream.of(Operation.values()).filter(Operation::isSlow));
-  }
-
-  private static Stream<Arguments> cells(Stream<Operation> operations) {
-    return operations.flatMap(
-        operation -> Stream.of(Column.values()).map(column -> Arguments.of(operation, column)));
+  static Stream<Arguments> cells() {
+    return Stream.of(Operation.values())
+        .flatMap(
+            operation -> Stream.of(Column.values()).map(column -> Arguments.of(operation, column)));
   }
 
   private static Row rowOf(Operation operation) throws Exception {

@@ -37,21 +37,6 @@ enum Operation {
   /** Another token holds as much replicated state as it can, in every data group. */
   STATE_LIMITS;
 
-  /** Returns whether the operation restarts the server, fills it, or waits for a periodic task. */
-  boolean isSlow() {
-    return switch (this) {
-      case RETENTION, COMPACTION, RESTART, CRASH_AND_REBUILD, DISK_FULL, STATE_LIMITS -> true;
-      case DELETE_RECORDS,
-          RECREATE_TOPIC,
-          ADD_PARTITIONS,
-          RESTORE,
-          SEARCH,
-          STREAM,
-          FOREIGN_ACCESS ->
-          false;
-    };
-  }
-
   void perform(MatrixServer server, List<Feature> features) throws Exception {
     switch (this) {
       case RETENTION -> {
