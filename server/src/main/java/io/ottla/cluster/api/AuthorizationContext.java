@@ -11,6 +11,7 @@ import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.Consumer;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * Authorizes one action of a principal on clusters, topics and consumer groups. Immutable.
@@ -25,8 +26,6 @@ public record AuthorizationContext(Permissions permissions, Action action) {
    */
   public static final AuthorizationContext UNLIMITED =
       new AuthorizationContext(Permissions.ALL, Action.ADMINISTER);
-
-  private static final int MAX_ID_DIGITS = 18;
 
   /** Returns the owner of the objects that the principal creates. */
   public Owner owner() {
@@ -72,10 +71,8 @@ public record AuthorizationContext(Permissions permissions, Action action) {
   }
 
   private static Optional<Consumer> standaloneConsumer(ClusterView view, String implicitGroup) {
-    String digits = implicitGroup.substring(Group.IMPLICIT_PREFIX.length());
-    return digits.isEmpty() || digits.length() > MAX_ID_DIGITS
-        ? Optional.empty()
-        : view.consumer(Long.parseLong(digits));
+    OptionalLong id = Group.implicitConsumerId(implicitGroup);
+    return id.isPresent() ? view.consumer(id.getAsLong()) : Optional.empty();
   }
 
   /**

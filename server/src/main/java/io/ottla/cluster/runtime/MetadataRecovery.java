@@ -182,10 +182,7 @@ final class MetadataRecovery implements AutoCloseable {
 
   private static LongStream standaloneConsumerIds(LeaderReplica leader) {
     return leader.groups().groups().stream()
-        .filter(Group::isImplicit)
-        .map(group -> group.name().substring(Group.IMPLICIT_PREFIX.length()))
-        .filter(digits -> digits.matches("\\d{1,18}"))
-        .mapToLong(Long::parseLong);
+        .flatMapToLong(group -> Group.implicitConsumerId(group.name()).stream());
   }
 
   private static Map<UUID, List<StoredPartition>> partitionsByTopic(List<LeaderReplica> leaders) {

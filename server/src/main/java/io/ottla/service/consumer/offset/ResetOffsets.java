@@ -30,8 +30,6 @@ import java.util.TreeMap;
 
 /** Sets the committed offsets of a group that has no active members. Thread-safe. */
 final class ResetOffsets {
-  private static final int MAX_CONSUMER_ID_DIGITS = 18;
-
   private final TopicResolver resolver;
   private final GroupCoordinators coordinators;
   private final ConsumerLookup consumerLookup;
@@ -73,10 +71,9 @@ final class ResetOffsets {
    * reset is rejected, so that a future consumer with this id does not inherit committed offsets.
    */
   private boolean standaloneConsumerExists(String group) {
-    String consumerId = group.substring(Group.IMPLICIT_PREFIX.length());
-    return !consumerId.isEmpty()
-        && consumerId.length() <= MAX_CONSUMER_ID_DIGITS
-        && consumerLookup.find(Long.parseLong(consumerId))
+    OptionalLong consumerId = Group.implicitConsumerId(group);
+    return consumerId.isPresent()
+        && consumerLookup.find(consumerId.getAsLong())
             instanceof ServiceResult.Ok<ConsumerRef>(ConsumerRef consumerRef)
         && consumerRef.consumer().group().equals(group);
   }

@@ -4,6 +4,7 @@ import io.ottla.security.authorization.Owner;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -29,6 +30,9 @@ public record Group(
    */
   public static final String IMPLICIT_PREFIX = "consumer-";
 
+  /** Any number with this many digits fits in a {@code long}. */
+  private static final int MAX_CONSUMER_ID_DIGITS = 18;
+
   public Group {
     members = ImmutableSortedMaps.wrap(members);
     offsets = ImmutableSortedMaps.wrap(offsets);
@@ -48,6 +52,14 @@ public record Group(
   public static boolean isImplicit(String name) {
     return name.startsWith(IMPLICIT_PREFIX)
         && name.substring(IMPLICIT_PREFIX.length()).chars().allMatch(c -> c >= '0' && c <= '9');
+  }
+
+  /** Returns the consumer id in the name of an implicit group, or empty if there is none. */
+  public static OptionalLong implicitConsumerId(String name) {
+    String digits = isImplicit(name) ? name.substring(IMPLICIT_PREFIX.length()) : "";
+    return digits.isEmpty() || digits.length() > MAX_CONSUMER_ID_DIGITS
+        ? OptionalLong.empty()
+        : OptionalLong.of(Long.parseLong(digits));
   }
 
   /**
