@@ -89,7 +89,12 @@ final class CommitPause implements AutoCloseable {
             && System.nanoTime() - startNanos < MAX_PAUSE.toNanos() / 2;
     return isStillPaused || reports.stream().noneMatch(TransactionReport::isUsed)
         ? ServiceResult.ok(transactions)
-        : pauseFailed();
+        : ServiceResult.rejected(
+            ServiceError.of(
+                    ErrorCode.NOT_READY,
+                    "a transaction may have committed while the backup was starting, for example"
+                        + " during a split of the cluster")
+                .retrySoon());
   }
 
   private ServiceResult<List<TransactionReport>> awaitReports(
