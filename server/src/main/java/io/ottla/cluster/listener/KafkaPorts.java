@@ -1,13 +1,11 @@
 package io.ottla.cluster.listener;
 
-import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.locks.LockSupport;
 
 /**
  * Tracks the desired and the bound Kafka listener ports of one cluster's brokers. Broker k uses
@@ -25,8 +23,6 @@ public final class KafkaPorts {
 
   /** The highest valid TCP port. */
   public static final int MAX_PORT = 65_535;
-
-  private static final long POLL_INTERVAL_NANOS = Duration.ofMillis(5).toNanos();
 
   private final KafkaAddress address;
 
@@ -152,17 +148,15 @@ public final class KafkaPorts {
   }
 
   /**
-   * Blocks until each broker's listener is in the desired state or has failed, or the timeout
-   * elapses.
+   * Returns whether each broker's listener is in the desired state, or one has failed to bind. The
+   * others stay closed after such a failure.
    *
    * @param runningBrokers the ids of the running local brokers
    */
-  public void awaitListeners(List<Integer> runningBrokers, Duration timeout) {
-    long startNanos = System.nanoTime();
-    while (!runningBrokers.stream().allMatch(this::isReadyOrFailed)
-        && System.nanoTime() - startNanos < timeout.toNanos()) {
-      LockSupport.parkNanos(POLL_INTERVAL_NANOS);
-    }
+  public boolean isReadyOrFailed(List<Integer> runningBrokers) {
+    return !bindErrors.isEmpty()
+        || runningBrokers.stream()
+            .allMatch(broker -> desiredPort(broker).isPresent() == boundPorts.containsKey(broker));
   }
 
   /**
@@ -174,11 +168,6 @@ public final class KafkaPorts {
         && runningBrokers.stream()
             .anyMatch(
                 broker -> desiredPort(broker).isPresent() && !lastBoundPorts.containsKey(broker));
-  }
-
-  private boolean isReadyOrFailed(int broker) {
-    return desiredPort(broker).isPresent() == boundPorts.containsKey(broker)
-        || bindErrors.containsKey(broker);
   }
 
   /** Returns the message of one of the current bind errors, or empty if there are none. */

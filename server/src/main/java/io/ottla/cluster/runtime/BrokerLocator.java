@@ -24,6 +24,8 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 
@@ -33,8 +35,16 @@ import java.util.stream.Collectors;
  * Thread-safe.
  */
 public abstract class BrokerLocator implements KafkaEndpoints {
-  /** Maximum time to wait for the Kafka ports, which are normally bound within 100 ms. */
-  private static final Duration PORT_BIND_TIMEOUT = Duration.ofSeconds(2);
+  /**
+   * Maximum time to wait for the local Kafka ports. The first one has to load the protocol's
+   * classes, which takes seconds on a busy machine.
+   */
+  private static final Duration PORT_BIND_TIMEOUT = Duration.ofSeconds(20);
+
+  /** Maximum additional time to wait for other nodes, which may be down or unable to bind. */
+  private static final Duration REMOTE_PORT_TIMEOUT = Duration.ofSeconds(5);
+
+  private static final Duration PORT_POLL_INTERVAL = Duration.ofMillis(5);
 
   final ClusterMembers members;
   final BrokerLifecycle lifecycle;
@@ -174,9 +184,27 @@ public abstract class BrokerLocator implements KafkaEndpoints {
         .findAny();
   }
 
-  /** Blocks until the local Kafka listeners are bound or have failed, for at most two seconds. */
+  /**
+   * Blocks until the Kafka listeners of all nodes are bound or a local one has failed, for at most
+   * 25 seconds.
+   */
   public void awaitPorts() {
-    kafkaPorts.awaitListeners(runningLocalBrokers(), PORT_BIND_TIMEOUT);
+    pollUntil(() -> kafkaPorts.isReadyOrFailed(runningLocalBrokers()), PORT_BIND_TIMEOUT);
+    if (!kafkaPorts.boundPorts().isEmpty()) {
+      pollUntil(this::areRemotePortsBound, REMOTE_PORT_TIMEOUT);
+    }
+  }
+
+  /** Returns whether every node that reports its status has a Kafka listener for this cluster. */
+  abstract boolean areRemotePortsBound();
+
+  private static void pollUntil(BooleanSupplier condition, Duration timeout) {
+    long startNanos = System.nanoTime();
+    while (!condition.getAsBoolean()
+        && System.nanoTime() - startNanos < timeout.toNanos()
+        && !Thread.currentThread().isInterrupted()) {
+      LockSupport.parkNanos(PORT_POLL_INTERVAL.toNanos());
+    }
   }
 
   /**

@@ -83,6 +83,13 @@ final class MultiNodeLocator extends BrokerLocator {
   }
 
   @Override
+  boolean areRemotePortsBound() {
+    Map<Integer, BrokersStatus> statuses = nodes.members().brokerStatuses();
+    return statuses.keySet().stream()
+        .allMatch(node -> endpointOfNode(node, statuses).isReachable());
+  }
+
+  @Override
   public OptionalInt controller() {
     return nodes.quorum().controllerId();
   }

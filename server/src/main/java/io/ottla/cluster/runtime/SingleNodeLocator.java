@@ -78,6 +78,11 @@ final class SingleNodeLocator extends BrokerLocator {
   }
 
   @Override
+  boolean areRemotePortsBound() {
+    return true;
+  }
+
+  @Override
   public OptionalInt controller() {
     return knownLeader(0);
   }

@@ -37,6 +37,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -152,6 +153,32 @@ class BrokerPortsTest {
     } catch (IOException e) {
       return false;
     }
+  }
+
+  @Test
+  void createWaitsForASlowListener() {
+    var isOpening = new CompletableFuture<Boolean>();
+    var mayOpen = new CompletableFuture<Boolean>();
+    ports.close();
+    ports =
+        BrokerPorts.start(
+            deployment,
+            (broker, port) -> {
+              isOpening.complete(true);
+              mayOpen.join();
+              return server.listen(broker, port);
+            });
+
+    var created =
+        CompletableFuture.supplyAsync(() -> create("c1", 1, OptionalInt.of(KafkaPorts.ANY)));
+    try {
+      await().atMost(Duration.ofMinutes(1)).until(isOpening::isDone);
+      await().during(Duration.ofSeconds(3)).until(() -> !created.isDone());
+    } finally {
+      mayOpen.complete(true);
+    }
+
+    assertThat(openPorts(unwrap(created.join()))).hasSize(1).allMatch(BrokerPortsTest::isListening);
   }
 
   @Test
