@@ -49,9 +49,12 @@ final class Routes {
    * @param startupStatus supplies what the server is currently doing or waiting for
    */
   static RouteTable whileStarting(Supplier<String> startupStatus) {
-    Supplier<List<String>> reasons =
-        () -> List.of("the server is starting: " + startupStatus.get());
+    Supplier<List<String>> reasons = () -> List.of(startupReason(startupStatus.get()));
     return new RouteTable(new HealthRoutes(reasons, reasons, List::of).routes());
+  }
+
+  private static String startupReason(String status) {
+    return status.isBlank() ? "the server is starting" : "the server is starting: " + status;
   }
 
   /**

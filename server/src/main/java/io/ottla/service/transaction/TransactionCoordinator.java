@@ -209,7 +209,7 @@ final class TransactionCoordinator {
               new TransactionKey(term, id.name(), id.transactionNumber()),
               key -> firstSeenNanos.getOrDefault(key, nowNanos));
       if (nowNanos - sinceNanos >= TimeUnit.MILLISECONDS.toNanos(id.timeoutMs())
-          && !abortingIds.contains(id.name())) {
+          && abortingIds.add(id.name())) {
         Thread.startVirtualThread(() -> abortTimedOut(id));
       }
     }
@@ -224,19 +224,18 @@ final class TransactionCoordinator {
     return !stillOpen.isEmpty() || state.outbox().pendingBytes() > 0;
   }
 
-  private void abortTimedOut(TransactionalId id) {
-    abortingIds.add(id.name());
+  /** Aborts a transaction unless it has ended. If that fails, the next tick retries it. */
+  void abortTimedOut(TransactionalId id) {
     try {
-      LOG.info(
-          "transaction timed out: cluster={} id={} timeoutMs={}",
-          cluster.name(),
-          id.name(),
-          id.timeoutMs());
-      var _ =
-          submitStep(
-              id.name(),
-              // If the abort fails, the next tick retries it.
-              new ForceAbort(id.transactionNumber(), true));
+      var result = submitStep(id.name(), new ForceAbort(id.transactionNumber(), true));
+      if (result instanceof ServiceResult.Ok<TransactionOutcome>(TransactionOutcome outcome)
+          && outcome.result() == TransactionResult.DONE) {
+        LOG.info(
+            "transaction timed out: cluster={} id={} timeoutMs={}",
+            cluster.name(),
+            id.name(),
+            id.timeoutMs());
+      }
       deliverOutbox(List.of(), System.nanoTime());
     } finally {
       abortingIds.remove(id.name());

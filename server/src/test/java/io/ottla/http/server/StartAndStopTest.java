@@ -41,6 +41,21 @@ class StartAndStopTest {
   }
 
   @Test
+  void emptyStartupStatusIsLeftOutOfTheReason() throws IOException {
+    HttpServer server = HttpServer.start(ANY_PORT);
+    try {
+      server.setStartupStatus("");
+
+      Response ready =
+          RawHttp.exchange(server.port(), "GET /health/ready" + VERSION_AND_HOST + "\r\n").only();
+
+      assertThat(ready.body()).contains("[\"the server is starting\"]");
+    } finally {
+      server.stop();
+    }
+  }
+
+  @Test
   void reportsNotReadyDuringStartup() throws IOException {
     HttpServer server = HttpServer.start(ANY_PORT);
     try {
