@@ -6,6 +6,7 @@ import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.state.partition.CommandResult;
 import io.ottla.state.partition.DataCommand.OfTransaction;
 import io.ottla.state.partition.LeaderReplica;
+import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionReader;
 import io.ottla.state.transaction.TransactionCommand;
 import java.util.List;
@@ -57,6 +58,25 @@ public interface DataGroup {
 
   /** Returns the accumulator that batches concurrent appends into proposals for the leader. */
   Accumulator accumulator();
+
+  /**
+   * Advances a partition's log start offset, and blocks for the result. This may take several
+   * entries, so a failure can leave the offset short of the target. A retry is safe.
+   *
+   * @return the result of the last entry, or empty if the leader could not be queried
+   */
+  default Optional<CommandResult> trim(PartitionId id, long targetOffset) {
+    while (true) {
+      var step = queryLeader(new LeaderQuery.PlanTrim(id, targetOffset));
+      if (step.isEmpty()) {
+        return Optional.empty();
+      }
+      CommandResult result = accumulator().submitAndAwait(List.of(step.get()));
+      if (!result.equals(CommandResult.DONE) || step.get().newStartOffset() == targetOffset) {
+        return Optional.of(result);
+      }
+    }
+  }
 
   /** Submits a transaction command and waits up to 30 seconds for its result. */
   default CommandResult submit(TransactionCommand command) {

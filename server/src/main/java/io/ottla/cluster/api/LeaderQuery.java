@@ -6,6 +6,7 @@ import io.ottla.state.group.model.GroupTable;
 import io.ottla.state.limit.LimitExceeded;
 import io.ottla.state.limit.StateUsage;
 import io.ottla.state.partition.CommandResult;
+import io.ottla.state.partition.DataCommand.AdvanceLogStartOffset;
 import io.ottla.state.partition.DataGroupTransactions;
 import io.ottla.state.partition.LeaderReplica;
 import io.ottla.state.partition.OffsetLookup;
@@ -14,6 +15,7 @@ import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionReader;
 import io.ottla.state.partition.PartitionReplica;
 import io.ottla.state.partition.RequiredRetention;
+import io.ottla.state.partition.TrimPlanner;
 import io.ottla.state.producer.IdDedupToken.Fingerprint;
 import io.ottla.state.producer.IdWindow;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
@@ -181,6 +183,15 @@ public sealed interface LeaderQuery<T> extends RpcRequest<T> {
       return replica == null
           ? Optional.empty()
           : replica.readExcluding(undecided, offset, maxBytes);
+    }
+  }
+
+  /** Plans the next step of a trim; see {@link TrimPlanner#nextStep}. */
+  @JsonTypeName("plan_trim")
+  record PlanTrim(PartitionId id, long targetOffset) implements LeaderQuery<AdvanceLogStartOffset> {
+    @Override
+    public AdvanceLogStartOffset execute(LeaderReplica leader) {
+      return TrimPlanner.nextStep(leader, id, targetOffset);
     }
   }
 

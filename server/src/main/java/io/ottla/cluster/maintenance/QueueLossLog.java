@@ -12,8 +12,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Logs a warning when a queue has lost unfinished events. The state machine only counts them,
- * because it runs on every replica and knows no queue names. The totals are repeated once after a
- * restart or a failover. Used only by the {@link Reconciler}'s thread.
+ * because it runs on every replica and knows no queue names. Losses from before this node led the
+ * group are not logged again. Used only by the {@link Reconciler}'s thread.
  */
 final class QueueLossLog {
   private static final Logger LOG = LoggerFactory.getLogger(QueueLossLog.class);
@@ -21,18 +21,31 @@ final class QueueLossLog {
   /** The totals that were last logged, by data group and source id. */
   private final Map<Integer, Map<Long, Losses>> logged = new HashMap<>();
 
+  /** When this node was last seen not to lead each data group. */
+  private final Map<Integer, Long> notLeaderAtMs = new HashMap<>();
+
+  private final long startMs;
+
+  /** Creates a log that ignores the losses before the given time on the cluster's clock. */
+  QueueLossLog(long startMs) {
+    this.startMs = startMs;
+  }
+
+  /** Records that a group's losses up to now are for another leader to log. */
+  void onNotLeader(int group, long nowMs) {
+    notLeaderAtMs.put(group, nowMs);
+  }
+
   /** Logs the totals that have changed in a data group that this node leads. */
   void logChanges(String cluster, ClusterView view, int group, QueueTable table) {
-    Map<Long, Losses> current = table.lossesBySource();
-    Map<Long, Losses> previous = logged.getOrDefault(group, Map.of());
-    if (current.equals(previous)) {
+    Map<Long, Losses> changes = takeChanges(group, table);
+    if (changes.isEmpty()) {
       return;
     }
-    logged.put(group, current);
     for (Queue queue : view.queues()) {
       for (QueueSource source : queue.sources()) {
-        Losses losses = current.get(source.id());
-        if (losses != null && !losses.equals(previous.get(source.id()))) {
+        Losses losses = changes.get(source.id());
+        if (losses != null) {
           LOG.warn(
               "queue has lost unfinished events to retention or deletion (expired), or at the"
                   + " queue_state limit (dropped): cluster={} queue={} topic={} group={}"
@@ -46,5 +59,17 @@ final class QueueLossLog {
         }
       }
     }
+  }
+
+  /** Returns the totals to log, by source id, and remembers them as logged. */
+  Map<Long, Losses> takeChanges(int group, QueueTable table) {
+    Map<Long, Losses> changes = new HashMap<>(table.lossesBySource());
+    Map<Long, Losses> previous = logged.put(group, Map.copyOf(changes));
+    if (previous != null) {
+      previous.forEach(changes::remove);
+    }
+    long sinceMs = notLeaderAtMs.getOrDefault(group, startMs);
+    changes.values().removeIf(losses -> losses.lastLossMs() < sinceMs);
+    return changes;
   }
 }

@@ -61,7 +61,7 @@ public final class Reconciler implements AutoCloseable {
   private final Runnable updateLimits;
   private final Loop loop;
   private final WakeupSignal wakeupSignal;
-  private final QueueLossLog queueLosses = new QueueLossLog();
+  private final QueueLossLog queueLosses;
   private final Object monitor = new Object();
   private boolean closed; // guarded by monitor
   private long completedPasses; // guarded by monitor
@@ -69,6 +69,7 @@ public final class Reconciler implements AutoCloseable {
   Reconciler(ServingCluster cluster, Runnable updateLimits, IdleTracker idleTracker) {
     this.wakeupSignal = new WakeupSignal(idleTracker);
     this.cluster = cluster;
+    this.queueLosses = new QueueLossLog(cluster.clock().millis());
     this.updateLimits = updateLimits;
     this.loop = Loop.create(Thread.ofVirtual(), "reconciler-" + cluster.name(), this::runOnce);
   }
@@ -206,7 +207,11 @@ public final class Reconciler implements AutoCloseable {
   private void reconcile(DataGroup group) throws InterruptedException {
     // Bind the commands to the current term, because a later leader may have a newer view.
     Optional<Leadership> leadership = group.replication().leadership();
+    long nowMs = cluster.clock().millis();
     Optional<LeaderReplica> leader = group.localLeader();
+    if (leader.isEmpty()) {
+      queueLosses.onNotLeader(group.number(), nowMs);
+    }
     if (leader.isEmpty() || leadership.isEmpty() || !cluster.isViewCurrent()) {
       return;
     }

@@ -11,10 +11,13 @@ import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.PartitionConfig;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionReader;
+import io.ottla.state.partition.TrimPlanner;
 import io.ottla.storage.log.Retention;
 import io.ottla.storage.segment.SegmentSummary;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicLong;
@@ -62,6 +65,7 @@ public final class RetentionSweeper {
   private void sweep(DataGroup group, LeaderReplica leader) {
     boolean needsSpace = group.diskFullReason().isPresent();
     List<DataCommand> trims = new ArrayList<>();
+    Map<PartitionId, Long> trimsWithScan = new HashMap<>();
     List<PartitionId> startedRemovals = new ArrayList<>();
     long recordCount = 0;
     try {
@@ -74,7 +78,12 @@ public final class RetentionSweeper {
           if (mayRemove) {
             startedRemovals.add(id);
           }
-          if (mayRemove || needsSpace) {
+          if (!mayRemove && !needsSpace) {
+            continue;
+          }
+          if (TrimPlanner.needsScan(leader, id, offset.getAsLong())) {
+            trimsWithScan.put(id, offset.getAsLong());
+          } else {
             trims.add(
                 new DataCommand.AdvanceLogStartOffset(
                     id.topicId(), id.partition(), offset.getAsLong()));
@@ -88,9 +97,17 @@ public final class RetentionSweeper {
           expiredRecords.addAndGet(recordCount);
         }
       }
+      trimsWithScan.forEach((id, offset) -> trimWithScan(group, leader.reader(), id, offset));
     } finally {
       startedRemovals.forEach(holds::endRemoval);
     }
+  }
+
+  private void trimWithScan(DataGroup group, PartitionReader reader, PartitionId id, long offset) {
+    long recordCount = recordsBefore(offset, id, reader);
+    // After a failure, the next sweep continues.
+    var _ = group.trim(id, offset);
+    expiredRecords.addAndGet(recordCount - recordsBefore(offset, id, reader));
   }
 
   private static long recordsBefore(long offset, PartitionId id, PartitionReader reader) {

@@ -9,7 +9,6 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.CommandResult;
-import io.ottla.state.partition.DataCommand;
 import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionReader;
@@ -204,8 +203,12 @@ public final class TrimTopic {
 
   private static ServiceResult<LogOffsets> trim(
       Cluster cluster, DataGroup group, Topic topic, int partition, long newStartOffset) {
-    var command = new DataCommand.AdvanceLogStartOffset(topic.id(), partition, newStartOffset);
-    return switch (group.accumulator().submitAndAwait(List.of(command))) {
+    Optional<CommandResult> result =
+        group.trim(new PartitionId(topic.id(), partition), newStartOffset);
+    if (result.isEmpty()) {
+      return noLeader(topic, partition);
+    }
+    return switch (result.get()) {
       case CommandResult.NotAppended notAppended
           when notAppended.equals(CommandResult.NO_SUCH_PARTITION)
               && cluster.confirmOwnership(group, topic, partition) ->

@@ -4,6 +4,7 @@ import io.ottla.security.authorization.Owner;
 import io.ottla.state.limit.StateLimits;
 import io.ottla.state.producer.DedupToken;
 import io.ottla.state.producer.IdWindow;
+import io.ottla.state.queue.AbortedRange;
 import io.ottla.state.queue.QueueCommand;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.state.transaction.TransactionCodec;
@@ -105,9 +106,21 @@ public sealed interface DataCommand {
    * Advances the log start offset, deleting the oldest records.
    *
    * @param newStartOffset the first offset to keep; ignored if it is below the current start offset
+   * @param aborted the deleted records that queues count as aborted instead of expired, in offset
+   *     order; see {@link TrimPlanner}
    */
-  record AdvanceLogStartOffset(UUID topicId, int partition, long newStartOffset)
-      implements OfPartition {}
+  record AdvanceLogStartOffset(
+      UUID topicId, int partition, long newStartOffset, List<AbortedRange> aborted)
+      implements OfPartition {
+    public AdvanceLogStartOffset {
+      aborted = List.copyOf(aborted);
+    }
+
+    /** Creates a command for a range in which no queue has aborted records left. */
+    public AdvanceLogStartOffset(UUID topicId, int partition, long newStartOffset) {
+      this(topicId, partition, newStartOffset, List.of());
+    }
+  }
 
   /** Compacts a range of closed segments by rewriting them with only the surviving records. */
   record Compact(UUID topicId, int partition, Compaction compaction) implements OfPartition {}

@@ -28,6 +28,7 @@ import io.ottla.state.producer.IdWindow;
 import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.state.producer.SequenceDedupToken.Mark;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
+import io.ottla.state.queue.AbortedRange;
 import io.ottla.storage.log.Compaction;
 import io.ottla.storage.log.RetainedOffsets;
 import io.ottla.storage.record.Compression;
@@ -58,7 +59,7 @@ import java.util.UUID;
  *  2 create           config | topic name (UTF-8)
  *  3 alter            config
  *  4 drop             none
- *  5 trim             long newStartOffset
+ *  5 trim             long newStartOffset | aborted ranges (long first, end) up to the end
  *  6 compact          long firstBaseOffset | long nextOffset | byte Kafka compression id
  *                     | RetainedOffsets
  *  9 restore          long firstOffset | config | topic name (UTF-8)
@@ -189,7 +190,7 @@ public final class DataEntryCodec {
       case RestoreIds restore -> restore.ids().sizeBytes();
       case AlterPartition alter -> CONFIG_BYTES;
       case DropPartition drop -> 0;
-      case AdvanceLogStartOffset trim -> Long.BYTES;
+      case AdvanceLogStartOffset trim -> Long.BYTES + trim.aborted().size() * 2 * Long.BYTES;
       case Compact compact ->
           2 * Long.BYTES + 1 + compact.compaction().retained().bytes().remaining();
     };
@@ -298,7 +299,10 @@ public final class DataEntryCodec {
       case RestoreIds restore -> out.put(restore.ids().toBytes());
       case AlterPartition alter -> writeConfig(alter.config(), out);
       case DropPartition drop -> {}
-      case AdvanceLogStartOffset trim -> out.putLong(trim.newStartOffset());
+      case AdvanceLogStartOffset trim -> {
+        out.putLong(trim.newStartOffset());
+        trim.aborted().forEach(range -> out.putLong(range.first()).putLong(range.end()));
+      }
       case Compact compact -> writeCompaction(compact.compaction(), out);
     }
   }
@@ -466,10 +470,18 @@ public final class DataEntryCodec {
       case RESTORE_IDS -> new RestoreIds(topicId, partition, IdWindow.Snapshot.readFrom(body));
       case ALTER -> new AlterPartition(topicId, partition, readConfig(body));
       case DROP -> new DropPartition(topicId, partition);
-      case TRIM -> new AdvanceLogStartOffset(topicId, partition, body.getLong());
+      case TRIM -> new AdvanceLogStartOffset(topicId, partition, body.getLong(), readAborted(body));
       case COMPACT -> new Compact(topicId, partition, readCompaction(body));
       default -> throw new CorruptEntryException("unknown command kind: kind=" + kind);
     };
+  }
+
+  private static List<AbortedRange> readAborted(ByteBuffer body) {
+    List<AbortedRange> ranges = new ArrayList<>();
+    while (body.hasRemaining()) {
+      ranges.add(new AbortedRange(body.getLong(), body.getLong()));
+    }
+    return ranges;
   }
 
   private static List<Delay> readDelays(ByteBuffer body) {

@@ -554,6 +554,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     PartitionLog log = replica.log();
     if (trim.newStartOffset() > log.startOffset()) {
       log.advanceLogStartOffset(Math.min(trim.newStartOffset(), log.lastStableOffset()));
+      queues.table().trimAborted(trim.topicId(), trim.partition(), trim.aborted());
       components.forEach(component -> component.trim(replica.metadata().id(), log.startOffset()));
     }
     return CommandResult.DONE;

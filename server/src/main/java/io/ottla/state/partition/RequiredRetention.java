@@ -5,8 +5,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The values that a topic's retention limits must exceed to keep its scheduled events. Both refer
- * to segments, because retention deletes entire segments. Immutable.
+ * The values that a topic's retention limits must exceed to keep its scheduled and released events
+ * until they are due. Both refer to segments, because retention deletes entire segments. Immutable.
  *
  * @param ageMs the longest time from a segment's last append to the due time of an event in it, or
  *     -1 if no event is scheduled

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -113,6 +114,11 @@ final class PackedRangeSet {
       }
     }
     return slices;
+  }
+
+  /** Visits the ranges in offset order, decoding one page at a time. */
+  void forEach(Consumer<DeliveryRange> visitor) {
+    byOffset.values().forEach(page -> page.ranges().forEach(visitor));
   }
 
   boolean overlaps(long first, long end) {

@@ -11,6 +11,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.LongSupplier;
 
 /**
  * Keeps the queue states of one replica within the limit on {@link StateKind#QUEUE_STATE}. Guarded
@@ -33,12 +34,14 @@ final class QueueMemory {
 
   final UsageCounter usage = new UsageCounter(StateKind.QUEUE_STATE);
   private final SortedMap<QueueKey, QueueState> states;
+  private final LongSupplier clockMs;
   private long leasedRanges;
 
   /** The limit in effect. It is checkpointed. */
   long limitBytes;
 
-  QueueMemory(SortedMap<QueueKey, QueueState> states) {
+  QueueMemory(SortedMap<QueueKey, QueueState> states, LongSupplier clockMs) {
+    this.clockMs = clockMs;
     this.states = states;
   }
 
@@ -144,7 +147,7 @@ final class QueueMemory {
       for (QueueKey key : partitions) {
         QueueState state = states.get(key);
         release(key, state);
-        boolean hasEvicted = state.evict(type, maxLeasedRanges);
+        boolean hasEvicted = state.evict(type, maxLeasedRanges, clockMs.getAsLong());
         charge(key, state);
         if (hasEvicted) {
           return true;

@@ -8,6 +8,8 @@ import java.io.DataOutput;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
 
 /**
  * The delivery state of one queue in one partition. {@link QueueUpdate} applies commands to it, and
@@ -77,6 +79,9 @@ public final class QueueState {
   long aborted;
   long dropped;
 
+  /** When an event last expired or was dropped. Used only for logging, and not checkpointed. */
+  long lastLossMs;
+
   /**
    * The result of a {@link QueueCommand.AckAndTake}.
    *
@@ -106,7 +111,7 @@ public final class QueueState {
    * @param retrying the events that were released or whose lease has expired
    * @param failed the failed deliveries
    * @param expired the unfinished events and dead letters that were removed from the log
-   * @param aborted the records of aborted transactions that were skipped
+   * @param aborted the records of aborted transactions that were skipped or removed from the log
    * @param dropped the unfinished events and dead letters evicted at the limit on queue state
    */
   public record QueueCounts(
@@ -178,23 +183,46 @@ public final class QueueState {
   }
 
   /** Drops the events below the new log start offset, and counts them as expired. */
-  void trim(DueIndex index, long startOffset) {
-    expired += cursor.removeBelow(index, startOffset) + leased.removeBelow(startOffset);
-    for (PackedRangeSet ranges : List.of(untried, retrying, dead)) {
-      expired += ranges.remove(0, startOffset);
+  void trim(DueIndex index, long startOffset, long nowMs) {
+    long count = removeBelow(index, startOffset);
+    if (count > 0) {
+      expired += count;
+      lastLossMs = nowMs;
     }
-    recentFailures.removeIf(failure -> failure.offset() < startOffset);
+  }
+
+  /** Trims to the end of a range, and counts the unfinished records in it as aborted. */
+  void trimAborted(DueIndex index, AbortedRange range, long nowMs) {
+    trim(index, range.first(), nowMs);
+    aborted += removeBelow(index, range.end());
+  }
+
+  private long removeBelow(DueIndex index, long offset) {
+    long count = cursor.removeBelow(index, offset) + leased.removeBelow(offset);
+    for (PackedRangeSet ranges : List.of(untried, retrying, dead)) {
+      count += ranges.remove(0, offset);
+    }
+    recentFailures.removeIf(failure -> failure.offset() < offset);
+    return count;
+  }
+
+  /** Returns the lowest unfinished offset, ignoring skipped scheduled events and dead letters. */
+  long lowestPendingOffset() {
+    return Stream.of(leased.ceiling(0), untried.lowest(), retrying.lowest())
+        .filter(Objects::nonNull)
+        .mapToLong(DeliveryRange::first)
+        .reduce(cursor.nextOffset(), Math::min);
   }
 
   /** Evicts some state of the given type, and returns whether there was any. */
-  boolean evict(Eviction type, long maxLeasedRanges) {
+  boolean evict(Eviction type, long maxLeasedRanges, long nowMs) {
     return switch (type) {
       case DEAD_LETTER_REASONS -> dead.evictReasons();
       case RECENT_FAILURES -> recentFailures.removeIf(_ -> true);
       case EXCESS_LEASES -> revokeLeasesBeyond(maxLeasedRanges);
-      case DEAD_LETTERS -> dropFrom(dead);
-      case RETRYING_EVENTS -> dropFrom(retrying);
-      case UNTRIED_EVENTS -> dropFrom(untried);
+      case DEAD_LETTERS -> dropFrom(dead, nowMs);
+      case RETRYING_EVENTS -> dropFrom(retrying, nowMs);
+      case UNTRIED_EVENTS -> dropFrom(untried, nowMs);
     };
   }
 
@@ -209,9 +237,12 @@ public final class QueueState {
     return true;
   }
 
-  private boolean dropFrom(PackedRangeSet ranges) {
+  private boolean dropFrom(PackedRangeSet ranges, long nowMs) {
     long count = ranges.evictEvents();
-    dropped += count;
+    if (count > 0) {
+      dropped += count;
+      lastLossMs = nowMs;
+    }
     return count > 0;
   }
 

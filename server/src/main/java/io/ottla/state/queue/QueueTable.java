@@ -70,7 +70,7 @@ public final class QueueTable {
 
   private final Supplier<StateLimits> limits;
   private final NavigableMap<QueueKey, QueueState> states = new TreeMap<>(ORDER);
-  private final QueueMemory memory = new QueueMemory(states);
+  private final QueueMemory memory = new QueueMemory(states, () -> this.nowMs);
 
   /** The indexes that have entries. */
   private final SortedMap<QueueKey, DueIndex> indexes = new TreeMap<>(ORDER);
@@ -89,14 +89,20 @@ public final class QueueTable {
     }
   }
 
-  /** The cumulative numbers of events that a queue has lost; see {@link QueueState.QueueCounts}. */
-  public record Losses(long expired, long dropped) {
+  /**
+   * The cumulative numbers of events that a queue has lost; see {@link QueueState.QueueCounts}.
+   *
+   * @param lastLossMs the time of the latest loss in epoch milliseconds, or 0 if it precedes the
+   *     checkpoint from which this replica started
+   */
+  public record Losses(long expired, long dropped, long lastLossMs) {
     Losses plus(Losses other) {
-      return new Losses(expired + other.expired, dropped + other.dropped);
+      return new Losses(
+          expired + other.expired, dropped + other.dropped, Math.max(lastLossMs, other.lastLossMs));
     }
   }
 
-  /** Receives the entries of a due-time index. */
+  /** Receives the due times of events. */
   public interface ScheduledVisitor {
     /** Called with an event's offset, and its due time in epoch milliseconds. */
     void visit(long offset, long dueMs);
@@ -346,10 +352,17 @@ public final class QueueTable {
     }
   }
 
-  /** Visits a partition's scheduled events, and some that have elapsed, while holding the lock. */
+  /**
+   * Visits a partition's scheduled events, and the first event of each range that a queue has
+   * released or deferred, while holding the lock. Some of them may already be due.
+   */
   public synchronized void forEachScheduled(UUID topicId, int partition, ScheduledVisitor visitor) {
-    indexOf(new QueueKey(topicId, partition, 0))
-        .forEach(entry -> visitor.visit(entry.offset(), entry.dueMs()));
+    QueueKey key = new QueueKey(topicId, partition, 0);
+    indexOf(key).forEach(entry -> visitor.visit(entry.offset(), entry.dueMs()));
+    for (QueueState state : statesOf(key).values()) {
+      state.untried.forEach(range -> visitor.visit(range.first(), range.dueMs()));
+      state.retrying.forEach(range -> visitor.visit(range.first(), range.dueMs()));
+    }
   }
 
   private DueIndex indexOf(QueueKey key) {
@@ -372,6 +385,32 @@ public final class QueueTable {
         key.withSource(Long.MIN_VALUE), true, key.withSource(Long.MAX_VALUE), true);
   }
 
+  /**
+   * Returns the lowest offset that any queue has yet to finish, apart from scheduled events and
+   * dead letters, or {@link QueueState#NEVER} if the partition has no queues.
+   */
+  public synchronized long lowestPendingOffset(UUID topicId, int partition) {
+    return statesOf(new QueueKey(topicId, partition, 0)).values().stream()
+        .mapToLong(QueueState::lowestPendingOffset)
+        .min()
+        .orElse(NEVER);
+  }
+
+  /**
+   * Begins a {@link #trim} by advancing the queues past the aborted records that it deletes.
+   *
+   * @param ranges in offset order, and below the new log start offset
+   */
+  public synchronized void trimAborted(UUID topicId, int partition, List<AbortedRange> ranges) {
+    statesOf(new QueueKey(topicId, partition, 0))
+        .forEach(
+            (key, state) -> {
+              memory.release(key, state);
+              ranges.forEach(range -> state.trimAborted(indexOf(key), range, nowMs));
+              memory.charge(key, state);
+            });
+  }
+
   /** Removes the state of the events below a partition's new log start offset. */
   public synchronized void trim(UUID topicId, int partition, long startOffset) {
     QueueKey partitionKey = new QueueKey(topicId, partition, 0);
@@ -379,7 +418,7 @@ public final class QueueTable {
         .forEach(
             (key, state) -> {
               memory.release(key, state);
-              state.trim(indexOf(key), startOffset);
+              state.trim(indexOf(key), startOffset, nowMs);
               memory.charge(key, state);
             });
     updateIndex(partitionKey, index -> index.removeBelow(startOffset));
@@ -420,7 +459,10 @@ public final class QueueTable {
     states.forEach(
         (key, state) -> {
           if (state.expired > 0 || state.dropped > 0) {
-            losses.merge(key.sourceId(), new Losses(state.expired, state.dropped), Losses::plus);
+            losses.merge(
+                key.sourceId(),
+                new Losses(state.expired, state.dropped, state.lastLossMs),
+                Losses::plus);
           }
         });
     return losses;

@@ -117,6 +117,19 @@ public final class LogTransactions {
     return openByProducerId.containsKey(producerId);
   }
 
+  /**
+   * Returns the lowest offset, from the given one on, that may belong to an aborted transaction, or
+   * {@link Long#MAX_VALUE} if there is none. Does no I/O.
+   */
+  public long nextPossiblyAborted(long offset) {
+    return indexes.stream()
+        .map(AbortIndex::summary)
+        .filter(summary -> offset < summary.endOffset())
+        .mapToLong(summary -> Math.max(offset, summary.firstOffset()))
+        .min()
+        .orElse(Long.MAX_VALUE);
+  }
+
   long firstOpenOffset() {
     return firstOpenOffset;
   }

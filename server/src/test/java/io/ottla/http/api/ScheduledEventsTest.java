@@ -148,6 +148,16 @@ class ScheduledEventsTest {
   }
 
   @Test
+  void retentionCannotBeReducedBelowAReleaseDelay() {
+    publish("{'value':1}").ok(201);
+    send("POST", "/queue/$/ack", "{'release':" + take().get("lease") + ",'delay_ms':9000000}")
+        .ok(200);
+
+    alter("'retention_hours':2").problem(422, "delay_exceeds_retention");
+    alter("'retention_hours':3").ok(200);
+  }
+
+  @Test
   void expiredEventsAreLoggedWithTheirQueue() {
     var logger = (Logger) LoggerFactory.getLogger("io.ottla.cluster.maintenance.QueueLossLog");
     var appender = new ListAppender<ILoggingEvent>();

@@ -12,6 +12,11 @@ import io.ottla.state.producer.DedupToken;
 import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.state.producer.SequenceDedupToken.Mark;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
+import io.ottla.state.queue.QueueCommand;
+import io.ottla.state.queue.QueueState.QueueCounts;
+import io.ottla.state.queue.QueueTable.QueueKey;
+import io.ottla.state.queue.QueueView;
+import io.ottla.state.queue.RetryPolicy;
 import io.ottla.state.transaction.TransactionCommand;
 import io.ottla.state.transaction.TransactionCommand.AcknowledgeParts;
 import io.ottla.state.transaction.TransactionCommand.ApplyParts;
@@ -268,6 +273,46 @@ class DataGroupTransactionsTest {
     producer.endTransaction(true);
     groups.get(1).apply(deleteAll);
     assertThat(reader.offsets(TOPIC, 1)).contains(new LogOffsets(3, 3, 3));
+  }
+
+  @Test
+  void trimCountsAbortedRecordsApartFromExpiredEvents() throws IOException {
+    int pairs = TrimPlanner.MAX_RANGES + 10;
+    long endOffset = 2L * pairs;
+    Producer committing = new Producer("a");
+    Producer aborting = new Producer("b");
+    for (int i = 0; i < pairs; i++) {
+      committing.write(1, 1, false);
+      aborting.write(1, 1, false);
+    }
+    committing.endTransaction(true);
+    aborting.endTransaction(false);
+    ReplicaPair group = groups.get(1);
+    LeaderReplica leader = group.reference.stateMachine;
+    PartitionId id = new PartitionId(TOPIC, 1);
+    openQueueAt(endOffset);
+    assertThat(TrimPlanner.needsScan(leader, id, endOffset)).isFalse();
+    int pairsLeft = random.nextInt(1, pairs);
+    Map<QueueKey, Integer> expected =
+        Map.of(openQueueAt(0), pairs, openQueueAt(endOffset - 2L * pairsLeft), pairsLeft);
+
+    var firstStep = TrimPlanner.nextStep(leader, id, endOffset);
+    assertThat(firstStep.aborted()).hasSize(TrimPlanner.MAX_RANGES);
+    group.apply(firstStep);
+    group.apply(firstStep);
+    group.apply(TrimPlanner.nextStep(leader, id, endOffset));
+
+    var rules = new QueueCommand.QueueRules(1000, RetryPolicy.DEFAULT, false);
+    expected.forEach(
+        (key, count) ->
+            assertThat(leader.queryQueue(key, rules, nowMs, QueueView::counts))
+                .contains(new QueueCounts(0, 0, 0, 0, 0, 0, 0, count, count, 0)));
+  }
+
+  private QueueKey openQueueAt(long offset) throws IOException {
+    QueueKey key = new QueueKey(TOPIC, 1, offset + 1);
+    groups.get(1).apply(new DataCommand.OfQueue(key, new QueueCommand.Open(offset, false)));
+    return key;
   }
 
   @Test

@@ -34,7 +34,7 @@ final class AbortedTransactionFeature extends KafkaTransactionFeature {
     return switch (operation) {
       case RETENTION, DELETE_RECORDS ->
           List.of(
-              this::countsSkippedRecordsAsAborted,
+              this::onlyCommittedEventExpired,
               this::runsNewTransactions,
               () -> assertReadable("next"));
       case COMPACTION -> List.of(this::abortedRecordsReplaceNoValue);
@@ -71,9 +71,8 @@ final class AbortedTransactionFeature extends KafkaTransactionFeature {
     eventually(() -> queue.assertCounts(Map.of("accepted", 3, "aborted", 4)));
   }
 
-  /** A queue recognizes an aborted record only when a take reaches it (decision 64). */
-  private void countsSkippedRecordsAsAborted() throws Exception {
-    queue.assertCounts(Map.of("accepted", 2, "aborted", 2, "expired", 3));
+  private void onlyCommittedEventExpired() throws Exception {
+    queue.assertCounts(Map.of("accepted", 2, "aborted", 4, "expired", 1));
   }
 
   private void abortedRecordsReplaceNoValue() throws Exception {
