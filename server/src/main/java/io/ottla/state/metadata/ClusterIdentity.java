@@ -36,11 +36,11 @@ public record ClusterIdentity(
     @JsonProperty("offsets_topic_id") UUID offsetsTopicId,
     @JsonProperty("brokers") List<BrokerIdentity> brokers,
     @JsonProperty("created_at_ms") long createdAtMs,
-    @JsonProperty("in_cells")
+    @JsonProperty("uses_cells")
         @JacksonInject(value = "false", useInput = OptBoolean.TRUE)
         @JsonInclude(JsonInclude.Include.NON_DEFAULT)
         boolean usesCells,
-    @JsonProperty("former_sizes")
+    @JsonProperty("previous_broker_counts")
         @JacksonInject(value = "none", useInput = OptBoolean.TRUE)
         @JsonInclude(JsonInclude.Include.NON_EMPTY)
         List<Integer> previousBrokerCounts) {

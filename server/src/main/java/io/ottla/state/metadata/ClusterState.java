@@ -34,7 +34,7 @@ record ClusterState(
     @JsonProperty("topics") List<Topic> topics,
     @JsonProperty("consumers") List<Consumer> consumers,
     @JsonProperty("producers") List<Producer> producers,
-    @JsonProperty("restoring") List<Topic> restoringTopics,
+    @JsonProperty("restoring_topics") List<Topic> restoringTopics,
     @JsonProperty("deleted_topics") List<DeletedTopic> deletedTopics,
     @JsonProperty("queues")
         @JacksonInject(value = "none", useInput = OptBoolean.TRUE)

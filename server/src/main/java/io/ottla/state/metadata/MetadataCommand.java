@@ -119,7 +119,7 @@ public sealed interface MetadataCommand {
   }
 
   /** Unregisters a consumer. An unknown id is ignored. */
-  @JsonTypeName("forget_consumer")
+  @JsonTypeName("unregister_consumer")
   record UnregisterConsumer(@JsonProperty("id") long id) implements MetadataCommand {}
 
   /**
@@ -248,8 +248,8 @@ public sealed interface MetadataCommand {
   @JsonTypeName("replace_queue")
   record ReplaceQueue(
       @JsonProperty("name") String name,
-      @JsonProperty("before") Optional<Queue> expected,
-      @JsonProperty("after") Optional<Queue> replacement)
+      @JsonProperty("expected") Optional<Queue> expected,
+      @JsonProperty("replacement") Optional<Queue> replacement)
       implements MetadataCommand {}
 
   /**

@@ -44,7 +44,7 @@ public sealed interface MetadataResult {
   record TopicInternal(Topic topic) implements MetadataResult {}
 
   /** Rejected: the requested partition count is less than the {@code current} one. */
-  @JsonTypeName("partitions_shrink")
+  @JsonTypeName("cannot_reduce_partitions")
   record CannotReducePartitions(int current) implements MetadataResult {}
 
   /** Rejected: the topic would be both compacted and consumed by the named queues. */

@@ -93,12 +93,12 @@ public final class DataGroupTransactions implements StateComponent {
 
   /** The transaction section of a checkpoint. */
   record Snapshot(
-      @JsonProperty("promises") OutboxSnapshot outbox,
+      @JsonProperty("outbox") OutboxSnapshot outbox,
       @JsonProperty("ids") List<TransactionalId> ids,
-      @JsonProperty("open") List<OpenTransaction> openTransactions,
+      @JsonProperty("open_transactions") List<OpenTransaction> openTransactions,
       @JsonProperty("fences") FencesSnapshot fences,
-      @JsonProperty("children") SortedMap<Integer, Integer> groupCountByChild,
-      @JsonProperty("pausedUntilMs") long pausedUntilMs,
+      @JsonProperty("group_count_by_child") SortedMap<Integer, Integer> groupCountByChild,
+      @JsonProperty("paused_until_ms") long pausedUntilMs,
       @JsonProperty("sequences") ByteBuffer sequences) {}
 
   DataGroupTransactions(

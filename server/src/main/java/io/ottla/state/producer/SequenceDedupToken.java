@@ -20,7 +20,7 @@ public record SequenceDedupToken(
     @JsonProperty("sequence") long sequence,
     @JsonProperty("before") Mark before,
     @JsonProperty("after") Mark after,
-    @JsonProperty("timestampMs") long timestampMs,
+    @JsonProperty("timestamp_ms") long timestampMs,
     @JsonProperty("owner") Owner owner)
     implements DedupToken {
   /** Creates a token of the anonymous owner. */
@@ -41,7 +41,7 @@ public record SequenceDedupToken(
    * @param epoch the producer epoch; always 0 for HTTP producers
    */
   public record ProducerKey(
-      @JsonProperty("producerId") long producerId, @JsonProperty("epoch") short epoch)
+      @JsonProperty("producer_id") long producerId, @JsonProperty("epoch") short epoch)
       implements Comparable<ProducerKey> {
     /** Returns the key of an HTTP producer. */
     public static ProducerKey ofHttp(long producerId) {

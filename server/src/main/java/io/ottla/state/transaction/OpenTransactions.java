@@ -61,10 +61,10 @@ public final class OpenTransactions {
   public record OpenTransaction(
       @JsonProperty("owner") Owner owner,
       @JsonProperty("producer") ProducerKey producer,
-      @JsonProperty("number") long transactionNumber,
-      @JsonProperty("groups") int groupCount,
+      @JsonProperty("transaction_number") long transactionNumber,
+      @JsonProperty("group_count") int groupCount,
       @JsonProperty("writes") List<FirstWrite> writes,
-      @JsonProperty("held") List<PendingOffsets> pendingOffsets) {
+      @JsonProperty("pending_offsets") List<PendingOffsets> pendingOffsets) {
     public OpenTransaction with(FirstWrite write) {
       return new OpenTransaction(
           owner,
@@ -95,7 +95,7 @@ public final class OpenTransactions {
 
   /** The offset at which a transaction begins in a partition. */
   public record FirstWrite(
-      @JsonProperty("topicId") UUID topicId,
+      @JsonProperty("topic_id") UUID topicId,
       @JsonProperty("partition") int partition,
       @JsonProperty("offset") long offset) {}
 

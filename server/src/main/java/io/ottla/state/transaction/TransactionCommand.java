@@ -29,9 +29,9 @@ public sealed interface TransactionCommand {
    * @param dedupToken identifies a retry of the same transaction
    * @param receipts recorded if the command succeeds; at most one for each merged transaction
    */
-  @JsonTypeName("Promise")
+  @JsonTypeName("commit_transaction")
   record CommitTransaction(
-      @JsonProperty("claim") Optional<SequenceDedupToken> dedupToken,
+      @JsonProperty("dedup_token") Optional<SequenceDedupToken> dedupToken,
       @JsonProperty("parts") List<TransactionPart> parts,
       @JsonProperty("receipts") List<CommitReceipt> receipts)
       implements TransactionCommand {
@@ -68,25 +68,27 @@ public sealed interface TransactionCommand {
   }
 
   /** Applies entries from a coordinator's outbox to this participant group, oldest first. */
-  @JsonTypeName("KeepParts")
+  @JsonTypeName("apply_parts")
   record ApplyParts(
-      @JsonProperty("home") int coordinatorGroup, @JsonProperty("parts") List<OutboxEntry> parts)
+      @JsonProperty("coordinator_group") int coordinatorGroup,
+      @JsonProperty("parts") List<OutboxEntry> parts)
       implements TransactionCommand {}
 
   /**
    * Removes the entries that a participant group has applied from the coordinator's outbox, up to
    * and including {@code upTo}.
    */
-  @JsonTypeName("PartsKept")
-  record AcknowledgeParts(@JsonProperty("group") int group, @JsonProperty("upTo") PartSequence upTo)
+  @JsonTypeName("acknowledge_parts")
+  record AcknowledgeParts(
+      @JsonProperty("group") int group, @JsonProperty("up_to") PartSequence upTo)
       implements TransactionCommand {}
 
   /**
    * Rejects all commits for the given duration, while a backup determines a consistent boundary. A
    * duration of 0 ends the pause.
    */
-  @JsonTypeName("PauseCommits")
-  record PauseCommits(@JsonProperty("durationMs") long durationMs) implements TransactionCommand {}
+  @JsonTypeName("pause_commits")
+  record PauseCommits(@JsonProperty("duration_ms") long durationMs) implements TransactionCommand {}
 
   /**
    * Applies a state transition to a transactional id at its coordinator.
@@ -94,19 +96,19 @@ public sealed interface TransactionCommand {
    * @param newProducerId an unused producer id, supplied when retrying after {@link
    *     TransactionResult#NEEDS_PRODUCER_ID}
    */
-  @JsonTypeName("TakeStep")
+  @JsonTypeName("apply_step")
   record ApplyStep(
-      @JsonProperty("name") String transactionalId,
+      @JsonProperty("transactional_id") String transactionalId,
       @JsonProperty("step") TransactionStep step,
-      @JsonProperty("spareId") OptionalLong newProducerId)
+      @JsonProperty("new_producer_id") OptionalLong newProducerId)
       implements TransactionCommand {}
 
   /** Stores a consumer group's offset commits as pending until the given transaction ends. */
-  @JsonTypeName("HoldOffsets")
+  @JsonTypeName("stage_offsets")
   record StageOffsets(
       @JsonProperty("owner") Owner owner,
       @JsonProperty("producer") ProducerKey producer,
-      @JsonProperty("number") long transactionNumber,
+      @JsonProperty("transaction_number") long transactionNumber,
       @JsonProperty("offsets") PendingOffsets offsets)
       implements TransactionCommand {}
 
@@ -114,28 +116,29 @@ public sealed interface TransactionCommand {
    * Commits or aborts a transaction in a participant group. Delivered through the coordinator's
    * outbox, unless a recovery has lost that outbox entry.
    */
-  @JsonTypeName("EndTransaction")
+  @JsonTypeName("end_transaction")
   record EndTransaction(
-      @JsonProperty("producerId") long producerId,
-      @JsonProperty("number") long transactionNumber,
-      @JsonProperty("commits") boolean commit)
+      @JsonProperty("producer_id") long producerId,
+      @JsonProperty("transaction_number") long transactionNumber,
+      @JsonProperty("commit") boolean commit)
       implements TransactionCommand {}
 
   /**
    * Makes the coordinator send {@link ConfirmOpen} to a participant group, if the transaction is
    * still open; see {@link TransactionFences}.
    */
-  @JsonTypeName("RequestConfirmation")
+  @JsonTypeName("request_confirmation")
   record RequestConfirmation(
-      @JsonProperty("name") String transactionalId,
-      @JsonProperty("number") long transactionNumber,
+      @JsonProperty("transactional_id") String transactionalId,
+      @JsonProperty("transaction_number") long transactionNumber,
       @JsonProperty("group") int group)
       implements TransactionCommand {}
 
   /** Lets a transaction write to a participant group. Delivered only through the outbox. */
-  @JsonTypeName("ConfirmOpen")
+  @JsonTypeName("confirm_open")
   record ConfirmOpen(
-      @JsonProperty("producer_id") long producerId, @JsonProperty("number") long transactionNumber)
+      @JsonProperty("producer_id") long producerId,
+      @JsonProperty("transaction_number") long transactionNumber)
       implements TransactionCommand {}
 
   /**
@@ -145,7 +148,7 @@ public sealed interface TransactionCommand {
    * @param isPrefix whether to match all ids that start with the name
    * @param beforeMs matches only ids that were last used before this entry append time
    */
-  @JsonTypeName("DeleteIds")
+  @JsonTypeName("delete_ids")
   record DeleteIds(
       @JsonProperty("name") String name,
       @JsonProperty("is_prefix") boolean isPrefix,

@@ -40,8 +40,8 @@ public final class TransactionFences {
    */
   public record Fence(
       @JsonProperty("producer_id") long producerId,
-      @JsonProperty("number") long transactionNumber,
-      @JsonProperty("partitions") int partitionCount) {}
+      @JsonProperty("transaction_number") long transactionNumber,
+      @JsonProperty("partition_count") int partitionCount) {}
 
   /** The fences as stored in a checkpoint, least recently updated first. */
   public record FencesSnapshot(

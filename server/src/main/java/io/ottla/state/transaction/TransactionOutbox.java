@@ -59,7 +59,7 @@ public final class TransactionOutbox {
   public record TransactionPart(
       @JsonProperty("owner") Owner owner,
       @JsonProperty("group") int group,
-      @JsonProperty("groups") int groupCount,
+      @JsonProperty("group_count") int groupCount,
       @JsonProperty("commands") ByteBuffer commands) {
     /** The group count of a part that is not affected by splits. */
     public static final int ANY_GROUP_COUNT = Integer.MAX_VALUE;
@@ -81,7 +81,7 @@ public final class TransactionOutbox {
   public record PartSequence(
       @JsonProperty("term") long term,
       @JsonProperty("index") long index,
-      @JsonProperty("place") int ordinal)
+      @JsonProperty("ordinal") int ordinal)
       implements Comparable<PartSequence> {
     public static final PartSequence NONE = new PartSequence(-1, -1, 0);
     private static final Comparator<PartSequence> ORDER =
@@ -103,15 +103,16 @@ public final class TransactionOutbox {
    *     partitions in a split
    */
   public record OutboxEntry(
-      @JsonProperty("number") PartSequence sequence,
-      @JsonProperty("sinceMs") long enqueuedAtMs,
-      @JsonProperty("passedOn") boolean forwarded,
+      @JsonProperty("sequence") PartSequence sequence,
+      @JsonProperty("enqueued_at_ms") long enqueuedAtMs,
+      @JsonProperty("forwarded") boolean forwarded,
       @JsonProperty("part") TransactionPart part) {}
 
   /** The state of the outbox as stored in a checkpoint. */
   public record OutboxSnapshot(
-      @JsonProperty("owed") List<OutboxEntry> pending,
-      @JsonProperty("keptByHome") SortedMap<Integer, PartSequence> lastAppliedByCoordinator) {}
+      @JsonProperty("pending") List<OutboxEntry> pending,
+      @JsonProperty("last_applied_by_coordinator")
+          SortedMap<Integer, PartSequence> lastAppliedByCoordinator) {}
 
   /** Returns the limit that enqueueing all the parts would exceed, if any. Has no side effects. */
   public Optional<LimitExceeded> checkLimit(List<TransactionPart> parts, StateLimits limits) {

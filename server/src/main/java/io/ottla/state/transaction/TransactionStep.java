@@ -20,11 +20,11 @@ public sealed interface TransactionStep {
    * @param expectedProducer the producer id and epoch that the client currently holds, or empty for
    *     a newly started producer
    */
-  @JsonTypeName("Enter")
+  @JsonTypeName("init_producer")
   record InitProducer(
       @JsonProperty("owner") Owner owner,
-      @JsonProperty("had") Optional<ProducerKey> expectedProducer,
-      @JsonProperty("timeoutMs") int timeoutMs)
+      @JsonProperty("expected_producer") Optional<ProducerKey> expectedProducer,
+      @JsonProperty("timeout_ms") int timeoutMs)
       implements TransactionStep {}
 
   /**
@@ -32,11 +32,11 @@ public sealed interface TransactionStep {
    *
    * @param mayBegin whether to begin a transaction if none is open
    */
-  @JsonTypeName("JoinGroups")
+  @JsonTypeName("add_participants")
   record AddParticipants(
       @JsonProperty("producer") ProducerKey producer,
       @JsonProperty("groups") SortedSet<Integer> groups,
-      @JsonProperty("mayBegin") boolean mayBegin)
+      @JsonProperty("may_begin") boolean mayBegin)
       implements TransactionStep {}
 
   /**
@@ -45,19 +45,20 @@ public sealed interface TransactionStep {
    * @param bumpEpoch whether to bump the producer epoch, as KIP-890 clients expect after each
    *     transaction
    */
-  @JsonTypeName("Finish")
+  @JsonTypeName("end_txn")
   record EndTxn(
       @JsonProperty("producer") ProducerKey producer,
-      @JsonProperty("commits") boolean commit,
-      @JsonProperty("raisesEpoch") boolean bumpEpoch)
+      @JsonProperty("commit") boolean commit,
+      @JsonProperty("bump_epoch") boolean bumpEpoch)
       implements TransactionStep {}
 
   /**
    * Aborts the transaction with the given number, if it is still open. The producer may recover
    * only if the transaction timed out (KIP-588); otherwise it is fenced.
    */
-  @JsonTypeName("ForceAbort")
+  @JsonTypeName("force_abort")
   record ForceAbort(
-      @JsonProperty("number") long transactionNumber, @JsonProperty("isTimeOut") boolean timedOut)
+      @JsonProperty("transaction_number") long transactionNumber,
+      @JsonProperty("timed_out") boolean timedOut)
       implements TransactionStep {}
 }

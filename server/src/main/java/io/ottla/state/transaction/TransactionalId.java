@@ -23,12 +23,12 @@ public record TransactionalId(
     @JsonProperty("name") String name,
     @JsonProperty("owner") Owner owner,
     @JsonProperty("producer") ProducerKey producer,
-    @JsonProperty("former") Optional<ProducerKey> previousProducer,
-    @JsonProperty("timeoutMs") int timeoutMs,
-    @JsonProperty("number") long transactionNumber,
+    @JsonProperty("previous_producer") Optional<ProducerKey> previousProducer,
+    @JsonProperty("timeout_ms") int timeoutMs,
+    @JsonProperty("transaction_number") long transactionNumber,
     @JsonProperty("phase") TransactionPhase phase,
-    @JsonProperty("groups") SortedSet<Integer> participantGroups,
-    @JsonProperty("sinceMs") long phaseStartMs) {
+    @JsonProperty("participant_groups") SortedSet<Integer> participantGroups,
+    @JsonProperty("phase_start_ms") long phaseStartMs) {
   /** The heap usage of the record and of its entries in the table and in the eviction order. */
   private static final int OVERHEAD_BYTES = 700;
 
@@ -38,13 +38,13 @@ public record TransactionalId(
   private static final int PARTICIPANT_BYTES = 40;
 
   public enum TransactionPhase {
-    @JsonProperty("EMPTY")
+    @JsonProperty("empty")
     EMPTY,
-    @JsonProperty("OPEN")
+    @JsonProperty("open")
     OPEN,
-    @JsonProperty("COMMITTED")
+    @JsonProperty("committed")
     COMMITTED,
-    @JsonProperty("ABORTED")
+    @JsonProperty("aborted")
     ABORTED
   }
 

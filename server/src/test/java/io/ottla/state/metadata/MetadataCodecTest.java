@@ -98,7 +98,7 @@ class MetadataCodecTest {
             "{\"kind\":\"register_consumer\",\"group\":null,\"owner\":\"anonymous\"}",
             "{\"kind\":\"register_consumer\",\"group\":\"g1 \\\"ü\\\""
                 + " \uD83D\uDE00\",\"owner\":\"anonymous\"}",
-            "{\"kind\":\"forget_consumer\",\"id\":1099511627776}",
+            "{\"kind\":\"unregister_consumer\",\"id\":1099511627776}",
             "{\"kind\":\"register_producer\",\"name\":\"web-1\",\"owner\":\"anonymous\"}",
             "{\"kind\":\"expire_producers\",\"ids\":[12,1099511627776]}",
             """
@@ -114,7 +114,7 @@ class MetadataCodecTest {
             "{\"kind\":\"finish_restore\",\"topic_ids\":[\"00000000-0000-0001-0000-000000000002\"],"
                 + "\"queue_offsets\":{\"liked\":[7]}}",
             "{\"kind\":\"abandon_restore\",\"topic_id\":\"00000000-0000-0001-0000-000000000002\"}",
-            "{\"kind\":\"replace_queue\",\"name\":\"q\",\"before\":null,\"after\":null}");
+            "{\"kind\":\"replace_queue\",\"name\":\"q\",\"expected\":null,\"replacement\":null}");
   }
 
   /** These strings are persisted, so they must not depend on the names of the enum constants. */
@@ -172,14 +172,14 @@ class MetadataCodecTest {
         "{}",
         "{\"id\":1}",
         "{\"kind\":\"format_disk\",\"id\":1}",
-        "{\"kind\":\"forget_consumer\"}",
-        "{\"kind\":\"forget_consumer\",\"id\":null}",
-        "{\"kind\":\"forget_consumer\",\"id\":1.5}",
-        "{\"kind\":\"forget_consumer\",\"id\":\"x\"}",
-        "{\"kind\":\"forget_consumer\",\"id\":1,\"id\":2}",
-        "{\"kind\":\"forget_consumer\",\"id\":1,\"more\":2}",
-        "{\"kind\":\"forget_consumer\",\"id\":1} {}",
-        "{\"kind\":\"forget_consumer\",\"id\":1",
+        "{\"kind\":\"unregister_consumer\"}",
+        "{\"kind\":\"unregister_consumer\",\"id\":null}",
+        "{\"kind\":\"unregister_consumer\",\"id\":1.5}",
+        "{\"kind\":\"unregister_consumer\",\"id\":\"x\"}",
+        "{\"kind\":\"unregister_consumer\",\"id\":1,\"id\":2}",
+        "{\"kind\":\"unregister_consumer\",\"id\":1,\"more\":2}",
+        "{\"kind\":\"unregister_consumer\",\"id\":1} {}",
+        "{\"kind\":\"unregister_consumer\",\"id\":1",
         "{\"kind\":\"register_producer\",\"name\":\"\",\"owner\":\"anonymous\"}",
         "{\"kind\":\"register_producer\",\"name\":null,\"owner\":\"anonymous\"}",
         "{\"kind\":\"delete_topic\",\"id\":\"x\"}"
@@ -192,7 +192,7 @@ class MetadataCodecTest {
   @ParameterizedTest
   @ValueSource(ints = {-1, 0, 2, 123})
   void unsupportedVersionThrowsIoException(int version) {
-    ByteBuffer bytes = bytes(version, "{\"kind\":\"forget_consumer\",\"id\":1}");
+    ByteBuffer bytes = bytes(version, "{\"kind\":\"unregister_consumer\",\"id\":1}");
 
     assertThatThrownBy(() -> MetadataCodec.decodeCommand(bytes))
         .isInstanceOf(IOException.class)

@@ -8,7 +8,7 @@ import java.util.UUID;
  * name has a new id, so its partitions are distinct from the old ones. Immutable.
  */
 public record TopicPartition(
-    @JsonProperty("topicId") UUID topicId, @JsonProperty("partition") int partition)
+    @JsonProperty("topic_id") UUID topicId, @JsonProperty("partition") int partition)
     implements Comparable<TopicPartition> {
   @Override
   public int compareTo(TopicPartition other) {
