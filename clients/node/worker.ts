@@ -46,6 +46,8 @@ export class Worker<T> {
   readonly #stop: AbortSignal | undefined;
   /** The lease of a finished event. It is accepted with the next take, which saves a request. */
   #finished: Lease | undefined;
+  /** Whether `run` is about to end, which an error can cause without a stop. */
+  #exiting = false;
 
   constructor(transport: Transport, queue: string, handle: Handler<Job<T>>, stop?: AbortSignal) {
     this.#queue = new QueueClient(transport, queue);
@@ -54,6 +56,15 @@ export class Worker<T> {
   }
 
   async run(): Promise<void> {
+    try {
+      await this.#processUntilStopped();
+    } finally {
+      this.#exiting = true;
+      if (this.#finished) await this.#acknowledge(this.#finished, { type: 'accept' });
+    }
+  }
+
+  async #processUntilStopped(): Promise<void> {
     while (!this.#stop?.aborted) {
       const response = await this.#take();
       if (!response?.lease) continue;
@@ -64,7 +75,6 @@ export class Worker<T> {
       const lease = new Lease(this.#queue, response.lease, response.lease_ms, label);
       await this.#process({ ...event, leaseLost: lease.lost }, lease);
     }
-    if (this.#finished) await this.#acknowledge(this.#finished, { type: 'accept' });
   }
 
   /** Polls until there is a response or the worker is stopped. Retries have the same id, so they get the event of a lost response. */
@@ -91,6 +101,7 @@ export class Worker<T> {
       await lease.renewDuring(() => runHandler(this.#handle, job));
     } catch (error) {
       if (error instanceof UnusableHandler) {
+        this.#exiting = true;
         await this.#acknowledge(lease, { type: 'return' });
         throw error;
       }
@@ -126,7 +137,8 @@ export class Worker<T> {
           transport.warn(`Retry delay rejected, using the queue's backoff: ${lease.label}: ${error.message}`);
           return this.#acknowledge(lease, { type, reason });
         }
-        if (!error.retriable || (this.#stop?.aborted && performance.now() > deadlineMs)) {
+        const stopping = this.#exiting || this.#stop?.aborted;
+        if (!error.retriable || (stopping && performance.now() > deadlineMs)) {
           return transport.warn(`Acknowledgement failed, the event may be redelivered: ${lease.label}: ${error.message}`);
         }
         await transport.backOff(error, failures);
@@ -170,10 +182,7 @@ class Lease {
   async renewDuring(work: () => Promise<void>): Promise<void> {
     let working = true;
     const renewAndReschedule = async () => {
-      const isLate = this.#hasExpired();
-      let result = await this.#renew();
-      // After the event loop was blocked, the first request may use a connection that the server has closed.
-      if (result === 'failed' && isLate) result = await this.#renew();
+      const result = await this.#renew();
       if (!working) return;
       if (result === 'lost' || (result === 'failed' && this.#hasExpired())) this.markLost();
       else timer = setTimeout(renewAndReschedule, this.#durationMs / 3);
@@ -199,10 +208,13 @@ class Lease {
     return performance.now() - this.#renewedAtMs >= this.#durationMs;
   }
 
+  /** Tries twice. The first timeout is short, so that an unresponsive node or connection does not use up the lease. */
   async #renew(): Promise<'renewed' | 'lost' | 'failed'> {
     const sentAtMs = performance.now();
+    const send = (timeoutMs: number) => this.#queue.post<AckResponse>('ack', { renew: this.token }, AbortSignal.timeout(timeoutMs));
+    const firstTimeoutMs = Math.ceil(this.#durationMs / 3);
     try {
-      const response = await this.#queue.post<AckResponse>('ack', { renew: this.token }, AbortSignal.timeout(this.#durationMs));
+      const response = await send(firstTimeoutMs).catch(() => send(2 * firstTimeoutMs));
       if (response.lost.length > 0) return 'lost';
       this.#renewedAtMs = sentAtMs;
       this.#durationMs = response.lease_ms;

@@ -93,6 +93,13 @@ public final class ContractClient {
           Thread.sleep(50);
         }
       }
+      case "return-on-interrupt" -> {
+        try {
+          new CountDownLatch(1).await();
+        } catch (InterruptedException e) {
+          Thread.currentThread().interrupt();
+        }
+      }
       case "fail-after-stop" -> {
         STOPPED.join();
         failInHandler();

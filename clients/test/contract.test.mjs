@@ -170,6 +170,16 @@ async function loseLease(fixture, { acceptFirst }) {
   await fixture.awaitCounts({ accepted: 2, dead: 0 });
 }
 
+async function forceStop(fixture, action) {
+  const worker = await fixture.startWorker([action], { max_deliveries: 1 });
+  await worker.awaitCalls(1);
+  await worker.stop();
+  await worker.stop();
+
+  assert.notEqual(await worker.exitCode, 0);
+  await fixture.assertUntried(0);
+}
+
 async function assertRejectsHandlers(fixture, mode) {
   for (const handler of fixture.client.unusableHandlers) {
     const program = fixture.start(mode, handler);
@@ -248,6 +258,21 @@ const cases = {
     await until(() => worker.log.includes('Lease lost'));
   },
 
+  async 'unanswered-renewal'(fixture) {
+    fixture.intercept = async (body) => {
+      if (!body.includes('"renew"')) return;
+      fixture.intercept = () => {};
+      await new Promise(() => {});
+    };
+    const worker = await fixture.startWorker(['wait'], { lease_ms: 6000 });
+    await worker.awaitCalls(1);
+    assert.deepEqual((await fixture.queue('/take', { wait_ms: 8000 })).events, []);
+
+    worker.finishHandler();
+    await fixture.awaitCounts({ accepted: 1 });
+    assert.deepEqual(worker.calls, ['0 1']);
+  },
+
   async 'stop-while-idle'(fixture) {
     fixture.intercept = async () => {
       fixture.intercept = () => {};
@@ -286,15 +311,9 @@ const cases = {
     await fixture.assertUntried(0);
   },
 
-  async 'forced-stop'(fixture) {
-    const worker = await fixture.startWorker(['wait'], { max_deliveries: 1 });
-    await worker.awaitCalls(1);
-    await worker.stop();
-    await worker.stop();
+  'forced-stop': (fixture) => forceStop(fixture, 'wait'),
 
-    assert.notEqual(await worker.exitCode, 0);
-    await fixture.assertUntried(0);
-  },
+  'caught-interrupt': (fixture) => forceStop(fixture, 'return-on-interrupt'),
 
   async 'closed-output'(fixture) {
     const worker = await fixture.startWorker(['ok', 'ok'], { max_deliveries: 1 });
@@ -308,6 +327,14 @@ const cases = {
     const worker = fixture.start('work');
     assert.notEqual(await worker.exitCode, 0);
     assert.match(worker.log, /does not exist/);
+  },
+
+  async 'failed-take'(fixture) {
+    fixture.intercept = (body) => (body.includes('"accept"') && body.includes('"wait_ms"') ? '{"wait_ms":"invalid"}' : body);
+    const worker = await fixture.startWorker(['ok']);
+
+    assert.notEqual(await worker.exitCode, 0);
+    assert.equal((await fixture.queue()).accepted, 1);
   },
 
   async 'consume-values'(fixture) {

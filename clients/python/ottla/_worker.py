@@ -102,7 +102,7 @@ class _Lease:
     def _renew(self) -> Literal["renewed", "lost", "failed"]:
         sent_at = time.monotonic()
         try:
-            response = self._queue.post("ack", {"renew": self.token}, timeout=self._duration)
+            response = self._send_renewal()
         except OttlaError as error:
             LOG.warning("Lease renewal failed: %s: %s", self.label, error)
             return "failed"
@@ -111,6 +111,14 @@ class _Lease:
         self._renewed_at = sent_at
         self._duration = response["lease_ms"] / 1000
         return "renewed"
+
+    def _send_renewal(self) -> Any:
+        """Tries twice. The first timeout is short, so that an unresponsive node or connection does not use up the lease."""
+        first_timeout = self._duration / 3
+        try:
+            return self._queue.post("ack", {"renew": self.token}, timeout=first_timeout)
+        except OttlaError:
+            return self._queue.post("ack", {"renew": self.token}, timeout=2 * first_timeout)
 
 
 class Worker:

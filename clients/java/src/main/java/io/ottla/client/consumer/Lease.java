@@ -99,12 +99,8 @@ final class Lease {
 
   private Renewal renew() {
     long sentAtNanos = System.nanoTime();
-    Request request = queue.request("ack").field("renew", token);
-    if (duration.compareTo(request.timeout()) < 0) {
-      request.timeout(duration);
-    }
     try {
-      PageParser.Parsed response = queue.send(request);
+      PageParser.Parsed response = sendRenewal();
       if (QueueClient.reportsLoss(response)) {
         return Renewal.LOST;
       }
@@ -115,5 +111,23 @@ final class Lease {
       queue.warn("Lease renewal failed: " + label + ": " + e.getMessage());
       return Renewal.FAILED;
     }
+  }
+
+  /**
+   * Tries twice. The first timeout is short, so that an unresponsive node or connection does not
+   * use up the lease.
+   */
+  private PageParser.Parsed sendRenewal() {
+    Duration firstTimeout = duration.dividedBy(3);
+    try {
+      return queue.send(renewalRequest(firstTimeout));
+    } catch (OttlaException e) {
+      return queue.send(renewalRequest(firstTimeout.multipliedBy(2)));
+    }
+  }
+
+  private Request renewalRequest(Duration maxTimeout) {
+    Request request = queue.request("ack").field("renew", token);
+    return maxTimeout.compareTo(request.timeout()) < 0 ? request.timeout(maxTimeout) : request;
   }
 }

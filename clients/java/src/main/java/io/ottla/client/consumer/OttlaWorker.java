@@ -160,7 +160,8 @@ public final class OttlaWorker implements AutoCloseable {
 
   /**
    * Processes events, blocking until the worker is closed and all handlers have returned. An
-   * interrupt closes the worker and is passed on to the running handlers.
+   * interrupt closes the worker and is passed on to the running handlers. Their events go back to
+   * the queue, even if they then return normally.
    *
    * @param handler called on the worker's threads
    * @throws OttlaException on a non-retriable error, or if the calling thread is interrupted

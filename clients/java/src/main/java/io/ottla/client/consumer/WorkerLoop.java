@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  * Takes and processes one event at a time, as specified in {@code docs/workers.md}. Confined to one
  * thread, except for {@link #interruptHandler}.
  *
- * <p>An event is accepted only if its handler returned without being notified of a lost lease.
- * Every lease that arrives is acknowledged before the loop ends.
+ * <p>An event is accepted only if its handler returned without being interrupted or notified of a
+ * lost lease. Every lease that arrives is acknowledged before the loop ends.
  */
 final class WorkerLoop implements Runnable {
   /**
@@ -42,6 +42,9 @@ final class WorkerLoop implements Runnable {
   /** This loop's thread while it is in the handler. Guarded by the monitor. */
   private @Nullable Thread handlerThread;
 
+  /** Whether {@link #interruptHandler} reached a handler. No other handler runs after that one. */
+  private volatile boolean handlerInterrupted;
+
   private record Outcome(String type, @Nullable String reason, @Nullable Long delayMs) {
     static final Outcome ACCEPT = new Outcome("accept", null, null);
     static final Outcome RETURN = new Outcome("return", null, null);
@@ -66,17 +69,18 @@ final class WorkerLoop implements Runnable {
           process(response);
         }
       }
+    } finally {
+      closed.set(true);
       if (finished != null) {
         acknowledge(finished, Outcome.ACCEPT);
       }
-    } finally {
-      closed.set(true);
     }
   }
 
   /** Interrupts a running handler, but never a request. The worker must already be closed. */
   synchronized void interruptHandler() {
     if (handlerThread != null) {
+      handlerInterrupted = true;
       handlerThread.interrupt();
     }
   }
@@ -120,8 +124,8 @@ final class WorkerLoop implements Runnable {
     var lease =
         new Lease(queue, fields.text("lease"), Duration.ofMillis(fields.number("lease_ms")), label);
     Outcome outcome = handle(new Job(event, delivery, lease), lease);
-    if (lease.isLost()) {
-      // A handler that was notified of a lost lease may have returned without finishing.
+    if (lease.isLost() || handlerInterrupted) {
+      // The handler may have reacted by returning without finishing.
       acknowledge(lease, Outcome.RETURN);
     } else if (outcome.equals(Outcome.ACCEPT)) {
       finished = lease;
