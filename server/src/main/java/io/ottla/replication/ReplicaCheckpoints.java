@@ -5,6 +5,7 @@ import io.ottla.replication.api.Checkpoint;
 import io.ottla.replication.api.CheckpointStore;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicatedState.LostReplicaException;
+import io.ottla.replication.api.ReplicatedState.ObsoleteFiles;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.replication.replica.GroupReplica;
 import io.ottla.replication.replica.GroupReplica.CapturedState;
@@ -60,7 +61,7 @@ final class ReplicaCheckpoints {
   private final Path journal;
   private final ClusterNetwork network;
   private final ReplicationSettings settings;
-  private final Deque<CapturedState> unreleasedCaptures = new ArrayDeque<>();
+  private final Deque<PendingRelease> pendingReleases = new ArrayDeque<>();
   private final List<Long> pinnedIndexes = new ArrayList<>();
   private final int maxRetainedEntries;
   private long takenAtNanos = System.nanoTime();
@@ -75,6 +76,8 @@ final class ReplicaCheckpoints {
 
   /** True until the replica is first observed to be up to date after startup. */
   private boolean isReplaying = true;
+
+  private record PendingRelease(long checkpointIndex, ObsoleteFiles files) {}
 
   ReplicaCheckpoints(
       GroupReplica replica, CheckpointStore store, RaftBrokerConfig config, Path journal) {
@@ -189,7 +192,7 @@ final class ReplicaCheckpoints {
       previousIndex = latestIndex;
       latestIndex = index;
       store.retainOnly(previousIndex, latestIndex);
-      unreleasedCaptures.add(captured);
+      pendingReleases.add(new PendingRelease(index, captured.capture().obsoleteFiles()));
       LOG.debug(
           "checkpoint written: group={} at={}", replica.spec().number(), captured.termIndex());
     }
@@ -243,9 +246,8 @@ final class ReplicaCheckpoints {
 
   private void releaseObsoleteFiles() throws IOException {
     long oldestIndex = oldestRequiredIndex();
-    while (!unreleasedCaptures.isEmpty()
-        && unreleasedCaptures.peek().termIndex().getIndex() <= oldestIndex) {
-      unreleasedCaptures.remove().capture().releaseObsoleteFiles();
+    while (!pendingReleases.isEmpty() && pendingReleases.peek().checkpointIndex() <= oldestIndex) {
+      pendingReleases.remove().files().release();
     }
   }
 

@@ -227,7 +227,9 @@ class ApplyErrorTest {
         }
 
         @Override
-        public void releaseObsoleteFiles() {}
+        public ObsoleteFiles obsoleteFiles() {
+          return ObsoleteFiles.NONE;
+        }
       };
     }
 

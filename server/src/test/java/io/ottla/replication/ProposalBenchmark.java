@@ -87,7 +87,9 @@ public final class ProposalBenchmark {
         }
 
         @Override
-        public void releaseObsoleteFiles() {}
+        public ObsoleteFiles obsoleteFiles() {
+          return ObsoleteFiles.NONE;
+        }
       };
     }
 

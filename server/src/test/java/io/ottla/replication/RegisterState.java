@@ -102,7 +102,9 @@ public final class RegisterState implements ReplicatedState {
       }
 
       @Override
-      public void releaseObsoleteFiles() {}
+      public ObsoleteFiles obsoleteFiles() {
+        return ObsoleteFiles.NONE;
+      }
     };
   }
 

@@ -85,8 +85,8 @@ class ReplicaCheckpointsTest {
         }
 
         @Override
-        public void releaseObsoleteFiles() {
-          existingFiles.removeAll(obsoleteFiles);
+        public ObsoleteFiles obsoleteFiles() {
+          return () -> existingFiles.removeAll(obsoleteFiles);
         }
       };
     }

@@ -174,7 +174,9 @@ final class DeploymentState implements ReplicatedState {
     }
 
     @Override
-    public void releaseObsoleteFiles() {}
+    public ObsoleteFiles obsoleteFiles() {
+      return ObsoleteFiles.NONE;
+    }
   }
 
   @Override

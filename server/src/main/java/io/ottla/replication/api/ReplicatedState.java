@@ -80,10 +80,21 @@ public interface ReplicatedState extends AutoCloseable {
     List<PinnedFile> files();
 
     /**
-     * Allows the state machine to delete files that this checkpoint no longer references. Called
-     * once the checkpoint is durable and no restart or rebuild needs an older one.
+     * Returns the files that this checkpoint no longer references. The result is kept at least
+     * until the next checkpoint, so it must not retain the captured state.
      */
-    void releaseObsoleteFiles() throws IOException;
+    ObsoleteFiles obsoleteFiles();
+  }
+
+  /** Files that only older checkpoints reference. */
+  interface ObsoleteFiles {
+    ObsoleteFiles NONE = () -> {};
+
+    /**
+     * Allows the state machine to delete the files. Called once the checkpoint is durable and no
+     * restart or rebuild needs an older one.
+     */
+    void release() throws IOException;
   }
 
   /**

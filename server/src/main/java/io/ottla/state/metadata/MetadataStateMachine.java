@@ -444,7 +444,9 @@ public final class MetadataStateMachine implements ReplicatedState {
     }
 
     @Override
-    public void releaseObsoleteFiles() {}
+    public ObsoleteFiles obsoleteFiles() {
+      return ObsoleteFiles.NONE;
+    }
   }
 
   @Override

@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
@@ -147,13 +148,27 @@ final class DataGroupCapture implements ReplicatedState.Capture {
   }
 
   @Override
-  public void releaseObsoleteFiles() throws IOException {
-    for (PartitionCapture partition : partitions) {
-      partition.replica().deleteObsoleteFiles(partition.log());
-    }
-    for (String name : directoriesToDelete) {
-      directories.remove(name);
-      deletionQueue.remove(name);
+  public ReplicatedState.ObsoleteFiles obsoleteFiles() {
+    Map<PartitionReplica, LogCapture> logs = new LinkedHashMap<>();
+    partitions.forEach(partition -> logs.put(partition.replica(), partition.log()));
+    return new ObsoletePartitionFiles(logs, directories, directoriesToDelete, deletionQueue);
+  }
+
+  private record ObsoletePartitionFiles(
+      Map<PartitionReplica, LogCapture> logs,
+      PartitionDirectories directories,
+      List<String> directoriesToDelete,
+      Queue<String> deletionQueue)
+      implements ReplicatedState.ObsoleteFiles {
+    @Override
+    public void release() throws IOException {
+      for (var log : logs.entrySet()) {
+        log.getKey().deleteObsoleteFiles(log.getValue());
+      }
+      for (String name : directoriesToDelete) {
+        directories.remove(name);
+        deletionQueue.remove(name);
+      }
     }
   }
 }

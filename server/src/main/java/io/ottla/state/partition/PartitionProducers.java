@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -178,7 +179,7 @@ public final class PartitionProducers {
   void remove(Collection<Long> producerIds) {
     for (ProducerKey producer : List.copyOf(windows.keySet())) {
       if (producerIds.contains(producer.producerId())) {
-        release(windows.remove(producer));
+        release(Objects.requireNonNull(windows.remove(producer)));
       }
     }
   }

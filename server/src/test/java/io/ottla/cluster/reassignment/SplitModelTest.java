@@ -168,7 +168,7 @@ class SplitModelTest {
 
     void checkpointTwice() throws IOException {
       checkpoint();
-      checkpoint().releaseObsoleteFiles();
+      checkpoint().obsoleteFiles().release();
     }
   }
 

@@ -195,7 +195,7 @@ class DataGroupCrashTest {
               .as(description)
               .isGreaterThanOrEqualTo(file.lengthBytes());
         }
-        captured.releaseObsoleteFiles();
+        captured.obsoleteFiles().release();
       }
 
       void assertMatchesReference() throws IOException {

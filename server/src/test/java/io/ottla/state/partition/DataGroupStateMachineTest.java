@@ -153,7 +153,7 @@ class DataGroupStateMachineTest {
     assertThat(deletedDir.resolve("00000000000000000000.log")).exists();
     assertThat(brokerDir.resolve("topics/liked-0")).exists();
     captureBeforeDrop.force();
-    captureBeforeDrop.releaseObsoleteFiles();
+    captureBeforeDrop.obsoleteFiles().release();
     assertThat(deletedDir).exists();
     checkpoint();
     assertThat(deletedDir).doesNotExist();
@@ -346,7 +346,7 @@ class DataGroupStateMachineTest {
     Capture capture = stateMachine.capture();
     capture.force();
     byte[] state = capture.state();
-    capture.releaseObsoleteFiles();
+    capture.obsoleteFiles().release();
     return state;
   }
 

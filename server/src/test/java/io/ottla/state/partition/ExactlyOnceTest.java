@@ -232,7 +232,7 @@ class ExactlyOnceTest {
       var capture = stateMachine.capture();
       capture.force();
       byte[] state = capture.state();
-      capture.releaseObsoleteFiles();
+      capture.obsoleteFiles().release();
       return state;
     }
 

@@ -177,7 +177,7 @@ class UnknownDirectoriesTest {
     Capture capture = stateMachine.capture();
     capture.force();
     byte[] state = capture.state();
-    capture.releaseObsoleteFiles();
+    capture.obsoleteFiles().release();
     return state;
   }
 
