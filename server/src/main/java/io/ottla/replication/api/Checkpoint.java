@@ -62,9 +62,10 @@ public record Checkpoint(
   private static final int MAGIC = 0x4f54434b;
   private static final int VERSION = 1;
 
+  /** Serializes the checkpoint. The state can be tens of megabytes, so it is copied only once. */
   public byte[] toBytes() throws IOException {
-    ByteArrayOutputStream bytes = new ByteArrayOutputStream(state.remaining() + 256);
-    DataOutputStream out = new DataOutputStream(bytes);
+    ByteArrayOutputStream header = new ByteArrayOutputStream();
+    DataOutputStream out = new DataOutputStream(header);
     out.writeInt(MAGIC);
     out.writeInt(VERSION);
     out.writeLong(group.getMostSignificantBits());
@@ -77,15 +78,15 @@ public record Checkpoint(
       out.writeLong(file.lengthBytes());
     }
     out.writeInt(state.remaining());
-    out.write(stateBytes());
+    ByteBuffer bytes = ByteBuffer.allocate(header.size() + state.remaining() + Integer.BYTES);
+    bytes.put(header.toByteArray()).put(state.duplicate());
     CRC32C checksum = new CRC32C();
-    checksum.update(bytes.toByteArray());
-    out.writeInt((int) checksum.getValue());
-    return bytes.toByteArray();
+    checksum.update(bytes.array(), 0, bytes.position());
+    return bytes.putInt((int) checksum.getValue()).array();
   }
 
   /**
-   * Parses a serialized checkpoint.
+   * Parses a serialized checkpoint. The result is backed by the array, which must not be modified.
    *
    * @return the checkpoint, or empty if it is corrupt or belongs to another group
    * @throws IOException if the checkpoint is intact but has a newer format version; no data is
@@ -131,9 +132,15 @@ public record Checkpoint(
       for (int i = 0; i < fileCount; i++) {
         files.add(new PinnedFile(Path.of(in.readUTF()), in.readLong()));
       }
-      byte[] state = in.readNBytes(in.readInt());
-      return id.equals(group)
-          ? Optional.of(new Checkpoint(id, term, index, files, ByteBuffer.wrap(state)))
+      int stateBytes = in.readInt();
+      return id.equals(group) && stateBytes == in.available()
+          ? Optional.of(
+              new Checkpoint(
+                  id,
+                  term,
+                  index,
+                  files,
+                  ByteBuffer.wrap(bytes).slice(bodyBytes - stateBytes, stateBytes)))
           : Optional.empty();
     } catch (IOException | IllegalArgumentException e) {
       return Optional.empty();
