@@ -27,6 +27,11 @@ public record LimitExceeded(
     return kind.errorCode().retriable() ? error.retryAfterSeconds(RETRY_AFTER_SECONDS) : error;
   }
 
+  /** Returns whether the request would be rejected even if nothing else were stored. */
+  public boolean canNeverFit() {
+    return requested > FairShare.available(0, 0, limit);
+  }
+
   /** Returns a description of the limit, the usage and the remedy. */
   public String message() {
     String unit = kind.unit() == StateKind.Unit.BYTES ? " bytes" : "";

@@ -11,6 +11,7 @@ import io.ottla.testkit.KafkaCluster;
 import java.io.InputStream;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -29,6 +30,7 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.ProducerFencedException;
 import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -193,6 +195,26 @@ class KafkaTransactionsIT {
 
       assertThat(hasRejectedPendingOffsets()).isTrue();
       assertThatThrownBy(staging::join).hasCauseInstanceOf(KafkaException.class);
+    }
+    assertOffsetsThatCanNeverFitFailWithoutRetries();
+  }
+
+  private void assertOffsetsThatCanNeverFitFailWithoutRetries() throws Exception {
+    int partitions = 30;
+    cluster.createTopic(name + "-wide", partitions);
+    Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
+    for (int partition = 0; partition < partitions; partition++) {
+      offsets.put(
+          new TopicPartition(name + "-wide", partition),
+          new OffsetAndMetadata(0, "\1".repeat(4000)));
+    }
+    try (var producer = producer(60_000)) {
+      producer.beginTransaction();
+
+      assertThatThrownBy(
+              () -> producer.sendOffsetsToTransaction(offsets, new ConsumerGroupMetadata(name)))
+          .hasMessageContaining(Errors.GROUP_MAX_SIZE_REACHED.message());
+      api.delete("/transaction/" + name + "?cluster=c1").expect(204);
     }
   }
 

@@ -163,7 +163,11 @@ public final class GroupOffsets {
             new StageOffsets(
                 resolver.authorization().owner(), producer, transactionNumber, pendingOffsets));
     if (result instanceof CommandResult.OverLimit(var exceeded)) {
-      return ServiceResult.rejected(cluster.reject(exceeded));
+      ServiceError error = cluster.reject(exceeded);
+      // Producers retry after the limit's error, but not after GROUP_FULL.
+      return exceeded.canNeverFit()
+          ? ServiceResult.ok(KafkaGroupReply.rejected(KafkaGroupError.GROUP_FULL))
+          : ServiceResult.rejected(error);
     }
     if (!result.equals(CommandResult.DONE)) {
       return ServiceResult.rejected(
