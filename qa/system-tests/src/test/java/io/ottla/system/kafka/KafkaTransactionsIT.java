@@ -199,6 +199,7 @@ class KafkaTransactionsIT {
     assertOffsetsThatCanNeverFitFailWithoutRetries();
   }
 
+  @SuppressWarnings("removal") // Only this constructor creates a commit without a member id.
   private void assertOffsetsThatCanNeverFitFailWithoutRetries() throws Exception {
     int partitions = 30;
     cluster.createTopic(name + "-wide", partitions);
