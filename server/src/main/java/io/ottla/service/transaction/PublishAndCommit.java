@@ -399,9 +399,8 @@ public final class PublishAndCommit {
    */
   private ServiceResult<CommittedTransaction> findEarlierCommit(
       PreparedTransaction prepared, ServiceError error) {
-    boolean isInputGone =
-        error.code() == ErrorCode.LEASE_LOST || error.code() == ErrorCode.STALE_CURSOR;
-    boolean mayBeReplay = !isInputGone && !prepared.strategy().isInputUnique();
+    boolean isStaleCursor = error.code() == ErrorCode.STALE_CURSOR;
+    boolean mayBeReplay = !isStaleCursor && !prepared.strategy().isInputUnique();
     boolean needsLookup =
         !mayBeReplay
             || prepared.request().coordinatorName().isPresent()
@@ -413,7 +412,8 @@ public final class PublishAndCommit {
     ServiceResult<DataGroupTransactions> leader = coordinator.state();
     if (leader instanceof ServiceResult.Rejected<?>(ServiceError noLeader)
         && !noLeader.requiresForwarding()) {
-      return ServiceResult.rejected(error);
+      // An earlier attempt may have made the cursor stale, so the next leader has to decide.
+      return ServiceResult.rejected(isStaleCursor ? noLeader : error);
     }
     return leader.then(
         state -> {
@@ -620,6 +620,7 @@ public final class PublishAndCommit {
               ErrorCode.STALE_CURSOR,
               "the input is empty, deleted, or at least partly committed: continue from the"
                   + " committed offsets with a new consumer, or lower them to replay events");
+      case ALREADY_COMMITTED -> ServiceResult.rejected(ALREADY_COMMITTED);
       case LEASE_LOST ->
           ServiceResult.rejected(
               ErrorCode.LEASE_LOST, "the lease no longer holds all its events: take the next ones");

@@ -184,7 +184,8 @@ public final class DataGroupTransactions implements StateComponent {
       if (result == DONE
           && part.group() == group
           && DataEntryCodec.decode(part.commands()).getFirst() instanceof OfQueue queueCommand) {
-        result = checkLeases(queueCommand);
+        result =
+            hasReceipt(commit) ? TransactionResult.ALREADY_COMMITTED : checkLeases(queueCommand);
       }
     }
     if (result == DONE) {
@@ -204,6 +205,11 @@ public final class DataGroupTransactions implements StateComponent {
       }
     }
     return new CommandResult.TransactionOutcome(result);
+  }
+
+  private boolean hasReceipt(CommitTransaction commit) {
+    return commit.receipts().stream()
+        .anyMatch(receipt -> receipts.check(receipt) == TransactionResult.DUPLICATE);
   }
 
   /** Checks that all events that a transaction acknowledges are still held by their leases. */

@@ -30,5 +30,7 @@ public enum TransactionResult {
   /** The cursor covers no events, or events whose offsets are already committed. */
   STALE_CURSOR,
   /** The lease no longer holds all of its events, because the queue has reclaimed some. */
-  LEASE_LOST
+  LEASE_LOST,
+  /** The lease has ended because an earlier attempt of the same transaction committed. */
+  ALREADY_COMMITTED
 }

@@ -77,7 +77,13 @@ public final class TransactionErrors {
       case BUSY, NEEDS_PRODUCER_ID -> Errors.CONCURRENT_TRANSACTIONS;
       case FENCED -> Errors.INVALID_PRODUCER_EPOCH;
       case UNKNOWN_ID -> Errors.INVALID_PRODUCER_ID_MAPPING;
-      case NOT_OPEN, SEQUENCE_REUSED, SEQUENCE_TOO_OLD, KEY_REUSED, STALE_CURSOR, LEASE_LOST ->
+      case NOT_OPEN,
+          SEQUENCE_REUSED,
+          SEQUENCE_TOO_OLD,
+          KEY_REUSED,
+          STALE_CURSOR,
+          LEASE_LOST,
+          ALREADY_COMMITTED ->
           Errors.INVALID_TXN_STATE;
     };
   }
