@@ -13,6 +13,13 @@ import io.ottla.state.partition.CommandResult.NotAppended;
 import io.ottla.state.partition.CommandResult.OverLimit;
 import io.ottla.state.partition.CommandResult.TransactionOutcome;
 import io.ottla.state.producer.DedupToken;
+import io.ottla.state.queue.QueueCommand;
+import io.ottla.state.queue.QueueCommand.Ack;
+import io.ottla.state.queue.QueueCommand.AckAndTake;
+import io.ottla.state.queue.QueueCommand.AckType;
+import io.ottla.state.queue.QueueCommand.QueueRules;
+import io.ottla.state.queue.QueueTable.QueueKey;
+import io.ottla.state.queue.RetryPolicy;
 import io.ottla.state.transaction.CommitReceipt;
 import io.ottla.state.transaction.OpenTransactions;
 import io.ottla.state.transaction.OpenTransactions.PendingOffsets;
@@ -172,6 +179,37 @@ class TransactionLimitsTest {
     assertThat(series.get(70).end(true)).isEqualTo(TransactionResult.DUPLICATE);
     assertThat(series.getFirst().end(true)).isEqualTo(TransactionResult.UNKNOWN_ID);
     assertThat(open.end(true)).isEqualTo(TransactionResult.DONE);
+  }
+
+  @Test
+  void applyDistinguishesARetryFromAnotherTransactionWithTheSameLease() throws IOException {
+    new Producer(OTHER, "input").writeAndCommit();
+    var queue = new QueueKey(TOPIC, 0, 1);
+    var rules = new QueueRules(60_000, RetryPolicy.DEFAULT, false);
+    long lease = 7;
+    apply(new DataCommand.OfQueue(queue, new QueueCommand.Open(0, false)));
+    apply(new DataCommand.OfQueue(queue, new AckAndTake(rules, lease, 1, false, List.of())));
+    var accept = new AckAndTake(rules, 0, 0, false, List.of(new Ack(AckType.ACCEPT, lease, 0, 1)));
+    var part =
+        new TransactionPart(
+            OTHER,
+            1,
+            TransactionPart.ANY_GROUP_COUNT,
+            DataEntryCodec.encode(List.of(new DataCommand.OfQueue(queue, accept))));
+
+    List<TransactionResult> results = new ArrayList<>();
+    for (long checksum : List.of(11L, 11L, 12L)) {
+      var receipt = new CommitReceipt(OTHER, CommitReceipt.ReceiptType.INPUT, checksum, checksum);
+      results.add(
+          resultOf(
+              apply(new CommitTransaction(Optional.empty(), List.of(part), List.of(receipt)))));
+    }
+
+    assertThat(results)
+        .containsExactly(
+            TransactionResult.DONE,
+            TransactionResult.ALREADY_COMMITTED,
+            TransactionResult.LEASE_LOST);
   }
 
   @Test
