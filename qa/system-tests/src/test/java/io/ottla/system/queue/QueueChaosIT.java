@@ -143,10 +143,12 @@ class QueueChaosIT {
     ExecutorService executor = Executors.newCachedThreadPool();
     try {
       sendWithRetries(urls, "/topic", "{'name':'t'}");
+      // A backoff would hide a lease that expires early, because it delays the redelivery.
       sendWithRetries(
           urls,
           "/queue",
-          "{'name':'q','topics':['t'],'max_deliveries':1000,'lease_ms':" + LEASE_MS + "}");
+          "{'name':'q','topics':['t'],'max_deliveries':1000,'retry_backoff_ms':0,'lease_ms':%d}"
+              .formatted(LEASE_MS));
       sendWithRetries(
           urls,
           "/webhook",

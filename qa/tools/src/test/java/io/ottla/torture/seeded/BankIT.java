@@ -116,7 +116,8 @@ class BankIT {
       api.post(
               "/queue",
               Api.parse(
-                  "{\"name\":\"queue\",\"topics\":[\"transfers\"],\"lease_ms\":3000,\"max_deliveries\":100}"))
+                  "{\"name\":\"queue\",\"topics\":[\"transfers\"],\"lease_ms\":3000,"
+                      + "\"max_deliveries\":100,\"retry_backoff_ms\":0}"))
           .expect(201);
     }
     for (NodeUnderTest node : nodes) {
