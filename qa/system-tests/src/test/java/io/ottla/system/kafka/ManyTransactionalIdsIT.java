@@ -78,6 +78,9 @@ class ManyTransactionalIdsIT {
       older.writeAndCommit(0);
       longRunning.init("long-running");
       longRunning.begin(0);
+      // The job can outlast the idle timeout of a connection, and these producers do not retry.
+      older.disconnect();
+      longRunning.disconnect();
 
       runJob();
 
@@ -266,9 +269,14 @@ class ManyTransactionalIdsIT {
 
     @Override
     public void close() throws IOException {
+      disconnect();
+    }
+
+    void disconnect() throws IOException {
       for (Socket socket : sockets.values()) {
         socket.close();
       }
+      sockets.clear();
     }
   }
 }
