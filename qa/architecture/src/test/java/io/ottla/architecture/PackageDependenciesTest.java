@@ -269,7 +269,7 @@ class PackageDependenciesTest {
   @ParameterizedTest
   @CsvSource({
     "ch.qos.logback, server",
-    "com.github.benmanes, security state.partition state.producer service",
+    "com.github.benmanes, security state.partition state.producer state.transaction service",
     "com.github.luben, storage.record http",
     "com.google.re2j, service",
     "com.nimbusds, security",
