@@ -84,7 +84,7 @@ public final class LimitCommands {
       confirm(confirmation, () -> "delete the idle producers of " + owner + "?");
       int deleted = admin.deleteProducers(cluster.name(), owner, Duration.ofMillis(idleMs));
       return reportSuccess(
-          "deleted %d HTTP producers and any idle Kafka producers of %s".formatted(deleted, owner));
+          "deleted %s HTTP producers and any idle Kafka producers of %s".formatted(deleted, owner));
     }
   }
 }

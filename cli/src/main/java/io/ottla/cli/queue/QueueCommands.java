@@ -333,7 +333,7 @@ public final class QueueCommands {
 
     @Override
     protected int run(OttlaAdmin admin) {
-      String event = "offset %d of %s-%d".formatted(offset, topic, partition);
+      String event = "offset %s of %s-%s".formatted(offset, topic, partition);
       confirm(confirmation, () -> "discard " + event + " from queue " + name + "?");
       if (!admin.discard(cluster.name(), name, topic, partition, offset)) {
         throw CommandFailure.usage(event + " is not a dead letter and does not block the queue");
