@@ -105,7 +105,7 @@ class JournalScanTest {
     assertThat(status.dataLoss()).isEmpty();
     assertThat(status.empty()).isTrue();
     assertThat(status.lastEntry().getIndex()).isEqualTo(38);
-    assertThat(journal.resolveSibling("aside").resolve("log_inprogress_0")).exists();
+    assertThat(journal.resolveSibling("quarantined").resolve("log_inprogress_0")).exists();
   }
 
   @Test
@@ -230,8 +230,8 @@ class JournalScanTest {
 
     assertThat(status.dataLoss()).isEmpty();
     assertThat(status.empty()).isTrue();
-    assertThat(journal.resolveSibling("aside").resolve("log_0-1")).exists();
-    assertThat(journal.resolveSibling("aside").resolve("log_2-3")).exists();
+    assertThat(journal.resolveSibling("quarantined").resolve("log_0-1")).exists();
+    assertThat(journal.resolveSibling("quarantined").resolve("log_2-3")).exists();
   }
 
   @Test
@@ -243,7 +243,7 @@ class JournalScanTest {
     bytes[3_000] ^= 1;
     Files.write(file, bytes);
     JournalStatus repairedStatus = validate(journal, 20);
-    Files.move(journal.resolve("log_inprogress_21"), journal.resolve("mended-log_inprogress_21"));
+    Files.move(journal.resolve("log_inprogress_21"), journal.resolve("repaired-log_inprogress_21"));
     Files.write(file, bytes);
 
     assertThat(validate(journal, 20)).isEqualTo(repairedStatus);

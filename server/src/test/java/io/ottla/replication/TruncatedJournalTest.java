@@ -123,7 +123,7 @@ class TruncatedJournalTest {
   @Test
   void corruptMarkerDoesNotHideLoss() throws Exception {
     JournalSyncer.open(disk, journal).prepareTruncation(6).get();
-    Path markerFile = journal.resolveSibling("cut");
+    Path markerFile = journal.resolveSibling("truncation");
     byte[] bytes = Files.readAllBytes(markerFile);
     bytes[7] ^= 1;
     Files.write(markerFile, bytes);

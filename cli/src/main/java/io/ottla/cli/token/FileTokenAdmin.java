@@ -62,7 +62,7 @@ final class FileTokenAdmin implements TokenAdmin {
         optional(limits.requests()),
         optional(limits.receivedBytes()),
         optional(limits.sentBytes()),
-        optional(limits.requestsAtOnce()));
+        optional(limits.concurrentRequests()));
   }
 
   private static OptionalLong optional(@Nullable Long limit) {
@@ -82,7 +82,7 @@ final class FileTokenAdmin implements TokenAdmin {
     token.limits().requests().ifPresent(n -> document.put("requests_per_second", n));
     token.limits().receivedBytes().ifPresent(n -> document.put("received_bytes_per_second", n));
     token.limits().sentBytes().ifPresent(n -> document.put("sent_bytes_per_second", n));
-    token.limits().concurrentRequests().ifPresent(n -> document.put("requests_at_once", n));
+    token.limits().concurrentRequests().ifPresent(n -> document.put("concurrent_requests", n));
     document.put("created_at", token.createdAt().toString());
     token.expiresAt().ifPresent(time -> document.put("expires_at", time.toString()));
     return TokenDescription.of(document);

@@ -74,11 +74,11 @@ public final class TokenCommands {
     private @Nullable Long sentBytes;
 
     @Option(
-        names = "--requests-at-once",
+        names = "--concurrent-requests",
         paramLabel = "N",
         description =
             "Maximum number of concurrent requests, including streams. Default: unlimited.")
-    private @Nullable Long requestsAtOnce;
+    private @Nullable Long concurrentRequests;
 
     @Option(
         names = "--lifetime",
@@ -101,7 +101,7 @@ public final class TokenCommands {
                   name,
                   role,
                   grants,
-                  new TokenLimits(requests, receivedBytes, sentBytes, requestsAtOnce),
+                  new TokenLimits(requests, receivedBytes, sentBytes, concurrentRequests),
                   parseLifetime()));
       console().printLine(json() ? created.json() : String.valueOf(created.token()));
       return ExitCode.OK;

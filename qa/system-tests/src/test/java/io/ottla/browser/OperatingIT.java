@@ -85,7 +85,7 @@ class OperatingIT {
         console
             .server()
             .directory()
-            .resolve("data/c1/broker-2.set-aside-0001-20260102T030405Z-replaced");
+            .resolve("data/c1/broker-2.quarantined-0001-20260102T030405Z-replaced");
     Files.createDirectories(quarantined);
     Files.write(quarantined.resolve("old"), new byte[3000]);
 

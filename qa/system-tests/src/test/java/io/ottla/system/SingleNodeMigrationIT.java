@@ -241,7 +241,7 @@ class SingleNodeMigrationIT {
     await(
         () ->
             Files.exists(stagingDirectory)
-                || Files.exists(stagingDirectory.resolveSibling(".first-agreement")));
+                || Files.exists(stagingDirectory.resolveSibling(".bootstrap-state")));
     processes.get(node).destroyForcibly().waitFor();
     launchAsNode(node);
   }

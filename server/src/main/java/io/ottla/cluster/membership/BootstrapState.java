@@ -24,7 +24,7 @@ import java.util.stream.IntStream;
  */
 record BootstrapState(
     @JsonProperty("nonce") UUID nonce, @JsonProperty("view") DeploymentView view) {
-  private static final String FILE_NAME = ".first-agreement";
+  private static final String FILE_NAME = ".bootstrap-state";
 
   /**
    * The UUID version of digest-based ids. Deployments bootstrapped without clusters have random

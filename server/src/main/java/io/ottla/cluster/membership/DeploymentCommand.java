@@ -32,33 +32,33 @@ record DeploymentCommand(
     @JsonProperty("node") int node,
     @JsonProperty("tokens") Optional<String> tokens,
     @JsonProperty("kafka_port") OptionalInt kafkaPort,
-    @JsonProperty("change") @JsonInclude(JsonInclude.Include.NON_ABSENT)
+    @JsonProperty("topology_command") @JsonInclude(JsonInclude.Include.NON_ABSENT)
         Optional<TopologyCommand> topologyCommand) {
   /** The kinds of commands. */
   enum CommandKind {
     /** Adds a cluster, with a number that has never been used. */
-    @JsonProperty("CREATE")
+    @JsonProperty("create")
     CREATE,
     /** Removes a cluster. */
-    @JsonProperty("DELETE")
+    @JsonProperty("delete")
     DELETE,
     /** Records that a node has created its brokers for a cluster. */
-    @JsonProperty("MADE")
+    @JsonProperty("mark_provisioned")
     MARK_PROVISIONED,
     /** Replaces a lost node with a new one. */
-    @JsonProperty("REPLACE")
+    @JsonProperty("replace_node")
     REPLACE_NODE,
     /** Changes a cluster's Kafka listener ports. */
-    @JsonProperty("LISTEN")
+    @JsonProperty("set_kafka_port")
     SET_KAFKA_PORT,
     /** Replaces the token file if it still has the expected digest (compare-and-set). */
-    @JsonProperty("TOKENS")
+    @JsonProperty("update_tokens")
     UPDATE_TOKENS,
     /** Changes the topology. */
-    @JsonProperty("PLACE")
+    @JsonProperty("update_topology")
     UPDATE_TOPOLOGY,
     /** Adds brokers to a cluster and starts splitting its cells. */
-    @JsonProperty("SPLIT")
+    @JsonProperty("split")
     SPLIT
   }
 

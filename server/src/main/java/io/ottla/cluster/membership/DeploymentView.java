@@ -33,17 +33,17 @@ public record DeploymentView(
     @JsonProperty("applied_index") long appliedIndex,
     @JsonProperty("next_cluster_number") int nextClusterNumber,
     @JsonProperty("clusters") List<ClusterEntry> clusters,
-    @JsonProperty("deleted") List<UUID> deletedClusterIds,
+    @JsonProperty("deleted_cluster_ids") List<UUID> deletedClusterIds,
     @JsonProperty("replacements") List<Replacement> replacements,
     @JsonProperty("tokens") String tokens,
-    @JsonProperty("changed") @JsonInclude(JsonInclude.Include.NON_ABSENT)
+    @JsonProperty("changed_topology") @JsonInclude(JsonInclude.Include.NON_ABSENT)
         Optional<Topology> changedTopology) {
   /** The view before the first entry is applied. */
   public static final DeploymentView EMPTY =
       new DeploymentView(-1, 0, List.of(), List.of(), List.of(), "", Optional.empty());
 
   /** Records that the node with id {@code newNodeId} has taken over the number of a lost node. */
-  public record Replacement(@JsonProperty("node") int node, @JsonProperty("by") UUID newNodeId) {}
+  public record Replacement(@JsonProperty("node") int node, @JsonProperty("new_node_id") UUID newNodeId) {}
 
   public DeploymentView {
     clusters = List.copyOf(clusters);
@@ -61,7 +61,7 @@ public record DeploymentView(
    */
   public record ClusterEntry(
       @JsonProperty("identity") ClusterIdentity identity,
-      @JsonProperty("made_on") List<Integer> provisionedOn,
+      @JsonProperty("provisioned_on") List<Integer> provisionedOn,
       @JsonProperty("kafka_port") OptionalInt kafkaPort) {
     public ClusterEntry {
       provisionedOn = List.copyOf(provisionedOn);

@@ -40,7 +40,7 @@ final class DeploymentViewCache {
   private boolean hasLoggedWriteFailure;
 
   record PersistedView(
-      @JsonProperty("deployment") UUID deploymentId, @JsonProperty("view") DeploymentView view) {}
+      @JsonProperty("deployment_id") UUID deploymentId, @JsonProperty("view") DeploymentView view) {}
 
   /**
    * Requests a view that is newer than {@code index}. If {@code linearizable} is set, only the

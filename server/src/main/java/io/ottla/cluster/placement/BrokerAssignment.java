@@ -10,4 +10,4 @@ import com.fasterxml.jackson.annotation.JsonProperty;
  *     the same node
  */
 public record BrokerAssignment(
-    @JsonProperty("node") int node, @JsonProperty("since") long sinceIndex) {}
+    @JsonProperty("node") int node, @JsonProperty("since_index") long sinceIndex) {}

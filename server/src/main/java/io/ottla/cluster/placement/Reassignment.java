@@ -16,7 +16,7 @@ public record Reassignment(
     @JsonProperty("name") BrokerName name,
     @JsonProperty("from") int from,
     @JsonProperty("to") int to,
-    @JsonProperty("is_handing") boolean isHandingOver) {
+    @JsonProperty("is_handing_over") boolean isHandingOver) {
   boolean involves(int node) {
     return from == node || to == node;
   }

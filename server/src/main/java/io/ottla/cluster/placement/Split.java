@@ -16,7 +16,7 @@ import java.util.UUID;
 public record Split(
     @JsonProperty("id") long id,
     @JsonProperty("cluster") UUID cluster,
-    @JsonProperty("unseeded") List<Integer> pendingBrokers) {
+    @JsonProperty("pending_brokers") List<Integer> pendingBrokers) {
   Split withBootstrapped(List<Integer> bootstrapped) {
     return new Split(
         id,

@@ -46,13 +46,13 @@ public record Topology(
     @JsonProperty("joined") SortedMap<Integer, UUID> joined,
     @JsonProperty("draining") Set<Integer> draining,
     @JsonProperty("removed") Set<Integer> removed,
-    @JsonProperty("homes") SortedMap<UUID, SortedMap<Integer, BrokerAssignment>> assignments,
-    @JsonProperty("moves") List<Reassignment> reassignments,
+    @JsonProperty("assignments") SortedMap<UUID, SortedMap<Integer, BrokerAssignment>> assignments,
+    @JsonProperty("reassignments") List<Reassignment> reassignments,
     @JsonProperty("splits")
         @JacksonInject(value = "none", useInput = OptBoolean.TRUE)
         @JsonInclude(JsonInclude.Include.NON_EMPTY)
         List<Split> splits,
-    @JsonProperty("format_level")
+    @JsonProperty("feature_level")
         @JacksonInject(value = "zero", useInput = OptBoolean.TRUE)
         @JsonInclude(JsonInclude.Include.NON_DEFAULT)
         int featureLevel) {

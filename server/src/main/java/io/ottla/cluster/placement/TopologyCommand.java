@@ -10,24 +10,24 @@ import java.util.UUID;
  * A command that changes the {@link Topology}. Commands may be delayed or duplicated. Their JSON
  * type names are persisted in the journal and must not change.
  */
-@JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "change")
+@JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "type")
 public sealed interface TopologyCommand {
   /** Adds a node without brokers. */
-  @JsonTypeName("AddNode")
+  @JsonTypeName("add_node")
   record AddNode(@JsonProperty("node") int node, @JsonProperty("uuid") UUID uuid)
       implements TopologyCommand {}
 
   /** Starts moving all brokers off a node, or makes the node eligible for brokers again. */
-  @JsonTypeName("DrainNode")
-  record DrainNode(@JsonProperty("node") int node, @JsonProperty("drains") boolean isDraining)
+  @JsonTypeName("drain_node")
+  record DrainNode(@JsonProperty("node") int node, @JsonProperty("is_draining") boolean isDraining)
       implements TopologyCommand {}
 
   /** Removes a node that has no brokers and no voter. Its number is never reused. */
-  @JsonTypeName("RemoveNode")
+  @JsonTypeName("remove_node")
   record RemoveNode(@JsonProperty("node") int node) implements TopologyCommand {}
 
   /** Assigns the brokers of a new cluster to nodes. The node of broker k is at index k - 1. */
-  @JsonTypeName("SettleCluster")
+  @JsonTypeName("assign_cluster")
   record AssignCluster(
       @JsonProperty("cluster") UUID cluster, @JsonProperty("nodes") List<Integer> nodes)
       implements TopologyCommand {}
@@ -36,41 +36,41 @@ public sealed interface TopologyCommand {
    * Starts a reassignment. Rejected if the assignments of the cell differ from {@code
    * expectedCell}.
    */
-  @JsonTypeName("BeginMove")
+  @JsonTypeName("begin_reassignment")
   record BeginReassignment(
       @JsonProperty("name") BrokerName name,
       @JsonProperty("to") int to,
-      @JsonProperty("seen") List<BrokerAssignment> expectedCell)
+      @JsonProperty("expected_cell") List<BrokerAssignment> expectedCell)
       implements TopologyCommand {}
 
   /** Makes the source node of a reassignment stop the broker for the final copy pass. */
-  @JsonTypeName("HandOverMove")
+  @JsonTypeName("begin_handover")
   record BeginHandover(@JsonProperty("id") long id) implements TopologyCommand {}
 
   /** Assigns the broker to the target node, whose copy becomes the authoritative directory. */
-  @JsonTypeName("FinishMove")
+  @JsonTypeName("finish_reassignment")
   record FinishReassignment(@JsonProperty("id") long id) implements TopologyCommand {}
 
   /** Cancels a reassignment, leaving the broker on the source node. */
-  @JsonTypeName("WithdrawMove")
+  @JsonTypeName("cancel_reassignment")
   record CancelReassignment(@JsonProperty("id") long id) implements TopologyCommand {}
 
   /**
    * Assigns a broker to another node without copying its directory. It is rebuilt there from the
    * rest of its cell.
    */
-  @JsonTypeName("RemakeBroker")
+  @JsonTypeName("rebuild_broker")
   record RebuildBroker(
       @JsonProperty("name") BrokerName name,
       @JsonProperty("to") int to,
-      @JsonProperty("seen") List<BrokerAssignment> expectedCell)
+      @JsonProperty("expected_cell") List<BrokerAssignment> expectedCell)
       implements TopologyCommand {}
 
   /**
    * Expands a cluster from {@code parents} brokers to {@code brokers}, a multiple of that number.
    * None of them is reassigned until the split has finished.
    */
-  @JsonTypeName("BeginSplit")
+  @JsonTypeName("begin_split")
   record BeginSplit(
       @JsonProperty("cluster") UUID cluster,
       @JsonProperty("parents") int parents,
@@ -81,7 +81,7 @@ public sealed interface TopologyCommand {
    * Allows new brokers of a split to run. From then on, a missing directory means data loss rather
    * than a new broker.
    */
-  @JsonTypeName("NoteSeeds")
+  @JsonTypeName("mark_bootstrapped")
   record MarkBootstrapped(
       @JsonProperty("id") long id, @JsonProperty("brokers") List<Integer> brokers)
       implements TopologyCommand {}
@@ -90,10 +90,10 @@ public sealed interface TopologyCommand {
    * Finishes a split, so that the parents drop the partitions that moved to new cells. Brokers that
    * were not bootstrapped are rebuilt.
    */
-  @JsonTypeName("FinishSplit")
+  @JsonTypeName("finish_split")
   record FinishSplit(@JsonProperty("id") long id) implements TopologyCommand {}
 
   /** Raises the feature level, which allows nodes to write its formats. */
-  @JsonTypeName("RaiseLevel")
+  @JsonTypeName("raise_feature_level")
   record RaiseFeatureLevel(@JsonProperty("level") int level) implements TopologyCommand {}
 }

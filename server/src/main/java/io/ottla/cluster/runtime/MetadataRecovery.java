@@ -240,7 +240,7 @@ final class MetadataRecovery implements AutoCloseable {
    */
   private Topic newQuarantineTopic(UUID id, List<StoredPartition> partitions) {
     PartitionReplica firstReplica = partitions.getFirst().replica();
-    String name = "set-aside-" + id.toString().substring(0, 8) + "-" + firstReplica.topicName();
+    String name = "quarantined-" + id.toString().substring(0, 8) + "-" + firstReplica.topicName();
     TopicConfig config =
         TopicConfig.defaults(-1)
             .withCleanupPolicy(CleanupPolicy.COMPACT)

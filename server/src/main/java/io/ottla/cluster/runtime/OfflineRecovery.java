@@ -223,7 +223,7 @@ public final class OfflineRecovery implements AutoCloseable {
         "Also run --all-groups for each cell of each cluster, to recreate all replicas from this"
             + " node's data.");
     if (execute) {
-      Path archiveDirectory = primaryDirectory.resolve(".left-" + wallClock.millis());
+      Path archiveDirectory = primaryDirectory.resolve(".former-node-" + wallClock.millis());
       disk.createDirectories(archiveDirectory);
       nodeFiles.moveTo(archiveDirectory);
       lines.add("Done. The controller quorum state was moved to " + archiveDirectory + ".");

@@ -42,7 +42,7 @@ public final class TokenRoutes {
           "requests_per_second",
           "received_bytes_per_second",
           "sent_bytes_per_second",
-          "requests_at_once");
+          "concurrent_requests");
   private static final long MAX_LIFETIME_SECONDS = Duration.ofDays(3650).toSeconds();
 
   private static final long MIN_BYTES_PER_SECOND = 1024;
@@ -76,7 +76,7 @@ public final class TokenRoutes {
             fields.longInteger("requests_per_second", 1, MAX_QUOTA),
             fields.longInteger("received_bytes_per_second", MIN_BYTES_PER_SECOND, MAX_QUOTA),
             fields.longInteger("sent_bytes_per_second", MIN_BYTES_PER_SECOND, MAX_QUOTA),
-            fields.longInteger("requests_at_once", 1, MAX_QUOTA));
+            fields.longInteger("concurrent_requests", 1, MAX_QUOTA));
     try {
       CreatedToken created = tokens.create(name, permissions, limits, lifetime);
       return Reply.json(201, TokenJson.of(created.token(), Optional.of(created.secret())));
@@ -171,7 +171,7 @@ public final class TokenRoutes {
       OptionalLong requestsPerSecond,
       OptionalLong receivedBytesPerSecond,
       OptionalLong sentBytesPerSecond,
-      OptionalLong requestsAtOnce,
+      OptionalLong concurrentRequests,
       Instant createdAt,
       Optional<Instant> expiresAt) {
 

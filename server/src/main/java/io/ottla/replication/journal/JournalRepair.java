@@ -15,13 +15,13 @@ import org.slf4j.LoggerFactory;
  * <h2>On disk</h2>
  *
  * <pre>{@code
- * current/mended-<segment name>   fsynced repaired segment; replaces all entries up to its end
- * aside/…                         segments quarantined by the most recent repair
+ * current/repaired-<segment name> fsynced repaired segment; replaces all entries up to its end
+ * quarantined/…                   segments quarantined by the most recent repair
  * }</pre>
  */
 final class JournalRepair {
   private static final Logger LOG = LoggerFactory.getLogger(JournalRepair.class);
-  private static final String REPAIRED_PREFIX = "mended-";
+  private static final String REPAIRED_PREFIX = "repaired-";
 
   private final Disk disk;
   private final Path journal;
@@ -86,7 +86,7 @@ final class JournalRepair {
     if (segments.isEmpty()) {
       return;
     }
-    Path quarantineDirectory = journal.resolveSibling("aside");
+    Path quarantineDirectory = journal.resolveSibling("quarantined");
     if (!hasQuarantined) {
       disk.deleteTree(quarantineDirectory);
       hasQuarantined = true;

@@ -15,7 +15,7 @@ import org.apache.ratis.server.protocol.TermIndex;
  * that case from data loss. Immutable.
  *
  * <pre>{@code
- * <broker>/raft/<group>/cut     fromIndex i64 | term i64 | crc32c of both i32
+ * <broker>/raft/<group>/truncation     fromIndex i64 | term i64 | crc32c of both i32
  * }</pre>
  *
  * <p>Invariant: the marker is durable before any entry is truncated, and durably removed before any
@@ -26,7 +26,7 @@ import org.apache.ratis.server.protocol.TermIndex;
  *     least this term, so a stale marker cannot hide later data loss
  */
 public record TruncationMarker(long fromIndex, long term) {
-  private static final String NAME = "cut";
+  private static final String NAME = "truncation";
   private static final int BODY_BYTES = 2 * Long.BYTES;
   private static final int SIZE_BYTES = BODY_BYTES + Integer.BYTES;
 

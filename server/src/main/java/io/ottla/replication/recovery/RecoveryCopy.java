@@ -24,7 +24,7 @@ import java.util.TreeSet;
  * replica. The server must be stopped. Not thread-safe.
  *
  * <pre>{@code
- * <broker>/salvage/<group>/…    staged files, in the same layout as the broker directory
+ * <broker>/recovery/<group>/…    staged files, in the same layout as the broker directory
  * }</pre>
  */
 final class RecoveryCopy {
@@ -46,7 +46,7 @@ final class RecoveryCopy {
   }
 
   static Path stagingDirectory(Path brokerDirectory, GroupSpec spec) {
-    return brokerDirectory.resolve("salvage").resolve(Integer.toString(spec.number()));
+    return brokerDirectory.resolve("recovery").resolve(Integer.toString(spec.number()));
   }
 
   /**

@@ -48,8 +48,8 @@ public record RecoverySwap(
    */
   public record MemberSwap(
       @JsonProperty("broker") int broker,
-      @JsonProperty("arriving") List<String> pathsToInstall,
-      @JsonProperty("leaving") List<String> pathsToQuarantine) {
+      @JsonProperty("paths_to_install") List<String> pathsToInstall,
+      @JsonProperty("paths_to_quarantine") List<String> pathsToQuarantine) {
     public MemberSwap {
       pathsToInstall = List.copyOf(pathsToInstall);
       pathsToQuarantine = List.copyOf(pathsToQuarantine);

@@ -33,7 +33,7 @@ import tools.jackson.databind.SerializationFeature;
  *
  * <pre>{@code
  * {
- *   "version" : 1,
+ *   "version" : 2,
  *   "tokens" : [ {
  *     "id" : "k3F9x2ab",
  *     "name" : "web",
@@ -44,7 +44,7 @@ import tools.jackson.databind.SerializationFeature;
  *     "requests_per_second" : null,        limits; null means unlimited
  *     "received_bytes_per_second" : null,
  *     "sent_bytes_per_second" : null,
- *     "requests_at_once" : null,
+ *     "concurrent_requests" : null,
  *     "created_at" : "2026-01-01T00:00:00Z",
  *     "expires_at" : null
  *   } ]
@@ -55,7 +55,7 @@ import tools.jackson.databind.SerializationFeature;
  * newer version. Each update holds a lock on the sibling file {@code <name>.lock}.
  */
 public final class TokenFile {
-  private static final int VERSION = 1;
+  private static final int VERSION = 2;
 
   /** Serializes updates within this process, because a file lock excludes only other processes. */
   private static final ReentrantLock PROCESS_LOCK = new ReentrantLock();
@@ -90,7 +90,7 @@ public final class TokenFile {
       @JsonProperty("requests_per_second") OptionalLong requestsPerSecond,
       @JsonProperty("received_bytes_per_second") OptionalLong receivedBytesPerSecond,
       @JsonProperty("sent_bytes_per_second") OptionalLong sentBytesPerSecond,
-      @JsonProperty("requests_at_once") OptionalLong concurrentRequests,
+      @JsonProperty("concurrent_requests") OptionalLong concurrentRequests,
       @JsonProperty("created_at") Instant createdAt,
       @JsonProperty("expires_at") @Nullable Instant expiresAt) {
     static TokenJson of(Token token) {
@@ -154,16 +154,17 @@ public final class TokenFile {
   private List<Token> parse(byte[] bytes) throws IOException {
     List<Token> tokens = new ArrayList<>();
     try {
-      FileJson content = JSON.readValue(bytes, FileJson.class);
-      if (content.version() != VERSION) {
+      // Check the version first, because another version has other fields.
+      int version = JSON.readTree(bytes).path("version").asInt(VERSION);
+      if (version != VERSION) {
         throw new IOException(
             path
                 + " has version "
-                + content.version()
+                + version
                 + ", but this build supports only version "
                 + VERSION);
       }
-      for (TokenJson entry : content.tokens()) {
+      for (TokenJson entry : JSON.readValue(bytes, FileJson.class).tokens()) {
         tokens.add(entry.toToken());
       }
     } catch (JacksonException | IllegalArgumentException | NullPointerException e) {

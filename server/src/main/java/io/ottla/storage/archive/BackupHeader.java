@@ -26,7 +26,7 @@ public record BackupHeader(
     @JsonProperty("version") int version,
     @JsonProperty("created_at") String createdAt,
     @JsonProperty("cluster") BackedUpCluster cluster,
-    @JsonProperty("whole_cluster") boolean includesAllTopics,
+    @JsonProperty("includes_all_topics") boolean includesAllTopics,
     @JsonProperty("topics") List<BackedUpTopic> topics,
     @JsonProperty("queues")
         @JacksonInject(value = "none", useInput = OptBoolean.TRUE)
@@ -36,7 +36,7 @@ public record BackupHeader(
   public static final String FORMAT = "ottla-backup";
 
   /** The current format version, and the only one so far. */
-  public static final int VERSION = 1;
+  public static final int VERSION = 2;
 
   /** Matches valid cluster and topic names. Enforced because file names are derived from them. */
   private static final Pattern VALID_NAME = Pattern.compile("[A-Za-z0-9._-]{1,249}");

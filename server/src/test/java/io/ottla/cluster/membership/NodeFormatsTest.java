@@ -75,7 +75,7 @@ class NodeFormatsTest {
     Path data = Path.of("/");
     DeploymentView initialView = BootstrapState.create(List.of(cluster()), 2, 3, "{}").view();
     new BootstrapState(new UUID(0, 5), initialView).write(disk, data);
-    golden.add(".first-agreement", disk.readAll(BootstrapState.path(data)));
+    golden.add(".bootstrap-state", disk.readAll(BootstrapState.path(data)));
 
     for (TopologyCommand command : TOPOLOGY_COMMANDS) {
       ByteBuffer payload =

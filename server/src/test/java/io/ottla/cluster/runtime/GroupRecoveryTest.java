@@ -274,7 +274,7 @@ class GroupRecoveryTest {
     value(recover(disk, data, GROUP, 1, true));
 
     assertThat(disk.list(data.resolve("c1")))
-        .filteredOn(path -> path.getFileName().toString().startsWith("broker-1.set-aside-0001-"))
+        .filteredOn(path -> path.getFileName().toString().startsWith("broker-1.quarantined-0001-"))
         .singleElement()
         .matches(
             path -> path.toString().endsWith("-group-1") && Files.exists(path.resolve("raft")));

@@ -108,7 +108,7 @@ class LostDirectoriesTest {
     try (Stream<Path> entries = Files.list(cluster)) {
       return entries
           .filter(
-              path -> path.getFileName().toString().startsWith("broker-" + broker + ".set-aside-"))
+              path -> path.getFileName().toString().startsWith("broker-" + broker + ".quarantined-"))
           .sorted()
           .toList();
     }
@@ -395,7 +395,7 @@ class LostDirectoriesTest {
     }
 
     assertServesAllEvents(data);
-    assertThat(data.resolve("c1").toFile().list()).noneMatch(name -> name.contains(".set-aside-"));
+    assertThat(data.resolve("c1").toFile().list()).noneMatch(name -> name.contains(".quarantined-"));
   }
 
   @Test

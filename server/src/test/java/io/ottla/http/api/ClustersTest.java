@@ -87,7 +87,7 @@ class ClustersTest {
   @Test
   void listsQuarantinedDirectories() throws IOException {
     Path quarantined =
-        server.directory().resolve("c1/broker-2.set-aside-0001-20260102T030405Z-older-copy");
+        server.directory().resolve("c1/broker-2.quarantined-0001-20260102T030405Z-older-copy");
     assertThat(api.get("/cluster/c1").ok(200).get("quarantined")).isEmpty();
     Files.createDirectories(quarantined.resolve("topics"));
     Files.write(quarantined.resolve("topics/some"), new byte[10]);

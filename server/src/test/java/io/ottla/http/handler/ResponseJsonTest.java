@@ -179,7 +179,7 @@ class ResponseJsonTest {
   void serializesClusterWithTopics() throws Exception {
     var quarantined =
         new QuarantinedDirectory(
-            Path.of("/data/c1/broker-1.set-aside-1"),
+            Path.of("/data/c1/broker-1.quarantined-1"),
             Instant.ofEpochMilli(CREATED_MS + 120),
             17,
             "older-copy");
@@ -198,7 +198,7 @@ class ResponseJsonTest {
             "host":"127.0.0.1","port":8080,"kafka_port":9092,"state":"running","directory":"c1/broker-1"},{"id":2,\
             "host":"127.0.0.1","port":8080,"state":"failed","directory":"c1/broker-2",\
             "reason":"disk\\n\\t</b>é"}],"kafka":"127.0.0.1:9092","created_at":"2025-10-09T08:53:20Z",\
-            "quarantined":[{"path":"/data/c1/broker-1.set-aside-1","since":"2025-10-09T08:53:20.120Z",\
+            "quarantined":[{"path":"/data/c1/broker-1.quarantined-1","since":"2025-10-09T08:53:20.120Z",\
             "size_bytes":17,"reason":"older-copy"}],"topics":[{"name":"liked","partitions":[{"partition":0,\
             "leader":2,"replicas":[1,2],"start_offset":3,"end_offset":1099511627776,"last_stable_offset":1099511627776}]}]}
             """);

@@ -31,7 +31,7 @@ class JournalFormatsTest {
     addEnvelope("an entry with a stamp", 6);
 
     new TruncationMarker(40, 7).write(disk, BROKER.resolve("current"));
-    addFile(BROKER.resolve("cut"));
+    addFile(BROKER.resolve("truncation"));
 
     AckWatermarkFile watermarkFile = AckWatermarkFile.open(disk, BROKER).file();
     watermarkFile.write(watermarksAt(41));

@@ -132,14 +132,14 @@ class TokensTest {
           .atMost(RELOAD_TIMEOUT)
           .until(() -> registry.authenticate(created.secret().reveal()).isPresent());
 
-      Files.writeString(file.path(), "{\"version\":1,");
+      Files.writeString(file.path(), "{\"version\":2,");
       Awaitility.await()
           .during(Duration.ofMillis(600))
           .until(() -> registry.authenticate(created.secret().reveal()).isPresent());
       assertThatThrownBy(() -> create("another"))
           .isInstanceOf(IOException.class)
           .hasMessageContaining("is not a valid token file: line 1");
-      assertThat(file.path()).hasContent("{\"version\":1,");
+      assertThat(file.path()).hasContent("{\"version\":2,");
     }
   }
 
@@ -150,10 +150,10 @@ class TokensTest {
     Files.writeString(file.path(), "{\"version\":9,\"tokens\":[]}");
     assertThatThrownBy(file::read).hasMessageContaining("version 9");
 
-    Files.writeString(file.path(), "{\"version\":1,\"tokens\":[{\"name\":\"a\"}]}");
+    Files.writeString(file.path(), "{\"version\":2,\"tokens\":[{\"name\":\"a\"}]}");
     assertThatThrownBy(file::read).hasMessageContaining("is not a valid token file");
 
-    Files.writeString(file.path(), "{\"version\":1,\"tokens\":[],\"more\":1}");
+    Files.writeString(file.path(), "{\"version\":2,\"tokens\":[],\"more\":1}");
     assertThatThrownBy(file::read).hasMessageContaining("more");
   }
 

@@ -147,7 +147,7 @@ class RecoveredMetadataTest {
       fixture.publish("late", 1, "unread");
       crashAndCorruptEntry(fixture, "\"name\":\"late\"");
     }
-    String quarantinedName = "set-aside-" + id.toString().substring(0, 8) + "-late";
+    String quarantinedName = "quarantined-" + id.toString().substring(0, 8) + "-late";
 
     List<String> report = value(recover(disk, dataDir));
 
@@ -167,7 +167,7 @@ class RecoveredMetadataTest {
       assertThat(groups.group("g").orElseThrow().offsets()).isNotEmpty();
       value(new Topics(fixture.deployment.deployment()).delete(Optional.empty(), quarantinedName));
     }
-    assertThat(report).anyMatch(line -> line.contains("set-aside-"));
+    assertThat(report).anyMatch(line -> line.contains("quarantined-"));
   }
 
   @Test

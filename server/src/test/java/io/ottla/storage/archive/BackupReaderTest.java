@@ -124,8 +124,8 @@ class BackupReaderTest {
   void reportsUnsupportedVersionAndUnknownFormat() {
     assertThatThrownBy(
             () ->
-                verify(archiveWithHeader("{\"format\":\"ottla-backup\",\"version\":2,\"new\":1}")))
-        .hasMessageContaining("version 2")
+                verify(archiveWithHeader("{\"format\":\"ottla-backup\",\"version\":3,\"new\":1}")))
+        .hasMessageContaining("version 3")
         .hasMessageContaining("a newer version of Ottla");
     assertThatThrownBy(
             () -> verify(archiveWithHeader("{\"format\":\"ottla-backup\",\"version\":0}")))

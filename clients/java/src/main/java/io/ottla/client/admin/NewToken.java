@@ -35,7 +35,7 @@ public record NewToken(
         .field("requests_per_second", limits.requests())
         .field("received_bytes_per_second", limits.receivedBytes())
         .field("sent_bytes_per_second", limits.sentBytes())
-        .field("requests_at_once", limits.requestsAtOnce())
+        .field("concurrent_requests", limits.concurrentRequests())
         .field("lifetime_seconds", lifetime == null ? null : lifetime.toSeconds());
   }
 }

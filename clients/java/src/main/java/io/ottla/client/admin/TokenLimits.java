@@ -9,13 +9,13 @@ import org.jspecify.annotations.Nullable;
  * @param requests requests per second, at least 1
  * @param receivedBytes bytes per second received by the server, at least 1,024
  * @param sentBytes bytes per second sent by the server, at least 1,024
- * @param requestsAtOnce concurrent requests including streams, at least 1
+ * @param concurrentRequests concurrent requests including streams, at least 1
  */
 public record TokenLimits(
     @Nullable Long requests,
     @Nullable Long receivedBytes,
     @Nullable Long sentBytes,
-    @Nullable Long requestsAtOnce) {
+    @Nullable Long concurrentRequests) {
   /** No limits. */
   public static final TokenLimits NONE = new TokenLimits(null, null, null, null);
 }

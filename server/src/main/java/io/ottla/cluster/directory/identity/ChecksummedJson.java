@@ -20,7 +20,7 @@ import tools.jackson.databind.SerializationFeature;
  *
  * <pre>{@code
  * {
- *   "version" : 3,
+ *   "version" : 4,
  *   …                       the record's fields
  *   "crc32c" : "0a1b2c3d"   always last: CRC-32C of all bytes before the preceding comma
  * }
@@ -36,7 +36,7 @@ final class ChecksummedJson<T extends Record> {
    * The only version that this build reads and writes. Every directory with replicated state has
    * such a file, so raising the version also protects that state from incompatible builds.
    */
-  static final int VERSION = 3;
+  static final int VERSION = 4;
 
   private static final ObjectMapper JSON =
       JsonMappers.forPersistedRecords()
@@ -92,7 +92,7 @@ final class ChecksummedJson<T extends Record> {
       if (version != VERSION) {
         throw new UnsupportedFormatException(path, "version", version, VERSION);
       }
-      int level = tree.findPath("format_level").asInt(FeatureLevel.INITIAL);
+      int level = tree.findPath("feature_level").asInt(FeatureLevel.INITIAL);
       if (level > FeatureLevel.LATEST) {
         throw new UnsupportedFormatException(path, "feature level", level, FeatureLevel.LATEST);
       }

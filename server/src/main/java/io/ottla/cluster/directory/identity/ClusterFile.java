@@ -32,7 +32,7 @@ public record ClusterFile(
     @JsonProperty("identity") ClusterIdentity identity,
     @JsonProperty("brokers") List<BrokerEntry> brokers,
     @JsonProperty("kafka_port") int kafkaPort,
-    @JsonProperty("recovered") Optional<RecoveryState> recoveryState) {
+    @JsonProperty("recovery_state") Optional<RecoveryState> recoveryState) {
   /**
    * The state of unclean recoveries that may have rolled back the metadata. It is stored outside
    * the metadata, because the next recovery could lose any metadata entry.
@@ -52,7 +52,7 @@ public record ClusterFile(
    *     there was none
    */
   public record AssignmentState(
-      @JsonProperty("since") long sinceIndex, @JsonProperty("leaving") long outgoingReassignment) {}
+      @JsonProperty("since_index") long sinceIndex, @JsonProperty("outgoing_reassignment") long outgoingReassignment) {}
 
   /** The lifecycle stages of a cluster. */
   public enum ClusterStage {
@@ -84,7 +84,7 @@ public record ClusterFile(
       @JsonProperty("generation") long generation,
       @JsonProperty("starting") boolean starting,
       @JsonProperty("data_directory") String dataDirectory,
-      @JsonProperty("stay") @JsonInclude(JsonInclude.Include.NON_ABSENT)
+      @JsonProperty("assignment_state") @JsonInclude(JsonInclude.Include.NON_ABSENT)
           Optional<AssignmentState> assignmentState) {
     BrokerEntry {
       Objects.requireNonNull(incarnation, "incarnation");

@@ -176,7 +176,7 @@ public final class GroupRecovery {
       lines.add("Topic creations, configuration changes and deletions may be lost, but no events.");
       lines.add(
           "After the next start, the events of a lost topic are available in topic"
-              + " set-aside-<id>-<name>. Consumers and producers may have to register again.");
+              + " quarantined-<id>-<name>. Consumers and producers may have to register again.");
     } else {
       lines.add("Only these partitions may lose events: " + String.join(", ", partitions) + ".");
       lines.add(

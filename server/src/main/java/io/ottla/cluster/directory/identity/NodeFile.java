@@ -29,7 +29,7 @@ public record NodeFile(
     @JsonProperty("nodes") List<UUID> nodes,
     @JsonProperty("replaced") List<Integer> replaced,
     @JsonProperty("joined") boolean joined,
-    @JsonProperty("starts") NodeIncarnations incarnations) {
+    @JsonProperty("incarnations") NodeIncarnations incarnations) {
   /** The deployment id of a node that does not belong to a deployment. */
   public static final UUID ZERO_UUID = new UUID(0, 0);
 

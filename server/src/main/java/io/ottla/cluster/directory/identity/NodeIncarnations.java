@@ -25,8 +25,8 @@ import java.util.UUID;
  *     until they are known to belong to the same history
  */
 public record NodeIncarnations(
-    @JsonProperty("own") List<IncarnationMark> history,
-    @JsonProperty("seen") List<IncarnationMark> observed) {
+    @JsonProperty("history") List<IncarnationMark> history,
+    @JsonProperty("observed") List<IncarnationMark> observed) {
   /**
    * The number of incarnations retained. Older marks cannot be verified and never cause fencing.
    */
@@ -47,9 +47,9 @@ public record NodeIncarnations(
    */
   public record IncarnationMark(
       @JsonProperty("node") UUID node,
-      @JsonProperty("start") long startCount,
-      @JsonProperty("run") UUID incarnationId,
-      @JsonProperty("beat") long heartbeat) {
+      @JsonProperty("start_count") long startCount,
+      @JsonProperty("incarnation_id") UUID incarnationId,
+      @JsonProperty("heartbeat") long heartbeat) {
     /** Orders the marks of one data directory chronologically. */
     public static final Comparator<IncarnationMark> ORDER =
         Comparator.comparingLong(IncarnationMark::startCount)

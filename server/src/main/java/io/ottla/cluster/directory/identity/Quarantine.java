@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * them. Thread-safe.
  *
  * <pre>{@code
- * broker-2.set-aside-0007-20261126T214501Z-older-copy    sequence number, UTC time, reason
+ * broker-2.quarantined-0007-20261126T214501Z-older-copy    sequence number, UTC time, reason
  * }</pre>
  *
  * <p>A quarantined directory is a sibling of the broker directory. Its sequence number is higher
@@ -48,12 +48,12 @@ final class Quarantine {
   private static final long RETENTION_MS = Duration.ofDays(7).toMillis();
   private static final int DISK_QUOTA_DIVISOR = 4;
 
-  private static final String NAME_INFIX = ".set-aside-";
+  private static final String NAME_INFIX = ".quarantined-";
   private static final DateTimeFormatter TIME_FORMAT =
       DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'").withZone(ZoneOffset.UTC);
   private static final Pattern NAME_PATTERN =
       Pattern.compile(
-          "broker-([1-9][0-9]?)\\.set-aside-([0-9]{4,9})-([0-9]{8}T[0-9]{6}Z)-([a-z0-9-]+)");
+          "broker-([1-9][0-9]?)\\.quarantined-([0-9]{4,9})-([0-9]{8}T[0-9]{6}Z)-([a-z0-9-]+)");
 
   private final Disk disk;
   private final GuardedClock clock;

@@ -25,8 +25,8 @@ import java.util.Optional;
 record RecoveryFile(
     @JsonProperty("version") int version,
     @JsonProperty("group") int group,
-    @JsonProperty("from") int sourceBroker,
-    @JsonProperty("aside") String quarantineSuffix,
+    @JsonProperty("source_broker") int sourceBroker,
+    @JsonProperty("quarantine_suffix") String quarantineSuffix,
     @JsonProperty("swap") RecoverySwap swap) {
   private static final List<String> NAMES = List.of("recovery.json", "recovery.copy");
 

@@ -3351,7 +3351,7 @@ components:
         requests_per_second: {type: [integer, 'null'], format: int64, minimum: 1}
         received_bytes_per_second: {type: [integer, 'null'], format: int64, minimum: 1024}
         sent_bytes_per_second: {type: [integer, 'null'], format: int64, minimum: 1024}
-        requests_at_once: {type: [integer, 'null'], format: int64, minimum: 1}
+        concurrent_requests: {type: [integer, 'null'], format: int64, minimum: 1}
     AuditOutcome:
       description: |
         - `changed`: a modifying request that manages a queue, or requires the operator or admin role. `status` shows whether it succeeded.
@@ -3370,7 +3370,7 @@ components:
         requests_per_second: {type: [integer, 'null'], format: int64}
         received_bytes_per_second: {type: [integer, 'null'], format: int64}
         sent_bytes_per_second: {type: [integer, 'null'], format: int64}
-        requests_at_once: {type: [integer, 'null'], format: int64}
+        concurrent_requests: {type: [integer, 'null'], format: int64}
         created_at: {type: string, format: date-time}
         expires_at: {type: [string, 'null'], format: date-time}
     Problem:

@@ -254,7 +254,7 @@ class BrokerDirectoriesTest {
     createCluster(3);
     for (int month = 1; month <= 5; month++) {
       disk.createDirectories(
-          DATA.resolve("c1/broker-2.set-aside-20260%d01T000000Z-older-copy".formatted(month)));
+          DATA.resolve("c1/broker-2.quarantined-20260%d01T000000Z-older-copy".formatted(month)));
     }
     quarantineBroker2();
     time.advance(Duration.ofDays(8));
@@ -287,7 +287,7 @@ class BrokerDirectoriesTest {
   @Test
   void adoptingQuarantinedDirectoryQuarantinesCurrentOne() throws IOException {
     createCluster(1);
-    Path quarantined = DATA.resolve("c1/broker-1.set-aside-0001-20260101T000000Z-no-identity");
+    Path quarantined = DATA.resolve("c1/broker-1.quarantined-0001-20260101T000000Z-no-identity");
     disk.rename(brokerPath(1), quarantined);
     disk.createDirectories(brokerPath(1).resolve("topics/stray"));
     disk.open(quarantined.resolve("mark"), Disk.OpenMode.CREATE).close();
