@@ -66,6 +66,11 @@ final class LocalLink implements BrokerLink {
   }
 
   @Override
+  public boolean isLowOnSpace() {
+    return config.network().isLocalDiskLow(brokerId());
+  }
+
+  @Override
   public ReplicaStatus status(int group) {
     return broker.status(group);
   }

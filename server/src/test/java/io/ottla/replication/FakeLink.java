@@ -53,6 +53,11 @@ public final class FakeLink implements BrokerLink {
   }
 
   @Override
+  public boolean isLowOnSpace() {
+    return false;
+  }
+
+  @Override
   public ReplicaStatus status(int group) {
     return status;
   }

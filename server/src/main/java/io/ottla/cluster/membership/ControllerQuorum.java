@@ -109,6 +109,14 @@ public final class ControllerQuorum {
     return group.confirmLeadership(timeout);
   }
 
+  /**
+   * Records whether the local voter's disk is below its reserve. While it is, controller leadership
+   * is transferred to a voter with free space.
+   */
+  public void setLowOnSpace(boolean isLow) {
+    group.network().setLowDiskCheck(_ -> isLow);
+  }
+
   /** Transfers controller leadership to another node, if one is available. */
   public void stepDown() {
     group.transferLeadership();

@@ -99,6 +99,7 @@ public final class Cluster implements ServingCluster {
     this.lifecycle = new BrokerLifecycle(identity.name(), network, this::notifyChange);
     this.spaceMonitor =
         new DiskSpaceMonitor(context.disk(), context.reserve(), members.directories());
+    network.setLowDiskCheck(spaceMonitor::isBelowReserve);
     var components =
         new ClusterComponents(
             members,

@@ -1,5 +1,6 @@
 package io.ottla.cluster.runtime;
 
+import io.ottla.cluster.directory.space.DiskSpaceMonitor;
 import io.ottla.cluster.directory.identity.BrokerDirectories;
 import io.ottla.cluster.directory.identity.BrokerDirectoryException;
 import io.ottla.cluster.directory.identity.ClusterFile;
@@ -406,6 +407,12 @@ final class ClusterProvisioner {
         fullest.usableBytes(),
         maxBrokers,
         stateBudget.maxBrokersForState(maxBrokers));
+  }
+
+  /** Returns a monitor of the first data directory, which holds this node's quorum voter. */
+  DiskSpaceMonitor newVoterSpaceMonitor() {
+    return new DiskSpaceMonitor(
+        disk, config.reserve(), List.of(directories.dataDirectories().getFirst()));
   }
 
   /**

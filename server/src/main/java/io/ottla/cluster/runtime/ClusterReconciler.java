@@ -1,5 +1,6 @@
 package io.ottla.cluster.runtime;
 
+import io.ottla.cluster.directory.space.DiskSpaceMonitor;
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.cluster.api.PeerQueries.EmptyResponse;
 import io.ottla.cluster.api.PeerQueries.NodeCommand;
@@ -57,6 +58,7 @@ final class ClusterReconciler implements ClusterRegistry {
   private final Nodes nodes;
   private final ClusterProvisioner provisioner;
   private final Deployment deployment;
+  private final DiskSpaceMonitor voterSpace;
   private final WakeupSignal wakeupSignal = new WakeupSignal(IdleTracker.ALWAYS_ACTIVE);
   private volatile boolean closed;
   private volatile NodeCapacity capacity = NodeCapacity.UNKNOWN;
@@ -90,6 +92,7 @@ final class ClusterReconciler implements ClusterRegistry {
     this.nodes = nodes;
     this.provisioner = provisioner;
     this.deployment = deployment;
+ this.voterSpace = provisioner.newVoterSpaceMonitor();
   }
 
   @Override
@@ -176,6 +179,8 @@ final class ClusterReconciler implements ClusterRegistry {
 
   private void measureCapacity() {
     capacity = provisioner.measureCapacity(nodes.zone());
+ voterSpace.poll();
+ nodes.quorum().setLowOnSpace(!voterSpace.hasFreeSpace());
   }
 
   private BrokersStatus localStatus() {

@@ -1,5 +1,7 @@
 package io.ottla.cluster.runtime;
 
+import io.ottla.replication.transport.ClusterNetwork;
+import io.ottla.replication.transport.BrokerLink;
 import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.append.Accumulator;
 import io.ottla.cluster.directory.space.DiskSpaceMonitor;
@@ -17,16 +19,18 @@ import java.util.OptionalInt;
  * waits for a local leader to confirm its leadership. Thread-safe.
  */
 final class ForwardingDataGroup extends ClusterDataGroup {
+  private final ClusterNetwork network;
   private final RemoteDataGroup remote;
 
   ForwardingDataGroup(
       int number,
-      ReplicationGroup replication,
+      ClusterNetwork network,
       Accumulator accumulator,
       List<Broker> replicas,
       DiskSpaceMonitor spaceMonitor,
       RemoteDataGroup remote) {
-    super(number, replication, accumulator, replicas, spaceMonitor);
+    super(number, network.group(number), accumulator, replicas, spaceMonitor);
+ this.network = network;
     this.remote = remote;
   }
 
@@ -88,12 +92,33 @@ final class ForwardingDataGroup extends ClusterDataGroup {
 
   @Override
   public Optional<String> diskFullReason() {
-    return hasRemoteLeader() ? remote.group().remoteDiskFullReason() : localDiskFullReason();
+    return hasRemoteLeader() ? remote.group().remoteDiskFullReason() : localDiskFullReason().or(this::followerDiskFullReason);
+  }
+
+  /**
+   * Returns a reason if a commit needs a follower whose disk is below its reserve. Writing on would
+   * fill that disk, and the group would lose the majority that it needs to delete anything.
+   */
+  private Optional<String> followerDiskFullReason() {
+    int withSpace = 0;
+    int fullBroker = 0;
+    for (Broker broker : replicas()) {
+      Optional<BrokerLink> link = network.broker(broker.id());
+      if (link.filter(BrokerLink::isLowOnSpace).isPresent()) {
+        fullBroker = broker.id();
+      } else if (link.isPresent() && link.get().status(number()).running()) {
+        withSpace++;
+      }
+    }
+    return fullBroker == 0 || withSpace > replicas().size() / 2
+        ? Optional.empty()
+        : Optional.of(
+            "the disk of broker " + fullBroker + " is full, and there is no majority without it");
   }
 
   /**
    * A full local disk always blocks writes, because the leader must store each entry regardless of
-   * the free space on other nodes.
+   * the free space on other nodes. This lasts only until the leadership has moved to a broker with free space.
    */
   @Override
   boolean blocksWrites(int withSpace, int lowOnSpace) {

@@ -160,8 +160,8 @@ final class MultiNodeCluster implements ClusterMode {
   public ClusterDataGroup newDataGroup(GroupSpec spec) {
     return new ForwardingDataGroup(
         spec.number(),
-        components.network().group(spec.number()),
-        Accumulator.start(group(spec.number()), AccumulatorLimits.production()),
+        components.network(),
+ Accumulator.start(group(spec.number()), AccumulatorLimits.production()),
         members.replicasOf(spec),
         components.spaceMonitor(),
         leaders.dataGroup(spec.number()));

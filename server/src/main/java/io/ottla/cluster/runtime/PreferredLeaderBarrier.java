@@ -1,5 +1,6 @@
 package io.ottla.cluster.runtime;
 
+import io.ottla.replication.transport.BrokerLink;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.transport.ClusterNetwork;
 import java.time.Duration;
@@ -24,11 +25,12 @@ record PreferredLeaderBarrier(ClusterNetwork network, ClusterMembers members, Cl
     }
   }
 
-  /** Returns whether the condition holds. Ignores groups whose preferred broker is not running. */
+  /** Returns whether the condition holds. Ignores groups whose preferred broker is not running or is low on space. */
   private boolean isReached() {
     for (GroupSpec group : network.groups()) {
       int preferredBroker = network.preferredBroker(group);
       if (preferredBroker == 0
+ || network.broker(preferredBroker).filter(BrokerLink::isLowOnSpace).isPresent()
           || mode.locator().stateOf(members.brokers().get(preferredBroker - 1))
               != BrokerState.RUNNING) {
         continue;

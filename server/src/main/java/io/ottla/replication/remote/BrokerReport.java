@@ -15,17 +15,18 @@ import java.util.Map;
  * <h2>Format</h2>
  *
  * <pre>{@code
- * stopping u8 | count i32, then per replica:
+ * stopping u8 | low on space u8 | count i32, then per replica:
  *   group i32 | running u8 | applied i64 | committed i64 | term i64 | leader u8 | up to date u8
  *   | stalled utf
  * }</pre>
  *
  * @param stopping whether the broker is shutting down gracefully
+ * @param lowOnSpace whether the broker's disk is below its reserve
  * @param replicas the status of each replica, by group number
  */
-record BrokerReport(boolean stopping, Map<Integer, ReplicaStatus> replicas) {
+record BrokerReport(boolean stopping, boolean lowOnSpace, Map<Integer, ReplicaStatus> replicas) {
   /** The report assumed for an unreachable broker. */
-  static final BrokerReport NONE = new BrokerReport(false, Map.of());
+  static final BrokerReport NONE = new BrokerReport(false, false, Map.of());
 
   BrokerReport {
     replicas = Map.copyOf(replicas);
@@ -35,6 +36,7 @@ record BrokerReport(boolean stopping, Map<Integer, ReplicaStatus> replicas) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     DataOutputStream out = new DataOutputStream(bytes);
     out.writeBoolean(stopping);
+    out.writeBoolean(lowOnSpace);
     out.writeInt(replicas.size());
     for (Map.Entry<Integer, ReplicaStatus> entry : replicas.entrySet()) {
       ReplicaStatus status = entry.getValue();
@@ -53,6 +55,7 @@ record BrokerReport(boolean stopping, Map<Integer, ReplicaStatus> replicas) {
   static BrokerReport parse(byte[] bytes) throws IOException {
     DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes));
     boolean stopping = in.readBoolean();
+    boolean lowOnSpace = in.readBoolean();
     Map<Integer, ReplicaStatus> replicas = new HashMap<>();
     for (int remaining = in.readInt(); remaining > 0; remaining--) {
       replicas.put(
@@ -66,6 +69,6 @@ record BrokerReport(boolean stopping, Map<Integer, ReplicaStatus> replicas) {
               in.readBoolean(),
               in.readUTF()));
     }
-    return new BrokerReport(stopping, replicas);
+    return new BrokerReport(stopping, lowOnSpace, replicas);
   }
 }

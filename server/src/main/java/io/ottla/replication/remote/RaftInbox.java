@@ -146,7 +146,7 @@ public final class RaftInbox implements PeerService {
     for (GroupSpec spec : network.groupsOf(brokerId)) {
       replicas.put(spec.number(), broker.status(spec.number()));
     }
-    return new BrokerReport(broker.isStopping(), replicas);
+    return new BrokerReport(broker.isStopping(), broker.isLowOnSpace(), replicas);
   }
 
   private GroupSpec spec(int group) throws IOException {

@@ -196,6 +196,11 @@ public final class RemoteLink implements BrokerLink, TransportEndpoint, AutoClos
   }
 
   @Override
+  public boolean isLowOnSpace() {
+    return report().lowOnSpace();
+  }
+
+  @Override
   public ReplicaStatus status(int group) {
     return report().replicas().getOrDefault(group, ReplicaStatus.ABSENT);
   }

@@ -34,6 +34,12 @@ public interface BrokerLink {
   boolean isStopping();
 
   /**
+   * Returns whether the broker's disk is below its reserve, in which case another broker should be
+   * the leader. False if the broker is unreachable.
+   */
+  boolean isLowOnSpace();
+
+  /**
    * Returns the status of the broker's replica of a group, or {@link ReplicaStatus#ABSENT} if it is
    * not running or unreachable.
    */

@@ -1,5 +1,6 @@
 package io.ottla.replication.transport;
 
+import java.util.function.IntPredicate;
 import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicaStatus;
@@ -48,6 +49,8 @@ public final class ClusterNetwork {
 
   /** If true, leadership is not moved back to the preferred brokers. */
   private volatile boolean leaderBalancingDisabled;
+
+  private volatile IntPredicate lowDiskCheck = _ -> false;
 
   /** Creates a network that is never considered idle. */
   public ClusterNetwork(UUID clusterId, List<GroupSpec> specs) {
@@ -119,6 +122,20 @@ public final class ClusterNetwork {
   /** Stops moving leadership to the preferred brokers. */
   public void disableLeaderBalancing() {
     leaderBalancingDisabled = true;
+  }
+
+  /**
+   * Sets the check for whether a local broker's disk is below its reserve.
+   *
+   * @param check receives a broker id; must not block
+   */
+  public void setLowDiskCheck(IntPredicate check) {
+    lowDiskCheck = check;
+  }
+
+  /** Returns whether the disk of a broker in this process is below its reserve. Never blocks. */
+  public boolean isLocalDiskLow(int brokerId) {
+    return lowDiskCheck.test(brokerId);
   }
 
   /** Returns the id of a group's preferred leader, or 0 if leader balancing is disabled. */

@@ -1,5 +1,7 @@
 package io.ottla.replication.transport;
 
+import java.util.Optional;
+import java.util.Comparator;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicaStatus;
 import io.ottla.replication.replica.GroupReplica;
@@ -12,14 +14,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Transfers leadership back to a group's preferred broker once that broker has caught up. Each
- * broker balances the groups for which it is the leader. Called only on the broker's maintenance
- * thread. Transfers run on separate threads, at most one per group.
+ * Transfers leadership away from a broker whose disk is below its reserve, and back to a group's
+ * preferred broker once that broker has caught up. Each broker balances the groups for which it is
+ * the leader. Called only on the broker's maintenance thread. Transfers run on separate threads, at
+ * most one per group.
+ *
+ * <p>Invariant: the target's disk is never below its reserve, so the two rules cannot alternate.
  */
 public final class LeaderBalancer {
   private static final Logger LOG = LoggerFactory.getLogger(LeaderBalancer.class);
 
-  /** Maximum lag of the preferred broker, small enough for it to catch up during the transfer. */
+  /** Maximum lag of the target, small enough for it to catch up during the transfer. */
   private static final long MAX_LAG_ENTRIES = 64;
 
   private static final long BASE_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
@@ -36,37 +41,49 @@ public final class LeaderBalancer {
   }
 
   /**
-   * Starts an asynchronous leadership transfer if the replica is the leader and the preferred
-   * broker is ready to take over.
+   * Starts an asynchronous leadership transfer if the replica is the leader and a better broker is
+   * ready to take over.
    */
   public void balance(GroupReplica replica) {
     GroupSpec spec = replica.spec();
-    int preferred = network.preferredBroker(spec);
-    if (preferred == 0
-        || preferred == replica.brokerId()
-        || !replica.status().leaderReady()
-        || !isPreferredReady(replica.status(), spec, preferred)) {
+    Optional<Integer> target = chooseTarget(replica);
+    if (target.isEmpty()) {
       backoffs.remove(spec.number());
       return;
     }
     Backoff backoff = backoffs.getOrDefault(spec.number(), Backoff.NONE);
     if (backoff.hasElapsed() && transfersInProgress.add(spec.number())) {
-      Thread.startVirtualThread(() -> transferToPreferred(replica, preferred, backoff));
+      Thread.startVirtualThread(() -> transferTo(replica, target.get(), backoff));
     }
   }
 
-  private void transferToPreferred(GroupReplica replica, int preferred, Backoff backoff) {
+  private Optional<Integer> chooseTarget(GroupReplica replica) {
+    ReplicaStatus leader = replica.status();
+    if (!leader.leaderReady()) {
+      return Optional.empty();
+    }
+    GroupSpec spec = replica.spec();
+    int preferred = network.preferredBroker(spec);
+    boolean isLowOnSpace = network.isLocalDiskLow(replica.brokerId());
+    return spec.memberBrokerIds().stream()
+        .filter(member -> member != replica.brokerId())
+        .filter(member -> member == preferred || isLowOnSpace)
+        .filter(member -> canTakeOver(leader, spec, member))
+        .max(Comparator.comparing(member -> member == preferred));
+  }
+
+  private void transferTo(GroupReplica replica, int brokerId, Backoff backoff) {
     GroupSpec spec = replica.spec();
     try {
-      RaftPeerId target = network.peerId(preferred);
+      RaftPeerId target = network.peerId(brokerId);
       boolean succeeded = transfer.transfer(replica, target, TimeUnit.SECONDS.toMillis(1));
       backoffs.put(spec.number(), succeeded ? Backoff.NONE : backoff.afterFailure());
       LOG.debug(
-          "leadership transfer to preferred broker finished: group={} from={} to={} succeeded={}",
+          "leadership transfer finished: group={} from={} to={} succeeded={}",
           spec.number(),
           replica.brokerId(),
-          preferred,
-          succeeded);
+          brokerId,
+ succeeded);
     } finally {
       transfersInProgress.remove(spec.number());
     }
@@ -88,27 +105,27 @@ public final class LeaderBalancer {
   }
 
   /**
-   * Returns whether the preferred broker is healthy and nearly caught up. Uses that broker's own
+   * Returns whether a broker is healthy, has free space and is nearly caught up. Uses that broker's own
    * status, because the leader's view of a follower is stale during a rebuild.
    */
-  private boolean isPreferredReady(ReplicaStatus leader, GroupSpec spec, int preferredBrokerId) {
+  private boolean canTakeOver(ReplicaStatus leader, GroupSpec spec, int brokerId) {
     return network
-        .broker(preferredBrokerId)
-        .filter(broker -> !broker.isStopping())
+        .broker(brokerId)
+        .filter(broker -> !broker.isStopping() && !broker.isLowOnSpace())
         .filter(broker -> isCaughtUp(broker.status(spec.number()), leader))
         .isPresent();
   }
 
   /**
-   * Returns whether the preferred replica is healthy and nearly caught up in the leader's term. A
+   * Returns whether the target replica is healthy and nearly caught up in the leader's term. A
    * remote status stays cached for a second after its broker fails. Requiring the leader's term
    * excludes a status from before the election that replaced that broker.
    */
-  static boolean isCaughtUp(ReplicaStatus preferred, ReplicaStatus leader) {
-    return preferred.running()
-        && preferred.term() == leader.term()
-        && preferred.stalled().isEmpty()
-        && preferred.upToDate()
-        && leader.commitIndex() - preferred.commitIndex() <= MAX_LAG_ENTRIES;
+  static boolean isCaughtUp(ReplicaStatus target, ReplicaStatus leader) {
+    return target.running()
+        && target.term() == leader.term()
+        && target.stalled().isEmpty()
+        && target.upToDate()
+        && leader.commitIndex() - target.commitIndex() <= MAX_LAG_ENTRIES;
   }
 }

@@ -71,7 +71,7 @@ public final class LeadershipTransfer {
   }
 
   /**
-   * Tries to transfer leadership to the other healthy members, in descending order of commit index.
+   * Tries to transfer leadership to the other healthy members, those with free disk space first, and then in descending order of commit index.
    * Blocks until one attempt succeeds or all have failed. Does nothing unless the replica is a
    * ready leader.
    */
@@ -93,7 +93,7 @@ public final class LeadershipTransfer {
                 || !broker.status(group).running()
                 || !broker.status(group).stalled().isEmpty());
     candidates.sort(
-        Comparator.comparingLong((BrokerLink broker) -> broker.status(group).commitIndex())
+        Comparator.comparing((BrokerLink broker) -> !broker.isLowOnSpace()).thenComparingLong(broker -> broker.status(group).commitIndex())
             .reversed());
     for (BrokerLink candidate : candidates) {
       if (transfer(replica, network.peerId(candidate.brokerId()), TRANSFER_TIMEOUT_MS)) {

@@ -162,6 +162,11 @@ public final class DiskSpaceMonitor {
     return hasFreeSpace;
   }
 
+  /** Returns whether the broker's disk was below its reserve at the latest poll. */
+  public boolean isBelowReserve(int brokerId) {
+    return reading(brokerId).level() != Level.NORMAL;
+  }
+
   /** Returns the latest reading for the broker's disk. Broker ids start at 1. */
   public MeasuredSpace reading(int brokerId) {
     List<MeasuredSpace> snapshot = readings;
