@@ -31,6 +31,24 @@ groups:
           summary: The server {{ $labels.instance }} is not ready.
           description: GET /health/ready lists each damaged cluster and each Raft group that cannot accept writes, with the cause.
 
+      - alert: OttlaNoController
+        expr: max by (job) (ottla_controller_reachable) == 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: The deployment has no controller, so topics, tokens and nodes cannot be changed.
+          description: Start the voters that ./ottla node list shows as down. If two are permanently lost, run ./ottla node recover-quorum.
+
+      - alert: OttlaViewStale
+        expr: ottla_node_view_age_seconds > 30
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: The node {{ $labels.instance }} is isolated, or cannot write its view of the deployment.
+          description: GET /health/ready on that node reports which. Check its network connection to the other nodes, or its disk.
+
       - alert: OttlaDiskFull
         expr: ottla_disk_free_bytes < ottla_disk_reserve_bytes
         for: 1m

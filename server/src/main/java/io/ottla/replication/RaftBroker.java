@@ -265,6 +265,15 @@ public final class RaftBroker implements AutoCloseable {
   }
 
   /**
+   * Returns whether a group's replica is the leader, or has been level with one in the last ten
+   * seconds. Requires regular heartbeats, so it applies only to groups that span nodes.
+   */
+  public boolean isCaughtUp(int group) {
+    HostedReplica hosted = replicas.get(group);
+    return hosted != null && !terminated.get() && hosted.replica().isCaughtUp();
+  }
+
+  /**
    * Returns the age of a replica's latest checkpoint, or zero if no entry has been applied since
    * then or the replica is not running on this broker.
    */

@@ -1,5 +1,6 @@
 package io.ottla.server;
 
+import io.ottla.cluster.membership.Nodes;
 import io.ottla.http.server.HttpServer;
 import io.ottla.http.wire.head.AllowedOrigins;
 import io.ottla.platform.disk.SystemDisk;
@@ -18,6 +19,7 @@ import io.ottla.server.config.Settings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -35,6 +37,7 @@ final class SecuritySetup implements AutoCloseable {
 
   private final List<AutoCloseable> resources = new ArrayList<>();
   private HttpServer.Security security;
+  private Optional<TokenRegistry> tokenRegistry = Optional.empty();
 
   private SecuritySetup(String host) {
     this.security = HttpServer.Security.none(host);
@@ -71,6 +74,7 @@ final class SecuritySetup implements AutoCloseable {
       }
       TokenRegistry registry = TokenRegistry.start(file, clock);
       resources.add(registry);
+      tokenRegistry = Optional.of(registry);
       authenticators.add(registry);
       tokens = Optional.of(new Tokens(file, clock));
     }
@@ -135,9 +139,16 @@ final class SecuritySetup implements AutoCloseable {
     return security;
   }
 
-  /** Registers a resource to be closed by {@link #close}. */
-  void registerCloseable(AutoCloseable resource) {
-    resources.add(resource);
+  /**
+   * Starts replicating the tokens, if any are configured. Must be called before requests are
+   * served, because the file may contain tokens that were revoked while this node was down.
+   */
+  void replicateTokens(Nodes nodes, Duration maxViewAge) {
+    if (tokenRegistry.isPresent()) {
+      QuorumTokenStore store = new QuorumTokenStore(nodes, maxViewAge);
+      // Closed first, because it calls the registry.
+      resources.addFirst(store.attach(security.tokens().orElseThrow(), tokenRegistry.get()));
+    }
   }
 
   @Override

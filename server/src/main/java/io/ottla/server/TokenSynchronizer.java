@@ -18,6 +18,8 @@ import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,10 +39,16 @@ final class TokenSynchronizer implements TokenReplicator, AutoCloseable {
   private final TokenFile file;
   private final Disk disk;
   private final ReplicatedStore store;
+  private final Consumer<String> onSynchronized;
   private final Path baseFile;
   private final ScheduledExecutorService executor =
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().daemon().name("token-synchronizer").factory());
+
+  /** The base version while it cannot be written to its file, otherwise null. */
+  private @Nullable String unwrittenBase;
+
+  private String lastLoggedError = "";
 
   /**
    * The maximum length of a replicated token file, about 3,000 tokens. It must fit in one Raft
@@ -52,7 +60,7 @@ final class TokenSynchronizer implements TokenReplicator, AutoCloseable {
   interface ReplicatedStore {
     /**
      * Returns the committed contents, which are initially the empty string. Returns an empty
-     * optional while this node has not caught up, for example after startup.
+     * optional until this node has received its first view.
      */
     Optional<String> committedTokens();
 
@@ -65,7 +73,14 @@ final class TokenSynchronizer implements TokenReplicator, AutoCloseable {
     void commit(String expected, String updated) throws IOException, InterruptedException;
   }
 
-  TokenSynchronizer(TokenFile file, Disk disk, ReplicatedStore store) {
+  /**
+   * Creates a synchronizer that is not started yet.
+   *
+   * @param onSynchronized receives the committed version that the file equals or is an edit of
+   */
+  TokenSynchronizer(
+      TokenFile file, Disk disk, ReplicatedStore store, Consumer<String> onSynchronized) {
+    this.onSynchronized = onSynchronized;
     this.file = file;
     this.disk = disk;
     this.store = store;
@@ -89,8 +104,7 @@ final class TokenSynchronizer implements TokenReplicator, AutoCloseable {
   void start() {
     long intervalMillis = SYNC_INTERVAL.toMillis();
     var _ =
-        executor.scheduleWithFixedDelay(
-            this::trySync, intervalMillis, intervalMillis, TimeUnit.MILLISECONDS);
+        executor.scheduleWithFixedDelay(this::trySync, 0, intervalMillis, TimeUnit.MILLISECONDS);
   }
 
   /**
@@ -112,10 +126,14 @@ final class TokenSynchronizer implements TokenReplicator, AutoCloseable {
   private void trySync() {
     try {
       sync();
+      lastLoggedError = "";
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (IOException | RuntimeException | Error e) {
-      LOG.warn("failed to synchronize tokens with the other nodes, will retry: {}", e.toString());
+      if (!lastLoggedError.equals(e.toString())) {
+        lastLoggedError = e.toString();
+        LOG.warn("failed to synchronize tokens with the other nodes, will retry: {}", e.toString());
+      }
     }
   }
 
@@ -142,7 +160,6 @@ final class TokenSynchronizer implements TokenReplicator, AutoCloseable {
     } catch (ExecutionException e) {
       throw new NotCommittedException(String.valueOf(e.getCause().getMessage()));
     }
-    file.replaceIfUnchanged(expected, updated);
     return true;
   }
 
@@ -153,6 +170,7 @@ final class TokenSynchronizer implements TokenReplicator, AutoCloseable {
       return false;
     }
     store.commit(expected, updated);
+    trySync();
     return true;
   }
 
@@ -164,20 +182,22 @@ final class TokenSynchronizer implements TokenReplicator, AutoCloseable {
     }
     String committed = snapshot.get();
     String local = file.readText();
-    String base =
-        disk.exists(baseFile) ? new String(disk.readAll(baseFile), StandardCharsets.UTF_8) : "";
+    String base = readBase();
     if (local.equals(committed)) {
-      if (!base.equals(committed)) {
-        write(baseFile, committed);
+      onSynchronized.accept(committed);
+      if (!base.equals(committed) || unwrittenBase != null) {
+        writeBase(committed);
       }
     } else if (committed.isEmpty() || base.equals(committed)) {
+      onSynchronized.accept(committed);
       if (local.length() > MAX_CHARS) {
         throw new IOException(
             "%s has %d characters, but at most %d can be replicated: revoke some tokens"
                 .formatted(file.path(), local.length(), MAX_CHARS));
       }
       store.commit(committed, local);
-      write(baseFile, local);
+      onSynchronized.accept(local);
+      writeBase(local);
     } else {
       if (!local.equals(base)) {
         LOG.warn(
@@ -188,9 +208,23 @@ final class TokenSynchronizer implements TokenReplicator, AutoCloseable {
       }
       file.replaceIfUnchanged(local, committed);
       if (file.readText().equals(committed)) {
-        write(baseFile, committed); // or the update would later look like a local edit
+        onSynchronized.accept(committed);
+        writeBase(committed); // or the update would later look like a local edit
       }
     }
+  }
+
+  private String readBase() throws IOException {
+    if (unwrittenBase != null) {
+      return unwrittenBase;
+    }
+    return disk.exists(baseFile) ? new String(disk.readAll(baseFile), StandardCharsets.UTF_8) : "";
+  }
+
+  private void writeBase(String text) throws IOException {
+    unwrittenBase = text;
+    write(baseFile, text);
+    unwrittenBase = null;
   }
 
   private void write(Path path, String text) throws IOException {

@@ -1,11 +1,9 @@
 package io.ottla.server;
 
 import com.sun.management.OperatingSystemMXBean;
-import io.ottla.cluster.api.PeerQueries.EmptyResponse;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.cluster.listener.ServerAddress;
-import io.ottla.cluster.membership.Nodes;
 import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.http.security.AddressLimit;
@@ -15,7 +13,6 @@ import io.ottla.platform.disk.Descriptors;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.memory.MemoryBudget;
 import io.ottla.security.tls.HostNames;
-import io.ottla.security.token.Tokens;
 import io.ottla.server.config.Configuration;
 import io.ottla.server.config.Settings;
 import io.ottla.service.Services;
@@ -257,6 +254,11 @@ final class Wiring {
             HostNames.isLoopback(configuration.get(Settings.HOST)),
             configuration.find(Settings.WEBHOOK_HOSTS).orElse(List.of()));
     Services services = Services.of(deployment, clock, new WebhookClient(endpointPolicy));
+    services
+        .nodes()
+        .ifPresent(
+            nodes ->
+                securitySetup.replicateTokens(nodes, configuration.get(Settings.MAX_VIEW_AGE)));
     http.serve(services);
     // Load the native codecs in the background. Only requests that need a codec wait for it.
     Thread.ofPlatform()
@@ -270,48 +272,7 @@ final class Wiring {
             deployment,
             services,
             configuration.get(Settings.KAFKA_AUTO_CREATE_TOPICS));
-    Wiring wiring = new Wiring(deployment, services, http, kafka, securitySetup);
-    wiring.startTokenSync();
-    return wiring;
-  }
-
-  /** Starts synchronizing the token file, if this is a multi-node deployment that uses tokens. */
-  private void startTokenSync() {
-    Optional<Tokens> tokens = securitySetup.security().tokens();
-    if (services.nodes().isPresent() && tokens.isPresent()) {
-      Nodes nodes = services.nodes().get();
-      TokenSynchronizer synchronizer =
-          new TokenSynchronizer(
-              tokens.get().file(),
-              new SystemDisk(),
-              new TokenSynchronizer.ReplicatedStore() {
-                @Override
-                public Optional<String> committedTokens() {
-                  return nodes.quorum().isInSync()
-                      ? Optional.of(nodes.quorum().view().tokens())
-                      : Optional.empty();
-                }
-
-                @Override
-                public void commit(String expected, String updated)
-                    throws IOException, InterruptedException {
-                  nodes.controllerClient().replicateTokens(expected, updated);
-                  nodes.peers().queryAll(new TokenSynchronizer.SyncTokens());
-                }
-              });
-      nodes
-          .peers()
-          .registerHandler(
-              TokenSynchronizer.SyncTokens.class,
-              _ -> {
-                var _ = nodes.quorum().awaitCurrentView();
-                synchronizer.syncNow();
-                return new EmptyResponse();
-              });
-      tokens.get().setReplicator(synchronizer);
-      synchronizer.start();
-      securitySetup.registerCloseable(synchronizer);
-    }
+    return new Wiring(deployment, services, http, kafka, securitySetup);
   }
 
   int port() {
@@ -323,9 +284,14 @@ final class Wiring {
     return kafka.describeEndpoints();
   }
 
-  /** Returns the reasons why the server is not ready; empty once every group has a leader. */
+  /**
+   * Returns the reasons why the server is not ready; empty once every group has a leader or, on a
+   * node, once its replicas are in sync.
+   */
   List<String> reasonsNotReady() {
-    return services.readiness().reasonsNotReady();
+    return services.nodes().isPresent()
+        ? services.readiness().reasonsNodeNotReady()
+        : services.readiness().reasonsNotReady();
   }
 
   /** Blocks until the preferred broker of each group is its leader, or the timeout expires. */

@@ -3,12 +3,15 @@ package io.ottla.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.cluster.runtime.FaultInjectingDisk;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.security.authentication.Principal;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.security.authorization.Permissions.Role;
 import io.ottla.security.token.Token;
 import io.ottla.security.token.TokenChangeRejectedException;
 import io.ottla.security.token.TokenFile;
+import io.ottla.security.token.TokenRegistry;
 import io.ottla.security.token.TokenReplicator.NotCommittedException;
 import io.ottla.security.token.Tokens;
 import java.io.IOException;
@@ -31,7 +34,9 @@ class TokenSynchronizerTest {
   private String committed = "";
 
   /** A simulated node whose view of the committed token file may be stale. */
-  private final class Node implements TokenSynchronizer.ReplicatedStore {
+  private final class Node
+      implements TokenSynchronizer.ReplicatedStore, TokenRegistry.CommittedTokens {
+    private final FaultInjectingDisk disk = new FaultInjectingDisk();
     private final Tokens tokens;
     private final TokenSynchronizer sharedTokens;
     private String localView = "";
@@ -40,13 +45,37 @@ class TokenSynchronizerTest {
     private Node(int id, Path initialFile) throws IOException {
       Path path = Files.createDirectory(directory.resolve("node-" + id)).resolve("tokens.json");
       Files.copy(initialFile, path);
-      TokenFile file = new TokenFile(new SystemDisk(), path);
+      TokenFile file = new TokenFile(disk, path);
       tokens = new Tokens(file, InstantSource.system());
-      sharedTokens = new TokenSynchronizer(file, new SystemDisk(), this);
+      sharedTokens = new TokenSynchronizer(file, disk, this, _ -> {});
     }
 
     private List<String> tokenNames() throws IOException {
       return tokens.list().stream().map(Token::name).toList();
+    }
+
+    private void failWritesTo(String name) {
+      disk.setFault(
+          (operation, path) -> {
+            if (operation == FaultInjectingDisk.Operation.WRITE && path.endsWith(name)) {
+              throw new IOException("No space left on device");
+            }
+          });
+    }
+
+    @Override
+    public String text() {
+      return localView;
+    }
+
+    @Override
+    public boolean isIsolated() {
+      return isPartitioned;
+    }
+
+    @Override
+    public boolean isExpired() {
+      return isPartitioned;
     }
 
     @Override
@@ -119,6 +148,44 @@ class TokenSynchronizerTest {
     for (Node node : nodes) {
       assertThat(node.tokenNames()).isEmpty();
     }
+  }
+
+  @Test
+  void tokenChangesTakeEffectOnNodeThatCannotWriteItsFile() throws Exception {
+    createThreeNodes();
+    Tokens elsewhere = nodes.getFirst().tokens;
+    String revoked = elsewhere.create("old", ADMIN, Optional.empty()).secret().reveal();
+    syncAll();
+    Node full = nodes.getLast();
+    full.failWritesTo("tokens.json");
+    try (TokenRegistry registry = TokenRegistry.start(full.tokens.file(), InstantSource.system())) {
+      registry.follow(full);
+      registry.onFileSynchronized(committed);
+      Principal connected = registry.authenticate(revoked).orElseThrow();
+
+      elsewhere.revoke("old");
+      String created = elsewhere.create("new", ADMIN, Optional.empty()).secret().reveal();
+      syncAll();
+
+      assertThat(full.tokenNames()).containsExactly("me", "old");
+      assertThat(registry.authenticate(revoked)).isEmpty();
+      assertThat(registry.isValid(connected)).isFalse();
+      assertThat(registry.authenticate(created)).isPresent();
+    }
+  }
+
+  /** The revocation restores the contents of the outdated base file. */
+  @Test
+  void nodeThatCannotWriteItsBaseFileDoesNotRestoreRevokedToken() throws Exception {
+    createThreeNodes();
+    nodes.getLast().failWritesTo("tokens.json.shared");
+    nodes.getFirst().tokens.create("shop", ADMIN, Optional.empty());
+    syncAll();
+
+    nodes.getFirst().tokens.revoke("shop");
+    syncAll();
+
+    assertThat(committed).doesNotContain("shop");
   }
 
   @Test

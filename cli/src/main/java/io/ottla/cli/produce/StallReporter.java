@@ -60,7 +60,10 @@ final class StallReporter implements AutoCloseable {
       }
       List<String> publishWarnings =
           readiness.warnings().stream()
-              .filter(warning -> warning.startsWith("publishing is rejected"))
+              .filter(
+                  warning ->
+                      warning.startsWith("publishing is rejected")
+                          || warning.startsWith("cluster "))
               .toList();
       return publishWarnings.isEmpty() ? "the server is slow" : String.join("; ", publishWarnings);
     } catch (OttlaException e) {

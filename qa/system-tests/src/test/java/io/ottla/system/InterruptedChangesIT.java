@@ -92,7 +92,7 @@ class InterruptedChangesIT {
     for (int node : NODE_IDS) {
       await()
           .atMost(TIMEOUT)
-          .until(() -> sendTo(node, api -> api.get("/health/ready")).status() == 200);
+          .until(() -> sendTo(node, api -> api.get("/health/ready?scope=node")).status() == 200);
     }
   }
 

@@ -127,7 +127,7 @@ class SingleNodeMigrationIT {
 
   private void awaitReady(int node) {
     try (Api api = api(node)) {
-      await(() -> api.get("/health/ready").status() == 200);
+      await(() -> api.get("/health/ready?scope=node").status() == 200);
     }
   }
 

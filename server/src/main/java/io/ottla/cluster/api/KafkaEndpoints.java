@@ -15,6 +15,27 @@ public interface KafkaEndpoints {
   /** Returns the advertised endpoints, ordered by broker id. */
   List<BrokerEndpoint> endpoints();
 
+  /**
+   * Returns the brokers to list in metadata responses, all of which have a port. Clients forget the
+   * address of any other broker.
+   */
+  default List<BrokerEndpoint> listedEndpoints() {
+    return endpoints().stream().filter(BrokerEndpoint::isReachable).toList();
+  }
+
+  /**
+   * Returns whether this node cannot confirm its view, or reaches neither a leader nor a majority
+   * of the nodes. Clients should then use another node.
+   */
+  default boolean isIsolated() {
+    return false;
+  }
+
+  /** Returns whether this node may have outdated broker assignments. */
+  default boolean hasStaleView() {
+    return false;
+  }
+
   /** Maps an internal broker id to its advertised id. */
   int advertisedId(int broker);
 

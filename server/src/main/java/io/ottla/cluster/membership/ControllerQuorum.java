@@ -51,6 +51,7 @@ public final class ControllerQuorum {
   private final WakeupSignal wakeupSignal = new WakeupSignal(IdleTracker.ALWAYS_ACTIVE);
   private final DeploymentGroup group;
   private final DeploymentViewCache viewCache;
+  private final ViewFreshness freshness = new ViewFreshness(System::nanoTime);
   private final NodeLinks links;
   private final ReadBarrier readBarrier = new ReadBarrier(this::catchUp);
 
@@ -58,6 +59,7 @@ public final class ControllerQuorum {
   private volatile CountDownLatch stopped = new CountDownLatch(0);
 
   private QuorumStatus lastReportedStatus = QuorumStatus.NONE;
+  private Optional<String> loggedStaleReason = Optional.empty();
   private volatile boolean hasCaughtUp;
   private volatile boolean closed;
 
@@ -127,8 +129,69 @@ public final class ControllerQuorum {
     return viewCache.view();
   }
 
-  /** Wakes the background thread if a peer reports a newer view. */
+  /**
+   * Returns the newest committed state that this node has received. It is ahead of {@link #view}
+   * while it cannot be persisted, and can then regress at a restart. Use it only for what must work
+   * on a full disk: revoking tokens and deleting files.
+   */
+  public DeploymentView latestView() {
+    return viewCache.latest();
+  }
+
+  /** Returns the tracker of how recently the view was confirmed to be current. */
+  public ViewFreshness freshness() {
+    return freshness;
+  }
+
+  /** Returns whether this node or a reachable one is the controller. Does not block. */
+  public boolean isControllerReachable() {
+    return isController()
+        || members.statuses().values().stream()
+            .anyMatch(status -> status.quorum().leaderTerm() > 0);
+  }
+
+  private void confirmView(Map<Integer, NodeStatus> statuses, long reportedNanos) {
+    if (!viewCache.hasApplied(DeploymentView.EMPTY.appliedIndex())) {
+      return; // This node has not received its first view.
+    }
+    List<ViewFreshness.Report> reports =
+        statuses.values().stream()
+            .map(NodeStatus::quorum)
+            .map(status -> new ViewFreshness.Report(status.appliedIndex(), status.leaderTerm() > 0))
+            .toList();
+    freshness.update(
+        reports,
+        reportedNanos,
+        members.count(),
+        latestView().appliedIndex(),
+        view().appliedIndex());
+  }
+
+  /** Fetches and persists the newest view. Returns true if the view has changed. */
+  private boolean refreshView() {
+    long reportedNanos = System.nanoTime();
+    Map<Integer, NodeStatus> statuses = members.statuses();
+    boolean viewChanged = viewCache.refresh(statuses, this::applyMembership);
+    confirmView(statuses, reportedNanos);
+    logFreshnessChange();
+    return viewChanged;
+  }
+
+  private void logFreshnessChange() {
+    // Every view is unconfirmed at startup, which is not worth a warning.
+    boolean isOverdue = freshness.age().compareTo(ViewFreshness.STALE_AFTER) > 0;
+    Optional<String> reason = isOverdue ? freshness.staleReason() : Optional.empty();
+    if (!reason.equals(loggedStaleReason)) {
+      loggedStaleReason = reason;
+      reason.ifPresentOrElse(
+          text -> LOG.warn("not ready: {}", text),
+          () -> LOG.info("the view of the deployment is current again"));
+    }
+  }
+
+  /** Confirms the view, or wakes the background thread if a peer reports a newer one. */
   void onStatuses(Map<Integer, NodeStatus> statuses) {
+    confirmView(statuses, System.nanoTime());
     if (statuses.values().stream()
         .anyMatch(status -> !viewCache.hasApplied(status.quorum().appliedIndex()))) {
       wakeupSignal.signal();
@@ -141,7 +204,7 @@ public final class ControllerQuorum {
       stopped.countDown();
       return false;
     }
-    boolean viewChanged = viewCache.refresh(members.statuses(), this::applyMembership);
+    boolean viewChanged = refreshView();
     members.updateMembers(view()); // Retries in case node.json could not be written earlier.
     try {
       maybeStartVoter();

@@ -40,7 +40,8 @@ final class DeploymentViewCache {
   private boolean hasLoggedWriteFailure;
 
   record PersistedView(
-      @JsonProperty("deployment_id") UUID deploymentId, @JsonProperty("view") DeploymentView view) {}
+      @JsonProperty("deployment_id") UUID deploymentId,
+      @JsonProperty("view") DeploymentView view) {}
 
   /**
    * Requests a view that is newer than {@code index}. If {@code linearizable} is set, only the
@@ -85,6 +86,11 @@ final class DeploymentViewCache {
 
   DeploymentView view() {
     return view;
+  }
+
+  /** Returns the newest view that this node has received, even if it is not persisted. */
+  DeploymentView latest() {
+    return latest.get();
   }
 
   /** Returns whether the published view includes the entry at this index. */

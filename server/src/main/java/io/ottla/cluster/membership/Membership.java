@@ -138,6 +138,15 @@ public final class Membership {
     return statuses;
   }
 
+  /** Returns the last broker status received from each node, regardless of its age. */
+  public SortedMap<Integer, BrokersStatus> lastBrokerStatuses() {
+    SortedMap<Integer, BrokersStatus> statuses = new TreeMap<>();
+    for (int node : ids()) {
+      poller.lastStatus(node).ifPresent(status -> statuses.put(node, status.brokers()));
+    }
+    return statuses;
+  }
+
   void setNodeFile(NodeFile next) {
     file = next;
     poller.updateMembers(next);

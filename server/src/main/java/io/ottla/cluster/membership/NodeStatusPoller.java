@@ -323,6 +323,15 @@ final class NodeStatusPoller implements AutoCloseable {
     return statuses;
   }
 
+  /** Returns the last status of a member, even if its address is no longer polled. */
+  Optional<NodeStatus> lastStatus(int id) {
+    return members.stream()
+        .skip(id - 1L)
+        .findFirst()
+        .map(statusByNode::get)
+        .map(ReceivedStatus::status);
+  }
+
   /** Returns the status of the member with this number, or empty if it has no recent one. */
   Optional<NodeStatus> member(int id) {
     return lastStatusOf(id)

@@ -16,10 +16,7 @@ import java.util.Set;
  * The operations on the local node that the reassignments of one cluster depend on. Thread-safe.
  */
 public interface ReassignmentContext {
-  /**
-   * A cluster and the committed topology as of the entry at {@code index}, which is durable on this
-   * node.
-   */
+  /** A cluster and the committed topology as of the entry at {@code index}. */
   record TopologySnapshot(long index, ClusterIdentity cluster, Topology topology) {
     List<BrokerName> brokers() {
       return cluster.brokers().stream()
@@ -33,6 +30,14 @@ public interface ReassignmentContext {
 
   /** Returns the latest snapshot, or empty if the local view does not contain the cluster. */
   Optional<TopologySnapshot> snapshot();
+
+  /**
+   * Like {@link #snapshot}, but includes committed changes that this node could not persist. A copy
+   * that has filled the disk is thus deleted when its reassignment is cancelled.
+   */
+  default Optional<TopologySnapshot> latestSnapshot() {
+    return snapshot();
+  }
 
   /**
    * Commits a command through the controller quorum. After an exception, the outcome is unknown.

@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -53,8 +54,8 @@ public final class ReassignmentRunner implements AutoCloseable {
     this.target = new ReassignmentTarget(cluster, disk, directories, context, () -> closed);
     this.loops =
         List.of(
-            new StepLoop(reconciler::reconcile, _ -> List.of()),
-            new StepLoop(target::runOnce, target::incoming));
+            new StepLoop(context::snapshot, reconciler::reconcile, _ -> List.of()),
+            new StepLoop(context::latestSnapshot, target::runOnce, target::incoming));
   }
 
   /**
@@ -87,6 +88,7 @@ public final class ReassignmentRunner implements AutoCloseable {
 
   private final class StepLoop {
     private final WakeupSignal wakeupSignal = new WakeupSignal(IdleTracker.ALWAYS_ACTIVE);
+    private final Supplier<Optional<TopologySnapshot>> snapshots;
     private final Step step;
     private final Function<TopologySnapshot, List<Reassignment>> cancelOnFailure;
 
@@ -101,21 +103,25 @@ public final class ReassignmentRunner implements AutoCloseable {
      *
      * @param cancelOnFailure returns the reassignments to cancel if the step keeps failing
      */
-    StepLoop(Step step, Function<TopologySnapshot, List<Reassignment>> cancelOnFailure) {
+    StepLoop(
+        Supplier<Optional<TopologySnapshot>> snapshots,
+        Step step,
+        Function<TopologySnapshot, List<Reassignment>> cancelOnFailure) {
+      this.snapshots = snapshots;
       this.step = step;
       this.cancelOnFailure = cancelOnFailure;
     }
 
     boolean runOnce() throws InterruptedException {
       wakeupSignal.await(
-          convergedSnapshot.equals(context.snapshot()) ? IDLE_INTERVAL : RETRY_INTERVAL);
+          convergedSnapshot.equals(snapshots.get()) ? IDLE_INTERVAL : RETRY_INTERVAL);
       runStep();
       return !closed;
     }
 
     void runStep() {
       stepPermit.acquireUninterruptibly();
-      Optional<TopologySnapshot> snapshot = context.snapshot();
+      Optional<TopologySnapshot> snapshot = snapshots.get();
       try {
         if (!closed && snapshot.isPresent() && !snapshot.equals(convergedSnapshot)) {
           if (failures >= MAX_FAILURES) {

@@ -121,11 +121,14 @@ public abstract class BrokerLocator implements KafkaEndpoints {
     return network.groups().stream()
         .filter(group -> group.memberBrokerIds().contains(id))
         .map(GroupSpec::number)
-        .filter(group -> network.broker(id).filter(link -> isInSync(link.status(group))).isEmpty())
+        .filter(group -> !isReplicaInSync(broker, group))
         .toList();
   }
 
-  private static boolean isInSync(ReplicaStatus status) {
+  /** Returns whether a replica is running and has caught up since it started. */
+  boolean isReplicaInSync(Broker broker, int group) {
+    ReplicaStatus status =
+        network.broker(broker.id()).map(link -> link.status(group)).orElse(ReplicaStatus.ABSENT);
     return status.running() && status.upToDate();
   }
 

@@ -496,6 +496,13 @@ public final class Cluster implements ServingCluster {
     return reasons;
   }
 
+  /** Returns whether at least one data group accepts appends through this process. */
+  public boolean acceptsAppends() {
+    return mode.trustsCachedView()
+        && view().identity().isPresent()
+        && dataGroups().stream().anyMatch(group -> group.reasonNotReady().isEmpty());
+  }
+
   /**
    * Returns the reason if any group currently rejects large writes because its brokers' disks are
    * full.

@@ -1,6 +1,5 @@
 package io.ottla.cluster.runtime;
 
-import io.ottla.cluster.directory.space.DiskSpaceMonitor;
 import io.ottla.cluster.directory.identity.BrokerDirectories;
 import io.ottla.cluster.directory.identity.BrokerDirectoryException;
 import io.ottla.cluster.directory.identity.ClusterFile;
@@ -10,6 +9,7 @@ import io.ottla.cluster.directory.identity.DeploymentFiles;
 import io.ottla.cluster.directory.identity.UnsupportedFormatException;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.directory.layout.LogDirectories;
+import io.ottla.cluster.directory.space.DiskSpaceMonitor;
 import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.cluster.maintenance.Reconciler;
 import io.ottla.cluster.maintenance.ScrubThrottler;

@@ -1,9 +1,9 @@
 package io.ottla.cluster.runtime;
 
-import io.ottla.cluster.directory.space.DiskSpaceMonitor;
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.cluster.api.PeerQueries.EmptyResponse;
 import io.ottla.cluster.api.PeerQueries.NodeCommand;
+import io.ottla.cluster.directory.space.DiskSpaceMonitor;
 import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.cluster.membership.BrokerControl.BrokerAction;
 import io.ottla.cluster.membership.BrokersStatus;
@@ -92,7 +92,7 @@ final class ClusterReconciler implements ClusterRegistry {
     this.nodes = nodes;
     this.provisioner = provisioner;
     this.deployment = deployment;
- this.voterSpace = provisioner.newVoterSpaceMonitor();
+    this.voterSpace = provisioner.newVoterSpaceMonitor();
   }
 
   @Override
@@ -179,8 +179,8 @@ final class ClusterReconciler implements ClusterRegistry {
 
   private void measureCapacity() {
     capacity = provisioner.measureCapacity(nodes.zone());
- voterSpace.poll();
- nodes.quorum().setLowOnSpace(!voterSpace.hasFreeSpace());
+    voterSpace.poll();
+    nodes.quorum().setLowOnSpace(!voterSpace.hasFreeSpace());
   }
 
   private BrokersStatus localStatus() {
@@ -363,13 +363,16 @@ final class ClusterReconciler implements ClusterRegistry {
     }
     boolean isInSync = nodes.quorum().isInSync(); // must be read before the view
     DeploymentView view = nodes.quorum().view();
+    List<UUID> deletedIds = nodes.quorum().latestView().deletedClusterIds();
     for (Cluster cluster : deployment.onlineClusters()) {
-      if (view.deletedClusterIds().contains(cluster.id())) {
+      if (deletedIds.contains(cluster.id())) {
         runAndLogFailure(cluster.identity(), () -> deployment.deleteLocal(cluster));
       }
     }
     if (isInSync) {
-      view.clusters().forEach(entry -> runAndLogFailure(entry.identity(), () -> reconcile(entry)));
+      view.clusters().stream()
+          .filter(entry -> !deletedIds.contains(entry.identity().clusterId()))
+          .forEach(entry -> runAndLogFailure(entry.identity(), () -> reconcile(entry)));
     }
     lastErrors.keySet().removeIf(id -> view.cluster(id).isEmpty() && findCluster(id).isEmpty());
   }

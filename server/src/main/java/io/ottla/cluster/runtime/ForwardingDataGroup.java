@@ -1,13 +1,12 @@
 package io.ottla.cluster.runtime;
 
-import io.ottla.replication.transport.ClusterNetwork;
-import io.ottla.replication.transport.BrokerLink;
 import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.append.Accumulator;
 import io.ottla.cluster.directory.space.DiskSpaceMonitor;
 import io.ottla.cluster.forwarding.RemoteDataGroup;
-import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
+import io.ottla.replication.transport.BrokerLink;
+import io.ottla.replication.transport.ClusterNetwork;
 import io.ottla.state.partition.LeaderReplica;
 import io.ottla.state.partition.PartitionReader;
 import java.util.List;
@@ -30,7 +29,7 @@ final class ForwardingDataGroup extends ClusterDataGroup {
       DiskSpaceMonitor spaceMonitor,
       RemoteDataGroup remote) {
     super(number, network.group(number), accumulator, replicas, spaceMonitor);
- this.network = network;
+    this.network = network;
     this.remote = remote;
   }
 
@@ -92,7 +91,9 @@ final class ForwardingDataGroup extends ClusterDataGroup {
 
   @Override
   public Optional<String> diskFullReason() {
-    return hasRemoteLeader() ? remote.group().remoteDiskFullReason() : localDiskFullReason().or(this::followerDiskFullReason);
+    return hasRemoteLeader()
+        ? remote.group().remoteDiskFullReason()
+        : localDiskFullReason().or(this::followerDiskFullReason);
   }
 
   /**
@@ -118,7 +119,8 @@ final class ForwardingDataGroup extends ClusterDataGroup {
 
   /**
    * A full local disk always blocks writes, because the leader must store each entry regardless of
-   * the free space on other nodes. This lasts only until the leadership has moved to a broker with free space.
+   * the free space on other nodes. This lasts only until the leadership has moved to a broker with
+   * free space.
    */
   @Override
   boolean blocksWrites(int withSpace, int lowOnSpace) {

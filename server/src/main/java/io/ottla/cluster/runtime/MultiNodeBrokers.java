@@ -127,7 +127,15 @@ final class MultiNodeBrokers implements ReassignmentContext {
 
   @Override
   public Optional<TopologySnapshot> snapshot() {
-    DeploymentView view = nodes.quorum().view();
+    return snapshotOf(nodes.quorum().view());
+  }
+
+  @Override
+  public Optional<TopologySnapshot> latestSnapshot() {
+    return snapshotOf(nodes.quorum().latestView());
+  }
+
+  private Optional<TopologySnapshot> snapshotOf(DeploymentView view) {
     ClusterIdentity local = members.identity();
     // Either identity may reflect a split first. Use the older one until both do.
     return view.cluster(local.clusterId())

@@ -161,7 +161,7 @@ final class MultiNodeCluster implements ClusterMode {
     return new ForwardingDataGroup(
         spec.number(),
         components.network(),
- Accumulator.start(group(spec.number()), AccumulatorLimits.production()),
+        Accumulator.start(group(spec.number()), AccumulatorLimits.production()),
         members.replicasOf(spec),
         components.spaceMonitor(),
         leaders.dataGroup(spec.number()));

@@ -25,6 +25,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 
 /**
  * Locates brokers by their assignment in the {@link Topology}. Kafka clients see each node as one
@@ -61,6 +62,13 @@ final class MultiNodeLocator extends BrokerLocator {
         : statusOf(broker).filter(LocalBrokerStatus::isInSync).isPresent();
   }
 
+  /** Also requires recent contact with a leader, if the replica is local. */
+  @Override
+  boolean isReplicaInSync(Broker broker, int group) {
+    return super.isReplicaInSync(broker, group)
+        && broker.raft().map(raft -> raft.isCaughtUp(group)).orElse(true);
+  }
+
   @Override
   public int advertisedId(int broker) {
     return nodeOf(broker);
@@ -75,6 +83,36 @@ final class MultiNodeLocator extends BrokerLocator {
   public List<BrokerEndpoint> endpoints() {
     Map<Integer, BrokersStatus> statuses = nodes.members().brokerStatuses();
     return nodes.members().ids().stream().map(node -> endpointOfNode(node, statuses)).toList();
+  }
+
+  /**
+   * Includes the last known addresses of unreachable nodes unless a majority is reachable, because
+   * clients may still reach them. Otherwise they are omitted, as Kafka omits fenced brokers: some
+   * admin calls wait for every listed broker.
+   */
+  @Override
+  public List<BrokerEndpoint> listedEndpoints() {
+    List<Integer> ids = nodes.members().ids();
+    Map<Integer, BrokersStatus> recent = nodes.members().brokerStatuses();
+    Map<Integer, BrokersStatus> statuses =
+        2 * recent.size() > ids.size() ? recent : nodes.members().lastBrokerStatuses();
+    return ids.stream()
+        .map(node -> endpointOfNode(node, statuses))
+        .filter(BrokerEndpoint::isReachable)
+        .toList();
+  }
+
+  @Override
+  public boolean isIsolated() {
+    return nodes.quorum().freshness().isIsolated()
+        || (IntStream.rangeClosed(1, members.dataGroups().size())
+                .allMatch(group -> knownLeader(group).isEmpty())
+            && 2 * nodes.members().brokerStatuses().size() <= nodes.members().count());
+  }
+
+  @Override
+  public boolean hasStaleView() {
+    return nodes.quorum().freshness().staleReason().isPresent();
   }
 
   @Override

@@ -1,7 +1,7 @@
 package io.ottla.cluster.runtime;
 
-import io.ottla.replication.transport.BrokerLink;
 import io.ottla.replication.api.GroupSpec;
+import io.ottla.replication.transport.BrokerLink;
 import io.ottla.replication.transport.ClusterNetwork;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
@@ -25,12 +25,15 @@ record PreferredLeaderBarrier(ClusterNetwork network, ClusterMembers members, Cl
     }
   }
 
-  /** Returns whether the condition holds. Ignores groups whose preferred broker is not running or is low on space. */
+  /**
+   * Returns whether the condition holds. Ignores groups whose preferred broker is not running or is
+   * low on space.
+   */
   private boolean isReached() {
     for (GroupSpec group : network.groups()) {
       int preferredBroker = network.preferredBroker(group);
       if (preferredBroker == 0
- || network.broker(preferredBroker).filter(BrokerLink::isLowOnSpace).isPresent()
+          || network.broker(preferredBroker).filter(BrokerLink::isLowOnSpace).isPresent()
           || mode.locator().stateOf(members.brokers().get(preferredBroker - 1))
               != BrokerState.RUNNING) {
         continue;

@@ -44,17 +44,18 @@ public final class HealthRoutes {
   }
 
   /**
-   * {@code GET /health/ready}: checks that every cluster is online and every Raft group has a
-   * leader. With {@code scope=node}, checks that this node is in sync and its brokers are running.
+   * {@code GET /health/ready}: checks that this server can serve events. With {@code scope=node},
+   * checks that its brokers are running and in sync.
    *
    * <p>If the check fails, the response is a 503 with the reasons. Otherwise it includes any
-   * warnings about low disk space or an insecure configuration.
+   * warnings about partial outages, low disk space or an insecure configuration.
    */
   Reply ready(Request request) throws InvalidJsonException, ProblemException {
     Fields fields = request.fields(Set.of(SCOPE));
     Optional<String> scope = fields.text(SCOPE);
     if (scope.isPresent() && !scope.get().equals("node")) {
-      throw fields.invalid(SCOPE, "must be node, or omitted to check the entire deployment");
+      throw fields.invalid(
+          SCOPE, "must be node, or omitted to check only that events can be served");
     }
     List<String> reasons = (scope.isPresent() ? nodeNotReadyReasons : notReadyReasons).get();
     if (!reasons.isEmpty()) {
@@ -65,7 +66,7 @@ public final class HealthRoutes {
               true,
               scope.isPresent()
                   ? "This node is not ready: see reasons."
-                  : "The deployment is not ready: see reasons.",
+                  : "The server is not ready: see reasons.",
               Map.of("reasons", reasons)));
     }
     return Reply.json(200, readyJson());

@@ -28,7 +28,7 @@ public final class NodeRoutes {
 
   public List<Route> routes() {
     return List.of(
-        Route.of("GET", "/node", this::list).requires(DESCRIBE).onAnyNode(),
+        Route.of("GET", "/node", this::list).requires(DESCRIBE).onAnyNodeEvenIfIsolated(),
         adminRoute("POST", "/node/{id}/replace", id -> services.administerNodes().replace(id)),
         adminRoute("POST", "/node/{id}/drain", id -> services.administerNodes().drain(id, true)),
         adminRoute("DELETE", "/node/{id}/drain", id -> services.administerNodes().drain(id, false)),

@@ -352,6 +352,10 @@ public final class RequestForwarder implements AutoCloseable {
   private void backOffOrFail(long startNanos) throws ProblemException, InterruptedException {
     if (!hasTimeLeft(startNanos)) {
       counts.recordFailure();
+      if (nodes.quorum().freshness().isIsolated()) {
+        // The request had no effect, so the client may send it to another node.
+        throw new ProblemException(noLeader().with("isolated", true));
+      }
       throw new ProblemException(noLeader());
     }
     TimeUnit.MILLISECONDS.sleep(RETRY_BACKOFF_MS);

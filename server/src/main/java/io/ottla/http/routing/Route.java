@@ -21,8 +21,7 @@ import java.util.concurrent.TimeUnit;
  *
  * @param isSafe whether the route is read-only (RFC 9110, 9.2.1), so that HEAD requests and links
  *     from web pages may use it
- * @param isLocal whether the receiving node runs the handler instead of forwarding the request to
- *     the controller
+ * @param servedBy the nodes that run the handler
  * @param permission the required permission; empty only in tests, where it restricts the route to
  *     administrators
  * @param deduplication the mechanisms that the handler supports; requests with any other are
@@ -33,9 +32,22 @@ public record Route(
     List<String> segments,
     Map<MediaType, BodyHandler> handlers,
     boolean isSafe,
-    boolean isLocal,
+    ServedBy servedBy,
     Optional<Permission> permission,
     Set<Deduplication> deduplication) {
+  /** The nodes that run a route's handler. */
+  public enum ServedBy {
+    /** The controller, to which other nodes forward the request. */
+    CONTROLLER,
+    /** The receiving node. */
+    ANY_NODE,
+    /**
+     * The receiving node, which accepts its last known tokens however long it has been isolated.
+     * Only for routes that an operator needs to diagnose or end the isolation.
+     */
+    ANY_NODE_EVEN_IF_ISOLATED
+  }
+
   /** A handler, together with the way it receives the request body. */
   public sealed interface BodyHandler {
     /**
@@ -75,7 +87,7 @@ public record Route(
         List.of(path.substring(1).split("/", -1)),
         Map.copyOf(handlers),
         method.equals("GET"),
-        false,
+        ServedBy.CONTROLLER,
         Optional.empty(),
         Set.of());
   }
@@ -90,7 +102,7 @@ public record Route(
   /** Returns a copy that requires the given permission. */
   public Route requires(Permission required) {
     return new Route(
-        method, segments, handlers, isSafe, isLocal, Optional.of(required), deduplication);
+        method, segments, handlers, isSafe, servedBy, Optional.of(required), deduplication);
   }
 
   /** Returns a copy that requires permission for the action on at least one resource. */
@@ -105,17 +117,30 @@ public record Route(
 
   /** Returns a copy that is not treated as read-only, although it is a GET. */
   public Route withSideEffects() {
-    return new Route(method, segments, handlers, false, isLocal, permission, deduplication);
+    return new Route(method, segments, handlers, false, servedBy, permission, deduplication);
   }
 
   /** Returns a copy whose handler runs on the receiving node instead of the controller. */
   public Route onAnyNode() {
-    return new Route(method, segments, handlers, isSafe, true, permission, deduplication);
+    return new Route(
+        method, segments, handlers, isSafe, ServedBy.ANY_NODE, permission, deduplication);
+  }
+
+  /** Returns a copy that is served by {@link ServedBy#ANY_NODE_EVEN_IF_ISOLATED}. */
+  public Route onAnyNodeEvenIfIsolated() {
+    return new Route(
+        method,
+        segments,
+        handlers,
+        isSafe,
+        ServedBy.ANY_NODE_EVEN_IF_ISOLATED,
+        permission,
+        deduplication);
   }
 
   /** Returns a copy whose handler supports the given deduplication mechanisms. */
   public Route deduplicatesBy(Deduplication... mechanisms) {
-    return new Route(method, segments, handlers, isSafe, isLocal, permission, Set.of(mechanisms));
+    return new Route(method, segments, handlers, isSafe, servedBy, permission, Set.of(mechanisms));
   }
 
   /** Returns whether the given path segments match this route. */

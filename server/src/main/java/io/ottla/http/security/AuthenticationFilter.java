@@ -2,8 +2,10 @@ package io.ottla.http.security;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.helidon.webserver.CloseConnectionException;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
+import io.ottla.http.routing.Route;
 import io.ottla.http.routing.Route.Permission;
 import io.ottla.http.wire.head.RequestHeaders;
 import io.ottla.http.wire.response.SlowClientMonitor.MonitoredClient;
@@ -79,15 +81,15 @@ public final class AuthenticationFilter implements AutoCloseable {
    * <p>{@link #onRequestComplete} must be called when the request completes, even if this method
    * throws.
    *
-   * @throws ProblemException with status 401 if the credentials are missing or invalid, or 429 if
-   *     the principal has exceeded a quota
+   * @throws ProblemException with status 401 if the credentials are missing or invalid, 429 if the
+   *     principal has exceeded a quota, or 503 if this node is isolated and cannot verify the token
    */
-  public Principal authenticate(RequestHeaders headers, MonitoredClient client)
+  public Principal authenticate(Route route, RequestHeaders headers, MonitoredClient client)
       throws ProblemException, InterruptedException {
     Optional<String> credentials = Credentials.of(headers);
     Session session =
         credentials.isPresent()
-            ? authenticateToken(credentials.get(), client)
+            ? authenticateToken(credentials.get(), route, headers, client)
             : authenticateCertificate(client);
     Principal principal = session.principal();
     OptionalLong maxConcurrent = principal.limits().concurrentRequests();
@@ -112,14 +114,42 @@ public final class AuthenticationFilter implements AutoCloseable {
     return principal;
   }
 
-  private Session authenticateToken(String credentials, MonitoredClient client)
+  private Session authenticateToken(
+      String credentials, Route route, RequestHeaders headers, MonitoredClient client)
       throws ProblemException, InterruptedException {
-    Optional<Principal> principal = authenticators.authenticate(credentials);
-    if (principal.isEmpty()) {
+    boolean needsCurrentTokens = route.servedBy() != Route.ServedBy.ANY_NODE_EVEN_IF_ISOLATED;
+    Principal principal = authenticators.authenticate(credentials).orElse(null);
+    if (principal == null) {
+      boolean mayBeNew = needsCurrentTokens && authenticators.mayLackCredentials();
       Thread.sleep(failureDelay(client));
-      throw unauthenticated("The token is unknown, revoked or expired.");
+      throw mayBeNew
+          ? cannotVerify(headers)
+          : unauthenticated("The token is unknown, revoked or expired.");
     }
-    return new Session(principal.get(), () -> authenticators.isStillValid(principal.get()));
+    if (!needsCurrentTokens) {
+      return new Session(principal, () -> authenticators.isStillValid(principal));
+    }
+    if (authenticators.mayBeRevoked(principal)) {
+      throw cannotVerify(headers);
+    }
+    return new Session(
+        principal,
+        () -> authenticators.isStillValid(principal) && !authenticators.mayBeRevoked(principal));
+  }
+
+  private static ProblemException cannotVerify(RequestHeaders headers) {
+    if (headers.list("Accept").contains("text/event-stream")) {
+      // A browser reopens an event stream after a closed connection, but not after an error status.
+      throw new CloseConnectionException("This node is isolated.");
+    }
+    return new ProblemException(
+        new Problem(
+            503,
+            "not_ready",
+            true,
+            "This node is isolated from the other nodes, so it cannot verify tokens. Use another"
+                + " node. GET /node shows which ones it can reach.",
+            Map.of("isolated", true)));
   }
 
   private Session authenticateCertificate(MonitoredClient client)
@@ -203,7 +233,8 @@ public final class AuthenticationFilter implements AutoCloseable {
         (client, session) -> {
           if (!session.isValid().getAsBoolean()) {
             LOG.info(
-                "closing connection because its credentials are no longer valid: caller={}",
+                "closing connection because its credentials are no longer valid"
+                    + " or cannot be verified: caller={}",
                 session.principal().name());
             client.disconnect();
           }

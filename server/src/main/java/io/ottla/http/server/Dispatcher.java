@@ -493,7 +493,7 @@ final class Dispatcher {
     if (required instanceof Permission.None || authFilter.isDisabled()) {
       return;
     }
-    Principal principal = authFilter.authenticate(headers, client);
+    Principal principal = authFilter.authenticate(route, headers, client);
     exchange.principal = principal;
     if (!required.isGrantedBy(principal.permissions())) {
       throw AuthenticationFilter.forbidden(principal, required);

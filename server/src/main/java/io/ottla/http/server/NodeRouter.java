@@ -109,7 +109,7 @@ final class NodeRouter {
   private static boolean isLocalRoute(RequestHead request, RouteTable routes) {
     try {
       return !(routes.find(request) instanceof Match.Found(Route route, List<String> _))
-          || route.isLocal();
+          || route.servedBy() != Route.ServedBy.CONTROLLER;
     } catch (ProblemException e) {
       return true; // any node can reject an invalid path
     }

@@ -103,7 +103,7 @@ final class Routes {
     routes.add(
         Route.listing("/metrics", new GetMetrics(services, counts))
             .requires(new Permission.AllResources(DESCRIBE))
-            .onAnyNode());
+            .onAnyNodeEvenIfIsolated());
     for (Route route : routes) {
       if (route.permission().isEmpty()) {
         throw new IllegalStateException("route declares no permission: " + route);

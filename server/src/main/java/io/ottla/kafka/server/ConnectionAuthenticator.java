@@ -194,6 +194,11 @@ final class ConnectionAuthenticator {
     sasl.principal()
         .filter(_ -> !failed && !sasl.isInProgress())
         .ifPresent(
-            principal -> setIdentity(principal, () -> authenticators.isStillValid(principal)));
+            principal ->
+                setIdentity(
+                    principal,
+                    () ->
+                        authenticators.isStillValid(principal)
+                            && !authenticators.mayBeRevoked(principal)));
   }
 }

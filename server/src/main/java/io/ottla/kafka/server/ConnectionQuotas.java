@@ -139,7 +139,7 @@ final class ConnectionQuotas implements AutoCloseable {
         connection.close();
       } else if (!connection.authenticator().isStillValid()) {
         LOG.info(
-            "closed connection, credentials are no longer valid: client={}",
+            "closed connection, credentials are no longer valid or cannot be verified: client={}",
             connection.transport().remoteAddress());
         connection.close();
       }

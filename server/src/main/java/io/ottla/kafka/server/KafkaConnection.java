@@ -1,5 +1,6 @@
 package io.ottla.kafka.server;
 
+import io.ottla.cluster.api.KafkaEndpoints;
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.ListenerBroker;
@@ -265,6 +266,13 @@ final class KafkaConnection {
     if (!authenticator.allows(api.key())) {
       throw new InvalidFrameException("authentication is required for " + api.key().name);
     }
+    if (broker
+        .cluster()
+        .kafkaEndpoints()
+        .filter(node -> mustUseOtherNode(api.key(), node))
+        .isPresent()) {
+      return new Response.Close("this node is isolated or its view is stale");
+    }
     String clientId;
     T body = newRequest(api);
     try {
@@ -293,6 +301,20 @@ final class KafkaConnection {
         ? api.handler()
             .handle(new Call<>(header.version(), body, broker, authenticator.client(clientId)))
         : saslResponse;
+  }
+
+  /**
+   * Returns whether to close the connection instead of responding. Clients keep requesting metadata
+   * from a broker that responds, even if it names no leaders, and they treat a SASL error as fatal.
+   * Only a disconnect makes all of them try another broker.
+   */
+  private static boolean mustUseOtherNode(ApiKeys key, KafkaEndpoints node) {
+    return switch (key) {
+      case API_VERSIONS, SASL_HANDSHAKE, SASL_AUTHENTICATE -> node.isIsolated();
+      case METADATA, FIND_COORDINATOR, DESCRIBE_CLUSTER, DESCRIBE_TOPIC_PARTITIONS ->
+          node.isIsolated() || node.hasStaleView();
+      default -> false;
+    };
   }
 
   @SuppressWarnings("unchecked") // T is the request class of the API's key

@@ -97,6 +97,7 @@ public final class GroupReplica extends JournalledStateMachine {
   private volatile boolean hasLostData;
 
   private final ReplicaProgress progress = new ReplicaProgress();
+  private final CatchUpTracker catchUp = new CatchUpTracker();
   private final LeadershipConfirmation leadershipConfirmation;
 
   /** The failure that made the state machine unusable, or null. Guarded by {@link #applyLock}. */
@@ -373,6 +374,21 @@ public final class GroupReplica extends JournalledStateMachine {
    */
   public void onLeaderContact(long leaderLastIndex) {
     catchUpIndex = Math.min(catchUpIndex, leaderLastIndex);
+    catchUp.onLeaderContact(
+        leaderLastIndex, getLastAppliedTermIndex().getIndex(), System.nanoTime());
+  }
+
+  /**
+   * Returns whether the replica is the leader, or has been level with one in the last ten seconds.
+   * Never blocks.
+   */
+  public boolean isCaughtUp() {
+    ReplicaStatus status = status();
+    if (status.leaderReady()) {
+      // Recorded, so that the replica is still caught up right after a leadership transfer.
+      catchUp.onLeaderContact(status.appliedIndex(), status.appliedIndex(), System.nanoTime());
+    }
+    return status.upToDate() && catchUp.isCaughtUp(status.appliedIndex(), System.nanoTime());
   }
 
   /**

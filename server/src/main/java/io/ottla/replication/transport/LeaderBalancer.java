@@ -1,11 +1,11 @@
 package io.ottla.replication.transport;
 
-import java.util.Optional;
-import java.util.Comparator;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicaStatus;
 import io.ottla.replication.replica.GroupReplica;
+import java.util.Comparator;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -83,7 +83,7 @@ public final class LeaderBalancer {
           spec.number(),
           replica.brokerId(),
           brokerId,
- succeeded);
+          succeeded);
     } finally {
       transfersInProgress.remove(spec.number());
     }
@@ -105,8 +105,8 @@ public final class LeaderBalancer {
   }
 
   /**
-   * Returns whether a broker is healthy, has free space and is nearly caught up. Uses that broker's own
-   * status, because the leader's view of a follower is stale during a rebuild.
+   * Returns whether a broker is healthy, has free space and is nearly caught up. Uses that broker's
+   * own status, because the leader's view of a follower is stale during a rebuild.
    */
   private boolean canTakeOver(ReplicaStatus leader, GroupSpec spec, int brokerId) {
     return network

@@ -71,9 +71,9 @@ public final class LeadershipTransfer {
   }
 
   /**
-   * Tries to transfer leadership to the other healthy members, those with free disk space first, and then in descending order of commit index.
-   * Blocks until one attempt succeeds or all have failed. Does nothing unless the replica is a
-   * ready leader.
+   * Tries to transfer leadership to the other healthy members, those with free disk space first,
+   * and then in descending order of commit index. Blocks until one attempt succeeds or all have
+   * failed. Does nothing unless the replica is a ready leader.
    */
   public void transferToAny(GroupReplica replica) {
     if (!replica.status().leaderReady()) {
@@ -93,7 +93,8 @@ public final class LeadershipTransfer {
                 || !broker.status(group).running()
                 || !broker.status(group).stalled().isEmpty());
     candidates.sort(
-        Comparator.comparing((BrokerLink broker) -> !broker.isLowOnSpace()).thenComparingLong(broker -> broker.status(group).commitIndex())
+        Comparator.comparing((BrokerLink broker) -> !broker.isLowOnSpace())
+            .thenComparingLong(broker -> broker.status(group).commitIndex())
             .reversed());
     for (BrokerLink candidate : candidates) {
       if (transfer(replica, network.peerId(candidate.brokerId()), TRANSFER_TIMEOUT_MS)) {

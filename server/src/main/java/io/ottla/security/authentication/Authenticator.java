@@ -36,4 +36,17 @@ public interface Authenticator {
    * permissions.
    */
   boolean isValid(Principal principal);
+
+  /**
+   * Returns whether this node has been isolated for too long to rule out that the principal's
+   * credentials were revoked on another node.
+   */
+  default boolean mayBeRevoked(Principal principal) {
+    return false;
+  }
+
+  /** Returns whether unknown credentials may have been created while this node was isolated. */
+  default boolean mayLackCredentials() {
+    return false;
+  }
 }

@@ -109,6 +109,16 @@ public final class AuthenticatorChain {
         .findFirst();
   }
 
+  /** Returns whether {@link Authenticator#mayBeRevoked} holds for any authenticator. */
+  public boolean mayBeRevoked(Principal principal) {
+    return authenticators.stream().anyMatch(authenticator -> authenticator.mayBeRevoked(principal));
+  }
+
+  /** Returns whether {@link Authenticator#mayLackCredentials} holds for any authenticator. */
+  public boolean mayLackCredentials() {
+    return authenticators.stream().anyMatch(Authenticator::mayLackCredentials);
+  }
+
   /** Returns the tracker of failed authentication attempts per address. */
   public FailedAttempts failedAttempts() {
     return failedAttempts;

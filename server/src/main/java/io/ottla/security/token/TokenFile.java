@@ -151,18 +151,14 @@ public final class TokenFile {
     return parse(disk.readAll(path));
   }
 
-  private List<Token> parse(byte[] bytes) throws IOException {
+  List<Token> parse(byte[] bytes) throws IOException {
     List<Token> tokens = new ArrayList<>();
     try {
       // Check the version first, because another version has other fields.
       int version = JSON.readTree(bytes).path("version").asInt(VERSION);
       if (version != VERSION) {
         throw new IOException(
-            path
-                + " has version "
-                + version
-                + ", but this build supports only version "
-                + VERSION);
+            path + " has version " + version + ", but this build supports only version " + VERSION);
       }
       for (TokenJson entry : JSON.readValue(bytes, FileJson.class).tokens()) {
         tokens.add(entry.toToken());

@@ -5,6 +5,7 @@ import io.ottla.security.authentication.Authenticator;
 import io.ottla.security.authentication.Principal;
 import io.ottla.security.scram.ScramMechanism;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
@@ -35,6 +36,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>While the file is missing or corrupt, the last loaded tokens remain valid. Losing the file
  * must neither lock out all clients nor disable authentication.
+ *
+ * <p>In a multi-node deployment, the committed tokens take precedence until the file is known to
+ * include them. A revocation therefore takes effect even if the file cannot be written.
  */
 public final class TokenRegistry implements Authenticator, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(TokenRegistry.class);
@@ -46,7 +50,15 @@ public final class TokenRegistry implements Authenticator, AutoCloseable {
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().daemon().name("token-reloader").factory());
 
-  private volatile Map<String, Token> tokensById = Map.of();
+  private volatile Map<String, Token> fileTokens = Map.of();
+
+  /** Null in a single-node deployment. */
+  private volatile @Nullable CommittedTokens committed;
+
+  /** The committed version that the loaded file equals, or is a local edit of. */
+  private volatile String fileBase = "";
+
+  private volatile ParsedTokens parsedCommitted = new ParsedTokens("", Map.of());
 
   /**
    * The file's attributes at the last load; null forces a reload. After startup, accessed only by
@@ -64,6 +76,22 @@ public final class TokenRegistry implements Authenticator, AutoCloseable {
    * key.
    */
   private record FileStamp(FileTime modified, long sizeBytes, @Nullable Object fileKey) {}
+
+  private record ParsedTokens(String text, Map<String, Token> byId) {}
+
+  /** This node's copy of the tokens that the controller quorum has committed. Must not block. */
+  public interface CommittedTokens {
+    /**
+     * Returns the latest known contents of the token file, or an empty string if there are none.
+     */
+    String text();
+
+    /** Returns whether this node currently receives no changes. */
+    boolean isIsolated();
+
+    /** Returns whether the copy has not been confirmed for so long that it must not be trusted. */
+    boolean isExpired();
+  }
 
   private TokenRegistry(TokenFile file, InstantSource clock) {
     this.file = file;
@@ -83,6 +111,54 @@ public final class TokenRegistry implements Authenticator, AutoCloseable {
         registry.reloadExecutor.scheduleWithFixedDelay(
             registry::poll, intervalMillis, intervalMillis, TimeUnit.MILLISECONDS);
     return registry;
+  }
+
+  /** Takes the committed tokens into account from now on. */
+  public void follow(CommittedTokens tokens) {
+    committed = tokens;
+  }
+
+  /**
+   * Records that the file equals the given committed version, or is a local edit of it. The file is
+   * reloaded asynchronously, and is then used until another version is committed.
+   */
+  public void onFileSynchronized(String committedText) {
+    reloadExecutor.execute(
+        () -> {
+          poll();
+          if (loadedStamp != null) {
+            fileBase = committedText;
+          }
+        });
+  }
+
+  /** Returns the tokens that are in effect. */
+  private Map<String, Token> tokensById() {
+    CommittedTokens source = committed;
+    String text = source == null ? "" : source.text();
+    if (text.isEmpty() || text.equals(fileBase)) {
+      return fileTokens;
+    }
+    ParsedTokens parsed = parsedCommitted;
+    return parsed.text().equals(text) ? parsed.byId() : parseCommitted(text);
+  }
+
+  /** Synchronized so that concurrent requests parse a new version only once. */
+  private synchronized Map<String, Token> parseCommitted(String text) {
+    if (!parsedCommitted.text().equals(text)) {
+      List<Token> tokens = List.of();
+      try {
+        tokens = file.parse(text.getBytes(StandardCharsets.UTF_8));
+      } catch (IOException e) {
+        LOG.error("failed to parse the replicated tokens, rejecting all tokens", e);
+      }
+      parsedCommitted = new ParsedTokens(text, indexById(tokens));
+    }
+    return parsedCommitted.byId();
+  }
+
+  private static Map<String, Token> indexById(List<Token> tokens) {
+    return tokens.stream().collect(Collectors.toUnmodifiableMap(Token::id, Function.identity()));
   }
 
   private void poll() {
@@ -106,8 +182,7 @@ public final class TokenRegistry implements Authenticator, AutoCloseable {
       return;
     }
     List<Token> tokens = file.read();
-    tokensById =
-        tokens.stream().collect(Collectors.toUnmodifiableMap(Token::id, Function.identity()));
+    fileTokens = indexById(tokens);
     loadedStamp = stamp;
     LOG.info("loaded tokens: count={}", tokens.size());
   }
@@ -136,14 +211,14 @@ public final class TokenRegistry implements Authenticator, AutoCloseable {
   }
 
   private Optional<Token> findByName(String name) {
-    return tokensById.values().stream().filter(token -> token.name().equals(name)).findAny();
+    return tokensById().values().stream().filter(token -> token.name().equals(name)).findAny();
   }
 
   private Optional<Token> verify(Secret secret) {
-    Token token = tokensById.get(secret.id());
+    Token token = tokensById().get(secret.id());
     if (token == null) {
       pollNow();
-      token = tokensById.get(secret.id());
+      token = tokensById().get(secret.id());
     }
     return token != null
             && MessageDigest.isEqual(secret.hash(), HexFormat.of().parseHex(token.hash()))
@@ -170,10 +245,24 @@ public final class TokenRegistry implements Authenticator, AutoCloseable {
 
   @Override
   public boolean isValid(Principal principal) {
-    Token token = tokensById.get(principal.credentialId());
+    Token token = tokensById().get(principal.credentialId());
     return token != null
         && !token.isExpired(clock.instant())
         && toPrincipal(token).equals(principal);
+  }
+
+  @Override
+  public boolean mayBeRevoked(Principal principal) {
+    CommittedTokens source = committed;
+    return principal.authentication() == Authentication.TOKEN
+        && source != null
+        && source.isExpired();
+  }
+
+  @Override
+  public boolean mayLackCredentials() {
+    CommittedTokens source = committed;
+    return source != null && source.isIsolated();
   }
 
   @Override

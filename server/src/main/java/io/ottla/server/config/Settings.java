@@ -157,6 +157,13 @@ public final class Settings {
           "30m",
           "How long a node may be unreachable before its brokers are rebuilt on other nodes."
               + " Applies only with more than three nodes.");
+  public static final Setting<Duration> MAX_VIEW_AGE =
+      define(
+          "max_view_age",
+          ValueType.duration("5s", "87600h"),
+          "30s",
+          "How long an isolated node keeps accepting tokens, which may have been revoked"
+              + " meanwhile.");
   public static final Setting<Path> PEER_TLS =
       defineOptional(
           "peer_tls",

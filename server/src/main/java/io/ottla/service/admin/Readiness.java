@@ -14,11 +14,18 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Readiness checks: every cluster must be online with its Kafka ports open, and each of its groups
- * must have a leader that accepts appends. Thread-safe.
+ * Readiness checks. Thread-safe.
+ *
+ * <p>A standalone server is ready if every group has a leader that accepts appends. A node is ready
+ * if its view is current and it can serve events. A failure that affects all nodes alike, such as
+ * the loss of the controller quorum or of one cell among several, is only a warning: a load
+ * balancer would otherwise remove every node.
  */
 public final class Readiness {
   private static final String REMOVED = "this node was removed from the deployment: stop it";
+  private static final String NO_CONTROLLER =
+      "administration is unavailable: no controller is known to this node. If two voters are"
+          + " permanently lost, run ottla node recover-quorum";
 
   private final Deployment deployment;
 
@@ -38,24 +45,11 @@ public final class Readiness {
   }
 
   /**
-   * Returns the reasons why the server is not ready, or an empty list if it is ready.
-   *
-   * <p>A controller or standalone server reports each damaged cluster and each group that cannot
-   * append. Any other node is ready once a controller is known and its own replicas are in sync, at
-   * which point it is safe to stop another node.
+   * Returns the reasons why clients should not use this server, or an empty list if it is ready.
    */
   public List<String> reasonsNotReady() {
-    Optional<Nodes> nodes = deployment.nodes();
-    if (nodes.filter(local -> local.members().isStale()).isPresent()) {
-      return List.of(Membership.STALE_NODE_MESSAGE);
-    }
-    if (nodes.filter(local -> local.members().isRemoved()).isPresent()) {
-      return List.of(REMOVED);
-    }
-    if (nodes.isPresent() && !nodes.get().quorum().isController()) {
-      return nodes.get().quorum().controllerId().isPresent()
-          ? reasonsNotInSync(nodes.get())
-          : List.of("no controller is known to this node");
+    if (deployment.nodes().isPresent()) {
+      return reasonsNotServing(deployment.nodes().get());
     }
     List<String> reasons = damagedClusterReasons();
     for (Cluster cluster : deployment.onlineClusters()) {
@@ -66,28 +60,43 @@ public final class Readiness {
   }
 
   /**
-   * Returns a warning for each cluster that currently rejects events because its disks are full.
+   * Returns what is unavailable although the server may be ready: publishing to full disks and, on
+   * a node, administration and individual groups.
    */
   public List<String> warnings() {
-    return deployment.onlineClusters().stream()
-        .flatMap(cluster -> cluster.diskFullReason().stream())
-        .map(shortage -> "publishing is rejected: " + shortage)
-        .toList();
+    List<String> warnings = new ArrayList<>();
+    for (Cluster cluster : deployment.onlineClusters()) {
+      cluster
+          .diskFullReason()
+          .ifPresent(reason -> warnings.add("publishing is rejected: " + reason));
+      if (cluster.isMultiNode()) {
+        warnings.addAll(cluster.reasonsNotReady());
+      }
+    }
+    if (deployment.nodes().filter(nodes -> !nodes.quorum().isControllerReachable()).isPresent()) {
+      warnings.add(NO_CONTROLLER);
+    }
+    return warnings;
   }
 
   /**
-   * Returns the reasons why this node is not ready: it is no longer a member, a cluster is missing
-   * or damaged, or a broker is stopped or catching up. An empty list means that the node is
-   * healthy, whether or not there is a controller.
+   * Returns the reasons why this node does not provide its full redundancy: it cannot serve events,
+   * or a local replica is stopped or out of sync. The local voter counts only while there is a
+   * controller to be in sync with.
    */
   public List<String> reasonsNodeNotReady() {
-    List<String> reasons = damagedClusterReasons();
+    List<String> reasons = new ArrayList<>();
     if (deployment.nodes().isPresent()) {
-      reasons.addAll(reasonsNotInSync(deployment.nodes().get()));
+      Nodes nodes = deployment.nodes().get();
+      reasons.addAll(reasonsNotServing(nodes));
+      if (nodes.quorum().isControllerReachable() && !nodes.quorum().isInSync()) {
+        reasons.add("this node is catching up with the controller quorum");
+      }
     } else {
-      deployment.onlineClusters().forEach(cluster -> reasons.addAll(reasonsNotInSync(cluster)));
+      reasons.addAll(damagedClusterReasons());
     }
-    return reasons;
+    deployment.onlineClusters().forEach(cluster -> reasons.addAll(reasonsNotInSync(cluster)));
+    return reasons.stream().distinct().toList();
   }
 
   private List<String> damagedClusterReasons() {
@@ -104,37 +113,56 @@ public final class Readiness {
     return reasons;
   }
 
-  private List<String> reasonsNotInSync(Nodes nodes) {
-    List<String> reasons = new ArrayList<>();
-    if (nodes.members().isRemoved()) {
-      reasons.add(REMOVED);
+  private List<String> reasonsNotServing(Nodes nodes) {
+    Optional<String> excluded = reasonExcluded(nodes);
+    if (excluded.isPresent()) {
+      return List.of(excluded.get());
     }
-    if (nodes.members().isReplaced()) {
-      reasons.add("this node was replaced by another node");
-    }
-    if (nodes.members().isStale()) {
-      reasons.add(Membership.STALE_NODE_MESSAGE);
-    }
-    if (!nodes.quorum().isInSync()) {
-      reasons.add("this node has not loaded the list of clusters yet");
-    }
-    List<Cluster> localClusters = deployment.onlineClusters();
+    List<String> reasons = damagedClusterReasons();
+    List<Cluster> clusters = deployment.onlineClusters();
     for (ClusterEntry listed : nodes.quorum().view().clusters()) {
-      if (localClusters.stream()
+      if (clusters.stream()
           .noneMatch(cluster -> cluster.id().equals(listed.identity().clusterId()))) {
         reasons.add("cluster " + listed.identity().name() + " is not available on this node yet");
       }
     }
-    localClusters.forEach(cluster -> reasons.addAll(reasonsNotInSync(cluster)));
-    localClusters.stream()
-        .filter(cluster -> !cluster.canResolve(view -> view.identity().isPresent()))
-        .forEach(
-            cluster ->
-                reasons.add(
-                    "cluster "
-                        + cluster.name()
-                        + ": this node has not loaded the topic metadata yet"));
+    clusters.forEach(cluster -> reasons.addAll(reasonsNotServing(cluster)));
+    if (clusters.stream().noneMatch(Cluster::acceptsAppends)) {
+      clusters.forEach(cluster -> reasons.addAll(cluster.reasonsNotReady()));
+      if (!nodes.quorum().isControllerReachable()) {
+        reasons.add(NO_CONTROLLER);
+      }
+    }
     return reasons;
+  }
+
+  /** Returns the reasons why another node would serve the cluster better than this one. */
+  private static List<String> reasonsNotServing(Cluster cluster) {
+    List<String> reasons = new ArrayList<>();
+    if (cluster.hasMetadataLeader() && !cluster.canResolve(view -> view.identity().isPresent())) {
+      reasons.add(
+          "cluster " + cluster.name() + ": this node has not loaded the topic metadata yet");
+    }
+    if (cluster.dataGroups().stream().anyMatch(group -> !group.accumulator().isAlive())) {
+      reasons.add(
+          "cluster " + cluster.name() + ": a writer thread has terminated: restart this node");
+    }
+    reasonPortsNotOpen(cluster).ifPresent(reasons::add);
+    return reasons;
+  }
+
+  /** Returns why this node no longer follows the state of the deployment, or empty if it does. */
+  private static Optional<String> reasonExcluded(Nodes nodes) {
+    if (nodes.members().isStale()) {
+      return Optional.of(Membership.STALE_NODE_MESSAGE);
+    }
+    if (nodes.members().isRemoved()) {
+      return Optional.of(REMOVED);
+    }
+    if (nodes.members().isReplaced()) {
+      return Optional.of("this node was replaced by another node");
+    }
+    return nodes.quorum().freshness().staleReason();
   }
 
   private static List<String> reasonsNotInSync(Cluster cluster) {

@@ -71,7 +71,8 @@ class ControllerFailoverTest {
                 () ->
                     controller().post("/cluster/c1/brokers/" + node + "/start", "{}").status()
                         == 200));
-    NODE_IDS.forEach(node -> awaitTrue(() -> nodes.api(node).get("/health/ready").status() == 200));
+    NODE_IDS.forEach(
+        node -> awaitTrue(() -> nodes.api(node).get("/health/ready?scope=node").status() == 200));
   }
 
   private static void awaitTrue(Callable<Boolean> condition) {

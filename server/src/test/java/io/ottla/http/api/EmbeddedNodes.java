@@ -164,7 +164,9 @@ final class EmbeddedNodes implements AutoCloseable {
               return status == 201 || status == 409; // 409 if an earlier response was lost
             });
     for (int node : running.keySet()) {
-      await().atMost(TIMEOUT).until(() -> api(node).get("/health/ready").status() == 200);
+      await()
+          .atMost(TIMEOUT)
+          .until(() -> api(node).get("/health/ready?scope=node").status() == 200);
     }
   }
 

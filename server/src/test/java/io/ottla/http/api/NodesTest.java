@@ -157,7 +157,7 @@ class NodesTest {
 
   @Test
   @Order(Integer.MAX_VALUE)
-  void lastNodeStaysReadyInNodeScopeWithoutController() throws IOException {
+  void lastNodeIsNotReady() throws IOException {
     int survivor = nodes.controllerId() % 3 + 1;
     for (int peer : NODE_IDS) {
       if (peer != survivor) {
@@ -168,13 +168,16 @@ class NodesTest {
         () ->
             assertThat(
                     nodes.api(survivor).get("/health/ready").problem(503, "not_ready").toString())
-                .contains("no controller is known"));
+                .contains("this node is isolated"));
 
-    nodes.api(survivor).get("/health/ready?scope=node").ok(200);
+    nodes.api(survivor).get("/health/ready?scope=node").problem(503, "not_ready");
     double before = metrics(survivor).value("ottla_forwarded_request_failures_total");
-    nodes.api(survivor).get("/topic").problem(503, "no_leader");
+    JsonNode problem = nodes.api(survivor).get("/topic").problem(503, "no_leader");
+    assertThat(problem.path("isolated").asBoolean()).isTrue();
     MetricsPage page = metrics(survivor);
     assertThat(page.value("ottla_forwarded_request_failures_total")).isEqualTo(before + 1);
+    assertThat(page.value("ottla_controller_reachable")).isZero();
+    assertThat(page.value("ottla_node_view_age_seconds")).isGreaterThan(5);
     for (int peer : NODE_IDS) {
       assertThat(page.value("ottla_node_controller", "node", "" + peer)).isZero();
       if (peer != survivor) {

@@ -1,11 +1,42 @@
 package io.ottla.replication.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import io.ottla.replication.TestCluster;
 import io.ottla.replication.api.ReplicaStatus;
+import io.ottla.replication.api.ReplicationSettings;
+import java.nio.file.Path;
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class LeaderBalancerTest {
+  @Test
+  void leadershipMovesToBrokerWithSpaceAndReturnsWhenSpaceIsFreed(@TempDir Path directory)
+      throws Exception {
+    try (TestCluster cluster =
+        new TestCluster(directory, 3, 1, ReplicationSettings.forTests()).startAll()) {
+      cluster.awaitPreferredLeader(1);
+
+      cluster.network.setLowDiskCheck(broker -> broker != 3);
+      awaitLeader(cluster, 3);
+
+      cluster.network.setLowDiskCheck(_ -> false);
+      awaitLeader(cluster, 1);
+    }
+  }
+
+  private static void awaitLeader(TestCluster cluster, int broker) {
+    await()
+        .atMost(Duration.ofSeconds(60))
+        .until(
+            () -> {
+              cluster.submitUntilApplied(1, "entry");
+              return cluster.awaitLeader(1).brokerId() == broker;
+            });
+  }
+
   /** A transfer to the dead broker would block the group for a second, right after the election. */
   @Test
   void staleStatusOfKilledLeaderDoesNotTriggerTransferBack() {

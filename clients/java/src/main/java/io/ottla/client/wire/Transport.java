@@ -186,6 +186,22 @@ public final class Transport implements AutoCloseable {
 
   /** Sends the request and blocks for the complete response. An interrupt aborts the exchange. */
   public Response send(Request request) {
+    Response response = sendOnce(request);
+    for (int attempts = 1; attempts < urls.size() && isFromIsolatedNode(response); attempts++) {
+      response = sendOnce(request);
+    }
+    return response;
+  }
+
+  /**
+   * Returns whether an isolated node rejected the request, which is then safe to send elsewhere.
+   */
+  private static boolean isFromIsolatedNode(Response response) {
+    return response.status() == 503
+        && Boolean.TRUE.equals(response.toException().attributes().get("isolated"));
+  }
+
+  private Response sendOnce(Request request) {
     byte[] bytes = request.body();
     BodyPublisher body =
         bytes == null
@@ -202,11 +218,16 @@ public final class Transport implements AutoCloseable {
    * @throws OttlaException if the exchange fails or the status is 300 or higher
    */
   public InputStream download(Request request) {
-    HttpResponse<InputStream> response = exchange(request, null, BodyHandlers.ofInputStream());
-    if (response.statusCode() >= 300) {
-      throw readFully(request, response).toException();
+    for (int attempts = 1; ; attempts++) {
+      HttpResponse<InputStream> response = exchange(request, null, BodyHandlers.ofInputStream());
+      if (response.statusCode() < 300) {
+        return response.body();
+      }
+      Response error = readFully(request, response);
+      if (attempts == urls.size() || !isFromIsolatedNode(error)) {
+        throw error.toException();
+      }
     }
-    return response.body();
   }
 
   /**

@@ -312,6 +312,21 @@ class OttlaAdminTest {
   }
 
   @Test
+  void requestIsResentToNextNodeOnlyIfFirstIsIsolated() throws IOException {
+    try (FakeServer first = FakeServer.start();
+        OttlaAdmin failingOver = new OttlaAdmin(first.url() + "," + server.url())) {
+      first.stub("GET /cluster/c1", 503, "{\"code\":\"no_leader\",\"isolated\":true}");
+      server.stub("GET /cluster/c1", 200, CLUSTER);
+      server.stub("GET /cluster/c2", 503, "{\"code\":\"not_committed\"}");
+      first.stub("GET /cluster/c2", 200, CLUSTER);
+
+      assertThat(failingOver.describeCluster("c1").name()).isEqualTo("c1");
+      assertThatThrownBy(() -> failingOver.describeCluster("c2"))
+          .isInstanceOf(OttlaException.class);
+    }
+  }
+
+  @Test
   void readinessIncludesReasonsWhenNotReady() {
     server.stub("GET /health/live", 200, "{\"status\":\"live\"}");
     server.stub("GET /health/ready", 503, "{\"code\":\"not_ready\",\"reasons\":[\"a\",\"b\"]}");

@@ -119,7 +119,7 @@ public final class NodeUnderTest {
     try (Api api = new Api(url(), Duration.ofSeconds(5))) {
       while (System.nanoTime() - deadline < 0) {
         try {
-          Api.Reply reply = api.get("/health/ready");
+          Api.Reply reply = api.get("/health/ready?scope=node");
           if (reply.status() == 200) {
             return "";
           }

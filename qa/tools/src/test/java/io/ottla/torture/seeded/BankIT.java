@@ -355,7 +355,7 @@ class BankIT {
         await()
             .atMost(TIMEOUT)
             .ignoreExceptions()
-            .untilAsserted(() -> api.get("/health/ready").expect(200));
+            .untilAsserted(() -> api.get("/health/ready?scope=node").expect(200));
       }
     }
   }

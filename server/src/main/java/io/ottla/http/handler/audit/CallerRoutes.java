@@ -37,7 +37,7 @@ public final class CallerRoutes {
     return List.of(
         Route.of("GET", "/caller", this::describe)
             .requires(new Permission.Authenticated())
-            .onAnyNode(),
+            .onAnyNodeEvenIfIsolated(),
         Route.listing("/audit", this::audit).requires(ADMINISTER));
   }
 

@@ -275,6 +275,8 @@ public final class GetMetrics implements RequestHandler {
         .forEach(
             (id, skew) ->
                 scrape.add(Metric.NODE_CLOCK_SKEW, skew.toMillis() / 1e3, Integer.toString(id)));
+    scrape.add(Metric.CONTROLLER_REACHABLE, nodes.quorum().isControllerReachable());
+    scrape.add(Metric.NODE_VIEW_AGE, nodes.quorum().freshness().age().toMillis() / 1e3);
     scrape.add(Metric.NODE_RECEIVED, nodes.traffic().receivedBytes());
     scrape.add(Metric.NODE_SENT, nodes.traffic().sentBytes());
     scrape.set(Metric.FORWARDED_TIME, counts.forwarded().latencyNanos());

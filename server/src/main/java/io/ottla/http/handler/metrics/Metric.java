@@ -12,11 +12,7 @@ import java.util.List;
  */
 enum Metric {
   BUILD(GAUGE, "ottla_build_info", "Always 1, with the server version as a label.", "version"),
-  READY(
-      GAUGE,
-      "ottla_ready",
-      "1 if every Raft group has a leader that accepts writes and, in a multi-node deployment,"
-          + " the controller is known to this node, else 0."),
+  READY(GAUGE, "ottla_ready", "1 if GET /health/ready succeeds, else 0."),
   CERTIFICATE_EXPIRY(
       GAUGE,
       "ottla_certificate_expiry_timestamp_seconds",
@@ -302,6 +298,14 @@ enum Metric {
       "ottla_node_controller",
       "1 if the node is the controller in this node's view, else 0.",
       "node"),
+  CONTROLLER_REACHABLE(
+      GAUGE,
+      "ottla_controller_reachable",
+      "1 if this node is the controller or can reach it, else 0. Administration requires it."),
+  NODE_VIEW_AGE(
+      GAUGE,
+      "ottla_node_view_age_seconds",
+      "Time since this node last confirmed that its view of the deployment is current."),
   NODE_CLOCK_SKEW(
       GAUGE,
       "ottla_node_clock_ahead_seconds",

@@ -1,10 +1,14 @@
 package io.ottla.kafka.handler.cluster;
 
 import io.ottla.cluster.api.BrokerEndpoint;
+import io.ottla.cluster.api.KafkaEndpoints;
 import io.ottla.cluster.api.ServingCluster;
+import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.TreeMap;
 import java.util.UUID;
 import org.apache.kafka.common.Uuid;
 
@@ -20,6 +24,19 @@ record Brokers(ServingCluster cluster, List<BrokerEndpoint> reachable) {
   static Brokers of(ServingCluster cluster) {
     return new Brokers(
         cluster, cluster.endpoints().stream().filter(BrokerEndpoint::isReachable).toList());
+  }
+
+  /** Returns the brokers to list in a response: the reachable ones, and any to fall back on. */
+  Collection<BrokerEndpoint> listed() {
+    Map<Integer, BrokerEndpoint> byId = new TreeMap<>();
+    cluster
+        .kafkaEndpoints()
+        .map(KafkaEndpoints::listedEndpoints)
+        .orElse(List.of())
+        .forEach(broker -> byId.put(broker.id(), broker));
+    // Leaders are taken from this snapshot, and must be listed even if they have failed since.
+    reachable.forEach(broker -> byId.put(broker.id(), broker));
+    return byId.values();
   }
 
   /** Formats a cluster id or topic id in Kafka's base64 notation. */

@@ -30,7 +30,7 @@ final class DescribeCluster implements Handler<DescribeClusterRequestData> {
     }
     Brokers brokers = Brokers.of(cluster);
     brokers
-        .reachable()
+        .listed()
         .forEach(
             broker ->
                 response

@@ -104,7 +104,7 @@ final class Metadata implements Handler<MetadataRequestData> {
             .setClusterId(Brokers.formatId(cluster.id()))
             .setControllerId(brokers.controllerId());
     brokers
-        .reachable()
+        .listed()
         .forEach(
             broker ->
                 response

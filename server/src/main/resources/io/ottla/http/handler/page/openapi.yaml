@@ -2796,13 +2796,14 @@ paths:
         - name: scope
           in: query
           description: |
-            With `node`, checks only the responding node, whether or not there is a controller. A node is ready when it has joined the
-            deployment and its brokers are running and in sync.
+            With `node`, checks that the responding node's brokers are running and in sync. In a multi-node deployment, the node must
+            also be able to serve events.
           schema: {type: string, enum: [node]}
       responses:
         '200':
           description: |
-            No cluster is damaged, and every Raft group has a leader that accepts writes. With `scope=node`: this node is ready.
+            On a single server, no cluster is damaged and every Raft group has a leader that accepts writes. On a node, its view of the
+            deployment is current and it can serve events, whether or not there is a controller.
           content:
             application/json:
               schema:
@@ -2815,7 +2816,7 @@ paths:
                     items: {type: string}
                     description: |
                       Clusters that reject writes because their disks are full, and the security exposure of a server started with
-                      `insecure`
+                      `insecure`. On a node, also Raft groups without a leader, and a missing controller
               example: {status: ready}
         '503':
           description: '`not_ready`: `reasons` lists each problem'
@@ -2828,7 +2829,7 @@ paths:
                 type: urn:ottla:problem:not_ready
                 title: Not ready
                 status: 503
-                detail: 'The deployment is not ready: see reasons.'
+                detail: 'The server is not ready: see reasons.'
                 code: not_ready
                 retriable: true
                 reasons: ['cluster c1: data group 3 has no leader']
@@ -3399,6 +3400,7 @@ components:
         protocol: {description: The protocol of the group's members, type: string}
         candidates: {description: The possible values for `cluster`, type: array, items: {type: string}}
         allow: {description: The methods allowed for the path, type: array, items: {type: string}}
+        isolated: {description: This node is isolated. The request had no effect and can be sent to another node, type: boolean}
         reasons: {description: One message per failed readiness check, type: array, items: {type: string}}
         retry_after_seconds: {description: Seconds to wait before retrying, type: integer}
         count: {description: 'For NDJSON and arrays: the number of committed events', type: integer, format: int64}
