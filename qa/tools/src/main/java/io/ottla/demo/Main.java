@@ -49,6 +49,10 @@ public final class Main implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
+    if (nodes < 1 || nodes == 2) {
+      System.err.println("--nodes must be 1, or at least 3");
+      return CommandLine.ExitCode.USAGE;
+    }
     if (keep && nodes > 1) {
       System.err.println("--keep cannot be used with --nodes");
       return CommandLine.ExitCode.USAGE;

@@ -34,9 +34,7 @@ public final class ControllerClient {
    * Chooses a node for each broker of a new cluster. Returns empty if the nodes lack the capacity.
    */
   public Optional<List<Integer>> placeNewCluster(int brokerCount) {
-    return members.count() < ClusterLayout.CELL_BROKERS
-        ? Optional.of(members.ids())
-        : placement.get().placeNewCluster(brokerCount / ClusterLayout.CELL_BROKERS);
+    return placement.get().placeNewCluster(brokerCount / ClusterLayout.CELL_BROKERS);
   }
 
   /**

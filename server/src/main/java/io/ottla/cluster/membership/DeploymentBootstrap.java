@@ -2,6 +2,7 @@ package io.ottla.cluster.membership;
 
 import io.ottla.cluster.directory.identity.NodeFile;
 import io.ottla.cluster.directory.identity.NodeFiles;
+import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.reassignment.BootstrapCopy;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -147,6 +148,12 @@ final class DeploymentBootstrap {
     if (new HashSet<>(nodes).size() < nodes.size()) {
       throw new IOException(
           "two addresses in the join list refer to the same node: " + describe(statuses));
+    }
+    if (nodes.size() < ClusterLayout.CELL_BROKERS) {
+      throw new IOException(
+          "a new deployment needs at least three nodes in --join, because fewer cannot survive a"
+              + " failure. To start with one server, omit --peer and --join; it can be migrated to"
+              + " three nodes later");
     }
     if (migration.status().hasClusters()) {
       return bootstrapWithClusters(nodeFile, nodes, statuses);

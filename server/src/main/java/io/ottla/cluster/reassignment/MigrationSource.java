@@ -86,7 +86,7 @@ public final class MigrationSource implements TransferSource {
   private static void requireOneBrokerPerNode(int nodeCount, ClusterIdentity cluster)
       throws IOException {
     int brokerCount = cluster.brokers().size();
-    if (nodeCount > ClusterLayout.CELL_BROKERS) {
+    if (nodeCount != ClusterLayout.CELL_BROKERS) {
       throw cannotMigrate(
           "a server with existing clusters must first be migrated to three nodes",
           "list three nodes in --join, and add the others afterwards");

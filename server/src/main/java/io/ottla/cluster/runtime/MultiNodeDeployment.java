@@ -64,25 +64,17 @@ final class MultiNodeDeployment implements DeploymentMode {
 
   @Override
   public boolean placesCells() {
-    return nodes.members().count() >= ClusterLayout.CELL_BROKERS;
+    return true;
   }
 
   @Override
   public Optional<ServiceError> validateBrokerCount(int brokerCount) {
-    if (placesCells() && brokerCount % ClusterLayout.CELL_BROKERS != 0) {
+    if (brokerCount % ClusterLayout.CELL_BROKERS != 0) {
       return Optional.of(
           ServiceError.of(
                   ErrorCode.NOT_ENOUGH_NODES,
                   "in a multi-node deployment, brokers form cells of three: num_brokers must be"
                       + " a multiple of 3")
-              .inField("num_brokers"));
-    }
-    if (!placesCells() && brokerCount != nodes.members().count()) {
-      return Optional.of(
-          ServiceError.of(
-                  ErrorCode.NOT_ENOUGH_NODES,
-                  "each node hosts one broker per cluster: with %d nodes, num_brokers must be %d"
-                      .formatted(nodes.members().count(), nodes.members().count()))
               .inField("num_brokers"));
     }
     return Optional.empty();

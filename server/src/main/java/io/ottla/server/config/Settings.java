@@ -143,8 +143,8 @@ public final class Settings {
       defineOptional(
           "join",
           ValueType.commaSeparated(ValueType.text()),
-          "The peer addresses of the initial nodes; use the same list on each of them. A node"
-              + " that joins later may list any running nodes.");
+          "The peer addresses of the three or more initial nodes; use the same list on each of"
+              + " them. A node that joins later may list any running nodes.");
   public static final Setting<String> ZONE =
       defineOptional(
           "zone",

@@ -1,6 +1,5 @@
 package io.ottla.service.admin;
 
-import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.membership.CommandRejectedException;
 import io.ottla.cluster.membership.DeploymentView;
 import io.ottla.cluster.membership.Nodes;
@@ -40,8 +39,7 @@ final class SplitCluster {
               "each cell splits into equal parts: num_brokers must be a multiple of "
                   + currentBrokers));
     }
-    if (targetBrokers > currentBrokers
-        && (nodes.isEmpty() || currentBrokers < ClusterLayout.CELL_BROKERS)) {
+    if (targetBrokers > currentBrokers && nodes.isEmpty()) {
       return notEnoughNodes(
           "brokers can be added only to a cluster that runs on at least three nodes");
     }

@@ -234,4 +234,15 @@ class DeploymentBootstrapTest {
 
     assertThat(newNode.file.hasDeployment()).isFalse();
   }
+
+  @Test
+  void rejectsNewDeploymentOfTwoNodes() throws IOException {
+    List<String> joinList = JOIN_LIST.subList(0, 2);
+    Node first = new Node(joinList.getFirst(), joinList);
+    Node second = new Node(joinList.getLast(), joinList);
+
+    assertThatThrownBy(() -> first.step(statuses(first, second)))
+        .hasMessageContaining("at least three nodes");
+    assertThat(first.files().open().hasDeployment()).isFalse();
+  }
 }

@@ -100,7 +100,7 @@ class MetricsReferenceTest {
                   && families.containsKey("ottla_queue_events");
             });
     InstantSource clock = InstantSource.system();
-    try (EmbeddedNodes nodes = EmbeddedNodes.bootstrap(directory, clock, clock)) {
+    try (EmbeddedNodes nodes = EmbeddedNodes.bootstrap(directory, clock, clock, clock)) {
       MetricsPage.read(nodes.api(1)).families().forEach(families::putIfAbsent);
     }
     page = new MetricsPage(families);
