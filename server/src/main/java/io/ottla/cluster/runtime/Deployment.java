@@ -301,6 +301,11 @@ public final class Deployment implements TopicResolver, AutoCloseable {
     return mode.maxBrokers();
   }
 
+  /** Returns the largest valid broker count up to {@code preferred}, or else the smallest one. */
+  public int fitBrokerCount(int preferred) {
+    return mode.fitBrokerCount(preferred);
+  }
+
   @Override
   public PeerQueries peerQueries() {
     return mode.peers();

@@ -40,6 +40,9 @@ interface DeploymentMode {
   /** Returns the maximum number of brokers of a cluster. */
   int maxBrokers();
 
+  /** Returns the largest valid broker count up to {@code preferred}, or else the smallest one. */
+  int fitBrokerCount(int preferred);
+
   /** Returns whether the controller places brokers in cells, and checks node capacity itself. */
   boolean placesCells();
 

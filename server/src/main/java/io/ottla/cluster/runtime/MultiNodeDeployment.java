@@ -63,6 +63,12 @@ final class MultiNodeDeployment implements DeploymentMode {
   }
 
   @Override
+  public int fitBrokerCount(int preferred) {
+    int cellSize = ClusterLayout.CELL_BROKERS;
+    return Math.clamp(preferred, cellSize, maxBrokers()) / cellSize * cellSize;
+  }
+
+  @Override
   public boolean placesCells() {
     return true;
   }

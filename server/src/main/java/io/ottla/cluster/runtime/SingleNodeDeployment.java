@@ -61,6 +61,11 @@ final class SingleNodeDeployment implements DeploymentMode {
   }
 
   @Override
+  public int fitBrokerCount(int preferred) {
+    return Math.clamp(preferred, 1, maxBrokers());
+  }
+
+  @Override
   public boolean placesCells() {
     return false;
   }

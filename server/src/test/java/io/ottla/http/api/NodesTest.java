@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.within;
 import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
@@ -29,6 +31,8 @@ class NodesTest {
 
   /** How far the clock of the third node is ahead. */
   private static final Duration CLOCK_SKEW = Duration.ofMinutes(10);
+
+  @RegisterExtension static final SharedDeployment SINGLE_SERVER = new SharedDeployment();
 
   private static EmbeddedNodes nodes;
 
@@ -69,6 +73,28 @@ class NodesTest {
     eventually(
         () -> nodes.api(stopped).post("/cluster/c1/brokers/" + stopped + "/start", "{}").ok(200));
     eventually(() -> nodes.api(stopped).get("/health/ready?scope=node").ok(200));
+  }
+
+  @Test
+  void backupOfOneBrokerIsRestoredAsOneCell() throws IOException {
+    Api single = SINGLE_SERVER.api();
+    single.post("/cluster", "{\"name\":\"small\",\"num_brokers\":1}").ok(201);
+    single.post("/topic", "{\"name\":\"kept\",\"partitions\":1}").ok(201);
+    single.post("/events?topic=kept", "{\"value\":7}").ok(201);
+    Api api = nodes.api(1);
+
+    try (InputStream backup =
+        SINGLE_SERVER.url().resolve("/cluster/small/backup").toURL().openStream()) {
+      api.post("/restore", backup.readAllBytes(), "Content-Type", "application/x-tar").ok(201);
+    }
+
+    assertThat(api.get("/cluster/small").ok(200).get("brokers")).hasSize(3);
+    assertThat(
+            api.get("/events?cluster=small&topic=kept&partition=0&offset=0")
+                .ok(200)
+                .findValuesAsString("value"))
+        .containsExactly("7");
+    assertThat(api.delete("/cluster/small").status()).isEqualTo(204);
   }
 
   @Test

@@ -152,7 +152,7 @@ final class RestoreJob implements BackupVisitor, AutoCloseable {
             .create(
                 new Clusters.NewCluster(
                     name,
-                    OptionalInt.of(Math.min(source.brokers(), deployment.maxBrokers())),
+                    OptionalInt.of(deployment.fitBrokerCount(source.brokers())),
                     Optional.empty(),
                     OptionalInt.of(source.partitions()),
                     OptionalDouble.of(source.retentionHours()),
