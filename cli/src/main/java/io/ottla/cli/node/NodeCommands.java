@@ -9,6 +9,7 @@ import io.ottla.client.admin.BrokerReassignment;
 import io.ottla.client.admin.NodeDescription;
 import io.ottla.client.admin.OttlaAdmin;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -86,6 +87,12 @@ public final class NodeCommands {
     @Parameters(paramLabel = "ID", description = "Id of the lost node.")
     private int id;
 
+    @Option(
+        names = "--peer",
+        paramLabel = "HOST:PORT",
+        description = "Peer address of the new node. Required if several are waiting.")
+    private @Nullable String peer;
+
     @Mixin private Confirmation confirmation;
 
     NodeReplace(Console console) {
@@ -100,7 +107,7 @@ public final class NodeCommands {
               "the data of node "
                   + id
                   + " will never be used again, even if its machine comes back. Replace it?");
-      return NodeList.printNodes(console(), json(), admin.replaceNode(id));
+      return NodeList.printNodes(console(), json(), admin.replaceNode(id, peer));
     }
   }
 

@@ -99,20 +99,32 @@ public final class ControllerClient {
   }
 
   /**
-   * Replaces a lost node with the new node that is waiting to join.
+   * Replaces a lost node with a new node that is waiting to join.
    *
-   * @throws IOException if not exactly one node is waiting, or if the change cannot be committed
+   * @param peerAddress selects the new node; may be empty if only one is waiting
+   * @throws IOException if not exactly one node matches, or if the change cannot be committed
    */
-  public void replaceNode(int node) throws IOException, InterruptedException {
-    List<NodeStatus> candidates = members.waitingToJoin();
+  public void replaceNode(int node, Optional<String> peerAddress)
+      throws IOException, InterruptedException {
+    Map<String, UUID> waiting = members.waitingToJoinByAddress();
+    if (waiting.isEmpty()) {
+      throw new CommandRejectedException(
+          "no new node is waiting to replace node %d: start one with --peer and --join, and an"
+                  .formatted(node)
+              + " empty data directory");
+    }
+    List<UUID> candidates =
+        waiting.keySet().stream()
+            .filter(address -> peerAddress.map(address::equals).orElse(true))
+            .map(waiting::get)
+            .distinct()
+            .toList();
     if (candidates.size() != 1) {
       throw new CommandRejectedException(
-          ("replacing node %d requires exactly one waiting new node, found %d: start it with"
-                      + " --peer and")
-                  .formatted(node, candidates.size())
-              + " --join, and an empty data directory");
+          "select the replacement of node %d with --peer: new nodes are waiting at %s"
+              .formatted(node, String.join(", ", waiting.keySet())));
     }
-    quorum.submit(DeploymentCommand.replaceNode(node, candidates.getFirst().uuid()));
+    quorum.submit(DeploymentCommand.replaceNode(node, candidates.getFirst()));
   }
 
   /**

@@ -85,7 +85,8 @@ final class DeploymentBootstrap {
               nodeFile,
               "waiting for "
                   + String.join(", ", unawareNodes)
-                  + " to recognize this node as a replacement")
+                  + " to recognize this node as a replacement. If a node is lost too, replace it,"
+                  + " or drain and remove it")
           : persistMembership(
               nodeFile.memberOf(status.deploymentId(), status.nodes(), status.replaced()));
     }

@@ -251,4 +251,13 @@ public final class Membership {
         .filter(status -> !status.isMember() && !file.nodes().contains(status.uuid()))
         .toList();
   }
+
+  /** Returns the UUIDs of the nodes in {@link #waitingToJoin}, by peer address. */
+  SortedMap<String, UUID> waitingToJoinByAddress() {
+    SortedMap<String, UUID> waiting = new TreeMap<>();
+    for (NodeStatus status : waitingToJoin()) {
+      poller.addressesOf(status.uuid()).forEach(address -> waiting.put(address, status.uuid()));
+    }
+    return waiting;
+  }
 }

@@ -241,24 +241,22 @@ final class NodeStatusPoller implements AutoCloseable {
   }
 
   /**
-   * Returns the recent statuses from the join addresses, and from other members of those nodes'
-   * deployments, which may have changed their address.
+   * Returns the recent statuses from the join addresses, and from all nodes that those list as
+   * members. These include nodes with a changed address, and replacements that have yet to join.
    */
   Map<String, NodeStatus> statusesByAddress() {
     Map<String, NodeStatus> statuses = new HashMap<>();
-    Set<UUID> deployments = new HashSet<>();
+    Set<UUID> listedMembers = new HashSet<>();
     for (String address : joinAddresses) {
       ReceivedStatus received = statusByAddress.get(address);
       if (received != null && received.isRecent()) {
         statuses.put(address, received.status());
-        if (received.status().isMember()) {
-          deployments.add(received.status().deploymentId());
-        }
+        listedMembers.addAll(received.status().nodes());
       }
     }
     statusByAddress.values().stream()
         .filter(ReceivedStatus::isRecent)
-        .filter(received -> deployments.contains(received.status().deploymentId()))
+        .filter(received -> listedMembers.contains(received.status().uuid()))
         .forEach(received -> statuses.put(received.address(), received.status()));
     return statuses;
   }
@@ -288,6 +286,15 @@ final class NodeStatusPoller implements AutoCloseable {
     return statusByAddress.values().stream()
         .filter(received -> received.status().deploymentId().equals(deployment))
         .map(ReceivedStatus::address)
+        .toList();
+  }
+
+  /** Returns the addresses at which the node with this UUID has a recent status, sorted. */
+  List<String> addressesOf(UUID node) {
+    return statusByAddress.values().stream()
+        .filter(received -> received.isRecent() && received.status().uuid().equals(node))
+        .map(ReceivedStatus::address)
+        .sorted()
         .toList();
   }
 

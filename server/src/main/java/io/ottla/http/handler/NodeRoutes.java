@@ -5,6 +5,7 @@ import static io.ottla.security.authorization.Action.DESCRIBE;
 import static io.ottla.security.authorization.Action.OPERATE;
 
 import io.ottla.http.json.InvalidJsonException;
+import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
@@ -12,6 +13,7 @@ import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.Services;
 import io.ottla.service.admin.NodeDescription.NodeList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.IntFunction;
 
@@ -29,10 +31,17 @@ public final class NodeRoutes {
   public List<Route> routes() {
     return List.of(
         Route.of("GET", "/node", this::list).requires(DESCRIBE).onAnyNodeEvenIfIsolated(),
-        adminRoute("POST", "/node/{id}/replace", id -> services.administerNodes().replace(id)),
+        Route.of("POST", "/node/{id}/replace", this::replace).requires(OPERATE),
         adminRoute("POST", "/node/{id}/drain", id -> services.administerNodes().drain(id, true)),
         adminRoute("DELETE", "/node/{id}/drain", id -> services.administerNodes().drain(id, false)),
         adminRoute("DELETE", "/node/{id}", id -> services.administerNodes().remove(id)));
+  }
+
+  /** {@code POST /node/{id}/replace}: replaces a lost node with one that is waiting to join. */
+  private Reply replace(Request request) throws InvalidJsonException, ProblemException {
+    Optional<String> peerAddress = request.fields(Set.of("peer")).text("peer");
+    int id = (int) request.pathNumber(0, 6).orElse(0);
+    return Reply.json(200, orProblem(services.administerNodes().replace(id, peerAddress)));
   }
 
   /** {@code GET /node}: returns this node's view of all nodes in the deployment. */

@@ -136,13 +136,14 @@ public final class AdministerNodes {
   }
 
   /**
-   * Replaces an unreachable node with the only node that is waiting to join. The new node takes
-   * over the lost node's brokers, which are rebuilt from the other replicas.
+   * Replaces an unreachable node with a node that is waiting to join. The new node takes over the
+   * lost node's brokers, which are rebuilt from the other replicas.
    *
+   * @param peerAddress selects the new node; may be empty if only one is waiting
    * @return the updated node list, or an error such as {@code NODE_IN_USE} if the node is still
    *     reachable
    */
-  public ServiceResult<NodeList> replace(int id) {
+  public ServiceResult<NodeList> replace(int id, Optional<String> peerAddress) {
     return requireNode(id, "replace")
         .then(
             nodes ->
@@ -152,7 +153,7 @@ public final class AdministerNodes {
                         "node " + id + " is still reachable and cannot be replaced: stop it first")
                     : commit(
                         nodes,
-                        () -> nodes.controllerClient().replaceNode(id),
+                        () -> nodes.controllerClient().replaceNode(id, peerAddress),
                         ErrorCode.NOT_ENOUGH_NODES));
   }
 

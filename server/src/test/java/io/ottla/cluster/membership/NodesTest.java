@@ -23,6 +23,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
@@ -150,13 +151,44 @@ class NodesTest {
           .ignoreExceptions() // until the new node is seen and a controller is elected
           .until(
               () -> {
-                nodes.get(0).controllerClient().replaceNode(2);
+                nodes.get(0).controllerClient().replaceNode(2, Optional.empty());
                 return true;
               });
 
       nodes.set(1, starting.get(30, TimeUnit.SECONDS));
     }
     assertThat(nodes.get(1).members().id()).isEqualTo(2);
+  }
+
+  @Test
+  void twoReplacementsJoinWithoutListingEachOther() throws Exception {
+    List<String> addresses = FreePorts.find(3).stream().map(port -> "127.0.0.1:" + port).toList();
+    List<String> survivors = joinList.subList(0, 2);
+    nodes.add(open(dataDirectory("fourth"), addresses.getFirst(), survivors));
+    nodes.removeLast().close();
+    nodes.removeLast().close();
+    for (Nodes survivor : nodes) {
+      eventually(() -> survivor.members().statuses().size() == 2);
+    }
+    List<Future<Nodes>> starting = new ArrayList<>();
+    for (String address : addresses.subList(1, 3)) {
+      FutureTask<Nodes> task =
+          new FutureTask<>(() -> open(dataDirectory(address), address, survivors));
+      Thread.startVirtualThread(task);
+      starting.add(task);
+    }
+    eventually(() -> nodes.getFirst().members().waitingToJoin().size() == 2);
+    ControllerClient client = nodes.getFirst().controllerClient();
+
+    assertThatThrownBy(() -> client.replaceNode(3, Optional.empty()))
+        .hasMessageContainingAll("--peer", addresses.get(1), addresses.get(2));
+    client.replaceNode(3, Optional.of(addresses.get(1)));
+    client.replaceNode(4, Optional.empty());
+
+    for (Future<Nodes> replacement : starting) {
+      nodes.add(replacement.get(30, TimeUnit.SECONDS));
+    }
+    assertThat(nodes).map(node -> node.members().id()).containsExactly(1, 2, 3, 4);
   }
 
   private static void eventually(Callable<Boolean> condition) {

@@ -569,10 +569,11 @@ public final class OttlaAdmin implements AutoCloseable {
    * rebuilt from the replicas on other nodes.
    *
    * @param node the id of the lost node
+   * @param peer the peer address of the new node; may be null if only one is waiting
    * @return the nodes, sorted by id
    */
-  public List<NodeDescription> replaceNode(int node) {
-    return send(Request.post("node", Integer.toString(node), "replace"))
+  public List<NodeDescription> replaceNode(int node, @Nullable String peer) {
+    return send(Request.post("node", Integer.toString(node), "replace").field("peer", peer))
         .objects("nodes", NodeDescription::of);
   }
 

@@ -2742,6 +2742,15 @@ paths:
       tags: [Operating]
       summary: Replace a lost node with a new node that is waiting to join
       description: The lost node is permanently fenced. The new node copies all data from the other nodes.
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                peer: {type: string, description: The peer address of the new node. Required if several are waiting.}
+            example: {peer: '10.0.0.4:9091'}
       responses:
         '200':
           description: The new node has replaced the lost node
@@ -2764,7 +2773,7 @@ paths:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [node_in_use]
         '422':
-          description: '`not_enough_nodes`: exactly one new node must be waiting to join'
+          description: '`not_enough_nodes`: no new node is waiting to join, or `peer` must select one of those that are'
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
