@@ -100,9 +100,9 @@ start_kubernetes() {
   local volume
   start_control_plane
   start_node
-  # Removing this label disables the pods' anti-affinity, so that one host can run all three.
+  # Removing this label disables the pods' anti-affinity, so that one host can run all of them.
   kubectl label node --all kubernetes.io/hostname-
-  for volume in volume-{1..4}; do
+  for volume in volume-{1..5}; do
     mkdir "$volume"
     kubectl apply -f - <<YAML
 apiVersion: v1

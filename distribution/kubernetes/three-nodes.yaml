@@ -1,5 +1,5 @@
-# Three secured nodes, on separate machines. docs/install.md explains how to create the ConfigMap and the Secrets that they need.
-# Clients reach them on any Kubernetes node: by HTTPS on port 30443, and by the Kafka protocol on the ports 30092 to 30094.
+# Three or more secured nodes, on separate machines. docs/install.md explains how to create the ConfigMap and the Secrets, and how to scale.
+# Clients reach them on any Kubernetes node: by HTTPS on port 30443, and pod N by the Kafka protocol on port 30092 + N.
 apiVersion: v1
 kind: Service
 metadata: {name: ottla, namespace: ottla}
@@ -9,7 +9,7 @@ spec:
   ports:
     - {name: https, port: 30443, nodePort: 30443}
 ---
-# Kafka clients connect to specific brokers, so each pod has its own Service.
+# Kafka clients connect to specific brokers, so each pod has its own Service. These cover up to nine replicas.
 apiVersion: v1
 kind: Service
 metadata: {name: kafka-0, namespace: ottla}
@@ -18,7 +18,7 @@ spec:
   selector: {statefulset.kubernetes.io/pod-name: ottla-0}
   publishNotReadyAddresses: true
   ports:
-    - {name: kafka, port: 30092, nodePort: 30092}
+    - {name: kafka, port: 9092, nodePort: 30092}
 ---
 apiVersion: v1
 kind: Service
@@ -28,7 +28,7 @@ spec:
   selector: {statefulset.kubernetes.io/pod-name: ottla-1}
   publishNotReadyAddresses: true
   ports:
-    - {name: kafka, port: 30093, nodePort: 30093}
+    - {name: kafka, port: 9092, nodePort: 30093}
 ---
 apiVersion: v1
 kind: Service
@@ -38,7 +38,67 @@ spec:
   selector: {statefulset.kubernetes.io/pod-name: ottla-2}
   publishNotReadyAddresses: true
   ports:
-    - {name: kafka, port: 30094, nodePort: 30094}
+    - {name: kafka, port: 9092, nodePort: 30094}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: kafka-3, namespace: ottla}
+spec:
+  type: NodePort
+  selector: {statefulset.kubernetes.io/pod-name: ottla-3}
+  publishNotReadyAddresses: true
+  ports:
+    - {name: kafka, port: 9092, nodePort: 30095}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: kafka-4, namespace: ottla}
+spec:
+  type: NodePort
+  selector: {statefulset.kubernetes.io/pod-name: ottla-4}
+  publishNotReadyAddresses: true
+  ports:
+    - {name: kafka, port: 9092, nodePort: 30096}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: kafka-5, namespace: ottla}
+spec:
+  type: NodePort
+  selector: {statefulset.kubernetes.io/pod-name: ottla-5}
+  publishNotReadyAddresses: true
+  ports:
+    - {name: kafka, port: 9092, nodePort: 30097}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: kafka-6, namespace: ottla}
+spec:
+  type: NodePort
+  selector: {statefulset.kubernetes.io/pod-name: ottla-6}
+  publishNotReadyAddresses: true
+  ports:
+    - {name: kafka, port: 9092, nodePort: 30098}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: kafka-7, namespace: ottla}
+spec:
+  type: NodePort
+  selector: {statefulset.kubernetes.io/pod-name: ottla-7}
+  publishNotReadyAddresses: true
+  ports:
+    - {name: kafka, port: 9092, nodePort: 30099}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: kafka-8, namespace: ottla}
+spec:
+  type: NodePort
+  selector: {statefulset.kubernetes.io/pod-name: ottla-8}
+  publishNotReadyAddresses: true
+  ports:
+    - {name: kafka, port: 9092, nodePort: 30100}
 ---
 # The nodes find each other by this Service before they are ready.
 apiVersion: v1
@@ -102,6 +162,8 @@ spec:
         - name: ottla
           image: ottla
           imagePullPolicy: IfNotPresent
+          # Each pod advertises the node port of its own Service. Kubernetes replaces $$ with $.
+          command: [sh, -c, 'exec ottla serve --kafka-advertised "$PUBLIC_HOST:$$((30092 + ${POD##*-}))"']
           env:
             - name: PUBLIC_HOST
               valueFrom:
@@ -110,9 +172,6 @@ spec:
               valueFrom:
                 fieldRef: {fieldPath: metadata.name}
             - {name: OTTLA_PORT, value: "30443"}
-            - {name: OTTLA_KAFKA_PORT, value: "30092"}
-            # The host advertised to Kafka clients. The first pod listens on the port above, and the others on the next ports.
-            - {name: OTTLA_KAFKA_ADVERTISED, value: "$(PUBLIC_HOST)"}
             - {name: OTTLA_TOKENS, value: /var/lib/ottla/tokens.json}
             - {name: OTTLA_TLS_CERT, value: /etc/ottla/tls/tls.crt}
             - {name: OTTLA_TLS_KEY, value: /etc/ottla/tls/tls.key}

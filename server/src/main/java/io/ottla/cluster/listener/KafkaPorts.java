@@ -9,7 +9,9 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Tracks the desired and the bound Kafka listener ports of one cluster's brokers. Broker k uses
- * port {@code firstPort + k - 1}. Thread-safe.
+ * port {@code firstPort + k - 1}. In a multi-node deployment, k is the node id. However, a node
+ * that advertises an explicit port listens on {@code firstPort}, because its port mapping is
+ * configured before it has an id. Thread-safe.
  */
 public final class KafkaPorts {
   /** The port setting that disables the cluster's Kafka listeners. */
@@ -25,6 +27,7 @@ public final class KafkaPorts {
   public static final int MAX_PORT = 65_535;
 
   private final KafkaAddress address;
+  private final boolean isMultiNode;
 
   /** The currently bound ports, by broker id. */
   private final Map<Integer, Integer> boundPorts = new ConcurrentHashMap<>();
@@ -42,8 +45,9 @@ public final class KafkaPorts {
    *
    * @param setting the first port, {@link #NONE}, {@link #DEFAULT} or {@link #ANY}
    */
-  public KafkaPorts(KafkaAddress address, int setting) {
+  public KafkaPorts(KafkaAddress address, int setting, boolean isMultiNode) {
     this.address = address;
+    this.isMultiNode = isMultiNode;
     this.setting = setting;
   }
 
@@ -78,10 +82,12 @@ public final class KafkaPorts {
     if (firstPort.isEmpty()) {
       return firstPort;
     }
-    return OptionalInt.of(
-        firstPort.getAsInt() == ANY
-            ? lastBoundPorts.getOrDefault(broker, ANY)
-            : firstPort.getAsInt() + broker - 1);
+    if (firstPort.getAsInt() == ANY) {
+      return OptionalInt.of(lastBoundPorts.getOrDefault(broker, ANY));
+    }
+    return isMultiNode && advertised(0).port().isPresent()
+        ? firstPort
+        : OptionalInt.of(firstPort.getAsInt() + broker - 1);
   }
 
   /**

@@ -63,14 +63,16 @@ public abstract class BrokerLocator implements KafkaEndpoints {
   BrokerLocator(
       ClusterComponents components,
       IntFunction<ReplicationGroup> groups,
-      ServerAddress localAddress) {
+      ServerAddress localAddress,
+      boolean isMultiNode) {
     this.members = components.members();
     this.lifecycle = components.lifecycle();
     this.localBrokers = lifecycle.brokers();
     this.network = components.network();
     this.groups = groups;
     this.localAddress = localAddress;
-    this.kafkaPorts = new KafkaPorts(localAddress.kafka(), components.directories().kafkaPort());
+    this.kafkaPorts =
+        new KafkaPorts(localAddress.kafka(), components.directories().kafkaPort(), isMultiNode);
   }
 
   /** Returns a live view of the brokers that this process hosts. */

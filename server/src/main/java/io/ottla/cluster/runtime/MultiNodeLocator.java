@@ -40,7 +40,7 @@ final class MultiNodeLocator extends BrokerLocator {
       IntFunction<ReplicationGroup> groups,
       ServerAddress localAddress,
       Nodes nodes) {
-    super(components, groups, localAddress);
+    super(components, groups, localAddress, /* isMultiNode= */ true);
     this.nodes = nodes;
     this.clusterId = members.identity().clusterId();
   }

@@ -19,7 +19,7 @@ import java.util.UUID;
  */
 final class SingleNodeLocator extends BrokerLocator {
   SingleNodeLocator(ClusterComponents components, ServerAddress localAddress) {
-    super(components, components.network()::group, localAddress);
+    super(components, components.network()::group, localAddress, /* isMultiNode= */ false);
   }
 
   @Override

@@ -21,7 +21,7 @@ class PortAllocatorTest {
   }
 
   private static ClusterPorts otherCluster(int firstPort, int brokers) {
-    return new ClusterPorts("other", brokers, new KafkaPorts(DEFAULT_ADDRESS, firstPort));
+    return new ClusterPorts("other", brokers, new KafkaPorts(DEFAULT_ADDRESS, firstPort, false));
   }
 
   @Test
