@@ -179,7 +179,9 @@ public final class StallMonitor implements AutoCloseable {
         new TaskKey(replica, CATCH_UP),
         CATCH_UP + " of group " + group,
         () ->
-            progress.isInSync() || rebuilds.isInProgress(group)
+            progress.isInSync()
+                    || rebuilds.isInProgress(group)
+                    || network.voteGuard().isStandby(replica.brokerId())
                 ? OptionalLong.empty()
                 : OptionalLong.of(progress.local().appliedIndex()),
         Watchdog.CHECKS_PER_TIMEOUT,

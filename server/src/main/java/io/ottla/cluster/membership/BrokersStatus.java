@@ -47,9 +47,17 @@ public record BrokersStatus(
    * The status of a broker on the reporting node.
    *
    * @param sinceIndex identifies the {@link BrokerAssignment} that this status refers to
+   * @param hasAllReplicas whether all replicas are running, so that none is being rebuilt after a
+   *     loss of data
+   * @param hasFailed whether an error or a resource shortage has stopped the broker
    */
   public record LocalBrokerStatus(
-      long sinceIndex, boolean isRunning, boolean isInSync, long sizeBytes) {}
+      long sinceIndex,
+      boolean isRunning,
+      boolean isInSync,
+      boolean hasAllReplicas,
+      boolean hasFailed,
+      long sizeBytes) {}
 
   public Optional<ClusterStatus> cluster(UUID id) {
     return Optional.ofNullable(clusters.get(id));

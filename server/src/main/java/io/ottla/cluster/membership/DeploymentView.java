@@ -43,7 +43,8 @@ public record DeploymentView(
       new DeploymentView(-1, 0, List.of(), List.of(), List.of(), "", Optional.empty());
 
   /** Records that the node with id {@code newNodeId} has taken over the number of a lost node. */
-  public record Replacement(@JsonProperty("node") int node, @JsonProperty("new_node_id") UUID newNodeId) {}
+  public record Replacement(
+      @JsonProperty("node") int node, @JsonProperty("new_node_id") UUID newNodeId) {}
 
   public DeploymentView {
     clusters = List.copyOf(clusters);

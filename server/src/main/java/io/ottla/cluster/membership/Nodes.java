@@ -3,6 +3,7 @@ package io.ottla.cluster.membership;
 import io.ottla.cluster.api.PeerQueries;
 import io.ottla.cluster.directory.identity.NodeFile;
 import io.ottla.cluster.directory.identity.NodeFiles;
+import io.ottla.cluster.membership.PlacementReport.PlacementReportRequest;
 import io.ottla.cluster.placement.TopologyCommand;
 import io.ottla.platform.concurrent.Loop;
 import io.ottla.platform.concurrent.RecurringTask;
@@ -51,6 +52,7 @@ public final class Nodes implements AutoCloseable {
   private final NodeQueries queries;
   private final PlacementController placementController;
   private final RecurringTask placementTask;
+  private final PlacementLogger placementLogger = new PlacementLogger(LOG::warn);
   private final Membership members;
   private final PeerTransport transport;
 
@@ -166,6 +168,9 @@ public final class Nodes implements AutoCloseable {
           statusListener.run();
         });
     poller.announceStatusChange();
+    queries.registerHandler(
+        PlacementReportRequest.class,
+        _ -> localPlacementReport().orElseThrow(() -> new IOException("not the controller")));
     placementTask.start(Thread.ofVirtual());
   }
 
@@ -185,6 +190,7 @@ public final class Nodes implements AutoCloseable {
 
   private void runPlacementStep() {
     Optional<TopologyCommand> command = placementController.runOnce(observe(), System.nanoTime());
+    placementLogger.update(localPlacementReport().orElse(PlacementReport.EMPTY), System.nanoTime());
     try {
       if (command.isPresent()) {
         controllerClient().changeTopology(command.get());
@@ -195,6 +201,25 @@ public final class Nodes implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+  }
+
+  /** Returns the placement report if this node is the controller. Does not block. */
+  public Optional<PlacementReport> localPlacementReport() {
+    return placementController.report(observe(), System.nanoTime());
+  }
+
+  /** Returns the controller's placement report. Blocks for a few seconds at most. */
+  public PlacementReport placementReport() {
+    return localPlacementReport()
+        .or(this::fetchPlacementReport)
+        .orElseGet(() -> PlacementReport.withoutController(quorum().view()));
+  }
+
+  private Optional<PlacementReport> fetchPlacementReport() {
+    OptionalInt controller = quorum().controllerId();
+    return controller.isPresent() && poller.member(controller.getAsInt()).isPresent()
+        ? queries.query(controller.getAsInt(), new PlacementReportRequest())
+        : Optional.empty();
   }
 
   private PlacementController.Observation observe() {

@@ -1,13 +1,17 @@
 package io.ottla.cluster.membership;
 
 import io.ottla.cluster.directory.layout.ClusterLayout;
+import io.ottla.cluster.membership.BrokersStatus.LocalBrokerStatus;
 import io.ottla.cluster.placement.BrokerAssignment;
 import io.ottla.cluster.placement.BrokerName;
 import io.ottla.cluster.placement.NodeCapacity;
+import io.ottla.cluster.placement.ObservedDeployment;
+import io.ottla.cluster.placement.ObservedDeployment.Health;
+import io.ottla.cluster.placement.ObservedDeployment.Liveness;
+import io.ottla.cluster.placement.ObservedDeployment.ObservedBroker;
+import io.ottla.cluster.placement.ObservedDeployment.ObservedNode;
 import io.ottla.cluster.placement.Placement;
-import io.ottla.cluster.placement.Placement.Liveness;
-import io.ottla.cluster.placement.Placement.ObservedBroker;
-import io.ottla.cluster.placement.Placement.ObservedNode;
+import io.ottla.cluster.placement.ReassignmentBackoff;
 import io.ottla.cluster.placement.ReassignmentMonitor;
 import io.ottla.cluster.placement.Topology;
 import io.ottla.cluster.placement.TopologyCommand;
@@ -25,11 +29,12 @@ import java.util.concurrent.ConcurrentHashMap;
 /**
  * Decides when the controller admits a node or reassigns a broker, by the rules of {@link
  * Placement}. Does no I/O and reads no clock. One thread calls {@link #runOnce}; any thread may
- * call {@link #placement}.
+ * call the other methods.
  */
 final class PlacementController {
 
   private static final Duration DOWN_AFTER = Duration.ofSeconds(10);
+  private static final Duration STALE_AFTER = Duration.ofSeconds(10);
 
   private final Duration lostAfter;
 
@@ -39,9 +44,16 @@ final class PlacementController {
    */
   private final Map<Integer, Long> lastSeenNanos = new ConcurrentHashMap<>();
 
+  /** The nodes that have yet to apply a view. Cleared together with {@code lastSeenNanos}. */
+  private final Map<Integer, Lag> lags = new ConcurrentHashMap<>();
+
+  private final ReassignmentBackoff backoff = new ReassignmentBackoff();
   private final ReassignmentMonitor reassignmentMonitor = new ReassignmentMonitor();
 
   private long lastRunNanos;
+
+  /** The index of a view that a node had not applied, and when that was first observed. */
+  private record Lag(long viewIndex, long sinceNanos) {}
 
   /**
    * The input of one step.
@@ -79,20 +91,36 @@ final class PlacementController {
   Optional<TopologyCommand> runOnce(Observation observed, long nowNanos) {
     if (!observed.isController() || nowNanos - lastRunNanos > DOWN_AFTER.toNanos() / 2) {
       lastSeenNanos.clear();
+      lags.clear();
     }
     lastRunNanos = nowNanos;
+    backoff.update(observed.view().topology(), nowNanos);
     if (!observed.isController()
         || !observed.isInSync()
         || observed.activeIds().size() < ClusterLayout.CELL_BROKERS) {
       return Optional.empty();
     }
     Placement placement = placement(observed, nowNanos);
-    return findNodeToAdd(observed)
-        .or(
-            () ->
-                reassignmentMonitor.nextCommand(
-                    observed.view().topology(), placement::canRebuildPendingBrokers, nowNanos))
-        .or(placement::nextCommand);
+    Optional<TopologyCommand> command =
+        findNodeToAdd(observed)
+            .or(
+                () ->
+                    reassignmentMonitor.nextCommand(
+                        observed.view().topology(), placement::canRebuildPendingBrokers, nowNanos))
+            .or(placement::nextCommand);
+    command.ifPresent(backoff::onCommand);
+    return command;
+  }
+
+  /** Returns what the controller is waiting for. Empty if this node is not the controller. */
+  Optional<PlacementReport> report(Observation observed, long nowNanos) {
+    if (!observed.isController()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        observed.activeIds().size() < ClusterLayout.CELL_BROKERS
+            ? PlacementReport.EMPTY
+            : PlacementReport.of(observed.view(), placement(observed, nowNanos)));
   }
 
   /**
@@ -120,43 +148,66 @@ final class PlacementController {
     Map<Integer, NodeStatus> statuses = observed.statuses();
     Map<Integer, ObservedNode> observedNodes = new TreeMap<>();
     for (int node : observed.activeIds()) {
-      observedNodes.put(node, observeNode(node, Optional.ofNullable(statuses.get(node)), nowNanos));
+      observedNodes.put(node, observeNode(node, observed, nowNanos));
     }
     Map<BrokerName, ObservedBroker> brokers = new LinkedHashMap<>();
     for (BrokerName name : view.brokers()) {
       BrokerAssignment assignment = topology.assignment(name);
       Optional<NodeStatus> status = Optional.ofNullable(statuses.get(assignment.node()));
       Optional<ObservedBroker> replica =
-          name.cluster().equals(BrokerName.VOTERS)
-              ? status.map(
-                  reported ->
-                      new ObservedBroker(
-                          reported
-                              .quorum()
-                              .inSyncVoterSince()
-                              .equals(OptionalLong.of(assignment.sinceIndex())),
-                          0))
+          name.isVoter()
+              ? status
+                  .map(reported -> reported.quorum().inSyncVoterSince())
+                  .filter(OptionalLong.of(assignment.sinceIndex())::equals)
+                  .map(_ -> new ObservedBroker(Health.IN_SYNC, 0))
               : status
                   .flatMap(reported -> reported.brokers().broker(name, assignment))
-                  .map(reported -> new ObservedBroker(reported.isInSync(), reported.sizeBytes()));
-      brokers.put(name, replica.orElse(new ObservedBroker(false, 0)));
+                  .map(reported -> new ObservedBroker(health(reported), reported.sizeBytes()));
+      brokers.put(name, replica.orElse(new ObservedBroker(Health.UNAVAILABLE, 0)));
     }
-    return new Placement(topology, observedNodes, brokers);
+    return new Placement(
+        new ObservedDeployment(topology, observedNodes, brokers), backoff.delayedMoves(nowNanos));
   }
 
-  private ObservedNode observeNode(int node, Optional<NodeStatus> status, long nowNanos) {
-    NodeCapacity capacity =
-        status.map(reported -> reported.brokers().capacity()).orElse(NodeCapacity.UNKNOWN);
-    if (status.isPresent()) {
-      lastSeenNanos.put(node, nowNanos);
-      return new ObservedNode(
-          capacity.equals(NodeCapacity.UNKNOWN) ? Liveness.SUSPECT : Liveness.UP, capacity);
+  private static Health health(LocalBrokerStatus status) {
+    if (status.hasFailed()) {
+      return Health.FAILED;
     }
+    if (status.isInSync()) {
+      return Health.IN_SYNC;
+    }
+    return status.hasAllReplicas() ? Health.LAGGING : Health.UNAVAILABLE;
+  }
+
+  /** Returns whether a node has failed to apply a view, or to open its clusters, for too long. */
+  private boolean isStale(int node, NodeStatus status, DeploymentView view, long nowNanos) {
+    Lag lag = lags.computeIfAbsent(node, _ -> new Lag(view.appliedIndex(), nowNanos));
+    if (status.quorum().appliedIndex() >= lag.viewIndex()
+        && view.clusters().stream()
+            .allMatch(
+                entry -> status.brokers().cluster(entry.identity().clusterId()).isPresent())) {
+      lags.remove(node);
+      return false;
+    }
+    return nowNanos - lag.sinceNanos() > STALE_AFTER.toNanos();
+  }
+
+  private ObservedNode observeNode(int node, Observation observed, long nowNanos) {
+    NodeStatus status = observed.statuses().get(node);
+    if (status != null) {
+      lastSeenNanos.put(node, nowNanos);
+      NodeCapacity capacity = status.brokers().capacity();
+      if (!capacity.equals(NodeCapacity.UNKNOWN)) {
+        boolean isStale = isStale(node, status, observed.view(), nowNanos);
+        return new ObservedNode(isStale ? Liveness.STALE : Liveness.UP, capacity);
+      }
+    }
+    lags.remove(node);
     long unreachableNanos = nowNanos - lastSeenNanos.computeIfAbsent(node, _ -> nowNanos);
     return new ObservedNode(
         unreachableNanos > lostAfter.toNanos()
             ? Liveness.LOST
             : unreachableNanos > DOWN_AFTER.toNanos() ? Liveness.DOWN : Liveness.SUSPECT,
-        capacity);
+        NodeCapacity.UNKNOWN);
   }
 }

@@ -3,7 +3,7 @@ package io.ottla.cluster.placement;
 import com.fasterxml.jackson.annotation.JsonProperty;
 
 /**
- * The assignment of a broker to the node that holds its authoritative directory. Immutable.
+ * The assignment of a broker to the node that runs it. Immutable.
  *
  * @param sinceIndex the assignment index: the index of the controller quorum entry that initiated
  *     this assignment, or 0 for the initial placement. It distinguishes successive assignments to

@@ -1,5 +1,6 @@
 package io.ottla.cluster.placement;
 
+import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import java.util.UUID;
@@ -11,6 +12,12 @@ public record BrokerName(
     @JsonProperty("cluster") UUID cluster, @JsonProperty("broker") int broker) {
   /** Pseudo cluster id for the voters of the controller quorum. */
   public static final UUID VOTERS = new UUID(0, 0);
+
+  /** Returns whether this names a voter of the controller quorum. */
+  @JsonIgnore
+  public boolean isVoter() {
+    return cluster.equals(VOTERS);
+  }
 
   /** Returns whether both brokers are in the same cell, and thus replicate the same groups. */
   public boolean isInSameCell(BrokerName other) {

@@ -6,17 +6,43 @@ package io.ottla.cluster.placement;
  * @param zone failure domain; nodes in the same zone may fail together
  * @param totalBytes size of the node's fullest disk, excluding reserved blocks
  * @param usableBytes free space on that disk
+ * @param reserveBytes the free space below which that disk accepts neither events nor copies
  * @param maxBrokers the number of brokers that the node has memory for
  * @param maxBrokersForState the number of brokers, at most {@code maxBrokers}, above which the node
  *     would lower a state limit below its current usage
  */
 public record NodeCapacity(
-    String zone, long totalBytes, long usableBytes, int maxBrokers, int maxBrokersForState) {
+    String zone,
+    long totalBytes,
+    long usableBytes,
+    long reserveBytes,
+    int maxBrokers,
+    int maxBrokersForState) {
   /** Placeholder for a node that has not reported its capacity. */
-  public static final NodeCapacity UNKNOWN = new NodeCapacity("", 1, 1, 0, 0);
+  public static final NodeCapacity UNKNOWN = new NodeCapacity("", 1, 1, 0, 0, 0);
 
-  /** Returns the fraction of the disk that would be in use after adding this many bytes. */
-  double diskUsageWith(long additionalBytes) {
-    return 1 - ((double) usableBytes - (double) additionalBytes) / (double) Math.max(1, totalBytes);
+  /** A copy stops before the chunk that would cross the reserve, so slightly above it. */
+  private static final long RESERVE_MARGIN_BYTES = 4 << 20;
+
+  /** Returns the fraction of the disk that is in use. */
+  double diskUsage() {
+    return 1 - (double) usableBytes / (double) Math.max(1, totalBytes);
+  }
+
+  /** Returns whether the disk is known to be at its reserve. */
+  boolean isShortOfSpace() {
+    return !equals(UNKNOWN) && missingBytes(0, 1) > 0;
+  }
+
+  /**
+   * Returns how many bytes must be freed before the disk can take more data and keep its reserve.
+   *
+   * @param maxUsage the fraction of the disk that may be in use afterwards
+   */
+  long missingBytes(long additionalBytes, double maxUsage) {
+    long minFreeBytes =
+        Math.max(
+            reserveBytes + RESERVE_MARGIN_BYTES, (long) ((1 - maxUsage) * (double) totalBytes));
+    return Math.max(0, minFreeBytes + additionalBytes - usableBytes);
   }
 }

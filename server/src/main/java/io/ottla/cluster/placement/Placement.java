@@ -1,29 +1,33 @@
 package io.ottla.cluster.placement;
 
 import io.ottla.cluster.directory.layout.ClusterLayout;
+import io.ottla.cluster.placement.ObservedDeployment.Health;
 import io.ottla.cluster.placement.TopologyCommand.BeginReassignment;
+import io.ottla.cluster.placement.TopologyCommand.BeginSplit;
 import io.ottla.cluster.placement.TopologyCommand.CancelReassignment;
+import io.ottla.cluster.placement.TopologyCommand.FinishRebuild;
+import io.ottla.cluster.placement.TopologyCommand.MarkLost;
 import io.ottla.cluster.placement.TopologyCommand.RebuildBroker;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.SortedMap;
-import java.util.TreeMap;
+import java.util.Set;
 import java.util.UUID;
-import java.util.stream.Stream;
+import java.util.stream.Collectors;
 
 /**
- * Chooses nodes for brokers, based on a snapshot of the deployment. Immutable. The rules, in order
- * of priority:
+ * Chooses nodes for brokers and voters, based on a snapshot of the deployment. Immutable. The
+ * rules, in order of priority:
  *
  * <ol>
- *   <li>The brokers of a cell are on three different nodes. A broker is reassigned only while the
- *       other two are in sync.
- *   <li>A node receives no broker that would fill its disk beyond 80% or exceed its memory.
+ *   <li>The brokers of a cell are on three different nodes. A broker is moved only while the other
+ *       two are in sync.
+ *   <li>A node receives nothing while it is stale or at its disk reserve, and no broker that would
+ *       fill its disk beyond 80% or exceed its memory.
  *   <li>Brokers are moved off nodes that are lost, are draining, or have a disk more than 85% full.
  *   <li>A cell spans as many zones as possible.
  *   <li>All nodes carry about the same weight. A broker weighs 1 plus its size relative to the
@@ -32,10 +36,18 @@ import java.util.stream.Stream;
  *
  * <p>A node is involved in one reassignment at a time. Each balancing reassignment lowers the sum
  * of the squared node weights, so balancing terminates.
+ *
+ * <h2>Invariants</h2>
+ *
+ * <ul>
+ *   <li>Add before remove: no command invalidates a broker's directory before another node has a
+ *       complete one.
+ *   <li>A broker or voter that must leave its node is being moved, can be moved, or is listed by
+ *       {@link #waiting}.
+ * </ul>
  */
 public final class Placement {
   private static final double EVACUATION_DISK_USAGE = 0.85;
-  private static final double MAX_TARGET_DISK_USAGE = 0.80;
 
   /**
    * Sizes far below this barely affect the weight, so small clusters are balanced by broker count.
@@ -45,62 +57,23 @@ public final class Placement {
   /** Hysteresis for balancing, so that data growth cannot move a broker back and forth. */
   private static final double MIN_WEIGHT_GAIN = 0.25;
 
+  private static final int MAX_EXPLAINED_TARGETS = 3;
+
+  private final ObservedDeployment observed;
   private final Topology topology;
-  private final SortedMap<Integer, ObservedNode> nodes;
-  private final Map<BrokerName, ObservedBroker> brokers;
+  private final MoveConstraints constraints;
   private final double meanBytes;
-
-  /** The brokers that each node will have once all ongoing reassignments have finished. */
-  private final Map<Integer, List<BrokerName>> brokersByNode = new HashMap<>();
-
-  /** Classifies a node by how long it has been unreachable. */
-  public enum Liveness {
-    UP,
-    /** Briefly unreachable, for example during a restart. */
-    SUSPECT,
-    /** Unreachable for long enough that its reassignments are cancelled. */
-    DOWN,
-    /** Unreachable for long enough that its brokers are rebuilt on other nodes. */
-    LOST
-  }
-
-  /** The state of a node, as observed by the controller. */
-  public record ObservedNode(Liveness liveness, NodeCapacity capacity) {}
-
-  /**
-   * The state of a broker, as reported by its node.
-   *
-   * @param isInSync whether the broker is running on its assigned node with all replicas in sync
-   */
-  public record ObservedBroker(boolean isInSync, long sizeBytes) {}
 
   /**
    * Creates a placement for the observed state.
    *
-   * @param nodes all nodes except removed ones, by node id
-   * @param brokers all brokers, including the voters of the controller quorum
+   * @param delayedMoves the moves that {@link ReassignmentBackoff} currently rules out
    */
-  public Placement(
-      Topology topology,
-      Map<Integer, ObservedNode> nodes,
-      Map<BrokerName, ObservedBroker> brokers) {
-    this.topology = topology;
-    this.nodes = new TreeMap<>(nodes);
-    this.brokers = brokers;
-    this.meanBytes =
-        brokers.values().stream().mapToLong(ObservedBroker::sizeBytes).average().orElse(0);
-    nodes.keySet().forEach(node -> brokersByNode.put(node, new ArrayList<>()));
-    for (BrokerName name : brokers.keySet()) {
-      if (!isVoter(name)) {
-        brokersByNode
-            .get(
-                topology
-                    .reassignmentOf(name)
-                    .map(Reassignment::to)
-                    .orElse(topology.assignment(name).node()))
-            .add(name);
-      }
-    }
+  public Placement(ObservedDeployment observed, Set<Move> delayedMoves) {
+    this.observed = observed;
+    this.topology = observed.topology();
+    this.constraints = new MoveConstraints(observed, delayedMoves);
+    this.meanBytes = observed.meanBytes();
   }
 
   /**
@@ -113,17 +86,17 @@ public final class Placement {
       List<Integer> cell = new ArrayList<>();
       while (cell.size() < ClusterLayout.CELL_BROKERS) {
         Optional<Integer> best =
-            nodes.keySet().stream()
-                .filter(node -> !cell.contains(node) && !topology.draining().contains(node))
+            observed.nodes().stream()
+                .filter(node -> !cell.contains(node) && !observed.isDraining(node))
                 .filter(
                     node ->
-                        !isUp(node)
-                            || brokersByNode.get(node).size() + Collections.frequency(chosen, node)
-                                < capacity(node).maxBrokersForState())
+                        !observed.isReachable(node)
+                            || observed.brokersOn(node).size() + Collections.frequency(chosen, node)
+                                < observed.capacity(node).maxBrokersForState())
                 .min(
-                    Comparator.comparing((Integer node) -> !isUp(node))
-                        .thenComparing(
-                            node -> capacity(node).diskUsageWith(0) > EVACUATION_DISK_USAGE)
+                    Comparator.comparing((Integer node) -> !observed.isUp(node))
+                        .thenComparing(node -> observed.capacity(node).isShortOfSpace())
+                        .thenComparing(this::isNearlyFull)
                         .thenComparing(node -> hasZoneOverlap(node, cell))
                         .thenComparingDouble(
                             node -> weight(node) + Collections.frequency(chosen, node)));
@@ -138,23 +111,24 @@ public final class Placement {
   }
 
   /** Returns the reason why the split cannot start now, or empty if it can. */
-  public Optional<String> validateSplit(TopologyCommand.BeginSplit split) {
-    for (int node : nodes.keySet()) {
+  public Optional<String> validateSplit(BeginSplit split) {
+    for (int node : observed.nodes()) {
       List<BrokerName> parents =
-          brokersByNode.get(node).stream()
+          observed.brokersOn(node).stream()
               .filter(name -> name.cluster().equals(split.cluster()))
               .toList();
       int brokersAfterSplit =
-          brokersByNode.get(node).size() + parents.size() * (split.brokers() / split.parents() - 1);
-      if (!parents.stream().allMatch(name -> brokers.get(name).isInSync())) {
+          observed.brokersOn(node).size()
+              + parents.size() * (split.brokers() / split.parents() - 1);
+      if (!parents.stream().allMatch(observed::isInSync)) {
         return Optional.of(
             "all brokers must be running and in sync, but one on node %d is not".formatted(node));
       }
-      if (!parents.isEmpty() && brokersAfterSplit > capacity(node).maxBrokers()) {
+      if (!parents.isEmpty() && brokersAfterSplit > observed.capacity(node).maxBrokers()) {
         return Optional.of(
             ("node %d would have %d brokers, but has memory for only %d: add nodes, split in"
                     + " smaller steps, or increase --memory")
-                .formatted(node, brokersAfterSplit, capacity(node).maxBrokers()));
+                .formatted(node, brokersAfterSplit, observed.capacity(node).maxBrokers()));
       }
     }
     return Optional.empty();
@@ -166,110 +140,199 @@ public final class Placement {
    */
   public boolean canRebuildPendingBrokers(Split split) {
     return split.pendingBrokers().stream()
-        .allMatch(broker -> areCellPeersInSync(new BrokerName(split.cluster(), broker)));
+        .allMatch(broker -> observed.arePeersInSync(new BrokerName(split.cluster(), broker)));
   }
 
-  /** Returns the next topology change, or empty if none is needed or currently possible. */
+  /**
+   * Returns the next topology change. If it is empty, either no change is needed, or {@link
+   * #waiting} explains why none is possible.
+   */
   public Optional<TopologyCommand> nextCommand() {
-    Optional<TopologyCommand> cancellation =
-        topology.reassignments().stream()
-            .filter(this::shouldCancel)
-            .findFirst()
-            .map(reassignment -> new CancelReassignment(reassignment.id()));
-    if (cancellation.isPresent() || nodes.size() <= ClusterLayout.CELL_BROKERS) {
-      return cancellation;
+    for (Rebuild rebuild : topology.rebuilds()) {
+      // A broker on standby receives no entries, so it is complete as soon as all replicas run.
+      if (observed.health(rebuild.name()) == Health.LAGGING || observed.isInSync(rebuild.name())) {
+        return Optional.of(new FinishRebuild(rebuild.id()));
+      }
+      if (shouldCancel(rebuild)) {
+        return Optional.of(new CancelReassignment(rebuild.id()));
+      }
     }
-    return brokers.keySet().stream()
-        .filter(this::canReassign)
-        .flatMap(
-            name ->
-                nodes.keySet().stream()
-                    .filter(to -> canHost(to, name))
-                    .map(to -> evaluate(name, to)))
-        .filter(Candidate::isWorthwhile)
-        .filter(candidate -> candidate.isRequired() || existingStateFits(candidate))
+    for (Reassignment reassignment : topology.reassignments()) {
+      if (shouldCancel(reassignment)) {
+        return Optional.of(new CancelReassignment(reassignment.id()));
+      }
+    }
+    for (int node : topology.lost()) {
+      if (observed.isReachable(node)) {
+        return Optional.of(new MarkLost(node, false));
+      }
+    }
+    return observed.brokers().stream()
+        .flatMap(name -> candidates(name).stream())
+        .filter(candidate -> constraints.checkSource(candidate.move().name()).isEmpty())
+        .filter(candidate -> constraints.checkTarget(candidate.move()).isEmpty())
         .max(Candidate.BY_BENEFIT)
-        .map(this::toCommand);
+        .map(candidate -> toCommand(candidate.move()));
   }
 
   /**
    * Returns whether to cancel a reassignment. In particular, a broker that is stopped for the
-   * handover must restart immediately if its cell needs it.
+   * handover must restart immediately if its cell needs it, and the rebuild of any broker of the
+   * cell takes precedence.
    */
   private boolean shouldCancel(Reassignment reassignment) {
-    return isDown(reassignment.from())
-        || isDown(reassignment.to())
-        || topology.draining().contains(reassignment.to())
-        || (reassignment.isHandingOver() && !areCellPeersInSync(reassignment.name()));
-  }
-
-  private boolean existingStateFits(Candidate candidate) {
-    int node = candidate.to();
-    return isVoter(candidate.name())
-        || brokersByNode.get(node).size() < capacity(node).maxBrokersForState();
-  }
-
-  private TopologyCommand toCommand(Candidate candidate) {
-    BrokerName name = candidate.name();
-    return requiresRebuild(name)
-        ? new RebuildBroker(name, candidate.to(), topology.cellAssignments(name))
-        : new BeginReassignment(name, candidate.to(), topology.cellAssignments(name));
+    BrokerName name = reassignment.name();
+    if (observed.isDown(reassignment.from())
+        || observed.isStale(reassignment.from())
+        || cannotReceive(reassignment.to())) {
+      return true;
+    }
+    return reassignment.isHandingOver()
+        ? !observed.arePeersInSync(name)
+        : constraints.requiresRebuild(name)
+            || observed.peers(name).stream().anyMatch(constraints::requiresRebuild);
   }
 
   /**
-   * Returns whether the broker is rebuilt on the target node instead of copied. A voter has almost
-   * no data, so it is always rebuilt.
+   * Returns whether to cancel a rebuild. The previous directory is preferred as soon as a lost node
+   * returns, because it only has to catch up. A failed broker is tried again if its cell needs it.
    */
-  private boolean requiresRebuild(BrokerName name) {
-    int from = topology.assignment(name).node();
-    return isVoter(name)
-        || nodes.get(from).liveness() == Liveness.LOST
-        || (isDown(from) && topology.draining().contains(from));
+  private boolean shouldCancel(Rebuild rebuild) {
+    int from = rebuild.previous().node();
+    boolean prefersPrevious =
+        rebuild.isNodeLost()
+            || !observed.isDraining(from)
+            || !observed.arePeersInSync(rebuild.name());
+    return (observed.isReachable(from) && prefersPrevious)
+        || cannotReceive(rebuild.to())
+        || observed.health(rebuild.name()) == Health.FAILED;
   }
 
-  private boolean canReassign(BrokerName name) {
-    return topology.reassignments().stream()
-            .noneMatch(reassignment -> reassignment.name().isInSameCell(name))
-        && topology.splitOf(name.cluster()).isEmpty()
-        && areCellPeersInSync(name)
-        && (requiresRebuild(name)
-            || (brokers.get(name).isInSync() && isAvailable(topology.assignment(name).node())));
+  private boolean cannotReceive(int node) {
+    return observed.isDown(node)
+        || observed.isStale(node)
+        || observed.isDraining(node)
+        || observed.capacity(node).isShortOfSpace();
   }
 
-  private boolean areCellPeersInSync(BrokerName name) {
-    return cellPeers(name).allMatch(other -> brokers.get(other).isInSync());
+  private TopologyCommand toCommand(Move move) {
+    BrokerName name = move.name();
+    List<BrokerAssignment> cell = topology.cellAssignments(name);
+    return name.isVoter() || constraints.requiresRebuild(name)
+        ? new RebuildBroker(name, move.to(), cell, observed.isLost(observed.nodeOf(name)))
+        : new BeginReassignment(name, move.to(), cell);
   }
 
-  private static Stream<BrokerName> cellPeers(BrokerName name) {
-    return ClusterLayout.cellMembers(name.broker()).stream()
-        .filter(other -> other != name.broker())
-        .map(other -> new BrokerName(name.cluster(), other));
+  /** Returns the brokers and voters that should be moved but cannot be, each with the reason. */
+  public Map<BrokerName, Obstacle> waiting() {
+    Map<BrokerName, Obstacle> waiting = new LinkedHashMap<>();
+    for (BrokerName name : observed.brokers()) {
+      findObstacle(name).ifPresent(obstacle -> waiting.put(name, obstacle));
+    }
+    return waiting;
   }
 
-  private boolean canHost(int node, BrokerName name) {
-    return isAvailable(node)
-        && !topology.draining().contains(node)
-        && topology.cellAssignments(name).stream()
-            .noneMatch(assignment -> assignment.node() == node)
-        && brokersByNode.get(node).stream().allMatch(other -> brokers.get(other).isInSync())
-        && (isVoter(name)
-            || (brokersByNode.get(node).size() < capacity(node).maxBrokers()
-                && capacity(node).diskUsageWith(estimateBytes(name)) <= MAX_TARGET_DISK_USAGE));
+  private Optional<Obstacle> findObstacle(BrokerName name) {
+    List<Move> inProgress = topology.movesInProgress();
+    if (inProgress.stream().anyMatch(move -> move.name().equals(name))) {
+      return constraints.checkPeers(name);
+    }
+    List<Move> moves = candidates(name).stream().map(Candidate::move).toList();
+    // Which broker is moved next for balance is open until the ongoing moves have finished.
+    boolean shouldMove = mustLeave(name) || (!moves.isEmpty() && inProgress.isEmpty());
+    return shouldMove
+        ? constraints.checkSource(name).or(() -> explainTargets(moves))
+        : Optional.empty();
+  }
+
+  /** Returns why all of these moves are ruled out, or empty if one is possible. */
+  private Optional<Obstacle> explainTargets(List<Move> moves) {
+    List<Obstacle> obstacles =
+        moves.stream()
+            .flatMap(move -> constraints.checkTarget(move).stream())
+            .sorted(Comparator.comparing(Obstacle::reason))
+            .toList();
+    if (obstacles.size() < moves.size()) {
+      return Optional.empty();
+    }
+    String detail =
+        obstacles.stream()
+            .limit(MAX_EXPLAINED_TARGETS)
+            .map(Obstacle::detail)
+            .collect(Collectors.joining("; "));
+    return Optional.of(new Obstacle(obstacles.getFirst().reason(), detail));
   }
 
   /**
-   * A possible reassignment, with its gains in zones spanned by the cell, in weight balance, and in
-   * even distribution of the cluster's brokers.
+   * A node that has no brokers, and will not receive one unless an operator acts.
+   *
+   * @param detail the cause and its remedy
+   * @param split the split that would provide brokers for the node, if there are too few
+   */
+  public record UnusedNode(int node, String detail, Optional<BeginSplit> split) {}
+
+  /** Returns the unused nodes, ordered by id. Empty if there is no cluster. */
+  public List<UnusedNode> unusedNodes() {
+    List<BrokerName> brokers = observed.brokers().stream().filter(name -> !name.isVoter()).toList();
+    List<Integer> usable =
+        observed.nodes().stream().filter(node -> !observed.isDraining(node)).toList();
+    List<UnusedNode> unused = new ArrayList<>();
+    for (int node : usable) {
+      if (brokers.isEmpty() || !observed.isReachable(node) || !observed.brokersOn(node).isEmpty()) {
+        continue;
+      }
+      List<Move> moves =
+          brokers.stream()
+              .map(name -> evaluate(new Move(name, node)))
+              .filter(Candidate::isWorthwhile)
+              .map(Candidate::move)
+              .toList();
+      List<Obstacle> obstacles = moves.stream().flatMap(move -> checkFits(move).stream()).toList();
+      if (moves.isEmpty()) {
+        unused.add(
+            brokers.size() < usable.size()
+                ? suggestSplit(node, brokers, usable.size())
+                : new UnusedNode(
+                    node,
+                    "a cell would span fewer zones with it: add nodes to the other zones",
+                    Optional.empty()));
+      } else if (obstacles.size() == moves.size()) {
+        unused.add(new UnusedNode(node, obstacles.getFirst().detail(), Optional.empty()));
+      }
+    }
+    return unused;
+  }
+
+  /**
+   * Suggests the smallest split that provides a broker for each node, for the cluster with the
+   * largest brokers. If the nodes lack the memory for that, suggests a smaller first step.
+   */
+  private UnusedNode suggestSplit(int node, List<BrokerName> brokers, int nodeCount) {
+    UUID cluster =
+        Collections.max(brokers, Comparator.comparingLong(observed::estimateBytes)).cluster();
+    int parents = (int) brokers.stream().filter(name -> name.cluster().equals(cluster)).count();
+    int factor = 1 + Math.ceilDiv(nodeCount - brokers.size(), parents);
+    while (factor > 2
+        && validateSplit(new BeginSplit(cluster, parents, parents * factor)).isPresent()) {
+      factor--;
+    }
+    return new UnusedNode(
+        node,
+        "there are only %s brokers for %s nodes; a split adds brokers, but cannot be undone"
+            .formatted(brokers.size(), nodeCount),
+        Optional.of(new BeginSplit(cluster, parents, parents * factor)));
+  }
+
+  /**
+   * A desirable move, with its gains in zones spanned by the cell, in weight balance, and in even
+   * distribution of the cluster's brokers.
    */
   private record Candidate(
-      BrokerName name,
-      int to,
-      boolean isRequired,
-      int zoneGain,
-      double weightGain,
-      long distributionGain) {
+      Move move, boolean isRequired, int zoneGain, double weightGain, long distributionGain) {
+    /** Voters go first, because every later step needs the controller quorum. */
     static final Comparator<Candidate> BY_BENEFIT =
         Comparator.comparing(Candidate::isRequired)
+            .thenComparing(candidate -> candidate.move.name().isVoter())
             .thenComparingInt(Candidate::zoneGain)
             .thenComparingLong(candidate -> Math.round(candidate.weightGain))
             .thenComparingLong(Candidate::distributionGain);
@@ -279,70 +342,63 @@ public final class Placement {
     }
   }
 
-  private Candidate evaluate(BrokerName name, int to) {
-    int from = topology.assignment(name).node();
-    List<Integer> peerNodes =
-        cellPeers(name).map(other -> topology.assignment(other).node()).toList();
-    boolean isRequired =
-        topology.draining().contains(from)
-            || nodes.get(from).liveness() == Liveness.LOST
-            || (estimateBytes(name) > 0 && capacity(from).diskUsageWith(0) > EVACUATION_DISK_USAGE);
+  /** Returns the desirable moves of a broker, whether or not they are possible now. */
+  private List<Candidate> candidates(BrokerName name) {
+    return constraints.targets(name).stream()
+        .map(to -> evaluate(new Move(name, to)))
+        .filter(Candidate::isWorthwhile)
+        .filter(candidate -> candidate.isRequired() || checkFits(candidate.move()).isEmpty())
+        .toList();
+  }
+
+  private Optional<Obstacle> checkFits(Move move) {
+    return constraints.checkCapacity(move).or(() -> constraints.checkStateFits(move));
+  }
+
+  /** Returns whether a broker has to leave its node, or will have to unless the node returns. */
+  private boolean mustLeave(BrokerName name) {
+    int from = observed.nodeOf(name);
+    return observed.isDraining(from)
+        || observed.isDown(from)
+        || (isNearlyFull(from) && observed.estimateBytes(name) > 0);
+  }
+
+  private boolean isNearlyFull(int node) {
+    return observed.capacity(node).diskUsage() > EVACUATION_DISK_USAGE;
+  }
+
+  private Candidate evaluate(Move move) {
+    BrokerName name = move.name();
+    int from = observed.nodeOf(name);
+    int to = move.to();
+    List<Integer> peerNodes = observed.peers(name).stream().map(observed::nodeOf).toList();
+    boolean isRequired = mustLeave(name);
     int zoneGain =
-        isUp(from) || isRequired
+        observed.isUp(from) || isRequired
             ? Boolean.compare(hasZoneOverlap(from, peerNodes), hasZoneOverlap(to, peerNodes))
             : 0;
     return new Candidate(
-        name,
-        to,
+        move,
         isRequired,
         zoneGain,
-        isVoter(name) ? 0 : weight(from) - weight(to) - weight(name),
+        name.isVoter() ? 0 : weight(from) - weight(to) - weight(name),
         brokerCount(from, name.cluster()) - brokerCount(to, name.cluster()));
   }
 
   private long brokerCount(int node, UUID cluster) {
-    return brokersByNode.get(node).stream().filter(name -> name.cluster().equals(cluster)).count();
+    return observed.brokersOn(node).stream().filter(name -> name.cluster().equals(cluster)).count();
   }
 
   private double weight(int node) {
-    return brokersByNode.get(node).stream().mapToDouble(this::weight).sum();
+    return observed.brokersOn(node).stream().mapToDouble(this::weight).sum();
   }
 
   private double weight(BrokerName name) {
-    return 1 + (double) estimateBytes(name) / (meanBytes + SIZE_DAMPING_BYTES);
-  }
-
-  /**
-   * Estimates a broker's size from the rest of its cell, which has the same data. A lost broker
-   * cannot report its own size.
-   */
-  private long estimateBytes(BrokerName name) {
-    return cellPeers(name).mapToLong(other -> brokers.get(other).sizeBytes()).max().orElse(0);
+    return 1 + (double) observed.estimateBytes(name) / (meanBytes + SIZE_DAMPING_BYTES);
   }
 
   private boolean hasZoneOverlap(int node, List<Integer> otherNodes) {
-    return otherNodes.stream()
-        .anyMatch(other -> capacity(other).zone().equals(capacity(node).zone()));
-  }
-
-  private static boolean isVoter(BrokerName name) {
-    return name.cluster().equals(BrokerName.VOTERS);
-  }
-
-  private NodeCapacity capacity(int node) {
-    return nodes.get(node).capacity();
-  }
-
-  private boolean isUp(int node) {
-    return nodes.get(node).liveness() == Liveness.UP;
-  }
-
-  private boolean isDown(int node) {
-    return nodes.get(node).liveness().compareTo(Liveness.DOWN) >= 0;
-  }
-
-  private boolean isAvailable(int node) {
-    return isUp(node)
-        && topology.reassignments().stream().noneMatch(reassignment -> reassignment.involves(node));
+    String zone = observed.capacity(node).zone();
+    return otherNodes.stream().anyMatch(other -> observed.capacity(other).zone().equals(zone));
   }
 }

@@ -14,8 +14,10 @@ import io.ottla.cluster.placement.TopologyCommand.BeginSplit;
 import io.ottla.cluster.placement.TopologyCommand.CancelReassignment;
 import io.ottla.cluster.placement.TopologyCommand.DrainNode;
 import io.ottla.cluster.placement.TopologyCommand.FinishReassignment;
+import io.ottla.cluster.placement.TopologyCommand.FinishRebuild;
 import io.ottla.cluster.placement.TopologyCommand.FinishSplit;
 import io.ottla.cluster.placement.TopologyCommand.MarkBootstrapped;
+import io.ottla.cluster.placement.TopologyCommand.MarkLost;
 import io.ottla.cluster.placement.TopologyCommand.RaiseFeatureLevel;
 import io.ottla.cluster.placement.TopologyCommand.RebuildBroker;
 import io.ottla.cluster.placement.TopologyCommand.RemoveNode;
@@ -29,15 +31,17 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * The nodes that were added to or removed from a deployment, and the assignment of brokers to
  * nodes. Immutable.
  *
  * <p>Invariant: each broker is assigned to exactly one node, which is not a removed one. The
- * brokers of a cell are on different nodes, and at most one of them is being reassigned.
+ * brokers of a cell are on different nodes, and at most one of them is being reassigned or rebuilt.
  *
  * @param joined the nodes that were added after bootstrap, by node id
+ * @param lost the draining nodes that an operator has declared lost
  * @param assignments the assignments, by cluster and broker. Broker k is on node k unless it is
  *     listed here
  * @param featureLevel the {@link FeatureLevel} that all nodes support
@@ -45,9 +49,11 @@ import java.util.stream.IntStream;
 public record Topology(
     @JsonProperty("joined") SortedMap<Integer, UUID> joined,
     @JsonProperty("draining") Set<Integer> draining,
+    @JsonProperty("lost") Set<Integer> lost,
     @JsonProperty("removed") Set<Integer> removed,
     @JsonProperty("assignments") SortedMap<UUID, SortedMap<Integer, BrokerAssignment>> assignments,
     @JsonProperty("reassignments") List<Reassignment> reassignments,
+    @JsonProperty("rebuilds") List<Rebuild> rebuilds,
     @JsonProperty("splits")
         @JacksonInject(value = "none", useInput = OptBoolean.TRUE)
         @JsonInclude(JsonInclude.Include.NON_EMPTY)
@@ -62,7 +68,9 @@ public record Topology(
           new TreeMap<>(),
           new TreeSet<>(),
           new TreeSet<>(),
+          new TreeSet<>(),
           new TreeMap<>(),
+          List.of(),
           List.of(),
           List.of(),
           FeatureLevel.INITIAL);
@@ -112,6 +120,35 @@ public record Topology(
     return reassignments.stream().filter(ongoing -> ongoing.name().equals(name)).findAny();
   }
 
+  public Optional<Rebuild> rebuildOf(BrokerName name) {
+    return rebuilds.stream().filter(ongoing -> ongoing.name().equals(name)).findAny();
+  }
+
+  private Optional<Rebuild> rebuild(long id) {
+    return rebuilds.stream().filter(ongoing -> ongoing.id() == id).findAny();
+  }
+
+  /**
+   * Returns the assignment whose directory holds the broker's votes and acknowledged entries. It
+   * differs from {@link #assignment} only during a {@link Rebuild}.
+   */
+  public BrokerAssignment authoritativeAssignment(BrokerName name) {
+    return rebuildOf(name).map(Rebuild::previous).orElseGet(() -> assignment(name));
+  }
+
+  /** Returns the node of the {@link #authoritativeAssignment}. */
+  public int hostOf(BrokerName name) {
+    return authoritativeAssignment(name).node();
+  }
+
+  /** Returns the ongoing reassignments and rebuilds. */
+  public List<Move> movesInProgress() {
+    return Stream.concat(
+            reassignments.stream().map(ongoing -> new Move(ongoing.name(), ongoing.to())),
+            rebuilds.stream().map(ongoing -> new Move(ongoing.name(), ongoing.to())))
+        .toList();
+  }
+
   /**
    * Returns the reason why a command must be rejected, or empty if it is valid.
    *
@@ -125,10 +162,12 @@ public record Topology(
               "the node or its number is already registered");
       case DrainNode(int node, _) ->
           errorUnless(!removed.contains(node), "node " + node + " has been removed");
+      case MarkLost(int node, _) ->
+          errorUnless(!removed.contains(node), "node " + node + " has been removed");
       case RemoveNode(int node) ->
           errorUnless(
-              brokers.stream().noneMatch(name -> assignment(name).node() == node)
-                  && reassignments.stream().noneMatch(ongoing -> ongoing.involves(node)),
+              brokers.stream().noneMatch(name -> hostOf(name) == node)
+                  && movesInProgress().stream().noneMatch(move -> move.to() == node),
               "node " + node + " still hosts brokers or a controller quorum voter: drain it first");
       case AssignCluster(_, List<Integer> nodes) ->
           errorUnless(
@@ -137,9 +176,11 @@ public record Topology(
       case BeginReassignment(BrokerName name, int to, List<BrokerAssignment> expected) ->
           errorUnless(
               brokers.contains(name) && canReassign(name, to, expected), "the cell has changed");
-      case RebuildBroker(BrokerName name, int to, List<BrokerAssignment> expected) ->
+      case RebuildBroker(BrokerName name, int to, List<BrokerAssignment> expected, _) ->
           errorUnless(
               brokers.contains(name) && canReassign(name, to, expected), "the cell has changed");
+      case FinishRebuild(long id) ->
+          errorUnless(rebuild(id).isPresent(), "the rebuild is no longer in progress");
       case BeginHandover(long id) ->
           errorUnless(reassignment(id).isPresent(), "the reassignment is no longer in progress");
       case FinishReassignment(long id) ->
@@ -150,7 +191,7 @@ public record Topology(
           errorUnless(
               brokers.stream().filter(name -> name.cluster().equals(cluster)).count() == parents
                   && splitOf(cluster).isEmpty()
-                  && reassignments.stream()
+                  && movesInProgress().stream()
                       .noneMatch(ongoing -> ongoing.name().cluster().equals(cluster)),
               "the cluster has a reassignment or split in progress: wait until it finishes");
       case FinishSplit(long id) ->
@@ -170,7 +211,7 @@ public record Topology(
         && expected.stream().noneMatch(assignment -> assignment.node() == to)
         && !removed.contains(to)
         && splitOf(name.cluster()).isEmpty()
-        && reassignments.stream().noneMatch(ongoing -> ongoing.name().isInSameCell(name));
+        && movesInProgress().stream().noneMatch(ongoing -> ongoing.name().isInSameCell(name));
   }
 
   /**
@@ -186,9 +227,14 @@ public record Topology(
       }
       case AddNode(int node, UUID uuid) -> next.joined.put(node, uuid);
       case DrainNode(int node, boolean isDraining) when isDraining -> next.draining.add(node);
-      case DrainNode(int node, _) -> next.draining.remove(node);
+      case DrainNode(int node, _) -> next.endDrain(node);
+      case MarkLost(int node, boolean isLost) when isLost -> {
+        next.draining.add(node);
+        next.lost.add(node);
+      }
+      case MarkLost(int node, _) -> next.lost.remove(node);
       case RemoveNode(int node) -> {
-        next.draining.remove(node);
+        next.endDrain(node);
         next.removed.add(node);
       }
       case AssignCluster(UUID cluster, List<Integer> nodes) -> {
@@ -199,8 +245,8 @@ public record Topology(
       }
       case BeginReassignment(BrokerName name, int to, _) ->
           next.reassignments.add(new Reassignment(index, name, assignment(name).node(), to, false));
-      case RebuildBroker(BrokerName name, int to, _) ->
-          next.assign(name, new BrokerAssignment(to, index));
+      case RebuildBroker rebuild -> next.beginRebuild(rebuild, index);
+      case FinishRebuild(long id) -> next.rebuilds.removeIf(ongoing -> ongoing.id() == id);
       case BeginHandover(long id) ->
           next.reassignments.replaceAll(
               ongoing ->
@@ -212,19 +258,8 @@ public record Topology(
         next.reassignments.remove(ongoing);
         next.assign(ongoing.name(), new BrokerAssignment(ongoing.to(), id));
       }
-      case CancelReassignment(long id) ->
-          next.reassignments.removeIf(ongoing -> ongoing.id() == id);
-      case BeginSplit(UUID cluster, int parents, int brokers) -> {
-        List<Integer> children = IntStream.rangeClosed(parents + 1, brokers).boxed().toList();
-        List<BrokerAssignment> parentAssignments = assignmentsOf(cluster, parents);
-        children.forEach(
-            child ->
-                next.assign(
-                    new BrokerName(cluster, child),
-                    new BrokerAssignment(
-                        parentAssignments.get((child - 1) % parents).node(), index)));
-        next.splits.add(new Split(index, cluster, children));
-      }
+      case CancelReassignment(long id) -> next.cancel(id);
+      case BeginSplit split -> next.beginSplit(split, index);
       case MarkBootstrapped(long id, List<Integer> brokers) ->
           next.splits.replaceAll(
               split -> split.id() == id ? split.withBootstrapped(brokers) : split);
@@ -239,6 +274,7 @@ public record Topology(
     next.assignments.remove(cluster);
     next.splits.removeIf(split -> split.cluster().equals(cluster));
     next.reassignments.removeIf(ongoing -> ongoing.name().cluster().equals(cluster));
+    next.rebuilds.removeIf(ongoing -> ongoing.name().cluster().equals(cluster));
     return next;
   }
 
@@ -247,11 +283,44 @@ public record Topology(
     return new Topology(
         new TreeMap<>(joined),
         new TreeSet<>(draining),
+        new TreeSet<>(lost),
         new TreeSet<>(removed),
         new TreeMap<>(assignments),
         new ArrayList<>(reassignments),
+        new ArrayList<>(rebuilds),
         new ArrayList<>(splits),
         level);
+  }
+
+  private void endDrain(int node) {
+    draining.remove(node);
+    lost.remove(node);
+  }
+
+  private void beginRebuild(RebuildBroker command, long index) {
+    BrokerName name = command.name();
+    if (!name.isVoter()) {
+      rebuilds.add(new Rebuild(index, name, assignment(name), command.to(), command.isNodeLost()));
+    }
+    assign(name, new BrokerAssignment(command.to(), index));
+  }
+
+  private void cancel(long id) {
+    rebuild(id).ifPresent(ongoing -> assign(ongoing.name(), ongoing.previous()));
+    rebuilds.removeIf(ongoing -> ongoing.id() == id);
+    reassignments.removeIf(ongoing -> ongoing.id() == id);
+  }
+
+  private void beginSplit(BeginSplit command, long index) {
+    UUID cluster = command.cluster();
+    int parents = command.parents();
+    List<Integer> children = IntStream.rangeClosed(parents + 1, command.brokers()).boxed().toList();
+    List<BrokerAssignment> parentAssignments = assignmentsOf(cluster, parents);
+    for (int child : children) {
+      int node = parentAssignments.get((child - 1) % parents).node();
+      assign(new BrokerName(cluster, child), new BrokerAssignment(node, index));
+    }
+    splits.add(new Split(index, cluster, children));
   }
 
   private void assign(BrokerName name, BrokerAssignment assignment) {

@@ -22,6 +22,14 @@ public sealed interface TopologyCommand {
   record DrainNode(@JsonProperty("node") int node, @JsonProperty("is_draining") boolean isDraining)
       implements TopologyCommand {}
 
+  /**
+   * Drains an unreachable node without waiting for it to return, or withdraws that order because it
+   * has returned. In the second case the drain continues.
+   */
+  @JsonTypeName("mark_lost")
+  record MarkLost(@JsonProperty("node") int node, @JsonProperty("is_lost") boolean isLost)
+      implements TopologyCommand {}
+
   /** Removes a node that has no brokers and no voter. Its number is never reused. */
   @JsonTypeName("remove_node")
   record RemoveNode(@JsonProperty("node") int node) implements TopologyCommand {}
@@ -51,20 +59,25 @@ public sealed interface TopologyCommand {
   @JsonTypeName("finish_reassignment")
   record FinishReassignment(@JsonProperty("id") long id) implements TopologyCommand {}
 
-  /** Cancels a reassignment, leaving the broker on the source node. */
+  /** Cancels a reassignment or a rebuild, leaving the broker on the source node. */
   @JsonTypeName("cancel_reassignment")
   record CancelReassignment(@JsonProperty("id") long id) implements TopologyCommand {}
 
   /**
    * Assigns a broker to another node without copying its directory. It is rebuilt there from the
-   * rest of its cell.
+   * rest of its cell; see {@link Rebuild}.
    */
   @JsonTypeName("rebuild_broker")
   record RebuildBroker(
       @JsonProperty("name") BrokerName name,
       @JsonProperty("to") int to,
-      @JsonProperty("expected_cell") List<BrokerAssignment> expectedCell)
+      @JsonProperty("expected_cell") List<BrokerAssignment> expectedCell,
+      @JsonProperty("is_node_lost") boolean isNodeLost)
       implements TopologyCommand {}
+
+  /** Lets a rebuilt broker take part in Raft, which invalidates its previous directory. */
+  @JsonTypeName("finish_rebuild")
+  record FinishRebuild(@JsonProperty("id") long id) implements TopologyCommand {}
 
   /**
    * Expands a cluster from {@code parents} brokers to {@code brokers}, a multiple of that number.

@@ -2,6 +2,7 @@ package io.ottla.cluster.reassignment;
 
 import io.ottla.cluster.directory.identity.BrokerDirectories;
 import io.ottla.cluster.directory.identity.ClusterFile.AssignmentState;
+import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.placement.BrokerAssignment;
 import io.ottla.cluster.placement.BrokerName;
 import io.ottla.cluster.placement.Reassignment;
@@ -37,8 +38,10 @@ import org.slf4j.LoggerFactory;
  *       The broker restarts here only if a later topology has cancelled the reassignment.
  *   <li>A cancelled reassignment cannot be finished, so a single committed entry decides between
  *       the two directories.
- *   <li>A directory is deleted only if it was transferred and the broker is in sync on its new
- *       node. Any other unassigned directory is quarantined.
+ *   <li>A broker that is being rebuilt here is on standby, and its previous node leaves its
+ *       directory untouched. Again, a single committed entry decides between the two.
+ *   <li>A directory that has taken part in Raft is deleted only once the broker is in sync on
+ *       another node.
  * </ul>
  */
 final class AssignmentReconciler {
@@ -108,18 +111,28 @@ final class AssignmentReconciler {
     } finally {
       running = toRun;
       context.startBrokers(
-          toRun, topology.assignmentsOf(cluster.clusterId(), snapshot.cluster().brokers().size()));
+          toRun,
+          standbyBrokers(toRun, topology),
+          topology.assignmentsOf(cluster.clusterId(), snapshot.cluster().brokers().size()));
     }
     boolean isConverged = true;
     for (BrokerName name : brokers) {
       Optional<Reassignment> reassignment = topology.reassignmentOf(name);
       if (topology.assignment(name).node() != context.localNode()) {
-        isConverged &= removeDirectory(name.broker(), topology.assignment(name));
+        isConverged &=
+            topology.hostOf(name) == context.localNode()
+                || removeDirectory(name.broker(), topology.assignment(name));
       } else if (reassignment.isPresent()) {
         serveFiles(reassignment.get(), previouslyInSync.contains(name.broker()));
       }
     }
     return new SplitBootstrap(disk, directories, context).runOnce(snapshot) && isConverged;
+  }
+
+  private Set<Integer> standbyBrokers(Set<Integer> localBrokers, Topology topology) {
+    return localBrokers.stream()
+        .filter(id -> topology.rebuildOf(new BrokerName(cluster.clusterId(), id)).isPresent())
+        .collect(Collectors.toSet());
   }
 
   private static boolean isAheadOfSnapshot(
@@ -195,10 +208,16 @@ final class AssignmentReconciler {
    */
   private boolean removeDirectory(int id, BrokerAssignment assignment) throws IOException {
     Path directory = directories.directory(id);
-    if (assignment.sinceIndex() == 0
-        || directories.assignmentState(id).outgoingReassignment() != assignment.sinceIndex()) {
+    long localSinceIndex = directories.assignmentState(id).sinceIndex();
+    // The copy of a cancelled rebuild must not wait for the broker, whose node may never return.
+    boolean isUnneededCopy =
+        localSinceIndex > assignment.sinceIndex()
+            && ClusterLayout.cellMembers(id).stream()
+                .allMatch(member -> member == id || context.isInSync(member));
+    if (assignment.sinceIndex() == 0 && localSinceIndex == 0) {
+      // No reassignment explains the directory. A migration from a single server leaves it behind.
       directories.quarantine(id, "moved-to-node-" + assignment.node());
-    } else if (context.isInSync(id) && disk.exists(directory)) {
+    } else if ((context.isInSync(id) || isUnneededCopy) && disk.exists(directory)) {
       disk.deleteTree(directory);
       LOG.info(
           "deleted the directory of a reassigned broker: cluster={} broker={} node={}",

@@ -50,8 +50,10 @@ public interface ReassignmentContext {
   /**
    * Updates the Raft links to match the assignments, then starts those of the given brokers that
    * are new on this node.
+   *
+   * @param standby those of the brokers that must neither vote nor acknowledge entries
    */
-  void startBrokers(Set<Integer> brokers, List<BrokerAssignment> assignments);
+  void startBrokers(Set<Integer> brokers, Set<Integer> standby, List<BrokerAssignment> assignments);
 
   /** Returns whether a broker is running on its assigned node with all replicas in sync. */
   boolean isInSync(int broker);

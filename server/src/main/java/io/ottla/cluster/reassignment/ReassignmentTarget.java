@@ -205,7 +205,7 @@ final class ReassignmentTarget {
         if (matcher.matches()) {
           long id = Long.parseLong(matcher.group(3));
           BrokerAssignment assignment =
-              topology.assignment(
+              topology.authoritativeAssignment(
                   new BrokerName(cluster.clusterId(), Integer.parseInt(matcher.group(1))));
           boolean isInProgress =
               id > snapshot.index()

@@ -405,6 +405,7 @@ final class ClusterProvisioner {
         zone,
         fullest.capacityBytes(),
         fullest.usableBytes(),
+        config.reserve().reserveBytes(fullest),
         maxBrokers,
         stateBudget.maxBrokersForState(maxBrokers));
   }

@@ -110,6 +110,7 @@ final class ClusterReconciler implements ClusterRegistry {
     capacityTask.start(Thread.ofPlatform().daemon());
     holdRenewalTask.start(Thread.ofVirtual());
     registerHandlers();
+    nodes.peers().registerHandler(QuarantineListing.ListQuarantined.class, this::listQuarantined);
     nodes.registerBrokersStatus(this::localStatus, this::onStatusReceived);
     nodes.announceStatusChange();
     nodes
@@ -164,6 +165,13 @@ final class ClusterReconciler implements ClusterRegistry {
                   .lease(request.partitions(), Duration.ofMinutes(1));
               return new EmptyResponse();
             });
+  }
+
+  private QuarantineListing listQuarantined(QuarantineListing.ListQuarantined request)
+      throws IOException {
+    Cluster cluster =
+        findCluster(request.cluster()).orElseThrow(() -> new IOException("no such cluster"));
+    return QuarantineListing.local(cluster, nodes.members().id());
   }
 
   private void renewHolds() {

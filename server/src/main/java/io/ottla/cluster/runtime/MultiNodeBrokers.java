@@ -108,6 +108,8 @@ final class MultiNodeBrokers implements ReassignmentContext {
               assignments.get(broker.id() - 1).sinceIndex(),
               broker.state() == BrokerState.RUNNING,
               isInSync(broker.id()),
+              hasAllReplicas(broker),
+              broker.failure().isPresent() && !broker.isDirectoryMissing(),
               broker.sizeBytes()));
     }
     BrokerEndpoint endpoint = locator.localEndpoint();
@@ -118,6 +120,13 @@ final class MultiNodeBrokers implements ReassignmentContext {
         leaders,
         brokers,
         reassignmentRunner.progressPercents());
+  }
+
+  private boolean hasAllReplicas(Broker broker) {
+    RaftBroker raft = broker.raft().orElse(null);
+    return raft != null
+        && network.groupsOf(broker.id()).stream()
+            .allMatch(spec -> raft.status(spec.number()).running());
   }
 
   @Override
@@ -159,7 +168,9 @@ final class MultiNodeBrokers implements ReassignmentContext {
   }
 
   @Override
-  public void startBrokers(Set<Integer> brokers, List<BrokerAssignment> assignments) {
+  public void startBrokers(
+      Set<Integer> brokers, Set<Integer> standby, List<BrokerAssignment> assignments) {
+    network.voteGuard().setStandby(standby);
     Objects.requireNonNull(links).update(assignments);
     linkedAssignments = assignments;
     List<Broker> assigned =

@@ -2,7 +2,7 @@ package io.ottla.http.handler;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
-import io.ottla.cluster.directory.identity.QuarantinedDirectory;
+import io.ottla.cluster.runtime.QuarantineListing.ListedDirectory;
 import io.ottla.http.json.JsonDocument;
 import io.ottla.service.admin.ClusterDescription;
 import io.ottla.service.admin.TopicDescription;
@@ -35,11 +35,13 @@ record ClusterJson(
     @JsonInclude(Include.NON_ABSENT) Optional<List<TopicOutlineJson>> topics) {
 
   /** A quarantined broker directory. */
-  private record QuarantinedJson(String path, Instant since, long sizeBytes, String reason) {
-    static QuarantinedJson of(QuarantinedDirectory directory) {
+  private record QuarantinedJson(
+      int node, String path, Instant since, long sizeBytes, String reason) {
+    static QuarantinedJson of(ListedDirectory directory) {
       return new QuarantinedJson(
-          directory.path().toString(),
-          directory.since(),
+          directory.node(),
+          directory.path(),
+          Instant.ofEpochMilli(directory.sinceMs()),
           directory.sizeBytes(),
           directory.reason());
     }

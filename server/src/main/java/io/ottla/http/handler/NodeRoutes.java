@@ -32,8 +32,8 @@ public final class NodeRoutes {
     return List.of(
         Route.of("GET", "/node", this::list).requires(DESCRIBE).onAnyNodeEvenIfIsolated(),
         Route.of("POST", "/node/{id}/replace", this::replace).requires(OPERATE),
-        adminRoute("POST", "/node/{id}/drain", id -> services.administerNodes().drain(id, true)),
-        adminRoute("DELETE", "/node/{id}/drain", id -> services.administerNodes().drain(id, false)),
+        Route.of("POST", "/node/{id}/drain", this::drain).requires(OPERATE),
+        adminRoute("DELETE", "/node/{id}/drain", id -> services.administerNodes().cancelDrain(id)),
         adminRoute("DELETE", "/node/{id}", id -> services.administerNodes().remove(id)));
   }
 
@@ -50,6 +50,16 @@ public final class NodeRoutes {
     return Reply.json(200, services.administerNodes().describeAll(localUrl));
   }
 
+  /** {@code POST /node/{id}/drain}: starts a drain, and returns the node list. */
+  private Reply drain(Request request) throws InvalidJsonException, ProblemException {
+    boolean isLost = request.fields(Set.of("lost")).bool("lost").orElse(false);
+    return Reply.json(200, orProblem(services.administerNodes().drain(nodeId(request), isLost)));
+  }
+
+  private static int nodeId(Request request) {
+    return (int) request.pathNumber(0, 6).orElse(0);
+  }
+
   /**
    * Returns a route that applies an operation to the node in the path and responds with the node
    * list.
@@ -61,8 +71,7 @@ public final class NodeRoutes {
             path,
             request -> {
               request.fields(Set.of());
-              return Reply.json(
-                  200, orProblem(operation.apply((int) request.pathNumber(0, 6).orElse(0))));
+              return Reply.json(200, orProblem(operation.apply(nodeId(request))));
             })
         .requires(OPERATE);
   }

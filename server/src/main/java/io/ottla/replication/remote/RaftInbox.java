@@ -113,6 +113,7 @@ public final class RaftInbox implements PeerService {
 
     private AppendEntriesReplyProto append(LinkRpc endpoint, BrokerRpc rpc, ByteBuffer body)
         throws IOException {
+      network.voteGuard().requireNotStandby(brokerId);
       long leaderLastIndex = body.getLong();
       // Avoid a copy: the entries alias the frame's buffer, which is never modified.
       CodedInputStream input = UnsafeByteOperations.unsafeWrap(body).newCodedInput();

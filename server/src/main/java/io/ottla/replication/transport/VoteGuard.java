@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
  * <p>The guard only rejects votes, so it cannot compromise Raft's safety. It never rejects the most
  * up-to-date member for lagging behind another.
  *
- * <p>Thread-safe: the monitor guards all fields and is never held across I/O or a call to a
+ * <p>Thread-safe: the monitor guards the fields and is never held across I/O or a call to a
  * replica.
  */
 public final class VoteGuard {
@@ -48,6 +48,9 @@ public final class VoteGuard {
   private final Map<Integer, GroupState> groups = new HashMap<>();
   private final Map<String, Long> loggedAtNanos = new HashMap<>();
   private boolean isShutDown;
+
+  /** Not guarded by the monitor, because it is read for each append. */
+  private volatile Set<Integer> standbyBrokers = Set.of();
 
   /**
    * State of one replication group, with members identified by broker id. Guarded by the monitor of
@@ -186,6 +189,27 @@ public final class VoteGuard {
     notifyAll();
   }
 
+  /**
+   * Sets the local brokers that are on standby. Such a broker rebuilds its replicas, but neither
+   * votes, requests votes nor accepts entries, so its groups do not come to depend on it. A broker
+   * must be put on standby before it starts.
+   */
+  public void setStandby(Set<Integer> brokers) {
+    standbyBrokers = Set.copyOf(brokers);
+  }
+
+  /** Throws if the broker is on standby. */
+  public void requireNotStandby(int broker) throws IOException {
+    if (isStandby(broker)) {
+      throw new IOException("broker " + broker + " is on standby until its rebuild has finished");
+    }
+  }
+
+  /** Returns whether the broker is on standby; see {@link #setStandby}. */
+  public boolean isStandby(int broker) {
+    return standbyBrokers.contains(broker);
+  }
+
   /** Rejects all subsequent votes. */
   synchronized void shutDown() {
     isShutDown = true;
@@ -272,6 +296,8 @@ public final class VoteGuard {
       TermIndex candidateLastEntry,
       Supplier<Map<Integer, TermIndex>> durableEntries)
       throws IOException {
+    requireNotStandby(candidate);
+    requireNotStandby(voter);
     int groupNumber = spec.number();
     awaitStartup(
         "replica validation",

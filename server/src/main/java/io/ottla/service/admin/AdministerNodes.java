@@ -6,8 +6,11 @@ import io.ottla.cluster.membership.BrokersStatus.LocalBrokerStatus;
 import io.ottla.cluster.membership.CommandRejectedException;
 import io.ottla.cluster.membership.DeploymentView;
 import io.ottla.cluster.membership.Nodes;
+import io.ottla.cluster.membership.PlacementReport;
+import io.ottla.cluster.placement.BrokerAssignment;
 import io.ottla.cluster.placement.BrokerName;
 import io.ottla.cluster.placement.Reassignment;
+import io.ottla.cluster.placement.Rebuild;
 import io.ottla.cluster.placement.Topology;
 import io.ottla.cluster.placement.TopologyCommand;
 import io.ottla.cluster.runtime.Deployment;
@@ -16,6 +19,7 @@ import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.admin.NodeDescription.HostedBroker;
 import io.ottla.service.admin.NodeDescription.NodeList;
 import io.ottla.service.admin.NodeDescription.ReassignmentDescription;
+import io.ottla.service.admin.NodeDescription.UnusedDescription;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,7 +49,17 @@ public final class AdministerNodes {
                 new NodeList(
                     List.of(
                         new NodeDescription(
-                            1, localUrl, "up", true, true, true, false, "", localBrokers())),
+                            1,
+                            localUrl,
+                            "up",
+                            true,
+                            true,
+                            true,
+                            false,
+                            "",
+                            localBrokers(),
+                            Optional.empty())),
+                    List.of(),
                     List.of()));
   }
 
@@ -65,6 +79,7 @@ public final class AdministerNodes {
   }
 
   private static NodeList describe(Nodes nodes) {
+    PlacementReport report = nodes.placementReport();
     DeploymentView view = nodes.quorum().view();
     Topology topology = view.topology();
     Map<Integer, BrokersStatus> statusByNode = nodes.members().brokerStatuses();
@@ -72,12 +87,10 @@ public final class AdministerNodes {
     for (Nodes.NodeState node : nodes.states()) {
       BrokersStatus status = statusByNode.getOrDefault(node.id(), BrokersStatus.NONE);
       List<BrokerName> assigned =
-          view.brokers().stream()
-              .filter(name -> topology.assignment(name).node() == node.id())
-              .toList();
+          view.brokers().stream().filter(name -> topology.hostOf(name) == node.id()).toList();
       List<HostedBroker> brokers =
           assigned.stream()
-              .filter(name -> !name.cluster().equals(BrokerName.VOTERS))
+              .filter(name -> !name.isVoter())
               .map(
                   name ->
                       describeBroker(view, name, status.broker(name, topology.assignment(name))))
@@ -92,18 +105,43 @@ public final class AdministerNodes {
               assigned.size() > brokers.size(),
               topology.draining().contains(node.id()),
               status.capacity().zone(),
-              brokers));
+              brokers,
+              report.unused().stream()
+                  .filter(unused -> unused.node() == node.id())
+                  .findAny()
+                  .map(unused -> new UnusedDescription(unused.detail(), unused.command()))));
     }
-    return new NodeList(
-        descriptions,
-        topology.reassignments().stream()
-            .map(
-                reassignment ->
-                    describe(
-                        view,
-                        reassignment,
-                        statusByNode.getOrDefault(reassignment.to(), BrokersStatus.NONE)))
-            .toList());
+    return new NodeList(descriptions, describeMoves(view, statusByNode), report.waiting());
+  }
+
+  private static List<ReassignmentDescription> describeMoves(
+      DeploymentView view, Map<Integer, BrokersStatus> statusByNode) {
+    List<ReassignmentDescription> moves = new ArrayList<>();
+    for (Reassignment reassignment : view.topology().reassignments()) {
+      BrokersStatus target = statusByNode.getOrDefault(reassignment.to(), BrokersStatus.NONE);
+      moves.add(describe(view, reassignment, target));
+    }
+    for (Rebuild rebuild : view.topology().rebuilds()) {
+      moves.add(describe(view, rebuild, statusByNode));
+    }
+    return moves;
+  }
+
+  /** Describes a rebuild. Its progress advances with each replica that is complete. */
+  private static ReassignmentDescription describe(
+      DeploymentView view, Rebuild rebuild, Map<Integer, BrokersStatus> statusByNode) {
+    BrokerName name = rebuild.name();
+    long totalBytes =
+        ClusterLayout.cellMembers(name.broker()).stream()
+            .mapToLong(id -> sizeBytes(view, new BrokerName(name.cluster(), id), statusByNode))
+            .reduce(1, Math::max);
+    return new ReassignmentDescription(
+        clusterName(view, name),
+        name.broker(),
+        rebuild.previous().node(),
+        rebuild.to(),
+        "rebuilding",
+        (int) (sizeBytes(view, name, statusByNode) * 99 / totalBytes));
   }
 
   private static ReassignmentDescription describe(
@@ -120,6 +158,16 @@ public final class AdministerNodes {
         reassignment.to(),
         reassignment.isHandingOver() ? "handing" : "copying",
         percent);
+  }
+
+  private static long sizeBytes(
+      DeploymentView view, BrokerName name, Map<Integer, BrokersStatus> statusByNode) {
+    BrokerAssignment assignment = view.topology().assignment(name);
+    return statusByNode
+        .getOrDefault(assignment.node(), BrokersStatus.NONE)
+        .broker(name, assignment)
+        .map(LocalBrokerStatus::sizeBytes)
+        .orElse(0L);
   }
 
   private static HostedBroker describeBroker(
@@ -158,47 +206,60 @@ public final class AdministerNodes {
   }
 
   /**
-   * Starts or cancels draining a node, which reassigns all its brokers to other nodes. The brokers
-   * of an unreachable node are rebuilt from the other brokers of their cells.
+   * Starts draining a node, which moves its brokers and its voter to other nodes.
    *
-   * @param shouldDrain true to start draining, false to cancel
-   * @return the updated node list, or an error such as {@code NOT_ENOUGH_NODES} if fewer than three
-   *     nodes would remain
+   * @param isLost whether to rebuild them from the other replicas now, instead of waiting for an
+   *     unreachable node to return
+   * @return the updated node list; {@code NOT_ENOUGH_NODES} if fewer than three nodes would remain,
+   *     or {@code NODE_IN_USE} if a node that is declared lost is reachable
    */
-  public ServiceResult<NodeList> drain(int id, boolean shouldDrain) {
+  public ServiceResult<NodeList> drain(int id, boolean isLost) {
+    return requireNode(id, "drain").then(nodes -> drain(nodes, id, isLost));
+  }
+
+  private static ServiceResult<NodeList> drain(Nodes nodes, int id, boolean isLost) {
+    if (isLost && nodes.members().addressOf(id).isPresent()) {
+      return ServiceResult.rejected(
+          ErrorCode.NODE_IN_USE,
+          "node "
+              + id
+              + " is still reachable: stop it first, or drain it without declaring it lost");
+    }
+    Set<Integer> draining = nodes.quorum().view().topology().draining();
+    List<Integer> others = nodes.members().ids().stream().filter(other -> other != id).toList();
+    long remainingNodes = others.stream().filter(other -> !draining.contains(other)).count();
+    if (remainingNodes < ClusterLayout.CELL_BROKERS) {
+      return ServiceResult.rejected(
+          ErrorCode.NOT_ENOUGH_NODES,
+          "three nodes are required, but only %s would remain: %s%s"
+              .formatted(
+                  remainingNodes,
+                  remainingNodes < others.size() ? "cancel another drain, or " : "",
+                  isLost ? "replace the node instead" : "add a node first"));
+    }
+    return changeTopology(
+        nodes,
+        isLost ? new TopologyCommand.MarkLost(id, true) : new TopologyCommand.DrainNode(id, true),
+        ErrorCode.NODE_NOT_FOUND);
+  }
+
+  /** Makes a draining node eligible for brokers again, and returns the updated node list. */
+  public ServiceResult<NodeList> cancelDrain(int id) {
+    var command = new TopologyCommand.DrainNode(id, false);
     return requireNode(id, "drain")
-        .then(
-            nodes -> {
-              Set<Integer> draining = nodes.quorum().view().topology().draining();
-              long remainingNodes =
-                  nodes.members().ids().stream()
-                      .filter(other -> other != id && !draining.contains(other))
-                      .count();
-              return shouldDrain && remainingNodes < ClusterLayout.CELL_BROKERS
-                  ? ServiceResult.rejected(
-                      ErrorCode.NOT_ENOUGH_NODES,
-                      "three nodes are required, but only %d would remain: add a node first"
-                          .formatted(remainingNodes))
-                  : commit(
-                      nodes,
-                      () ->
-                          nodes
-                              .controllerClient()
-                              .changeTopology(new TopologyCommand.DrainNode(id, shouldDrain)),
-                      ErrorCode.NODE_NOT_FOUND);
-            });
+        .then(nodes -> changeTopology(nodes, command, ErrorCode.NODE_NOT_FOUND));
   }
 
   /** Removes a drained node from the deployment, and returns the updated node list. */
   public ServiceResult<NodeList> remove(int id) {
+    var command = new TopologyCommand.RemoveNode(id);
     return requireNode(id, "remove")
-        .then(
-            nodes ->
-                commit(
-                    nodes,
-                    () ->
-                        nodes.controllerClient().changeTopology(new TopologyCommand.RemoveNode(id)),
-                    ErrorCode.NODE_IN_USE));
+        .then(nodes -> changeTopology(nodes, command, ErrorCode.NODE_IN_USE));
+  }
+
+  private static ServiceResult<NodeList> changeTopology(
+      Nodes nodes, TopologyCommand command, ErrorCode rejectionCode) {
+    return commit(nodes, () -> nodes.controllerClient().changeTopology(command), rejectionCode);
   }
 
   private ServiceResult<Nodes> requireNode(int id, String verb) {

@@ -1,8 +1,8 @@
 package io.ottla.service.admin;
 
-import io.ottla.cluster.directory.identity.QuarantinedDirectory;
 import io.ottla.cluster.directory.space.DiskSpaceMonitor;
 import io.ottla.cluster.runtime.BrokerState;
+import io.ottla.cluster.runtime.QuarantineListing.ListedDirectory;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -32,7 +32,7 @@ public record ClusterDescription(
     List<BrokerDescription> brokers,
     Optional<String> kafkaBootstrap,
     long createdAtMs,
-    Optional<List<QuarantinedDirectory>> quarantined,
+    Optional<List<ListedDirectory>> quarantined,
     Optional<List<TopicDescription>> topics) {
 
   /**

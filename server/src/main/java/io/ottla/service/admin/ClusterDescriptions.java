@@ -1,25 +1,21 @@
 package io.ottla.service.admin;
 
 import io.ottla.cluster.api.AuthorizationContext;
-import io.ottla.cluster.directory.identity.QuarantinedDirectory;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.membership.NodeAddress;
 import io.ottla.cluster.runtime.Broker;
 import io.ottla.cluster.runtime.BrokerFailure;
 import io.ottla.cluster.runtime.BrokerState;
 import io.ottla.cluster.runtime.Cluster;
+import io.ottla.cluster.runtime.QuarantineListing;
+import io.ottla.cluster.runtime.QuarantineListing.ListedDirectory;
 import io.ottla.service.admin.ClusterDescription.BrokerDescription;
 import io.ottla.state.metadata.ClusterIdentity;
-import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Builds {@link ClusterDescription} instances. Stateless. */
 public final class ClusterDescriptions {
-  private static final Logger LOG = LoggerFactory.getLogger(ClusterDescriptions.class);
-
   private ClusterDescriptions() {}
 
   /** Describes a cluster without its topics and quarantined directories. */
@@ -28,33 +24,25 @@ public final class ClusterDescriptions {
   }
 
   /** Describes a cluster with its quarantined directories, but without its topics. */
-  static ClusterDescription summary(Cluster cluster) {
-    return describe(cluster, Optional.of(listQuarantined(cluster)), Optional.empty());
+  static ClusterDescription summary(Cluster cluster, QuarantineListing quarantined) {
+    return describe(cluster, Optional.of(quarantined.directories()), Optional.empty());
   }
 
   /**
    * Describes a cluster with its quarantined directories and the topics that the principal may
    * describe.
    */
-  static ClusterDescription withTopics(Cluster cluster, AuthorizationContext authorization) {
+  static ClusterDescription withTopics(
+      Cluster cluster, QuarantineListing quarantined, AuthorizationContext authorization) {
     return describe(
         cluster,
-        Optional.of(listQuarantined(cluster)),
+        Optional.of(quarantined.directories()),
         Optional.of(TopicDescriptions.describeAll(cluster, authorization)));
-  }
-
-  private static List<QuarantinedDirectory> listQuarantined(Cluster cluster) {
-    try {
-      return cluster.brokerDirectories().listQuarantined();
-    } catch (IOException e) {
-      LOG.warn("failed to list quarantined directories: cluster={}", cluster.name(), e);
-      return List.of();
-    }
   }
 
   private static ClusterDescription describe(
       Cluster cluster,
-      Optional<List<QuarantinedDirectory>> quarantined,
+      Optional<List<ListedDirectory>> quarantined,
       Optional<List<TopicDescription>> topics) {
     ClusterIdentity identity = cluster.identity();
     int brokerCount = identity.brokers().size();

@@ -4,6 +4,7 @@ import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.OfflineCluster;
+import io.ottla.cluster.runtime.QuarantineListing;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import java.util.List;
@@ -43,7 +44,9 @@ public final class DescribeClusters {
 
   /** Describes a cluster with its topics and quarantined directories. */
   public ServiceResult<ClusterDescription> describe(String name) {
-    return describe(name, cluster -> ClusterDescriptions.withTopics(cluster, authorization));
+    return describe(
+        name,
+        cluster -> ClusterDescriptions.withTopics(cluster, quarantined(cluster), authorization));
   }
 
   /**
@@ -51,7 +54,11 @@ public final class DescribeClusters {
    * be thousands.
    */
   public ServiceResult<ClusterDescription> summarize(String name) {
-    return describe(name, ClusterDescriptions::summary);
+    return describe(name, cluster -> ClusterDescriptions.summary(cluster, quarantined(cluster)));
+  }
+
+  private QuarantineListing quarantined(Cluster cluster) {
+    return QuarantineListing.of(cluster, deployment.nodes());
   }
 
   private ServiceResult<ClusterDescription> describe(

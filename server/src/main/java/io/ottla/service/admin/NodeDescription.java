@@ -1,6 +1,8 @@
 package io.ottla.service.admin;
 
+import io.ottla.cluster.membership.PlacementReport.Waiting;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * A node of the deployment, as observed by the responding node. Immutable. Serialized in the
@@ -11,7 +13,8 @@ import java.util.List;
  * @param controller whether the node is the last known controller
  * @param asked whether this is the responding node
  * @param voter whether the node is one of the three voters of the controller quorum
- * @param brokers the brokers assigned to the node
+ * @param brokers the brokers on the node, including those that are being moved away
+ * @param unused why the node will have no brokers unless an operator acts; otherwise empty
  */
 public record NodeDescription(
     int id,
@@ -22,7 +25,16 @@ public record NodeDescription(
     boolean voter,
     boolean draining,
     String zone,
-    List<HostedBroker> brokers) {
+    List<HostedBroker> brokers,
+    Optional<UnusedDescription> unused) {
+  /**
+   * Why a node is unused.
+   *
+   * @param detail the cause and its remedy
+   * @param command the command that puts the node to work, if there is one
+   */
+  public record UnusedDescription(String detail, Optional<String> command) {}
+
   /**
    * A broker that is assigned to the node.
    *
@@ -35,13 +47,15 @@ public record NodeDescription(
    *
    * @param from the id of the source node
    * @param to the id of the target node
-   * @param step {@code copying} while the broker is still running, or {@code handing} while it is
-   *     stopped for the final transfer
+   * @param step {@code copying} while the broker is still running, {@code handing} while it is
+   *     stopped for the final transfer, or {@code rebuilding} if it is copied from the rest of its
+   *     cell
    * @param percent the progress of the copy
    */
   public record ReassignmentDescription(
       String cluster, int broker, int from, int to, String step, int percent) {}
 
-  /** All nodes, ordered by id, and the reassignments in progress. */
-  public record NodeList(List<NodeDescription> nodes, List<ReassignmentDescription> moves) {}
+  /** All nodes, ordered by id, the reassignments in progress, and those that cannot proceed. */
+  public record NodeList(
+      List<NodeDescription> nodes, List<ReassignmentDescription> moves, List<Waiting> waiting) {}
 }

@@ -2,6 +2,7 @@ package io.ottla.cluster.membership;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.cluster.placement.BrokerAssignment;
 import io.ottla.cluster.placement.BrokerName;
 import io.ottla.cluster.placement.Topology;
 import io.ottla.cluster.placement.TopologyCommand;
@@ -42,7 +43,8 @@ class NodeFormatsTest {
           new TopologyCommand.BeginHandover(10),
           new TopologyCommand.FinishReassignment(10),
           new TopologyCommand.CancelReassignment(10),
-          new TopologyCommand.RebuildBroker(VOTER, 4, Topology.INITIAL.cellAssignments(VOTER)),
+          new TopologyCommand.RebuildBroker(
+              VOTER, 4, Topology.INITIAL.cellAssignments(VOTER), true),
           new TopologyCommand.RemoveNode(1));
 
   private static final List<DeploymentCommand> SPLIT_COMMANDS =
@@ -52,6 +54,14 @@ class NodeFormatsTest {
               cluster().split(2, 200), new TopologyCommand.BeginSplit(CLUSTER, 1, 2)),
           DeploymentCommand.updateTopology(new TopologyCommand.MarkBootstrapped(17, List.of(2))),
           DeploymentCommand.updateTopology(new TopologyCommand.FinishSplit(17)));
+
+  private static final List<BrokerAssignment> CELL_AFTER_SPLIT =
+      List.of(new BrokerAssignment(4, 10), new BrokerAssignment(4, 17), new BrokerAssignment(3, 0));
+  private static final List<TopologyCommand> REBUILD_COMMANDS =
+      List.of(
+          new TopologyCommand.MarkLost(4, true),
+          new TopologyCommand.RebuildBroker(BROKER, 2, CELL_AFTER_SPLIT, true),
+          new TopologyCommand.FinishRebuild(21));
 
   private static ClusterIdentity cluster() {
     var brokers = List.of(new BrokerIdentity(1, "10.0.0.1", 8080, 100));
@@ -97,6 +107,13 @@ class NodeFormatsTest {
         state.restore(Optional.of(state.capture().state()));
       }
     }
+    for (TopologyCommand command : REBUILD_COMMANDS) {
+      ByteBuffer payload =
+          ByteBuffer.wrap(NodeJson.write(DeploymentCommand.updateTopology(command)));
+      golden.add("entry " + ++index, payload);
+      assertThat(state.apply(new Entry(index, 1, 1_000, payload)).error()).isEmpty();
+      state.restore(Optional.of(state.capture().state()));
+    }
     golden.verify();
   }
 
@@ -104,9 +121,10 @@ class NodeFormatsTest {
   void goldenFileCoversEveryCommandType() {
     assertThat(
             Stream.concat(
-                TOPOLOGY_COMMANDS.stream(),
+                Stream.concat(TOPOLOGY_COMMANDS.stream(), REBUILD_COMMANDS.stream()),
                 SPLIT_COMMANDS.stream().flatMap(command -> command.topologyCommand().stream())))
-        .hasSameSizeAs(TopologyCommand.class.getPermittedSubclasses());
+        .<Class<?>>map(Object::getClass)
+        .containsOnly(TopologyCommand.class.getPermittedSubclasses());
     assertThat(Stream.concat(COMMANDS.stream(), SPLIT_COMMANDS.stream()))
         .map(DeploymentCommand::kind)
         .containsOnly(DeploymentCommand.CommandKind.values());

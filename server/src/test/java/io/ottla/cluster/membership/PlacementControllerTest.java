@@ -124,11 +124,30 @@ class PlacementControllerTest {
     assertVoterRebuiltAfterFullTimeout();
   }
 
+  @Test
+  void nodeThatDoesNotApplyTheViewReceivesNoVoter() {
+    view = view.withAppliedIndex(7);
+    assertNoCommandFor(11);
+
+    commit(new TopologyCommand.DrainNode(3, true));
+
+    assertNoCommandFor(1);
+  }
+
+  @Test
+  void drainWithoutControllerIsReportedAsWaiting() {
+    commit(new TopologyCommand.DrainNode(3, true));
+
+    assertThat(PlacementReport.withoutController(view).waiting())
+        .singleElement()
+        .matches(waiting -> waiting.node() == 3 && waiting.reason().equals("no_controller"));
+  }
+
   private void assertVoterRebuiltAfterFullTimeout() {
     assertNoCommandFor(LOST_AFTER_SECONDS);
     var voter = new BrokerName(BrokerName.VOTERS, 3);
     assertThat(runOnceAfter(1))
-        .contains(new RebuildBroker(voter, 4, view.topology().cellAssignments(voter)));
+        .contains(new RebuildBroker(voter, 4, view.topology().cellAssignments(voter), true));
   }
 
   private void assertNoCommandFor(int seconds) {
@@ -173,6 +192,6 @@ class PlacementControllerTest {
             0, OptionalLong.of(0), 0, Set.of(), FeatureLevel.INITIAL, FeatureLevel.LATEST),
         MigrationStatus.NONE,
         0,
-        new BrokersStatus(new NodeCapacity("", 100, 100, 10, 10), Map.of(), Map.of()));
+        new BrokersStatus(new NodeCapacity("", 1 << 30, 1 << 30, 0, 10, 10), Map.of(), Map.of()));
   }
 }

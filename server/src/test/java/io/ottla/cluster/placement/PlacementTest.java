@@ -3,9 +3,10 @@ package io.ottla.cluster.placement;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.directory.layout.ClusterLayout;
-import io.ottla.cluster.placement.Placement.Liveness;
-import io.ottla.cluster.placement.Placement.ObservedBroker;
-import io.ottla.cluster.placement.Placement.ObservedNode;
+import io.ottla.cluster.placement.ObservedDeployment.Health;
+import io.ottla.cluster.placement.ObservedDeployment.Liveness;
+import io.ottla.cluster.placement.ObservedDeployment.ObservedBroker;
+import io.ottla.cluster.placement.ObservedDeployment.ObservedNode;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,12 +23,17 @@ import org.junit.jupiter.params.provider.ValueSource;
 class PlacementTest {
   private static final UUID CLUSTER = new UUID(1, 1);
   private static final long DISK_BYTES = 1L << 40;
+  private static final long RESERVE_BYTES = 1L << 30;
+  private static final BrokerName BROKER = new BrokerName(CLUSTER, 3);
+  private static final BrokerName VOTER = new BrokerName(BrokerName.VOTERS, 3);
 
   private final Map<Integer, ObservedNode> nodes = new TreeMap<>();
   private final Map<BrokerName, ObservedBroker> brokers = new LinkedHashMap<>();
   private Topology topology = Topology.INITIAL;
   private long index;
   private final ReassignmentMonitor monitor = new ReassignmentMonitor();
+  private final ReassignmentBackoff backoff = new ReassignmentBackoff();
+  private long nowNanos;
 
   @ParameterizedTest
   @ValueSource(ints = {4, 6, 9, 30})
@@ -48,7 +54,8 @@ class PlacementTest {
     for (int id = 4; id < 100; id++) {
       long[] sizes = random.longs(6, 0, 10L << 30).toArray();
       brokers.replaceAll(
-          (name, _) -> new ObservedBroker(true, sizes[ClusterLayout.cellOf(name.broker())]));
+          (name, _) ->
+              new ObservedBroker(Health.IN_SYNC, sizes[ClusterLayout.cellOf(name.broker())]));
       putNode(id, Liveness.UP, "z" + random.nextInt(4), DISK_BYTES);
       if (nodes.size() > 9 || random.nextBoolean()) {
         int drainedNode = List.copyOf(nodes.keySet()).get(random.nextInt(nodes.size()));
@@ -75,13 +82,13 @@ class PlacementTest {
     bootstrap(1);
     putNode(4, Liveness.UP, "", DISK_BYTES);
     putNode(3, Liveness.DOWN, "", DISK_BYTES);
-    brokers.put(new BrokerName(CLUSTER, 3), new ObservedBroker(false, 0));
+    brokers.put(new BrokerName(CLUSTER, 3), new ObservedBroker(Health.UNAVAILABLE, 0));
     assertThat(rebalance()).isZero();
     putNode(3, Liveness.LOST, "", DISK_BYTES);
-    brokers.put(new BrokerName(CLUSTER, 2), new ObservedBroker(false, 0));
+    brokers.put(new BrokerName(CLUSTER, 2), new ObservedBroker(Health.UNAVAILABLE, 0));
     rebalance();
     assertThat(brokerCount(4)).isZero();
-    brokers.put(new BrokerName(CLUSTER, 2), new ObservedBroker(true, DISK_BYTES / 2));
+    brokers.put(new BrokerName(CLUSTER, 2), new ObservedBroker(Health.IN_SYNC, DISK_BYTES / 2));
     putNode(4, Liveness.UP, "", DISK_BYTES / 2);
     rebalance();
     assertThat(brokerCount(4)).isZero();
@@ -93,7 +100,7 @@ class PlacementTest {
   void nodeWithoutMemoryForItsStateReceivesOnlyRequiredMoves() {
     bootstrap(2);
     nodes.put(
-        4, new ObservedNode(Liveness.UP, new NodeCapacity("", DISK_BYTES, DISK_BYTES, 99, 0)));
+        4, new ObservedNode(Liveness.UP, new NodeCapacity("", DISK_BYTES, DISK_BYTES, 0, 99, 0)));
 
     assertThat(placement().placeNewCluster(1)).contains(List.of(1, 2, 3));
     assertThat(rebalance()).isZero();
@@ -111,7 +118,7 @@ class PlacementTest {
     long reassignmentId = index;
     apply(new TopologyCommand.BeginHandover(reassignmentId));
     assertThat(placement().nextCommand()).isEmpty();
-    brokers.replaceAll((_, _) -> new ObservedBroker(false, 0));
+    brokers.replaceAll((_, _) -> new ObservedBroker(Health.UNAVAILABLE, 0));
     assertThat(placement().nextCommand())
         .contains(new TopologyCommand.CancelReassignment(reassignmentId));
   }
@@ -141,15 +148,205 @@ class PlacementTest {
     apply(new TopologyCommand.BeginSplit(CLUSTER, 3, 6));
     long splitId = index;
     IntStream.rangeClosed(4, 6)
-        .forEach(id -> brokers.put(new BrokerName(CLUSTER, id), new ObservedBroker(id == 4, 0)));
+        .forEach(
+            id ->
+                brokers.put(
+                    new BrokerName(CLUSTER, id),
+                    new ObservedBroker(id == 4 ? Health.IN_SYNC : Health.UNAVAILABLE, 0)));
     apply(new TopologyCommand.MarkBootstrapped(splitId, List.of(4, 5)));
     assertThat(placement().nextCommand()).isEmpty();
     assertThat(dueAtMinute(0)).isEmpty();
     assertThat(dueAtMinute(2)).as("only one new broker is running").isEmpty();
-    brokers.put(new BrokerName(CLUSTER, 5), new ObservedBroker(true, 0));
+    brokers.put(new BrokerName(CLUSTER, 5), new ObservedBroker(Health.IN_SYNC, 0));
     apply(dueAtMinute(2).orElseThrow());
     assertThat(topology.isPendingBootstrap(new BrokerName(CLUSTER, 6))).isFalse();
     assertThat(placement().nextCommand()).isPresent();
+  }
+
+  @Test
+  void drainWaitsForPausedNodeUntilItIsDeclaredLost() {
+    drainThirdOfFourNodes();
+    stopNode(3);
+
+    assertThat(placement().nextCommand()).isEmpty();
+    assertWaiting(BROKER, WaitReason.NODE_UNREACHABLE, "`ottla node drain 3 --lost`");
+
+    apply(new TopologyCommand.MarkLost(3, true));
+    applyAll();
+    assertThat(topology.rebuildOf(BROKER)).isPresent();
+    assertThat(topology.validate(new TopologyCommand.RemoveNode(3), List.of(BROKER))).isPresent();
+  }
+
+  @Test
+  void returningNodeGetsItsBrokerBackAndIsNoLongerLost() {
+    drainThirdOfFourNodes();
+    stopNode(3);
+    apply(new TopologyCommand.MarkLost(3, true));
+    applyAll();
+    stopNode(2);
+    assertWaiting(BROKER, WaitReason.PEER_NOT_IN_SYNC, "broker 2 on node 2");
+
+    putNode(3, Liveness.UP, "", DISK_BYTES);
+    applyAll();
+
+    assertThat(topology.assignment(BROKER)).isEqualTo(new BrokerAssignment(3, 0));
+    assertThat(topology.lost()).isEmpty();
+    assertThat(topology.draining()).containsExactly(3);
+  }
+
+  @Test
+  void failedBrokerOnFullNodeIsRebuiltOnlyWhenTheNodeIsDrained() {
+    bootstrap(1);
+    putNode(3, Liveness.STALE, "", 0);
+    putNode(4, Liveness.UP, "", DISK_BYTES);
+    brokers.put(BROKER, new ObservedBroker(Health.FAILED, 1));
+    assertThat(placement().nextCommand()).isEmpty();
+    assertWaiting(BROKER, WaitReason.BROKER_NOT_IN_SYNC, "`ottla node drain 3`");
+
+    apply(new TopologyCommand.DrainNode(3, true));
+    applyAll();
+    assertThat(topology.hostOf(BROKER)).isEqualTo(3);
+
+    brokers.put(BROKER, new ObservedBroker(Health.LAGGING, 1));
+    applyAll();
+    assertThat(topology.hostOf(BROKER)).isEqualTo(4);
+  }
+
+  @Test
+  void drainReportsHowMuchSpaceTheOnlyTargetLacks() {
+    drainThirdOfFourNodes();
+    putNode(4, Liveness.UP, "", DISK_BYTES * 19 / 100);
+
+    applyAll();
+
+    assertThat(topology.hostOf(VOTER)).isEqualTo(4);
+    assertWaiting(BROKER, WaitReason.NO_DISK_SPACE, "free 10486 MiB");
+  }
+
+  @Test
+  void nothingMovesToNodeThatIsStaleOrAtItsReserve() {
+    drainThirdOfFourNodes();
+
+    putNode(4, Liveness.UP, "", RESERVE_BYTES);
+    assertThat(placement().nextCommand()).isEmpty();
+    assertWaiting(VOTER, WaitReason.NO_DISK_SPACE, "node 4");
+
+    putNode(4, Liveness.STALE, "", DISK_BYTES);
+    assertThat(placement().nextCommand()).isEmpty();
+    assertWaiting(VOTER, WaitReason.NODE_STALE, "node 4");
+  }
+
+  @Test
+  void cancelsCopyWhenItsTargetReachesTheReserve() {
+    drainThirdOfFourNodes();
+    applyAll();
+
+    putNode(4, Liveness.UP, "", RESERVE_BYTES + 1000);
+
+    assertThat(placement().nextCommand())
+        .containsInstanceOf(TopologyCommand.CancelReassignment.class);
+  }
+
+  @Test
+  void rebuildOfLostPeerTakesPrecedenceOverCopy() {
+    drainThirdOfFourNodes();
+    applyAll();
+
+    stopNode(2);
+    putNode(2, Liveness.LOST, "", DISK_BYTES);
+    applyAll();
+
+    assertThat(topology.movesInProgress()).containsExactly(new Move(new BrokerName(CLUSTER, 2), 4));
+  }
+
+  @Test
+  void cancelledReassignmentBacksOffExponentiallyForItsTargetOnly() {
+    drainThirdOfFourNodes();
+    applyAll();
+
+    for (int delaySeconds : List.of(5, 10, 20)) {
+      cancelReassignment();
+      assertWaiting(BROKER, WaitReason.BACKING_OFF, "node 4");
+      nowNanos += TimeUnit.SECONDS.toNanos(delaySeconds) - 1;
+      assertThat(placement().nextCommand()).isEmpty();
+      nowNanos++;
+      applyAll();
+    }
+    cancelReassignment();
+    putNode(5, Liveness.UP, "", DISK_BYTES);
+    applyAll();
+
+    assertThat(topology.movesInProgress()).containsExactly(new Move(BROKER, 5));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {4, 6, 7, 10})
+  void suggestedSplitPutsAllUnusedNodesToWork(int nodeCount) {
+    bootstrap(1);
+    IntStream.rangeClosed(4, nodeCount).forEach(id -> putNode(id, Liveness.UP, "", DISK_BYTES));
+    assertThat(placement().unusedNodes()).hasSize(nodeCount - 3);
+    var split = placement().unusedNodes().getFirst().split().orElseThrow();
+    assertThat(split.brokers()).isBetween(nodeCount, nodeCount + 2);
+
+    apply(split);
+    long splitId = index;
+    List<Integer> added = IntStream.rangeClosed(4, split.brokers()).boxed().toList();
+    added.forEach(
+        id -> brokers.put(new BrokerName(CLUSTER, id), new ObservedBroker(Health.IN_SYNC, 0)));
+    apply(new TopologyCommand.MarkBootstrapped(splitId, added));
+    apply(new TopologyCommand.FinishSplit(splitId));
+    assertThat(placement().unusedNodes()).isEmpty();
+    rebalance();
+
+    assertThat(nodes.keySet()).allMatch(node -> brokerCount(node) > 0);
+  }
+
+  @Test
+  void suggestsNoSplitForNodeThatLacksSpace() {
+    bootstrap(2);
+    putNode(4, Liveness.UP, "", DISK_BYTES / 10);
+
+    Placement.UnusedNode unused = placement().unusedNodes().getFirst();
+
+    assertThat(unused.detail()).contains("the disk of node 4");
+    assertThat(unused.split()).isEmpty();
+  }
+
+  private void drainThirdOfFourNodes() {
+    bootstrap(1);
+    putNode(4, Liveness.UP, "", DISK_BYTES);
+    apply(new TopologyCommand.DrainNode(3, true));
+  }
+
+  private void stopNode(int node) {
+    putNode(node, Liveness.DOWN, "", DISK_BYTES);
+    brokers.put(new BrokerName(CLUSTER, node), new ObservedBroker(Health.UNAVAILABLE, 0));
+  }
+
+  private void cancelReassignment() {
+    apply(new TopologyCommand.CancelReassignment(topology.reassignments().getFirst().id()));
+  }
+
+  /** Applies the placement's commands, without completing any copy or rebuild of a broker. */
+  private void applyAll() {
+    for (var next = placement().nextCommand(); next.isPresent(); next = placement().nextCommand()) {
+      apply(next.get());
+      if (next.get() instanceof TopologyCommand.RebuildBroker rebuild
+          && !rebuild.name().isVoter()) {
+        brokers.put(rebuild.name(), new ObservedBroker(Health.UNAVAILABLE, 0));
+      }
+      assertThat(index).isLessThan(100);
+    }
+  }
+
+  private void assertWaiting(BrokerName name, WaitReason reason, String detail) {
+    assertThat(placement().waiting())
+        .hasEntrySatisfying(
+            name,
+            obstacle -> {
+              assertThat(obstacle.reason()).isEqualTo(reason);
+              assertThat(obstacle.detail()).contains(detail);
+            });
   }
 
   private Optional<TopologyCommand> dueAtMinute(int minutes) {
@@ -160,22 +357,27 @@ class PlacementTest {
   private void bootstrap(int cells) {
     for (int id = 1; id <= 3; id++) {
       putNode(id, Liveness.UP, "", DISK_BYTES);
-      brokers.put(new BrokerName(BrokerName.VOTERS, id), new ObservedBroker(true, 0));
+      brokers.put(new BrokerName(BrokerName.VOTERS, id), new ObservedBroker(Health.IN_SYNC, 0));
     }
     apply(
         new TopologyCommand.AssignCluster(
             CLUSTER, placement().placeNewCluster(cells).orElseThrow()));
     IntStream.rangeClosed(1, 3 * cells)
-        .forEach(id -> brokers.put(new BrokerName(CLUSTER, id), new ObservedBroker(true, 0)));
+        .forEach(
+            id -> brokers.put(new BrokerName(CLUSTER, id), new ObservedBroker(Health.IN_SYNC, 0)));
   }
 
   private void putNode(int id, Liveness presence, String zone, long usableBytes) {
     nodes.put(
-        id, new ObservedNode(presence, new NodeCapacity(zone, DISK_BYTES, usableBytes, 99, 99)));
+        id,
+        new ObservedNode(
+            presence, new NodeCapacity(zone, DISK_BYTES, usableBytes, RESERVE_BYTES, 99, 99)));
   }
 
   private Placement placement() {
-    return new Placement(topology, nodes, brokers);
+    backoff.update(topology, nowNanos);
+    return new Placement(
+        new ObservedDeployment(topology, nodes, brokers), backoff.delayedMoves(nowNanos));
   }
 
   private long brokerCount(int node) {

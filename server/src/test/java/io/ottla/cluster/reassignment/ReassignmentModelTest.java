@@ -111,6 +111,60 @@ class ReassignmentModelTest {
     assertThat(standalone.assignmentState(1)).isEqualTo(new ClusterFile.AssignmentState(0, 0));
   }
 
+  @Test
+  void cancelledRebuildDeletesItsCopyAndResumesWithPreviousDirectory() throws Exception {
+    beginRebuildOnNodeFour();
+
+    apply(new TopologyCommand.CancelReassignment(1));
+    reconcile(4);
+    assertThat(hasDirectory(4)).as("deleted although node 1 has not returned").isFalse();
+    reconcile(1);
+
+    assertThat(nodes.get(1).isRunning).isTrue();
+    nodes.get(1).assertInvariants();
+    assertThat(nodes.get(4).directories.listQuarantined()).isEmpty();
+  }
+
+  @Test
+  void previousDirectoryIsDeletedOnlyOnceRebuiltBrokerIsInSync() throws Exception {
+    beginRebuildOnNodeFour();
+
+    apply(new TopologyCommand.FinishRebuild(1));
+    nodes.get(4).writeAndAck();
+    nodes.get(4).restart();
+    reconcile(1);
+    assertThat(hasDirectory(1)).isTrue();
+    reconcile(4);
+    reconcile(1);
+
+    assertThat(nodes.get(4).isStandby).isFalse();
+    assertThat(hasDirectory(1)).isFalse();
+    assertThat(nodes.get(1).directories.listQuarantined()).isEmpty();
+  }
+
+  private void beginRebuildOnNodeFour() throws Exception {
+    injectsFaults = false;
+    nodes.put(1, new ModelNode(1));
+    nodes.put(4, new ModelNode(4));
+    apply(
+        new TopologyCommand.RebuildBroker(BROKER, 4, log.getLast().cellAssignments(BROKER), true));
+    reconcile(4);
+    reconcile(1);
+    assertThat(nodes.get(4).isStandby).isTrue();
+    assertThat(nodes.get(1).isRunning).isFalse();
+    assertThat(hasDirectory(1)).isTrue();
+    assertThat(hasDirectory(4)).isTrue();
+  }
+
+  private void reconcile(int node) throws Exception {
+    nodes.get(node).appliedIndex = log.size() - 1;
+    nodes.get(node).runStep(0);
+  }
+
+  private boolean hasDirectory(int node) throws IOException {
+    return nodes.get(node).disk.exists(nodes.get(node).directories.directory(1));
+  }
+
   private void simulate(int reassignments) throws Exception {
     for (int id : NODES) {
       nodes.put(id, new ModelNode(id));
@@ -194,6 +248,7 @@ class ReassignmentModelTest {
     int appliedIndex;
     boolean isRunning;
     boolean shouldStart;
+    boolean isStandby;
 
     ModelNode(int id) throws IOException {
       this.id = id;
@@ -235,7 +290,7 @@ class ReassignmentModelTest {
           directories.prepare(1, Set.of(2, 3));
           isRunning = true;
         }
-        if (isRunning) {
+        if (isRunning && !isStandby) {
           assertInvariants();
           writeAndAck();
         }
@@ -292,8 +347,10 @@ class ReassignmentModelTest {
     }
 
     @Override
-    public void startBrokers(Set<Integer> brokers, List<BrokerAssignment> assignments) {
+    public void startBrokers(
+        Set<Integer> brokers, Set<Integer> standby, List<BrokerAssignment> assignments) {
       shouldStart = brokers.contains(1);
+      isStandby = standby.contains(1);
     }
 
     @Override

@@ -364,7 +364,8 @@ class SplitModelTest {
     }
 
     @Override
-    public void startBrokers(Set<Integer> brokers, List<BrokerAssignment> assignments) {
+    public void startBrokers(
+        Set<Integer> brokers, Set<Integer> standby, List<BrokerAssignment> assignments) {
       isChildRunning = brokers.contains(id + 3);
     }
 

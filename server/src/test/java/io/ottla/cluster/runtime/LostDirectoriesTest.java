@@ -108,7 +108,8 @@ class LostDirectoriesTest {
     try (Stream<Path> entries = Files.list(cluster)) {
       return entries
           .filter(
-              path -> path.getFileName().toString().startsWith("broker-" + broker + ".quarantined-"))
+              path ->
+                  path.getFileName().toString().startsWith("broker-" + broker + ".quarantined-"))
           .sorted()
           .toList();
     }
@@ -395,7 +396,8 @@ class LostDirectoriesTest {
     }
 
     assertServesAllEvents(data);
-    assertThat(data.resolve("c1").toFile().list()).noneMatch(name -> name.contains(".quarantined-"));
+    assertThat(data.resolve("c1").toFile().list())
+        .noneMatch(name -> name.contains(".quarantined-"));
   }
 
   @Test

@@ -2,8 +2,8 @@ package io.ottla.cluster.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.cluster.directory.identity.QuarantinedDirectory;
 import io.ottla.cluster.runtime.FaultInjectingDisk.Operation;
+import io.ottla.cluster.runtime.QuarantineListing.ListedDirectory;
 import io.ottla.service.admin.DescribeClusters;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -46,11 +46,11 @@ class UnknownPartitionsTest {
       deployment.awaitReady();
       events.awaitAll(deployment);
 
-      List<QuarantinedDirectory> quarantined = quarantinedDirectories(deployment);
+      List<ListedDirectory> quarantined = quarantinedDirectories(deployment);
       assertThat(quarantined).hasSize(1);
       assertThat(quarantined.getFirst().reason()).isEqualTo("unknown-partitions");
       assertThat(quarantined.getFirst().sizeBytes()).isEqualTo(1234);
-      assertThat(quarantined.getFirst().path().resolve("topics/lost-0/00000000000000000000.log"))
+      assertThat(Path.of(quarantined.getFirst().path(), "topics/lost-0/00000000000000000000.log"))
           .hasSize(1234);
       assertThat(unknown).doesNotExist();
       assertThat(file).exists();
@@ -79,7 +79,7 @@ class UnknownPartitionsTest {
     }
   }
 
-  private static List<QuarantinedDirectory> quarantinedDirectories(TestDeployment deployment) {
+  private static List<ListedDirectory> quarantinedDirectories(TestDeployment deployment) {
     return TestDeployment.value(new DescribeClusters(deployment.deployment()).describe("c1"))
         .quarantined()
         .orElseThrow();

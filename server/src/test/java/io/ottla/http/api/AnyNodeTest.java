@@ -8,6 +8,7 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -183,7 +184,9 @@ class AnyNodeTest {
   @Test
   void drainMovesBrokerAndVoterAndDeletesLocalData() throws IOException {
     IntStream.range(0, 3).forEach(this::publish);
+    nodes.ids().forEach(AnyNodeTest::awaitFourthNodeUnused);
     send("DELETE", "/node/1", null).problem(409, "node_in_use");
+    send("POST", "/node/1/drain", "{'lost':true}").problem(409, "node_in_use");
     send("POST", "/node/1/drain", "{}").ok(200);
     send("POST", "/node/2/drain", "{}").problem(422, "not_enough_nodes");
     await()
@@ -208,6 +211,37 @@ class AnyNodeTest {
         .as("the broker was reassigned without a rebuild")
         .isZero();
     assertThat(get("/search?topic=$").findValuesAsString("value")).hasSize(3);
+  }
+
+  private static void awaitFourthNodeUnused(int askedNode) {
+    await()
+        .atMost(EmbeddedNodes.TIMEOUT)
+        .untilAsserted(
+            () -> {
+              assertThat(nodes.api(askedNode).get("/node").ok(200).findValuesAsString("command"))
+                  .containsExactly("ottla cluster alter c1 --brokers 6");
+              MetricsPage page = MetricsPage.read(nodes.api(nodes.controllerId()));
+              assertThat(page.value("ottla_node_unused", "node", "4")).isEqualTo(1);
+            });
+  }
+
+  @Test
+  void clusterListsQuarantinedDirectoriesOfAllNodes() throws IOException {
+    for (int node : nodes.ids()) {
+      await()
+          .atMost(EmbeddedNodes.TIMEOUT)
+          .until(() -> !nodes.deployment(node).onlineClusters().isEmpty());
+      Files.createDirectory(
+          directory.resolve(
+              "node-" + node + "/c1/broker-2.quarantined-0001-20260101T000000Z-older-copy"));
+    }
+
+    await()
+        .atMost(EmbeddedNodes.TIMEOUT)
+        .untilAsserted(
+            () ->
+                assertThat(get("/cluster/c1").get("quarantined").findValuesAsString("node"))
+                    .containsExactly("1", "2", "3", "4"));
   }
 
   private void publish(int value) {

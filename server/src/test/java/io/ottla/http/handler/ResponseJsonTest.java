@@ -2,9 +2,9 @@ package io.ottla.http.handler;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.cluster.directory.identity.QuarantinedDirectory;
 import io.ottla.cluster.runtime.BrokerState;
 import io.ottla.cluster.runtime.OfflineCluster;
+import io.ottla.cluster.runtime.QuarantineListing.ListedDirectory;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.RequestHandler;
 import io.ottla.http.wire.head.RequestHeaders;
@@ -44,7 +44,6 @@ import io.ottla.state.metadata.Topic;
 import io.ottla.state.metadata.TopicConfig;
 import io.ottla.storage.record.Compression;
 import java.nio.file.Path;
-import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -105,7 +104,7 @@ class ResponseJsonTest {
   }
 
   private static ClusterDescription cluster(
-      Optional<List<QuarantinedDirectory>> quarantined, Optional<List<TopicDescription>> topics) {
+      Optional<List<ListedDirectory>> quarantined, Optional<List<TopicDescription>> topics) {
     return new ClusterDescription(
         ID,
         "c1",
@@ -178,11 +177,8 @@ class ResponseJsonTest {
   @Test
   void serializesClusterWithTopics() throws Exception {
     var quarantined =
-        new QuarantinedDirectory(
-            Path.of("/data/c1/broker-1.quarantined-1"),
-            Instant.ofEpochMilli(CREATED_MS + 120),
-            17,
-            "older-copy");
+        new ListedDirectory(
+            1, "/data/c1/broker-1.quarantined-1", CREATED_MS + 120, 17, "older-copy");
 
     assertThat(
             json(
@@ -198,7 +194,7 @@ class ResponseJsonTest {
             "host":"127.0.0.1","port":8080,"kafka_port":9092,"state":"running","directory":"c1/broker-1"},{"id":2,\
             "host":"127.0.0.1","port":8080,"state":"failed","directory":"c1/broker-2",\
             "reason":"disk\\n\\t</b>é"}],"kafka":"127.0.0.1:9092","created_at":"2025-10-09T08:53:20Z",\
-            "quarantined":[{"path":"/data/c1/broker-1.quarantined-1","since":"2025-10-09T08:53:20.120Z",\
+            "quarantined":[{"node":1,"path":"/data/c1/broker-1.quarantined-1","since":"2025-10-09T08:53:20.120Z",\
             "size_bytes":17,"reason":"older-copy"}],"topics":[{"name":"liked","partitions":[{"partition":0,\
             "leader":2,"replicas":[1,2],"start_offset":3,"end_offset":1099511627776,"last_stable_offset":1099511627776}]}]}
             """);

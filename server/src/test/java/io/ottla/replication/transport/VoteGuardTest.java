@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Random;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -43,6 +44,18 @@ class VoteGuardTest {
 
   private boolean admits(int candidate, int voter, TermIndex lastEntry) {
     return admits(candidate, voter, lastEntry, Map::of);
+  }
+
+  @Test
+  void brokerOnStandbyNeitherVotesNorRequestsVotes() {
+    guard.setStandby(Set.of(3));
+
+    assertThat(admits(1, 3, at(2, 10))).isFalse();
+    assertThat(admits(3, 1, at(2, 10))).isFalse();
+    assertThat(admits(1, 2, at(2, 10))).isTrue();
+
+    guard.setStandby(Set.of());
+    assertThat(admits(1, 3, at(2, 10))).isTrue();
   }
 
   @Test

@@ -52,7 +52,8 @@ public record ClusterFile(
    *     there was none
    */
   public record AssignmentState(
-      @JsonProperty("since_index") long sinceIndex, @JsonProperty("outgoing_reassignment") long outgoingReassignment) {}
+      @JsonProperty("since_index") long sinceIndex,
+      @JsonProperty("outgoing_reassignment") long outgoingReassignment) {}
 
   /** The lifecycle stages of a cluster. */
   public enum ClusterStage {

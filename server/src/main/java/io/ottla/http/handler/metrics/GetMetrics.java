@@ -2,6 +2,9 @@ package io.ottla.http.handler.metrics;
 
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.membership.Nodes;
+import io.ottla.cluster.membership.PlacementReport;
+import io.ottla.cluster.placement.Topology;
+import io.ottla.cluster.placement.WaitReason;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.KnownFields;
 import io.ottla.http.routing.Request;
@@ -277,10 +280,32 @@ public final class GetMetrics implements RequestHandler {
                 scrape.add(Metric.NODE_CLOCK_SKEW, skew.toMillis() / 1e3, Integer.toString(id)));
     scrape.add(Metric.CONTROLLER_REACHABLE, nodes.quorum().isControllerReachable());
     scrape.add(Metric.NODE_VIEW_AGE, nodes.quorum().freshness().age().toMillis() / 1e3);
+    addPlacement(scrape, nodes);
     scrape.add(Metric.NODE_RECEIVED, nodes.traffic().receivedBytes());
     scrape.add(Metric.NODE_SENT, nodes.traffic().sentBytes());
     scrape.set(Metric.FORWARDED_TIME, counts.forwarded().latencyNanos());
     scrape.add(Metric.FORWARDED_FAILURES, counts.forwarded().failures());
+  }
+
+  private static void addPlacement(Scrape scrape, Nodes nodes) {
+    Topology topology = nodes.quorum().view().topology();
+    PlacementReport report = nodes.localPlacementReport().orElse(PlacementReport.EMPTY);
+    for (int node : nodes.members().ids()) {
+      String id = Integer.toString(node);
+      long moves =
+          topology.movesInProgress().stream()
+              .filter(move -> topology.hostOf(move.name()) == node)
+              .count();
+      scrape.add(Metric.NODE_MOVES, moves, id);
+      scrape.add(Metric.NODE_DRAINING, topology.draining().contains(node), id);
+      scrape.add(
+          Metric.NODE_UNUSED, report.unused().stream().anyMatch(other -> other.node() == node), id);
+    }
+    for (WaitReason reason : WaitReason.values()) {
+      long count =
+          report.waiting().stream().filter(move -> move.reason().equals(reason.code())).count();
+      scrape.add(Metric.NODE_MOVES_WAITING, count, reason.code());
+    }
   }
 
   private static String path(Route route) {

@@ -319,6 +319,19 @@ enum Metric {
       COUNTER,
       "ottla_node_sent_bytes_total",
       "Bytes sent in response to other nodes, mainly data for replica rebuilds."),
+  NODE_DRAINING(
+      GAUGE, "ottla_node_draining", "1 if the node is draining or drained, else 0.", "node"),
+  NODE_UNUSED(
+      GAUGE,
+      "ottla_node_unused",
+      "1 if the node gets no brokers unless an operator acts. Always 0 except on the controller.",
+      "node"),
+  NODE_MOVES(GAUGE, "ottla_node_moves", "Brokers that are being moved away from the node.", "node"),
+  NODE_MOVES_WAITING(
+      GAUGE,
+      "ottla_node_moves_waiting",
+      "Brokers and voters that should be moved but cannot. Always 0 except on the controller.",
+      "reason"),
   FORWARDED_TIME(
       HISTOGRAM,
       "ottla_forwarded_request_duration_seconds",

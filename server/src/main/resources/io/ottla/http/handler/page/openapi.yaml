@@ -2680,10 +2680,25 @@ paths:
       operationId: drainNode
       tags: [Operating]
       summary: Drain a node by reassigning its brokers
-      description: If the node is unreachable for ten seconds, its brokers are rebuilt from the other replicas.
+      description: |
+        While the node is unreachable, the drain waits for it, up to `node_lost_after`. A broker that has failed is rebuilt from the other
+        replicas.
+      requestBody:
+        required: false
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                lost:
+                  description: Rebuild the brokers of an unreachable node from the other replicas now
+                  type: boolean
+                  default: false
+            example: {lost: false}
       responses:
         '200':
-          description: Reassignment has started
+          description: The node is draining. `waiting` lists what cannot be moved yet, and why.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Nodes'}
@@ -2696,6 +2711,12 @@ paths:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [node_not_found]
+        '409':
+          description: '`node_in_use`: `lost` is set, but the node is reachable'
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [node_in_use]
         '422':
           description: '`not_enough_nodes`: fewer than three nodes would remain'
           content:
@@ -3559,12 +3580,13 @@ components:
         quarantined:
           description: |
             Directories that were found at a broker's path but are not its current directory. The server never deletes them automatically.
-            Returned only when describing a single cluster.
+            Returned only when describing a single cluster. Covers all reachable nodes, with at most 300 directories for each.
           type: array
           items:
             type: object
-            required: [path, since, size_bytes, reason]
+            required: [node, path, since, size_bytes, reason]
             properties:
+              node: {description: The node that has the directory, type: integer}
               path: {type: string}
               since: {type: string, format: date-time}
               size_bytes: {type: integer, format: int64}
@@ -3603,13 +3625,13 @@ components:
 
     Nodes:
       type: object
-      required: [nodes, moves]
+      required: [nodes, moves, waiting]
       properties:
         nodes:
           type: array
           items:
             type: object
-            required: [id, url, state, controller, asked, voter, draining, zone, brokers]
+            required: [id, url, state, controller, asked, voter, draining, zone, brokers, unused]
             properties:
               id: {description: The node id, type: integer}
               url: {description: The node's client URL; empty while the node is unreachable, type: string}
@@ -3629,6 +3651,13 @@ components:
                     id: {type: integer}
                     size_bytes: {type: integer}
                     in_sync: {description: Whether the broker is running and all its replicas are in sync, type: boolean}
+              unused:
+                description: Why the node will have no brokers unless an operator acts; otherwise `null`
+                type: [object, 'null']
+                required: [detail, command]
+                properties:
+                  detail: {type: string}
+                  command: {description: 'The command that puts the node to work, if there is one', type: [string, 'null']}
         moves:
           type: array
           items:
@@ -3640,10 +3669,27 @@ components:
               from: {type: integer}
               to: {type: integer}
               step:
-                description: 'The reassignment phase. The broker keeps running during `copying`, and is stopped during the final handover (`handing`).'
+                description: |
+                  The reassignment phase. The broker keeps running during `copying`, and is stopped during the final handover (`handing`).
+                  During `rebuilding`, a lost or failed broker is copied from the other replicas.
                 type: string
-                enum: [copying, handing]
+                enum: [copying, handing, rebuilding]
               percent: {type: integer}
+        waiting:
+          description: The brokers and voters that should leave their node but cannot be moved now; at most 1,000
+          type: array
+          items:
+            type: object
+            required: [node, cluster, broker, reason, detail]
+            properties:
+              node: {type: integer}
+              cluster: {description: '`null` for a voter of the controller quorum', type: [string, 'null']}
+              broker: {description: '`null` for a voter of the controller quorum', type: [integer, 'null']}
+              reason:
+                type: string
+                enum: [queued, backing_off, no_disk_space, no_memory, node_stale, node_unreachable, broker_not_in_sync, peer_not_in_sync,
+                  no_target, split_in_progress, no_controller]
+              detail: {description: The cause and its remedy, type: string}
 
     BrokerChange:
       type: object

@@ -42,7 +42,8 @@ class IdentityFormatsTest {
         new RecoverySwap.MemberSwap(2, List.of("checkpoints/1"), List.of("topics/liked-0"));
     add(
         "recovery.json",
-        new RecoveryFile(version, 1, 3, "quarantined", new RecoverySwap(9, 7, 40, List.of(member))));
+        new RecoveryFile(
+            version, 1, 3, "quarantined", new RecoverySwap(9, 7, 40, List.of(member))));
     Path clock = Path.of("/clock");
     new ClockFile(disk, clock)
         .write(new ClockHistory(5_000, 9_000, List.of(new Gap(1, 2, 3, true))));
