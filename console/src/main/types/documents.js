@@ -6,7 +6,7 @@
 /** @typedef {{id: number, host: string, port: number, state: string, directory: string, reason: (string|undefined)}} */
 var Broker;
 
-/** @typedef {{path: string, since: string, size_bytes: number, reason: string}} */
+/** @typedef {{node: number, path: string, since: string, size_bytes: number, reason: string}} */
 var QuarantinedDirectory;
 
 /**
@@ -20,12 +20,15 @@ var OfflineCluster;
 
 /**
  * @typedef {{id: number, url: string, state: string, controller: boolean, asked: boolean, voter: boolean, draining: boolean, zone: string,
- *   brokers: !Array<{size_bytes: number}>}}
+ *   brokers: !Array<{size_bytes: number}>, unused: ?{detail: string, command: ?string}}}
  */
 var NodeDocument;
 
 /** @typedef {{cluster: string, broker: number, from: number, to: number, percent: number}} */
 var ReassignmentDocument;
+
+/** @typedef {{node: number, cluster: ?string, broker: ?number, reason: string, detail: string}} */
+var WaitingMove;
 
 /** @typedef {{broker: number, directory: string, start_offset: number, end_offset: number, size_bytes: number}} */
 var Replica;
@@ -154,6 +157,7 @@ var ProblemDocument;
  *
  * @typedef {{clusters: !Array<!ClusterDocument>, offline: (!Array<!OfflineCluster>|undefined), nodes: !Array<!NodeDocument>,
  *   moves: !Array<!ReassignmentDocument>,
+ *   waiting: !Array<!WaitingMove>,
  *   topics: !Array<!TopicSummary>, groups: !Array<!GroupSummary>, tokens: !Array<!TokenDocument>,
  *   consumers: !Array<!ConsumerSummary>, producers: !Array<!ProducerDocument>, entries: !Array<!AuditEntry>, name: ?string,
  *   authentication: string, owner: string, rights: !Array<string>, token: string, warnings: (!Array<string>|undefined)}}

@@ -35,7 +35,7 @@ export function Overview() {
     View,
     { title: 'Overview', actions: create('topic', 'main') },
     h('div', { class: 'health-summary' }, h(Alerts), h(GroupHealth, { groups: groups.value ?? [] })),
-    h(Loaded, { live }, ({ clusters, offline = [], nodes, moves }) => [
+    h(Loaded, { live }, ({ clusters, offline = [], nodes, moves, waiting }) => [
       offline.map((cluster) => h(Notice, { kind: 'error', key: cluster.log_directory }, `The cluster ${cluster.name ?? `in ${cluster.log_directory}`} is offline (${cluster.state}). ${cluster.reason ?? ''}`)),
       clusters.map((cluster) => h(Durability, { key: cluster.name, cluster })),
       clusters.length > 0 && h(Loaded, { live: topics }, (all) => h(Activity, { clusters, topics: all, groups })),
@@ -45,7 +45,7 @@ export function Overview() {
         clusters.length === 0 && h('p', { class: 'empty' }, 'No clusters yet. Creating the first topic also creates the cluster “main”.'),
         h('div', { class: 'cards' }, clusters.map((cluster) => h(ClusterCard, { key: cluster.cluster_id, cluster }))),
       ),
-      nodes.length > 1 && h(Nodes, { nodes, moves }),
+      nodes.length > 1 && h(Nodes, { nodes, moves, waiting }),
       h(Disks, { clusters: clusters.map((cluster) => cluster.name) }),
     ]),
     dialog === 'topic' && h(CreateTopic, { cluster: '', onClose: () => setDialog('') }),
@@ -114,7 +114,7 @@ function nodeSummary({ brokers, draining, voter, zone }) {
   return [`${pluralize(brokers.length, 'broker')}, ${size}`, zone && `zone ${zone}`, draining && drain].filter(Boolean).join(' · ');
 }
 
-function Nodes({ nodes, moves }) {
+function Nodes({ nodes, moves, waiting }) {
   return h(
     Section,
     { title: 'Nodes' },
@@ -128,6 +128,10 @@ function Nodes({ nodes, moves }) {
         h('li', { key: `${cluster}/${broker}` }, h('label', null, `Broker ${broker} of ${cluster} is being reassigned from node ${from} to node ${to} `, h('progress', { max: 100, value: percent }), ` ${percent} %`)),
       ),
     ),
+    waiting.map(({ node, cluster, broker, reason, detail }) =>
+      h(Notice, { kind: reason === 'queued' ? 'info' : 'warning', key: `${node}/${cluster}/${broker}` }, `${cluster === null ? 'The voter' : `Broker ${broker} of ${cluster}`} is waiting to leave node ${node}: ${detail}.`),
+    ),
+    nodes.map(({ id, unused }) => unused && h(Notice, { kind: 'info', key: id }, `Node ${id} is unused: ${unused.detail}.`, unused.command && [' To use it, run ', h('code', null, unused.command)])),
   );
 }
 

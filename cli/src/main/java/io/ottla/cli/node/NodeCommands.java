@@ -1,11 +1,15 @@
 package io.ottla.cli.node;
 
 import io.ottla.cli.terminal.AdminCommand;
+import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Confirmation;
 import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.Table;
 import io.ottla.client.admin.BrokerReassignment;
+import io.ottla.client.admin.DeploymentDescription;
+import io.ottla.client.admin.DeploymentDescription.UnusedNode;
+import io.ottla.client.admin.DeploymentDescription.WaitingMove;
 import io.ottla.client.admin.NodeDescription;
 import io.ottla.client.admin.OttlaAdmin;
 import java.util.List;
@@ -28,7 +32,7 @@ public final class NodeCommands {
         new NodeReplace(console));
   }
 
-  @Command(name = "list", description = "Lists the nodes and any broker reassignments in progress.")
+  @Command(name = "list", description = "Lists the nodes, and the reassignments that run or wait.")
   static final class NodeList extends AdminCommand {
     NodeList(Console console) {
       super(console);
@@ -36,22 +40,34 @@ public final class NodeCommands {
 
     @Override
     protected int run(OttlaAdmin admin) {
-      int exitCode = printNodes(console(), json(), admin.listNodes());
-      for (BrokerReassignment reassignment :
-          json() ? List.<BrokerReassignment>of() : admin.listReassignments()) {
-        console()
-            .printLine(
-                "reassigning broker "
-                    + reassignment.broker()
-                    + " of "
-                    + reassignment.cluster()
-                    + " from node "
-                    + reassignment.from()
-                    + " to "
-                    + reassignment.to()
-                    + ": "
-                    + reassignment.percent()
-                    + " %");
+      return printDeployment(console(), json(), admin.describeDeployment());
+    }
+
+    static int printDeployment(Console console, boolean json, DeploymentDescription deployment) {
+      if (json) {
+        console.printLine(deployment.json());
+        return ExitCode.OK;
+      }
+      int exitCode = printNodes(console, false, deployment.nodes());
+      for (BrokerReassignment move : deployment.reassignments()) {
+        console.printLine(
+            "reassigning broker %s of %s from node %s to %s: %s %%"
+                .formatted(move.broker(), move.cluster(), move.from(), move.to(), move.percent()));
+      }
+      for (WaitingMove move : deployment.waiting()) {
+        String subject =
+            move.cluster() == null
+                ? "the voter"
+                : "broker %s of %s".formatted(move.broker(), move.cluster());
+        console.printLine(
+            "waiting to move %s from node %s (%s): %s"
+                .formatted(subject, move.node(), move.reason(), move.detail()));
+      }
+      for (UnusedNode node : deployment.unused()) {
+        console.printLine("node %s is unused: %s".formatted(node.node(), node.detail()));
+        if (node.command() != null) {
+          console.printLine("  to use it, run: " + node.command());
+        }
       }
       return exitCode;
     }
@@ -124,13 +140,22 @@ public final class NodeCommands {
         description = "Cancel the drain, so that the node can host brokers again.")
     private boolean cancel;
 
+    @Option(
+        names = "--lost",
+        description = "Rebuild the brokers of an unreachable node now, instead of waiting for it.")
+    private boolean lost;
+
     NodeDrain(Console console) {
       super(console);
     }
 
     @Override
     protected int run(OttlaAdmin admin) {
-      return NodeList.printNodes(console(), json(), admin.drainNode(id, !cancel));
+      if (cancel && lost) {
+        throw CommandFailure.usage("--cancel and --lost cannot be combined");
+      }
+      return NodeList.printDeployment(
+          console(), json(), lost ? admin.drainLostNode(id) : admin.drainNode(id, !cancel));
     }
   }
 

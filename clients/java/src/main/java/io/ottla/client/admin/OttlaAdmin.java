@@ -577,9 +577,9 @@ public final class OttlaAdmin implements AutoCloseable {
         .objects("nodes", NodeDescription::of);
   }
 
-  /** {@return the broker reassignments in progress} */
-  public List<BrokerReassignment> listReassignments() {
-    return send(Request.get("node")).objects("moves", BrokerReassignment::of);
+  /** {@return the nodes, the reassignments in progress, and the reasons why others are waiting} */
+  public DeploymentDescription describeDeployment() {
+    return DeploymentDescription.of(send(Request.get("node")));
   }
 
   /**
@@ -588,12 +588,24 @@ public final class OttlaAdmin implements AutoCloseable {
    *
    * @param node the node id
    * @param drain true to drain the node; false to let it host brokers again
-   * @return the nodes, sorted by id
+   * @return the deployment, including the reasons if the drain has to wait
    */
-  public List<NodeDescription> drainNode(int node, boolean drain) {
+  public DeploymentDescription drainNode(int node, boolean drain) {
     String id = Integer.toString(node);
-    return send(drain ? Request.post("node", id, "drain") : Request.delete("node", id, "drain"))
-        .objects("nodes", NodeDescription::of);
+    return DeploymentDescription.of(
+        send(drain ? Request.post("node", id, "drain") : Request.delete("node", id, "drain")));
+  }
+
+  /**
+   * Drains an unreachable node by rebuilding its brokers from the other replicas.
+   *
+   * @param node the node id
+   * @return the deployment, including the reasons if the drain has to wait
+   * @throws OttlaException if the node is reachable
+   */
+  public DeploymentDescription drainLostNode(int node) {
+    return DeploymentDescription.of(
+        send(Request.post("node", Integer.toString(node), "drain").field("lost", true)));
   }
 
   /**

@@ -123,6 +123,14 @@ class OttlaAdminTest {
   }
 
   @Test
+  void drainOfLostNodeSendsTheFlag() {
+    server.stub("POST /node/2/drain", 200, "{\"nodes\":[],\"moves\":[],\"waiting\":[]}");
+
+    assertThat(admin.drainLostNode(2).waiting()).isEmpty();
+    assertThat(onlyRequestBody()).isEqualTo("{\"lost\":true}");
+  }
+
+  @Test
   void createClusterSendsOnlySpecifiedSettings() {
     server.stub("POST /cluster", 201, CLUSTER);
 

@@ -1,0 +1,47 @@
+package io.ottla.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class NodeDrainCommandTest {
+  private static final String NODES =
+      """
+      {"nodes":[{"id":4,"url":"http://h","state":"up","controller":false,"voter":false,
+      "voter_in_sync":false,"version":"1","draining":false,"brokers":[],
+      "unused":{"detail":"too few brokers","command":"ottla cluster alter main --brokers 6"}}],
+      "moves":[],"waiting":[
+      {"node":3,"cluster":null,"broker":null,"reason":"node_stale","detail":"check its disk"},
+      {"node":3,"cluster":"main","broker":2,"reason":"no_disk_space","detail":"free 9 MiB"}]}
+      """;
+
+  @AutoClose private Shell shell;
+
+  @BeforeEach
+  void start() throws IOException {
+    shell = new Shell();
+    shell.server.stub("GET /node", 200, NODES);
+    shell.server.stub("POST /node/3/drain", 200, NODES);
+  }
+
+  @Test
+  void drainAndListExplainWaitsAndUnusedNodes() {
+    assertThat(shell.run("node", "drain", "3").out())
+        .contains(
+            "waiting to move the voter from node 3 (node_stale): check its disk",
+            "waiting to move broker 2 of main from node 3 (no_disk_space): free 9 MiB",
+            "node 4 is unused: too few brokers",
+            "to use it, run: ottla cluster alter main --brokers 6")
+        .isEqualTo(shell.run("node", "list").out());
+  }
+
+  @Test
+  void rejectsLostTogetherWithCancel() {
+    assertThat(shell.run("node", "drain", "3", "--lost", "--cancel").err())
+        .contains("cannot be combined");
+    assertThat(shell.server.requests()).isEmpty();
+  }
+}
