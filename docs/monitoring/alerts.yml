@@ -103,6 +103,24 @@ groups:
           summary: "{{ $labels.instance }} cannot reach node {{ $labels.node }}, although other nodes can."
           description: Check firewalls, routing and DNS between the two machines, for the port in the peer setting.
 
+      - alert: OttlaMoveWaiting
+        expr: sum by (job) (ottla_node_moves_waiting{reason!="queued"}) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} brokers or voters should be moved to another node, but cannot be."
+          description: Run ./ottla node list, which shows the reason and the remedy for each.
+
+      - alert: OttlaNodeUnused
+        expr: max by (job, node) (ottla_node_unused) == 1
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: Node {{ $labels.node }} has no brokers, and will not receive any.
+          description: Run ./ottla node list, which shows how to put the node to work. Silence this alert if the node is a spare.
+
       - alert: OttlaClockWrong
         expr: min by (job, node) (abs(ottla_node_clock_ahead_seconds)) > 10
         for: 5m
