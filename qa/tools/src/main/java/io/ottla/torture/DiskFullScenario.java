@@ -1,17 +1,18 @@
 package io.ottla.torture;
 
 import io.ottla.testkit.Api;
+import io.ottla.testkit.TmpfsDisk;
 import io.ottla.torture.history.Anomaly;
 import io.ottla.torture.load.Workload;
 import io.ottla.torture.run.Run;
 import io.ottla.torture.run.Workspace;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
@@ -23,8 +24,8 @@ import tools.jackson.databind.node.ObjectNode;
  * Requires permission to mount. Not thread-safe.
  */
 public final class DiskFullScenario {
-  private static final String MOUNT_OPTIONS = "size=256m";
-  private static final int CHUNK_BYTES = 1 << 20;
+  private static final long DISK_BYTES = 256 << 20;
+  private static final int MAX_FREE_BYTES_WHEN_FULL = 1 << 20;
   private static final int MAX_ATTEMPTS = 20;
   private static final int EVENTS = 5_000;
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
@@ -53,20 +54,18 @@ public final class DiskFullScenario {
    */
   public boolean execute() throws IOException, InterruptedException {
     try (Workspace workspace = run.createWorkspace()) {
-      Path disk = Files.createDirectories(workspace.resolve("data"));
-      if (!runCommand("mount", "-t", "tmpfs", "-o", MOUNT_OPTIONS, "tmpfs", disk.toString())) {
+      Optional<TmpfsDisk> mounted = TmpfsDisk.mount(workspace.resolve("data"), DISK_BYTES);
+      if (mounted.isEmpty()) {
         return false;
       }
-      try {
+      try (TmpfsDisk disk = mounted.get()) {
         execute(workspace, disk);
-      } finally {
-        runCommand("umount", disk.toString());
       }
     }
     return true;
   }
 
-  private void execute(Workspace workspace, Path disk) throws IOException, InterruptedException {
+  private void execute(Workspace workspace, TmpfsDisk disk) throws IOException, InterruptedException {
     SingleNodeHarness harness =
         SingleNodeHarness.start(run, workspace, Workload.Size.normal(), List.of());
     try {
@@ -92,7 +91,7 @@ public final class DiskFullScenario {
    * Waits until every broker has its ballast file, which reserves space for use on a full disk. A
    * broker recreates the file about a second after space becomes available.
    */
-  private void awaitBallast(Path disk) throws InterruptedException {
+  private void awaitBallast(TmpfsDisk disk) throws InterruptedException {
     await(
         "every broker has its ballast file",
         TIMEOUT,
@@ -100,8 +99,8 @@ public final class DiskFullScenario {
         run.brokers() + " ");
   }
 
-  private long countBallastFiles(Path disk) {
-    Path cluster = disk.resolve(Workload.CLUSTER);
+  private long countBallastFiles(TmpfsDisk disk) {
+    Path cluster = disk.root().resolve(Workload.CLUSTER);
     return IntStream.rangeClosed(1, run.brokers())
         .filter(id -> Files.exists(cluster.resolve("broker-" + id + "/ballast")))
         .count();
@@ -114,11 +113,12 @@ public final class DiskFullScenario {
    *
    * @return the number of bytes written
    */
-  private long exhaustSpace(Path disk, Path filler) throws IOException, InterruptedException {
+  private long exhaustSpace(TmpfsDisk disk) throws IOException, InterruptedException {
     for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
       awaitBallast(disk);
-      long bytes = writeUntilFull(filler);
-      boolean isFull = disk.toFile().getUsableSpace() <= CHUNK_BYTES;
+      long bytes = disk.freeBytes();
+      disk.fill(0);
+      boolean isFull = disk.freeBytes() <= MAX_FREE_BYTES_WHEN_FULL;
       if (countBallastFiles(disk) == run.brokers()) {
         if (!isFull) {
           run.findings().add(Anomaly.UNEXPECTED_RESPONSE, "the disk was not full");
@@ -126,16 +126,15 @@ public final class DiskFullScenario {
         return bytes;
       }
       Run.print("the ballast was released while filling the disk; retrying");
-      Files.delete(filler);
+      disk.deleteFiller();
     }
     throw new IOException("aborting: could not fill the disk before the ballast was released");
   }
 
-  private void fillAndVerify(SingleNodeHarness harness, Path disk, int iteration)
+  private void fillAndVerify(SingleNodeHarness harness, TmpfsDisk disk, int iteration)
       throws IOException, InterruptedException {
-    Path filler = disk.resolve("filler");
     ObjectNode commit = prepareCommit(harness.workload().context().api(), iteration);
-    long bytes = exhaustSpace(disk, filler);
+    long bytes = exhaustSpace(disk);
     Api api = harness.workload().context().api();
     awaitStatus("a publish is rejected", TIMEOUT, () -> publish(api), 507);
     awaitStatus(
@@ -147,7 +146,7 @@ public final class DiskFullScenario {
         "an offset can be committed", recoveryTimeout, () -> api.post("/offset", commit), 200);
     awaitStatus(
         "a topic can be deleted", TIMEOUT, () -> api.delete("/topic/spare-" + iteration), 204, 404);
-    Files.delete(filler);
+    disk.deleteFiller();
     long startedNanos = System.nanoTime();
     awaitStatus("events are acked again", recoveryTimeout, () -> publish(api), 201);
     Run.print(
@@ -226,37 +225,5 @@ public final class DiskFullScenario {
   private static String sendAndDescribe(Callable<Api.Reply> request) throws Exception {
     Api.Reply reply = request.call();
     return reply.status() + " " + reply.body();
-  }
-
-  /** Writes until the disk is full, and returns the number of bytes written. */
-  private static long writeUntilFull(Path filler) throws IOException {
-    long written = 0;
-    try (OutputStream out = Files.newOutputStream(filler)) {
-      for (int chunkBytes = CHUNK_BYTES; chunkBytes > 0; chunkBytes /= 2) {
-        written += writeChunks(out, chunkBytes);
-      }
-    }
-    return written;
-  }
-
-  private static long writeChunks(OutputStream out, int chunkBytes) {
-    long written = 0;
-    byte[] chunk = new byte[chunkBytes];
-    while (true) {
-      try {
-        out.write(chunk);
-        written += chunkBytes;
-      } catch (IOException full) {
-        return written;
-      }
-    }
-  }
-
-  private static boolean runCommand(String... command) throws IOException, InterruptedException {
-    try {
-      return new ProcessBuilder(command).inheritIO().start().waitFor() == 0;
-    } catch (IOException noSuchCommand) {
-      return false;
-    }
   }
 }
