@@ -137,6 +137,16 @@ public final class MachineNetwork implements AutoCloseable {
     runOn(machine, "nft add rule inet cut in ip saddr " + address(source) + " counter drop");
   }
 
+  /** Silently drops all packets between a machine and the other machines, in both directions. */
+  public void isolate(int machine) throws IOException, InterruptedException {
+    for (int other = 1; other <= count; other++) {
+      if (other != machine) {
+        blockInbound(machine, other);
+        blockInbound(other, machine);
+      }
+    }
+  }
+
   /** Randomly drops a percentage of the packets that a machine receives from the other machines. */
   public void injectPacketLoss(int machine, int percent) throws IOException, InterruptedException {
     for (int other = 1; other <= count; other++) {

@@ -65,7 +65,8 @@ public final class DiskFullScenario {
     return true;
   }
 
-  private void execute(Workspace workspace, TmpfsDisk disk) throws IOException, InterruptedException {
+  private void execute(Workspace workspace, TmpfsDisk disk)
+      throws IOException, InterruptedException {
     SingleNodeHarness harness =
         SingleNodeHarness.start(run, workspace, Workload.Size.normal(), List.of());
     try {

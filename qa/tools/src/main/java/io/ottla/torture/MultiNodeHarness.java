@@ -81,6 +81,7 @@ final class MultiNodeHarness implements AutoCloseable {
 
   private void start(Duration thinkTime) throws IOException, InterruptedException {
     for (NodeUnderTest node : nodes) {
+      node.enableClockShifts();
       node.launch();
     }
     for (NodeUnderTest node : nodes) {

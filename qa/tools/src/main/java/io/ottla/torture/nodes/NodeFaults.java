@@ -14,10 +14,18 @@ import java.util.TreeSet;
 import java.util.concurrent.locks.LockSupport;
 import tools.jackson.databind.JsonNode;
 
-/** Injects random faults into the nodes of a deployment. Confined to the fault injection thread. */
+/**
+ * Injects random faults into the nodes of a deployment. Confined to the fault injection thread.
+ *
+ * <p>If the other nodes are in sync, a fault of one node is reverted only after they have written
+ * to every partition of {@link Probes#TOPIC}, which must exist. Brief pauses are exempt, so that
+ * they can end during an election.
+ */
 public final class NodeFaults {
   private static final Duration REPLACE_TIMEOUT = Duration.ofSeconds(60);
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration PROGRESS_TIMEOUT = Duration.ofMinutes(2);
+  private static final Duration BRIEF_PAUSE = Duration.ofSeconds(3);
   private static final Duration YEAR = Duration.ofDays(365);
   private static final long POLL_NANOS = 200_000_000;
 
@@ -27,6 +35,8 @@ public final class NodeFaults {
   private final Map<String, Integer> faultCounts = new TreeMap<>();
   private long droppedPackets;
   private long faultNanos;
+  private boolean isProgressRequired;
+  private int faultsWithProgress;
   private final Set<Integer> drained = new TreeSet<>();
 
   public NodeFaults(Run run, MachineNetwork network, List<NodeUnderTest> nodes) {
@@ -39,9 +49,11 @@ public final class NodeFaults {
    * Injects one random fault and then reverts it. A clock shift stays in effect until the next one.
    *
    * @return whether the other nodes had to fail over from the victim
+   * @throws IOException if the other nodes make no progress during the fault
    */
   public boolean injectRandom(NodeUnderTest victim) throws IOException, InterruptedException {
     NodeUnderTest other = nodes.get(victim.id() % nodes.size());
+    isProgressRequired = areOthersInSync(victim);
     faultNanos = System.nanoTime();
     boolean isLost =
         switch (run.random().nextInt(14)) {
@@ -83,6 +95,53 @@ public final class NodeFaults {
     }
   }
 
+  private List<NodeUnderTest> others(NodeUnderTest victim) {
+    return nodes.stream().filter(node -> node != victim).toList();
+  }
+
+  private boolean areOthersInSync(NodeUnderTest victim) throws InterruptedException {
+    for (NodeUnderTest node : others(victim)) {
+      if (!node.isInSync()) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** Waits until a node other than the victim has written to every partition. */
+  private void awaitProgress(NodeUnderTest victim) throws IOException, InterruptedException {
+    if (!isProgressRequired) {
+      return;
+    }
+    List<NodeUnderTest> others = others(victim);
+    long deadline = System.nanoTime() + PROGRESS_TIMEOUT.toNanos();
+    for (int attempt = 0; ; attempt++) {
+      try {
+        writeToAllPartitions(others.get(attempt % others.size()));
+        faultsWithProgress++;
+        return;
+      } catch (IOException e) {
+        if (System.nanoTime() - deadline > 0) {
+          throw new IOException("no progress during a fault of node " + victim.id() + ": " + e, e);
+        }
+      }
+      LockSupport.parkNanos(POLL_NANOS);
+    }
+  }
+
+  private static void writeToAllPartitions(NodeUnderTest node)
+      throws IOException, InterruptedException {
+    try (Api api = new Api(node.url(), Duration.ofSeconds(20))) {
+      int partitions = api.get("/topic/" + Probes.TOPIC).expect(200).required("partitions").size();
+      for (int partition = 0; partition < partitions; partition++) {
+        api.post(
+                "/events",
+                Api.object().put("topic", Probes.TOPIC).put("partition", partition).put("value", 1))
+            .expect(201);
+      }
+    }
+  }
+
   private void recordFault(String fault) {
     faultCounts.merge(fault, 1, Integer::sum);
   }
@@ -107,6 +166,7 @@ public final class NodeFaults {
     recordFault("kill -9");
     victim.kill();
     sleep(run.randomDuration(500, 4_000));
+    awaitProgress(victim);
     victim.launch();
     return true;
   }
@@ -116,6 +176,7 @@ public final class NodeFaults {
     if (!victim.stop(STOP_TIMEOUT)) {
       run.findings().add(Anomaly.NOT_RECOVERED, "node " + victim.id() + " did not stop cleanly");
     }
+    awaitProgress(victim);
     victim.launch();
     return false;
   }
@@ -124,20 +185,20 @@ public final class NodeFaults {
     boolean isLong = run.random().nextInt(10) == 0;
     recordFault(isLong ? "SIGSTOP for a minute" : "SIGSTOP");
     victim.signal("STOP");
-    sleep(isLong ? Duration.ofSeconds(60) : run.randomDuration(300, 8_000));
+    Duration duration = isLong ? Duration.ofSeconds(60) : run.randomDuration(300, 8_000);
+    sleep(duration);
+    if (duration.compareTo(BRIEF_PAUSE) > 0) {
+      awaitProgress(victim);
+    }
     victim.signal("CONT");
     return true;
   }
 
   private boolean isolate(NodeUnderTest victim) throws IOException, InterruptedException {
     recordFault("node isolated");
-    for (NodeUnderTest node : nodes) {
-      if (node != victim) {
-        network.blockInbound(victim.id(), node.id());
-        network.blockInbound(node.id(), victim.id());
-      }
-    }
+    network.isolate(victim.id());
     sleep(run.randomDuration(1_000, 10_000));
+    awaitProgress(victim);
     return true;
   }
 
@@ -151,6 +212,7 @@ public final class NodeFaults {
       network.blockInbound(other.id(), victim.id());
     }
     sleep(run.randomDuration(1_000, 10_000));
+    awaitProgress(victim);
     return false;
   }
 
@@ -158,6 +220,7 @@ public final class NodeFaults {
     recordFault("packet loss");
     network.injectPacketLoss(victim.id(), 2 + run.random().nextInt(30));
     sleep(run.randomDuration(1_000, 8_000));
+    awaitProgress(victim);
     return false;
   }
 
@@ -165,6 +228,7 @@ public final class NodeFaults {
     recordFault("slow link");
     network.limitBandwidth(victim.id(), 500 + run.random().nextInt(4_000));
     sleep(run.randomDuration(1_000, 8_000));
+    awaitProgress(victim);
     return false;
   }
 
@@ -183,8 +247,7 @@ public final class NodeFaults {
   }
 
   /**
-   * Waits until all brokers have been in sync, with no reassignments, for two seconds. Losing a
-   * disk during a rebuild would amount to a double failure.
+   * Waits until all brokers have been in sync, with no reassignments, for two seconds.
    *
    * @return the {@code nodes} array of {@code GET /node}
    */
@@ -211,13 +274,26 @@ public final class NodeFaults {
     }
   }
 
+  /** Losing a disk while another node is being rebuilt would amount to a double failure. */
+  private void awaitOthersInSync(NodeUnderTest victim) throws IOException, InterruptedException {
+    long deadline = System.nanoTime() + REPLACE_TIMEOUT.multipliedBy(3).toNanos();
+    while (!areOthersInSync(victim)) {
+      if (System.nanoTime() - deadline > 0) {
+        throw new IOException("the nodes other than " + victim.id() + " did not get in sync");
+      }
+      LockSupport.parkNanos(POLL_NANOS);
+    }
+    isProgressRequired = true;
+  }
+
   private boolean loseDisk(NodeUnderTest victim, NodeUnderTest contactNode)
       throws IOException, InterruptedException {
     recordFault("disk lost and node replaced");
-    awaitStable(contactNode);
+    awaitOthersInSync(victim);
     faultNanos = System.nanoTime();
     victim.kill();
     victim.wipe();
+    awaitProgress(victim);
     victim.launch();
     long deadline = System.nanoTime() + REPLACE_TIMEOUT.toNanos();
     try (Api api = new Api(contactNode.url(), Duration.ofSeconds(20))) {
@@ -235,6 +311,7 @@ public final class NodeFaults {
   /** Prints the number of injected faults by kind. */
   public void report() {
     faultCounts.forEach((fault, times) -> Run.print("%5d  %s", times, fault));
+    Run.print("faults that lasted until all partitions were written to: %d", faultsWithProgress);
     Run.print("packets dropped: %,d", droppedPackets);
   }
 }

@@ -31,7 +31,7 @@ public final class NodeUnderTest {
   private final List<String> extraJvmOptions;
   private final List<String> arguments;
   private final PackagedServer packaged = ServerUnderTest.packaged();
-  private final ClockShifter clockShifter;
+  private @Nullable ClockShifter clockShifter;
   private @Nullable Process process;
 
   /**
@@ -48,7 +48,6 @@ public final class NodeUnderTest {
     this.machine = machines.get(id - 1);
     this.directory = Files.createDirectories(directory);
     this.extraJvmOptions = List.copyOf(extraJvmOptions);
-    this.clockShifter = ClockShifter.create(packaged, directory);
     this.arguments =
         new ArrayList<>(
             List.of(
@@ -73,7 +72,12 @@ public final class NodeUnderTest {
     return id;
   }
 
-  Path dataDirectory() {
+  /** Adds server arguments, which take effect at the next start. */
+  public void addArguments(String... extraArguments) {
+    arguments.addAll(List.of(extraArguments));
+  }
+
+  public Path dataDirectory() {
     return directory.resolve("data");
   }
 
@@ -91,16 +95,23 @@ public final class NodeUnderTest {
     return URI.create("http://" + machine.host() + ":" + machine.port());
   }
 
+  /** Installs the agent that {@link #shiftClock} needs, from the next start on. */
+  public void enableClockShifts() throws IOException {
+    clockShifter = ClockShifter.create(packaged, directory);
+  }
+
   /** Sets the offset of the node's wall clock. It stays in effect across restarts. */
   public void shiftClock(Duration shift) throws IOException {
-    clockShifter.setShift(shift);
+    Objects.requireNonNull(clockShifter, "clock shifts are not enabled").setShift(shift);
   }
 
   /** Starts the node without waiting for readiness, since it may be partitioned from the others. */
   public void launch() throws IOException {
     List<String> options = new ArrayList<>(packaged.jvmOptions());
     options.addAll(extraJvmOptions);
-    options.add(clockShifter.jvmOption());
+    if (clockShifter != null) {
+      options.add(clockShifter.jvmOption());
+    }
     Process launched =
         new ServerProcess.Command(
                 machine.launcher(), packaged.classPath(), options, arguments, directory, log())
@@ -131,6 +142,15 @@ public final class NodeUnderTest {
       }
     }
     return lastError;
+  }
+
+  /** Returns whether the node reports that all its replicas are in sync. */
+  boolean isInSync() throws InterruptedException {
+    try (Api api = new Api(url(), Duration.ofSeconds(5))) {
+      return api.get("/health/ready?scope=node").status() == 200;
+    } catch (IOException e) {
+      return false;
+    }
   }
 
   private Process requireProcess() {

@@ -11,6 +11,7 @@ import io.ottla.testkit.MachineNetwork;
 import io.ottla.torture.nodes.Machine;
 import io.ottla.torture.nodes.NodeFaults;
 import io.ottla.torture.nodes.NodeUnderTest;
+import io.ottla.torture.nodes.Probes;
 import io.ottla.torture.run.Run;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -101,6 +102,7 @@ class BankIT {
           new NodeUnderTest(
               id, Machine.of(network, 3), directory.resolve("node-" + id), jvmOptions));
       resources.add(nodes.getLast()::kill);
+      nodes.getLast().enableClockShifts();
       nodes.getLast().launch();
     }
     run = Run.of(seed, directory, false);
@@ -109,7 +111,7 @@ class BankIT {
     try (Api api = new Api(nodes.getFirst().url())) {
       api.post("/cluster", Api.object().put("name", "c1").put("kafka_port", KAFKA_PORT))
           .expect(201);
-      for (String topic : List.of("transfers", "debits", "credits")) {
+      for (String topic : List.of("transfers", "debits", "credits", Probes.TOPIC)) {
         api.post("/topic", Api.object().put("name", topic).put("partitions", PARTITIONS))
             .expect(201);
       }
