@@ -3,10 +3,12 @@ package io.ottla.torture;
 import io.ottla.torture.combined.CombinedScenario;
 import io.ottla.torture.damage.FileDamageScenario;
 import io.ottla.torture.history.Anomaly;
+import io.ottla.torture.matrix.MatrixScenario;
 import io.ottla.torture.run.Run;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -114,6 +116,15 @@ public final class Main implements Callable<Integer> {
   private @Nullable Integer nodeCount;
 
   @Option(
+      names = "--cases",
+      split = ",",
+      paramLabel = "CASE",
+      description =
+          "For --faults matrix: the cases to run, such as drain:kill, drain or kill. Default: all,"
+              + " in random order.")
+  private List<String> cases = new ArrayList<>();
+
+  @Option(
       names = "--dir",
       defaultValue = "ottla-data",
       description = "Parent of the server's working directory. Default: ./${DEFAULT-VALUE}.")
@@ -136,6 +147,7 @@ public final class Main implements Callable<Integer> {
     requests,
     idle,
     nodes,
+    matrix,
     combined
   }
 
@@ -199,11 +211,20 @@ public final class Main implements Callable<Integer> {
       case nodes ->
           supported =
               new MultiNodeScenario(run, Duration.ofMinutes(minutes), nodeCount()).execute();
+      case matrix -> supported = matrixScenario(run).execute();
       case combined ->
           new CombinedScenario(run, Duration.ofMinutes(minutes), nodeCount()).execute();
       case idle -> new IdleConnectionsScenario(run, IDLE_TIME).execute();
     }
     return supported;
+  }
+
+  private MatrixScenario matrixScenario(Run run) {
+    try {
+      return new MatrixScenario(run, cases, Duration.ofMinutes(minutes));
+    } catch (IllegalArgumentException e) {
+      throw new ParameterException(command.commandLine(), e.getMessage(), e);
+    }
   }
 
   private static int reportFindings(Run run) {

@@ -1,0 +1,197 @@
+package io.ottla.torture.matrix;
+
+import io.ottla.testkit.Api;
+import io.ottla.torture.history.Anomaly;
+import io.ottla.torture.history.Findings;
+import io.ottla.torture.run.Run;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.random.RandomGenerator;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.MissingNode;
+
+/**
+ * Runs one case on a new deployment. The fault is repaired only after the deployment has proved
+ * that it works without the victim. Not thread-safe.
+ */
+final class CaseRun {
+  private static final String NEW_TOPIC = "created-during-fault";
+  private static final String FETCHED_BYTES_METRIC = "ottla_copy_fetched_bytes_total";
+
+  /**
+   * One segment for each partition of the live topic. All events that a victim misses take far less
+   * than that, and each broker stores at least twice as much.
+   */
+  private static final long MAX_CATCH_UP_BYTES =
+      (long) Workload.PARTITIONS * Workload.SEGMENT_BYTES;
+
+  private final Operation operation;
+  private final Fault fault;
+  private final RandomGenerator random;
+  private final Deployment deployment;
+  private final Findings findings;
+  private final Workload workload;
+  private final Backups backups;
+  private final long startNanos = System.nanoTime();
+
+  CaseRun(MatrixCase matrixCase, long seed, Deployment deployment, Findings findings) {
+    this.operation = matrixCase.operation();
+    this.fault = matrixCase.fault();
+    this.random = matrixCase.random(seed);
+    this.deployment = deployment;
+    this.findings = findings;
+    Ledger ledger = new Ledger(findings);
+    this.workload = new Workload(deployment, ledger);
+    this.backups = new Backups(deployment, ledger);
+  }
+
+  /**
+   * Runs the case, and adds violations of safety to the findings.
+   *
+   * @param directory the parent directory for the files of all nodes
+   * @throws IOException if the deployment does not make the required progress
+   */
+  void execute(Path directory) throws IOException, InterruptedException {
+    try (workload) {
+      NodeList initial = setUp(directory);
+      Procedure procedure = operation.newProcedure(deployment, backups, random);
+      Procedure.FaultPoint point = procedure.begin();
+      int victim = Procedure.choose(point.victims(), random);
+      fault.inject(deployment, victim, random);
+      log("fault injected into node " + victim + " when " + point.step());
+
+      checkDuringFault(victim);
+      procedure.continueDuringFault();
+      log("the deployment works during the fault");
+
+      procedure.repairAndFinish(fault, victim);
+      NodeList repaired = deployment.awaitStable();
+      log("the operation is complete, and all brokers and voters are in sync");
+      checkAfterRepair();
+      checkCatchUp(victim, initial, repaired);
+    }
+  }
+
+  private NodeList setUp(Path directory) throws IOException, InterruptedException {
+    deployment.start(directory, random);
+    if (operation != Operation.JOIN) {
+      deployment.node(Deployment.ADDED_NODE).launch();
+      deployment.awaitInSync(Deployment.ADDED_NODE);
+    }
+    log("the nodes are running");
+    int brokers = operation.chooseBrokerCount(random);
+    workload.start(brokers);
+    deployment.fillDisks();
+    NodeList nodes = deployment.awaitStable();
+    for (int id : deployment.healthyNodes()) {
+      useRevocableToken(id).expect(200);
+    }
+    log(
+        "%s brokers are filled, and the controller is on node %s"
+            .formatted(brokers, Deployment.NODES.stream().filter(nodes::isController).toList()));
+    return nodes;
+  }
+
+  private void checkDuringFault(int victim) throws IOException, InterruptedException {
+    workload.writeWithKafka();
+    log("new Kafka clients have written to all partitions");
+    workload.createTopic(NEW_TOPIC, Workload.PARTITIONS);
+    deployment.delete("/token/limited");
+    deployment.awaitNodes(
+        "no broker is being reassigned to the victim", nodes -> !nodes.isReassigningTo(victim));
+    for (int id : Deployment.NODES) {
+      if (deployment.healthyNodes().contains(id)) {
+        Await.until("node " + id + " serves clients", () -> requireService(id));
+      } else if (id != victim || fault.isVictimResponsive()) {
+        Await.until(
+            "node " + id + " either serves or rejects clients", () -> requireTruthfulReadiness(id));
+      }
+    }
+    backups.takeAndVerify("?topics=" + Workload.LIVE_TOPIC);
+    workload
+        .writeWithKafka(); // the victim may respond differently now that it has noticed the fault
+  }
+
+  /** Requires that a node is ready, writes to all partitions and rejects the revoked token. */
+  private JsonNode requireService(int id) throws IOException, InterruptedException {
+    deployment.api(id).get("/health/ready").expect(200);
+    workload.writeWithHttp(id, Workload.LIVE_TOPIC);
+    workload.writeWithHttp(id, NEW_TOPIC);
+    return useRevocableToken(id).expect(401);
+  }
+
+  /**
+   * Requires service from a node if it is ready. It must not accept the revoked token either way.
+   */
+  private JsonNode requireTruthfulReadiness(int id) throws IOException, InterruptedException {
+    if (!deployment.node(id).isRunning()) {
+      return MissingNode.getInstance();
+    }
+    if (deployment.api(id).get("/health/ready").status() == 200) {
+      return requireService(id);
+    }
+    Api.Reply reply = useRevocableToken(id);
+    return reply.status() == 401 ? reply.body() : reply.expect(503);
+  }
+
+  private Api.Reply useRevocableToken(int id) throws IOException, InterruptedException {
+    try (Api client = deployment.newClient(id, deployment.tokens().limited())) {
+      return client.get("/events?topic=" + Workload.LIVE_TOPIC + "&partition=0&max_events=1");
+    }
+  }
+
+  private void checkAfterRepair() throws IOException, InterruptedException {
+    for (int id : deployment.healthyNodes()) {
+      if (useRevocableToken(id).status() == 200) {
+        findings.add(
+            Anomaly.UNEXPECTED_RESPONSE,
+            "node " + id + " is in sync, but accepts the revoked token");
+      }
+      Await.until("node " + id + " serves clients", () -> requireService(id));
+    }
+    workload.stopAndVerify();
+    JsonNode comparison = deployment.await("all replicas are compared", CaseRun::compareReplicas);
+    if (!comparison.required("equal").asBoolean()) {
+      findings.add(Anomaly.DIVERGENCE, comparison.toString());
+    }
+  }
+
+  private static JsonNode compareReplicas(Api node) throws IOException, InterruptedException {
+    JsonNode comparison = node.get("/cluster/" + Deployment.CLUSTER + "/check").expect(200);
+    if (!comparison.required("complete").asBoolean()) {
+      throw new IOException("the comparison is incomplete: " + comparison);
+    }
+    return comparison;
+  }
+
+  /** Checks that a victim that has kept its disk and its brokers did not copy them again. */
+  private void checkCatchUp(int victim, NodeList initial, NodeList repaired)
+      throws IOException, InterruptedException {
+    // Brokers are moved off a full disk, and may be moved back afterwards.
+    boolean hasKeptData =
+        operation != Operation.REPLACE && fault != Fault.LOST_DISK && fault != Fault.FULL_DISK;
+    if (!hasKeptData
+        || !repaired.hasBrokers(victim)
+        || !initial.inSyncBrokers(victim).containsAll(repaired.inSyncBrokers(victim))) {
+      return;
+    }
+    long fetchedBytes =
+        deployment
+            .api(victim)
+            .text("/metrics")
+            .lines()
+            .filter(line -> line.startsWith(FETCHED_BYTES_METRIC))
+            .map(line -> (long) Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1)))
+            .reduce(Long::sum)
+            .orElseThrow(() -> new IOException("there is no metric " + FETCHED_BYTES_METRIC));
+    if (fetchedBytes > MAX_CATCH_UP_BYTES) {
+      findings.add(
+          Anomaly.NOT_RECOVERED,
+          "node " + victim + " copied " + fetchedBytes + " bytes to catch up");
+    }
+  }
+
+  private void log(String message) {
+    Run.print("  %5.1f s  %s", (System.nanoTime() - startNanos) / 1e9, message);
+  }
+}

@@ -1,0 +1,33 @@
+package io.ottla.torture.matrix;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.random.RandomGenerator;
+
+/**
+ * One execution of an {@link Operation}, as the guides describe it, which a fault interrupts at a
+ * random step. Not thread-safe.
+ */
+interface Procedure {
+  /**
+   * The point at which the fault is injected.
+   *
+   * @param step the step that the operation has reached. It may already have passed a short one
+   * @param victims the nodes of which the deployment must now tolerate the loss of any one
+   */
+  record FaultPoint(String step, List<Integer> victims) {}
+
+  /** Starts the operation, and returns when it has reached a random step. */
+  FaultPoint begin() throws IOException, InterruptedException;
+
+  /** Does the part of the operation that must succeed while the fault lasts. */
+  default void continueDuringFault() throws IOException, InterruptedException {}
+
+  /** Repairs the fault, and completes the operation. */
+  void repairAndFinish(Fault fault, int victim) throws IOException, InterruptedException;
+
+  /** Returns a random element. */
+  static <T> T choose(List<T> choices, RandomGenerator random) {
+    return choices.get(random.nextInt(choices.size()));
+  }
+}

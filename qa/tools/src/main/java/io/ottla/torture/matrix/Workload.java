@@ -1,0 +1,212 @@
+package io.ottla.torture.matrix;
+
+import io.ottla.testkit.Api;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.security.plain.PlainLoginModule;
+import org.apache.kafka.common.serialization.StringSerializer;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * The topics of a case and the clients that write to them. A background publisher uses all four
+ * nodes, including the faulty one, and retries with event ids. Confined to the thread of the case.
+ */
+final class Workload implements AutoCloseable {
+  /** Receives small events throughout the case. */
+  static final String LIVE_TOPIC = "live";
+
+  /** Enough for each data group to have a partition, also after a split. */
+  static final int PARTITIONS = 6;
+
+  static final int BULK_BYTES = 24 << 20;
+  static final int SEGMENT_BYTES = 1 << 20;
+
+  /** Gives reassignments and rebuilds data to copy. It does not change during the operation. */
+  private static final String BULK_TOPIC = "bulk";
+
+  private static final int BULK_EVENT_BYTES = 256 << 10;
+
+  /** Has one partition, whose event ids fill the limit of its data group. */
+  private static final String IDS_TOPIC = "ids";
+
+  private static final int IDS = 160_000;
+  private static final int IDS_PER_BATCH = 10_000;
+
+  /**
+   * Each Kafka client bootstraps from a random node, so several are needed to try the faulty one.
+   */
+  private static final int KAFKA_CLIENTS = 6;
+
+  private static final int KAFKA_REQUEST_TIMEOUT_MILLIS = 5_000;
+  private static final Duration THINK_TIME = Duration.ofMillis(100);
+
+  private final Deployment deployment;
+  private final Ledger ledger;
+  private final AtomicInteger eventCount = new AtomicInteger();
+  private final FutureTask<Void> publisher = new FutureTask<>(this::publishUntilCancelled);
+
+  Workload(Deployment deployment, Ledger ledger) {
+    this.deployment = deployment;
+    this.ledger = ledger;
+  }
+
+  /** Creates the cluster, fills its topics and starts the background publisher. */
+  void start(int brokers) throws IOException, InterruptedException {
+    deployment.create(
+        "/cluster",
+        Api.object()
+            .put("name", Deployment.CLUSTER)
+            .put("num_brokers", brokers)
+            .put("kafka_port", Deployment.KAFKA_PORT));
+    createTopic(LIVE_TOPIC, PARTITIONS);
+    createTopic(BULK_TOPIC, PARTITIONS);
+    createTopic(IDS_TOPIC, 1);
+    String padding = " ".repeat(BULK_EVENT_BYTES);
+    for (int i = 0; i < BULK_BYTES / BULK_EVENT_BYTES; i++) {
+      ObjectNode event = newEvent(BULK_TOPIC, i % PARTITIONS, padding);
+      deployment.await("the initial events are stored", node -> publish(node, event));
+    }
+    for (int first = 0; first < IDS; first += IDS_PER_BATCH) {
+      ObjectNode batch = Api.object().put("topic", IDS_TOPIC);
+      ArrayNode events = batch.putArray("events");
+      for (int i = first; i < first + IDS_PER_BATCH; i++) {
+        events.addObject().put("id", Integer.toString(i)).put("value", 0);
+      }
+      deployment.await(
+          "the initial ids are stored", node -> node.post("/events", batch).expect(201));
+    }
+    Thread.ofVirtual().name("publisher").start(publisher);
+  }
+
+  void createTopic(String name, int partitions) throws IOException, InterruptedException {
+    deployment.create(
+        "/topic",
+        Api.object()
+            .put("name", name)
+            .put("partitions", partitions)
+            .put("compression", "none")
+            .put("segment_bytes", SEGMENT_BYTES));
+  }
+
+  private ObjectNode newEvent(String topic, int partition, String padding) {
+    String id = "http-" + eventCount.incrementAndGet();
+    return Api.object()
+        .put("topic", topic)
+        .put("partition", partition)
+        .put("id", id)
+        .put("value", id + padding);
+  }
+
+  private JsonNode publish(Api node, ObjectNode event) throws IOException, InterruptedException {
+    Api.Reply reply = node.post("/events", event);
+    JsonNode response = reply.status() == 200 ? reply.body() : reply.expect(201);
+    ledger.acknowledge(
+        event.required("topic").asString(),
+        event.required("value").asString(),
+        new Ledger.Position(
+            response.required("partition").asInt(), response.required("offset").asLong()));
+    return response;
+  }
+
+  private Void publishUntilCancelled() throws InterruptedException {
+    int node = 1;
+    int partition = 0;
+    ObjectNode event = newEvent(LIVE_TOPIC, partition, "");
+    while (true) {
+      try {
+        publish(deployment.api(node), event);
+        partition = (partition + 1) % PARTITIONS;
+        event = newEvent(LIVE_TOPIC, partition, "");
+      } catch (IOException e) {
+        // The same event goes to the next node.
+      }
+      node = node % Deployment.NODES.size() + 1;
+      Thread.sleep(THINK_TIME);
+    }
+  }
+
+  /** Writes to every partition of a topic through one node, with a new client and no retries. */
+  void writeWithHttp(int node, String topic) throws IOException, InterruptedException {
+    try (Api client = deployment.newClient(node, deployment.tokens().user())) {
+      for (int partition = 0; partition < PARTITIONS; partition++) {
+        publish(client, newEvent(topic, partition, ""));
+      }
+    }
+  }
+
+  /** Writes to every partition with new Kafka clients, relying only on their own retries. */
+  void writeWithKafka() throws IOException, InterruptedException {
+    Callable<Void> client = this::writeWithOneKafkaClient;
+    try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
+      for (Future<Void> result : executor.invokeAll(Collections.nCopies(KAFKA_CLIENTS, client))) {
+        result.get();
+      }
+    } catch (ExecutionException e) {
+      throw new IOException("a new Kafka client could not write: " + e.getCause(), e);
+    }
+  }
+
+  private Void writeWithOneKafkaClient() throws ExecutionException, InterruptedException {
+    KafkaProducer<String, String> producer =
+        new KafkaProducer<>(kafkaSettings(), new StringSerializer(), new StringSerializer());
+    try {
+      for (int partition = 0; partition < PARTITIONS; partition++) {
+        String value = "kafka-" + eventCount.incrementAndGet();
+        String json = '"' + value + '"';
+        long offset =
+            producer.send(new ProducerRecord<>(LIVE_TOPIC, partition, null, json)).get().offset();
+        ledger.acknowledge(LIVE_TOPIC, value, new Ledger.Position(partition, offset));
+      }
+    } finally {
+      producer.close(Duration.ZERO);
+    }
+    return null;
+  }
+
+  private Map<String, Object> kafkaSettings() {
+    String login =
+        "%s required username=\"user\" password=\"%s\";"
+            .formatted(PlainLoginModule.class.getName(), deployment.tokens().user());
+    return Map.of(
+        "bootstrap.servers",
+        deployment.bootstrapServers(),
+        "security.protocol",
+        "SASL_PLAINTEXT",
+        "sasl.mechanism",
+        "PLAIN",
+        "sasl.jaas.config",
+        login,
+        "request.timeout.ms",
+        KAFKA_REQUEST_TIMEOUT_MILLIS,
+        "socket.connection.setup.timeout.ms",
+        KAFKA_REQUEST_TIMEOUT_MILLIS);
+  }
+
+  /** Stops the background publisher, and verifies every event in the ledger. */
+  void stopAndVerify() throws IOException, InterruptedException {
+    if (!publisher.cancel(true)) {
+      throw new IOException("the background publisher failed: " + publisher.exceptionNow());
+    }
+    for (String topic : ledger.topics()) {
+      ledger.verify(deployment, topic, ledger.acknowledged(topic));
+    }
+  }
+
+  @Override
+  public void close() {
+    publisher.cancel(true);
+  }
+}
