@@ -5,6 +5,7 @@ import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.Table;
 import io.ottla.cli.terminal.Text;
+import io.ottla.client.OttlaException;
 import io.ottla.client.admin.ClusterDescription;
 import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.client.admin.PartitionDescription;
@@ -30,10 +31,19 @@ public final class StatusCommand extends AdminCommand {
   protected int run(OttlaAdmin admin) {
     boolean live = admin.isLive();
     Readiness readiness = admin.readiness();
-    List<ClusterDescription> clusters =
-        admin.listClusters().stream()
-            .map(cluster -> admin.describeCluster(cluster.name()))
-            .toList();
+    List<ClusterDescription> clusters;
+    try {
+      clusters =
+          admin.listClusters().stream()
+              .map(cluster -> admin.describeCluster(cluster.name()))
+              .toList();
+    } catch (OttlaException e) {
+      // Listing clusters needs the controller, and the readiness check explains its absence.
+      if (e.status() == 503 && !json()) {
+        printReasons(readiness);
+      }
+      throw e;
+    }
     if (json()) {
       console().printLine(toJson(live, readiness, clusters));
     } else {
@@ -64,12 +74,16 @@ public final class StatusCommand extends AdminCommand {
     return values.stream().map(Text::quoteJson).collect(Collectors.joining(","));
   }
 
+  private void printReasons(Readiness readiness) {
+    readiness.reasons().forEach(reason -> console().printLine("not ready: " + reason));
+    readiness.warnings().forEach(console()::printLine);
+  }
+
   private void print(boolean live, Readiness readiness, List<ClusterDescription> clusters) {
     new Table("SERVER", "LIVE", "READY", "CLUSTERS")
         .addRow(server(), yesOrNo(live), yesOrNo(readiness.isReady()), clusters.size())
         .print(console());
-    readiness.reasons().forEach(reason -> console().printLine("not ready: " + reason));
-    readiness.warnings().forEach(console()::printLine);
+    printReasons(readiness);
     if (!clusters.isEmpty()) {
       console().printLine("");
       Table table = new Table("CLUSTER", "BROKER", "STATE", "LEADERS", "TOPICS", "WITHOUT LEADER");

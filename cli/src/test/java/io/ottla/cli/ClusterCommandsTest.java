@@ -162,6 +162,19 @@ class ClusterCommandsTest {
   }
 
   @Test
+  void statusPrintsReasonsEvenWithoutController() {
+    shell.server.stub("GET /health/live", 200, "{\"status\":\"live\"}");
+    shell.server.stub(
+        "GET /health/ready", 503, "{\"code\":\"not_ready\",\"reasons\":[\"isolated\"]}");
+    shell.server.stub("GET /cluster", 503, "{\"code\":\"no_leader\"}");
+
+    Result result = shell.run("status");
+
+    assertThat(result.exitCode()).isNotZero();
+    assertThat(result.out()).contains("not ready: isolated");
+  }
+
+  @Test
   void statusSucceedsWhenServerIsReady() {
     shell.server.stub("GET /health/live", 200, "{\"status\":\"live\"}");
     shell.server.stub(

@@ -16,6 +16,7 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.Socket;
 import java.net.URI;
 import java.nio.ByteBuffer;
@@ -315,7 +316,7 @@ class NodeReadinessTest {
 
   private Socket connectKafka(int node) throws IOException {
     byte[] credentials = ("\0me\0" + adminToken).getBytes(StandardCharsets.UTF_8);
-    Socket socket = new Socket("127.0.0.1", kafkaPorts.get(node - 1));
+    Socket socket = new Socket(InetAddress.getLoopbackAddress(), kafkaPorts.get(node - 1));
     try {
       socket.setSoTimeout((int) TIMEOUT.toMillis());
       call(
