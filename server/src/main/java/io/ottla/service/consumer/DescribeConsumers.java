@@ -32,7 +32,7 @@ import java.util.TreeMap;
 
 /** Describes one consumer, or lists the members of all groups. Thread-safe. */
 public final class DescribeConsumers {
-  private static final Comparator<MemberActivity> MOST_RECENT_FIRST =
+  private static final Comparator<MemberActivity> BY_LAST_ACTIVITY_DESCENDING =
       Comparator.comparingLong(MemberActivity::lastSeenMs)
           .reversed()
           .thenComparing(activity -> activity.key().group())
@@ -84,7 +84,11 @@ public final class DescribeConsumers {
       }
     }
     return ServiceResult.ok(
-        allMembers.stream().sorted(MOST_RECENT_FIRST).limit(limit).map(this::toSummary).toList());
+        allMembers.stream()
+            .sorted(BY_LAST_ACTIVITY_DESCENDING)
+            .limit(limit)
+            .map(this::toSummary)
+            .toList());
   }
 
   /** Returns the members of the consumer groups in this data group that the caller may describe. */

@@ -32,8 +32,9 @@ public record Run(
     return new Run(seed, random, findings, directory, keep, brokerCount);
   }
 
+  /** Creates the working directory. It is always kept if the run has findings. */
   public Workspace createWorkspace() throws IOException {
-    return Workspace.create(directory, keep);
+    return Workspace.create(directory, () -> keep || !findings.isEmpty());
   }
 
   /** Prints a line of the report. */

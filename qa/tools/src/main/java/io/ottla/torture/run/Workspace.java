@@ -4,15 +4,16 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.function.BooleanSupplier;
 
 /**
  * The temporary working directory of a run, deleted on close. Not thread-safe.
  *
- * @param keep whether to keep the directory instead of deleting it
+ * @param keep decides on close whether to keep the directory instead of deleting it
  */
-public record Workspace(Path directory, boolean keep) implements AutoCloseable {
+public record Workspace(Path directory, BooleanSupplier keep) implements AutoCloseable {
   /** Creates a new directory under {@code parent}, creating the parent if necessary. */
-  public static Workspace create(Path parent, boolean keep) throws IOException {
+  public static Workspace create(Path parent, BooleanSupplier keep) throws IOException {
     Path absoluteParent = Files.createDirectories(parent.toAbsolutePath().normalize());
     return new Workspace(Files.createTempDirectory(absoluteParent, "torture-"), keep);
   }
@@ -23,7 +24,7 @@ public record Workspace(Path directory, boolean keep) implements AutoCloseable {
 
   @Override
   public void close() {
-    if (keep) {
+    if (keep.getAsBoolean()) {
       System.out.println("working directory kept: " + directory);
       return;
     }

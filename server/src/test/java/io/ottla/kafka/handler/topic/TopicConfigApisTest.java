@@ -235,10 +235,7 @@ class TopicConfigApisTest {
     assertThat(alter("fixed", false, SET, "min.insync.replicas", "2")).isEqualTo(Errors.NONE);
   }
 
-  /**
-   * Accepting a compaction guarantee that is not implemented could lose data that the topic is
-   * meant to retain.
-   */
+  /** The compactor would violate these values, and remove records too early or too late. */
   @ParameterizedTest
   @ValueSource(
       strings = {
