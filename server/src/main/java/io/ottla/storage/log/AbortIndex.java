@@ -7,6 +7,7 @@ import io.ottla.storage.log.LogRepair.ScrubResult;
 import io.ottla.storage.log.LogTransactions.TransactionRange;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.segment.BatchPosition;
+import io.ottla.storage.segment.CorruptRange;
 import io.ottla.storage.segment.OpenFileCache;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -58,6 +59,7 @@ final class AbortIndex implements AutoCloseable {
   private static final int LAST_STABLE_OFFSET = 24;
   private static final int CRC = 32;
   private static final int CHUNK_BYTES = 128 * ENTRY_BYTES;
+  private static final String CHECKSUM_MISMATCH = "an abort index entry fails its checksum";
 
   private final OpenFileCache.Handle handle;
   private volatile AbortIndexSummary summary;
@@ -169,6 +171,27 @@ final class AbortIndex implements AutoCloseable {
     return Optional.of(readIntact(position, CHUNK_BYTES)).filter(ByteBuffer::hasRemaining);
   }
 
+  /** Returns the range from the first corrupt entry to the end of the file, if there is one. */
+  Optional<CorruptRange> findCorruption() throws IOException {
+    AbortIndexSummary current = summary;
+    long position = 0;
+    while (position < current.sizeBytes()) {
+      int intactBytes = readIntact(position, CHUNK_BYTES).limit();
+      if (intactBytes == 0) {
+        return Optional.of(
+            new CorruptRange(
+                handle.path(),
+                BatchPosition.inAbortIndex(current.baseOffset(), position),
+                current.sizeBytes() - position,
+                current.firstOffset(),
+                current.endOffset(),
+                CHECKSUM_MISMATCH));
+      }
+      position += intactBytes;
+    }
+    return Optional.empty();
+  }
+
   /** Verifies all entries and repairs the corrupt ones. The file counts as one corrupt range. */
   ScrubResult scrub(RepairSource source) throws IOException {
     long sizeBytes = summary.sizeBytes();
@@ -198,8 +221,7 @@ final class AbortIndex implements AutoCloseable {
     return repair(position, source)
         .orElseThrow(
             () ->
-                new CorruptBatchException("an abort index entry fails its checksum")
-                    .withLocation(handle.path(), position));
+                new CorruptBatchException(CHECKSUM_MISMATCH).withLocation(handle.path(), position));
   }
 
   /** Overwrites the entries at a position with another replica's, and returns them. */

@@ -12,6 +12,7 @@ import io.ottla.storage.segment.SegmentSummary;
 import io.ottla.storage.segment.SegmentVerifier;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -146,7 +147,8 @@ public final class LogRepair {
   }
 
   /**
-   * Computes the digest of a prefix of a segment, and records any corruption found in it.
+   * Computes the digest of a prefix of a segment, and records any corruption found in it. The
+   * result also lists the corruption in the segment's abort index.
    *
    * @param requested the segment as another replica has it; its size is the length of the prefix
    * @return the digest, or empty if the local segment is missing or shorter
@@ -160,7 +162,16 @@ public final class LogRepair {
         SegmentDigest digest =
             new SegmentChecker(segment, batchVerifier).digest(requested.sizeBytes());
         digest.corruptRanges().forEach(this::recordCorruption);
-        return Optional.of(digest);
+        List<CorruptRange> ranges = new ArrayList<>(digest.corruptRanges());
+        for (AbortIndex index : abortIndexes.get()) {
+          long baseOffset = index.summary().baseOffset();
+          // Compaction may have merged the segment that the index was named after into this one.
+          if (baseOffset == local.baseOffset()
+              || (local.baseOffset() < baseOffset && baseOffset < segment.nextOffset())) {
+            index.findCorruption().ifPresent(ranges::add);
+          }
+        }
+        return Optional.of(new SegmentDigest(digest.sha256(), digest.sizeBytes(), ranges));
       }
     }
     return Optional.empty();

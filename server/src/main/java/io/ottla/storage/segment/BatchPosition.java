@@ -24,9 +24,11 @@ public record BatchPosition(long segmentBaseOffset, int compactions, long positi
     return compactions == ABORT_INDEX && segmentBaseOffset == baseOffset;
   }
 
-  /** Returns the name of the segment's {@code .log} file. */
+  /** Returns the name of the segment's {@code .log} file, or of its abort index. */
   public String fileName() {
-    return SegmentNames.stem(segmentBaseOffset, compactions) + SegmentNames.LOG_SUFFIX;
+    return compactions == ABORT_INDEX
+        ? SegmentNames.stem(segmentBaseOffset, 0) + SegmentNames.ABORT_INDEX_SUFFIX
+        : SegmentNames.stem(segmentBaseOffset, compactions) + SegmentNames.LOG_SUFFIX;
   }
 
   /** Returns whether this position refers to the given segment's file, regardless of its size. */

@@ -7,7 +7,7 @@ import java.util.List;
  *
  * @param sha256 the SHA-256 of the prefix, in hexadecimal
  * @param sizeBytes the length of the prefix
- * @param corruptRanges the corrupt ranges within the prefix
+ * @param corruptRanges the corrupt ranges within the prefix, and in the segment's abort index
  */
 public record SegmentDigest(String sha256, long sizeBytes, List<CorruptRange> corruptRanges) {
   public SegmentDigest {

@@ -151,6 +151,19 @@ class AbortIndexTest {
   }
 
   @Test
+  void segmentDigestReportsACorruptEntry() throws IOException {
+    PartitionLog log = withOddOffsetsAborted(DIRECTORY);
+    var segment = checkpoint(log).segments().getFirst();
+    assertThat(log.repair().digest(segment).orElseThrow().corruptRanges()).isEmpty();
+
+    corruptIndex();
+
+    assertThat(log.repair().digest(segment).orElseThrow().corruptRanges())
+        .extracting(range -> range.position().fileName() + "@" + range.position().positionBytes())
+        .containsExactly(INDEX.getFileName() + "@7200");
+  }
+
+  @Test
   void childOfASplitKeepsItsAbortsWhenTheParentRestarts() throws IOException {
     PartitionLog parent = withOddOffsetsAborted(DIRECTORY);
     write(parent, 1);
