@@ -21,9 +21,11 @@ record QueueAuthorization(AuthorizationContext context, ServingCluster cluster) 
    * for at least one of its topics.
    */
   Optional<ServiceError> checkAccess(Queue queue) {
-    if (context.action() == Action.MANAGE_QUEUE) {
-      return checkManage(queue);
-    }
+    return context.action() == Action.MANAGE_QUEUE ? checkManage(queue) : checkVisible(queue);
+  }
+
+  /** Checks that the context's action is allowed on at least one topic of the queue. */
+  Optional<ServiceError> checkVisible(Queue queue) {
     boolean isAllowed =
         queue.sources().isEmpty()
             ? context.allowsGroup(cluster, queue.name())

@@ -185,8 +185,6 @@ public final class Queues {
             settings,
             webhook,
             resolver.authorization().owner());
-    ServiceResult<Queue> alreadyExists =
-        ServiceResult.rejected(ErrorCode.QUEUE_EXISTS, "queue " + name + " already exists");
     return resolver
         .topicForGroup(clusterName, topics.getFirst(), Optional.of(name))
         .then(
@@ -195,7 +193,23 @@ public final class Queues {
                     firstTopic.cluster(),
                     name,
                     topics,
-                    before -> before.isEmpty() ? ServiceResult.ok(newQueue) : alreadyExists));
+                    before ->
+                        before.isEmpty()
+                            ? ServiceResult.ok(newQueue)
+                            : alreadyExists(firstTopic.cluster(), before.get())));
+  }
+
+  /** Reveals an existing queue only to a principal that may use it, or could have created it. */
+  private ServiceResult<Queue> alreadyExists(ServingCluster cluster, Queue queue) {
+    var authorization = new QueueAuthorization(resolver.authorization(), cluster);
+    return ServiceResult.rejected(
+        authorization
+            .checkVisible(queue)
+            .flatMap(_ -> authorization.checkCreate(queue.name()))
+            .orElseGet(
+                () ->
+                    ServiceError.of(
+                        ErrorCode.QUEUE_EXISTS, "queue " + queue.name() + " already exists")));
   }
 
   /**

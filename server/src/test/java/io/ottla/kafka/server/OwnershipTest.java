@@ -133,6 +133,17 @@ class OwnershipTest {
   }
 
   @Test
+  void creatingQueueDoesNotRevealForeignNames() throws Exception {
+    String create = "POST /queue {'name':'payroll','topics':['orders']}";
+    assertForbidden("ada", create);
+
+    server.ok("root", "POST /queue {'name':'payroll','topics':['private']}");
+
+    assertForbidden("ada", create);
+    assertThat(server.http("reader", create).statusCode()).isEqualTo(409); // may consume the queue
+  }
+
+  @Test
   void heartbeatIsAuditedOnlyIfItCreatesOrChangesQueue() {
     for (String topic : List.of("orders", "orders", "extra")) {
       assertThat(server.kafkaError("ada", 1, queue("team-audit", topic).joinShareGroup()))
