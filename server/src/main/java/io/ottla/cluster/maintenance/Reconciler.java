@@ -27,6 +27,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -224,7 +225,7 @@ public final class Reconciler implements AutoCloseable {
       }
       commands = diffPartitions(group.number(), actual, cluster.view());
     }
-    commands.addAll(diffQueues(group.number(), leader.get().queues().keys()));
+    commands.addAll(diffQueues(group.number(), leader.get().queues().owners()));
     StateLimits limits = cluster.view().limits().inScope(StateKind.Scope.DATA_GROUP);
     if (!limits.equals(leader.get().limits())) {
       commands.addFirst(new DataCommand.SetLimits(limits));
@@ -282,35 +283,44 @@ public final class Reconciler implements AutoCloseable {
   }
 
   /**
-   * Returns the commands that open and close queues. Like a drop, a close requires a read barrier.
+   * Returns the commands that open and close queues, or change their owners. Like a drop, a close
+   * requires a read barrier.
    */
-  private List<DataCommand> diffQueues(int group, Set<QueueKey> actual)
+  private List<DataCommand> diffQueues(int group, Map<QueueKey, Long> actualOwners)
       throws InterruptedException {
     boolean mayClose =
-        !desiredQueues(group).keySet().containsAll(actual) && cluster.awaitCurrentView();
-    Map<QueueKey, QueueCommand> changes = desiredQueues(group);
-    for (QueueKey key : actual) {
-      if (changes.remove(key) == null && mayClose) {
-        changes.put(key, new QueueCommand.Close());
+        !desiredQueues(group).keySet().containsAll(actualOwners.keySet())
+            && cluster.awaitCurrentView();
+    Map<QueueKey, QueueCommand.Open> desired = desiredQueues(group);
+    List<DataCommand> commands = new ArrayList<>();
+    for (QueueKey key : actualOwners.keySet()) {
+      if (mayClose && !desired.containsKey(key)) {
+        commands.add(new DataCommand.OfQueue(key, new QueueCommand.Close()));
       }
     }
-    List<DataCommand> commands = new ArrayList<>();
-    changes.forEach((key, change) -> commands.add(new DataCommand.OfQueue(key, change)));
+    desired.forEach(
+        (key, open) -> {
+          if (!Objects.equals(actualOwners.get(key), open.owner())) {
+            commands.add(new DataCommand.OfQueue(key, open));
+          }
+        });
     return commands;
   }
 
-  private Map<QueueKey, QueueCommand> desiredQueues(int group) {
+  private Map<QueueKey, QueueCommand.Open> desiredQueues(int group) {
     ClusterView view = cluster.view();
-    Map<QueueKey, QueueCommand> desired = new HashMap<>();
-    for (QueueSource source :
-        view.queues().stream().flatMap(queue -> queue.sources().stream()).toList()) {
-      Topic topic = view.topic(source.topic()).orElse(null);
-      for (int partition = 0; topic != null && partition < topic.partitions(); partition++) {
-        if (topic.groupOfPartition().get(partition) == group) {
-          desired.put(
-              new QueueKey(topic.id(), partition, source.id()),
-              new QueueCommand.Open(
-                  source.startOffset(topic, partition), false, source.scheduledAfterMs()));
+    Map<QueueKey, QueueCommand.Open> desired = new HashMap<>();
+    for (var queue : view.queues()) {
+      long owner = queue.owner().fingerprint();
+      for (QueueSource source : queue.sources()) {
+        Topic topic = view.topic(source.topic()).orElse(null);
+        for (int partition = 0; topic != null && partition < topic.partitions(); partition++) {
+          if (topic.groupOfPartition().get(partition) == group) {
+            desired.put(
+                new QueueKey(topic.id(), partition, source.id()),
+                new QueueCommand.Open(
+                    source.startOffset(topic, partition), false, source.scheduledAfterMs(), owner));
+          }
         }
       }
     }

@@ -214,7 +214,8 @@ public record QueuePartition(
    * @return whether the reset is known to have been applied
    */
   public boolean reset(long offset) {
-    return submit(new QueueCommand.Open(offset, true)) instanceof CommandResult.Done;
+    return submit(new QueueCommand.Open(offset, true, queue().owner().fingerprint()))
+        instanceof CommandResult.Done;
   }
 
   private CommandResult submit(QueueCommand command) {

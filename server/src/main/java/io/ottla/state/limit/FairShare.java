@@ -11,6 +11,9 @@ package io.ottla.state.limit;
 public final class FairShare {
   private static final int ALPHA = 8;
 
+  /** The reserve is half of the space that a single holder leaves free. */
+  private static final int RESERVE_DIVISOR = 2 * (ALPHA + 1);
+
   private FairShare() {}
 
   /**
@@ -22,5 +25,19 @@ public final class FairShare {
   public static long available(long held, long used, long limit) {
     // Solves held + growth <= ALPHA * (limit - used - growth).
     return Math.max(0, (ALPHA * (limit - used) - held) / (ALPHA + 1));
+  }
+
+  /**
+   * Like {@link #available}, for holders of which one client may control many. The last 1/18 of the
+   * limit is reserved for the holders that use less than an equal share of that reserve, so no
+   * combination of holders can lock out another.
+   *
+   * @param maxHolders an upper bound on the number of holders
+   */
+  static long availableWithReserve(long held, long used, long limit, int maxHolders) {
+    long reserve = limit / RESERVE_DIVISOR;
+    long shared = Math.min(available(held, used, limit), limit - reserve - used);
+    long guaranteed = Math.min(reserve / Math.max(1, maxHolders) - held, limit - used);
+    return Math.max(0, Math.max(shared, guaranteed));
   }
 }

@@ -54,6 +54,16 @@ public final class UsageCounter {
     return limits.check(kind, holder, heldBy(holder), used, requested);
   }
 
+  /** Like {@link #check}, but according to {@link FairShare#availableWithReserve}. */
+  public synchronized Optional<LimitExceeded> checkWithReserve(
+      StateLimits limits, String holder, long requested, int maxHolders) {
+    long held = heldBy(holder);
+    long limit = limits.of(kind);
+    return requested <= FairShare.availableWithReserve(held, used, limit, maxHolders)
+        ? Optional.empty()
+        : Optional.of(new LimitExceeded(kind, holder, held, used, requested, limit));
+  }
+
   /** Adds the usage of all holders to a report. */
   public synchronized void reportTo(UsageReport report) {
     byHolder.forEach((holder, held) -> report.add(kind, holder, held));

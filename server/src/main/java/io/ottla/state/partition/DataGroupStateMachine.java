@@ -108,7 +108,8 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
   private final DataGroupProducers producers;
   private final DataGroupTransactions transactions;
   private final EventIdTracker eventIds;
-  private final DataGroupQueues queues = new DataGroupQueues(new QueueTable(limits::get));
+  private final DataGroupQueues queues =
+      new DataGroupQueues(new QueueTable(limits::get, partitions::size));
   private final StateDigests stateDigests = new StateDigests();
   private final List<StateComponent> components;
 

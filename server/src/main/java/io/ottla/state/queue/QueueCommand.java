@@ -22,16 +22,18 @@ public sealed interface QueueCommand {
    *
    * @param scheduledAfterMs scheduled events below the offset are also delivered if they are due
    *     after this time, in epoch milliseconds; {@link QueueState#NEVER} for none
+   * @param owner the fingerprint of the queue's owner, which is also set on existing state
    */
-  record Open(long offset, boolean isReset, long scheduledAfterMs) implements QueueCommand {
+  record Open(long offset, boolean isReset, long scheduledAfterMs, long owner)
+      implements QueueCommand {
     /** Returns whether scheduled events below the start offset are delivered too. */
     public boolean includesEarlierScheduled() {
       return scheduledAfterMs != QueueState.NEVER;
     }
 
     /** Creates a command that excludes all events below the offset. */
-    public Open(long offset, boolean isReset) {
-      this(offset, isReset, QueueState.NEVER);
+    public Open(long offset, boolean isReset, long owner) {
+      this(offset, isReset, QueueState.NEVER, owner);
     }
   }
 
@@ -155,6 +157,7 @@ public sealed interface QueueCommand {
               out.writeLong(open.offset());
               out.writeBoolean(open.isReset());
               out.writeLong(open.scheduledAfterMs());
+              out.writeLong(open.owner());
             }
             case Close _ -> out.writeByte(2);
             case AckAndTake command -> write(command, out);
@@ -190,7 +193,7 @@ public sealed interface QueueCommand {
     bytes.get(bytes.position(), copy);
     DataInput in = new DataInputStream(new ByteArrayInputStream(copy));
     return switch (in.readByte()) {
-      case 1 -> new Open(in.readLong(), in.readBoolean(), in.readLong());
+      case 1 -> new Open(in.readLong(), in.readBoolean(), in.readLong(), in.readLong());
       case 2 -> new Close();
       case 3 -> {
         int leaseMs = in.readInt();

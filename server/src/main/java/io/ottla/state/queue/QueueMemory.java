@@ -8,7 +8,9 @@ import io.ottla.state.queue.QueueTable.QueueKey;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
@@ -18,9 +20,10 @@ import java.util.function.LongSupplier;
  * by the lock of the {@link QueueTable}.
  *
  * <p>A failure cannot be rejected, and must not stop other deliveries. So state is evicted at the
- * limit: first the failure reasons of all queues, and then other state of the queue that uses the
- * most. A queue that uses no more than an equal share of what leases leave therefore loses no
- * event, whatever the others do. Only leases are limited in advance, since they end without help.
+ * limit: first the failure reasons of all queues, and then other state of the largest queue of the
+ * largest owner. An owner that uses no more than an equal share of what leases leave therefore
+ * loses no event, however many queues the others create. Only leases are limited in advance, since
+ * they end without help.
  */
 final class QueueMemory {
   /** The limit divided by this value is shared out for leases. */
@@ -35,6 +38,7 @@ final class QueueMemory {
   final UsageCounter usage = new UsageCounter(StateKind.QUEUE_STATE);
   private final SortedMap<QueueKey, QueueState> states;
   private final LongSupplier clockMs;
+  private final Map<Long, Integer> stateCountByOwner = new HashMap<>();
   private long leasedRanges;
 
   /** The limit in effect. It is checkpointed. */
@@ -49,6 +53,27 @@ final class QueueMemory {
   void setLimit(long newLimitBytes) {
     long withHeadroom = usage.used() + usage.used() / 2;
     limitBytes = Math.max(newLimitBytes, Math.min(limitBytes, withHeadroom));
+  }
+
+  /** Adds a state, whose key must be absent. */
+  void add(QueueKey key, QueueState state) {
+    states.put(key, state);
+    stateCountByOwner.merge(state.owner, 1, Integer::sum);
+    charge(key, state);
+  }
+
+  /** Removes a state, if it is present. */
+  void remove(QueueKey key) {
+    QueueState state = states.remove(key);
+    if (state != null) {
+      stateCountByOwner.computeIfPresent(state.owner, (_, count) -> count == 1 ? null : count - 1);
+      release(key, state);
+    }
+  }
+
+  /** Divides an amount equally among the owners, and then among the states of this one's owner. */
+  private long equalShare(QueueState state, long amount) {
+    return amount / stateCountByOwner.size() / stateCountByOwner.get(state.owner);
   }
 
   /** Counts a state that was added or modified. */
@@ -73,7 +98,7 @@ final class QueueMemory {
   long maxLeasedRanges(QueueState state) {
     long held = state.leased.size();
     return Math.max(
-        guaranteedLeasedRanges(),
+        guaranteedLeasedRanges(state),
         held + FairShare.available(held, leasedRanges, sharedLeasedRanges()));
   }
 
@@ -81,13 +106,13 @@ final class QueueMemory {
     return limitBytes / LEASE_DIVISOR / LeasedRangeSet.RANGE_BYTES;
   }
 
-  private long guaranteedLeasedRanges() {
-    return Math.max(1, sharedLeasedRanges() / states.size());
+  private long guaranteedLeasedRanges(QueueState state) {
+    return Math.max(1, equalShare(state, sharedLeasedRanges()));
   }
 
   boolean roundsRetryTimes(QueueState state) {
     long exactBytes = limitBytes / EXACT_DIVISOR;
-    return usage.used() > exactBytes && state.retrying.heapBytes() > exactBytes / states.size();
+    return usage.used() > exactBytes && state.retrying.heapBytes() > equalShare(state, exactBytes);
   }
 
   /** Returns how much state can be added without affecting any queue. May be negative. */
@@ -112,7 +137,12 @@ final class QueueMemory {
           }
         });
     List<List<QueueKey>> queues = new ArrayList<>(bySource.values());
-    queues.sort(Comparator.comparingLong(this::evictableBytes).reversed());
+    Map<Long, Long> bytesByOwner = new HashMap<>();
+    queues.forEach(queue -> bytesByOwner.merge(ownerOf(queue), evictableBytes(queue), Long::sum));
+    queues.sort(
+        Comparator.<List<QueueKey>>comparingLong(queue -> bytesByOwner.get(ownerOf(queue)))
+            .thenComparingLong(this::evictableBytes)
+            .reversed());
     for (List<QueueKey> queue : queues) {
       if (evictFrom(queue, REASONS)) {
         return true;
@@ -126,26 +156,30 @@ final class QueueMemory {
    * its job, so none is revoked unless leases exceed their share, as partial acknowledgements can
    * cause.
    */
-  private long irrevocableRanges() {
-    return leasedRanges <= sharedLeasedRanges() ? Long.MAX_VALUE : guaranteedLeasedRanges();
+  private long irrevocableRanges(QueueState state) {
+    return leasedRanges <= sharedLeasedRanges() ? Long.MAX_VALUE : guaranteedLeasedRanges(state);
+  }
+
+  private long ownerOf(List<QueueKey> partitions) {
+    return states.get(partitions.getFirst()).owner;
   }
 
   private long evictableBytes(List<QueueKey> partitions) {
     long bytes = 0;
     for (QueueKey key : partitions) {
       QueueState state = states.get(key);
-      long irrevocable = Math.min(state.leased.size(), irrevocableRanges());
+      long irrevocable = Math.min(state.leased.size(), irrevocableRanges(state));
       bytes += state.heapBytes() - irrevocable * LeasedRangeSet.RANGE_BYTES;
     }
     return bytes;
   }
 
   private boolean evictFrom(List<QueueKey> partitions, EnumSet<Eviction> types) {
-    long maxLeasedRanges = irrevocableRanges();
     partitions.sort(Comparator.comparingLong(key -> -states.get(key).heapBytes()));
     for (Eviction type : types) {
       for (QueueKey key : partitions) {
         QueueState state = states.get(key);
+        long maxLeasedRanges = irrevocableRanges(state);
         release(key, state);
         boolean hasEvicted = state.evict(type, maxLeasedRanges, clockMs.getAsLong());
         charge(key, state);

@@ -39,7 +39,7 @@ import java.util.stream.Stream;
  * <h2>Checkpoint format</h2>
  *
  * <pre>{@code
- * cursor | long accepted, failed, expired, aborted, dropped | boolean lastTakeBeganWithRetry
+ * cursor | long owner, accepted, failed, expired, aborted, dropped | boolean lastTakeBeganWithRetry
  * | leased | untried | retrying | dead | int count | count × the components of a Failure
  * cursor   long skippedFrom, nextOffset, taken.dueMs, taken.offset
  * }</pre>
@@ -56,6 +56,9 @@ public final class QueueState {
 
   /** The heap usage of a {@link Failure} without the characters of its reason. */
   private static final int FAILURE_BYTES = 90;
+
+  /** The fingerprint of the owner that this state counts against. */
+  long owner;
 
   final DeliveryCursor cursor;
   final LeasedRangeSet leased = new LeasedRangeSet();
@@ -158,7 +161,8 @@ public final class QueueState {
     UNTRIED_EVENTS
   }
 
-  QueueState(DeliveryCursor cursor) {
+  QueueState(DeliveryCursor cursor, long owner) {
+    this.owner = owner;
     this.cursor = cursor;
   }
 
@@ -257,7 +261,7 @@ public final class QueueState {
 
   void writeTo(DataOutput out) throws IOException {
     cursor.writeTo(out);
-    for (long count : new long[] {accepted, failed, expired, aborted, dropped}) {
+    for (long count : new long[] {owner, accepted, failed, expired, aborted, dropped}) {
       out.writeLong(count);
     }
     out.writeBoolean(lastTakeBeganWithRetry);
@@ -275,7 +279,7 @@ public final class QueueState {
   }
 
   static QueueState readFrom(DataInput in) throws IOException {
-    QueueState state = new QueueState(DeliveryCursor.readFrom(in));
+    QueueState state = new QueueState(DeliveryCursor.readFrom(in), in.readLong());
     state.accepted = in.readLong();
     state.failed = in.readLong();
     state.expired = in.readLong();

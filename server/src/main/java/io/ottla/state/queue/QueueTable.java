@@ -30,6 +30,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.IntSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -69,6 +70,7 @@ public final class QueueTable {
           .thenComparingLong(QueueKey::sourceId);
 
   private final Supplier<StateLimits> limits;
+  private final IntSupplier partitionCount;
   private final NavigableMap<QueueKey, QueueState> states = new TreeMap<>(ORDER);
   private final QueueMemory memory = new QueueMemory(states, () -> this.nowMs);
 
@@ -112,9 +114,11 @@ public final class QueueTable {
    * Creates an empty table.
    *
    * @param limits provides the group's replicated limits, without blocking
+   * @param partitionCount provides the number of partitions in the group, without blocking
    */
-  public QueueTable(Supplier<StateLimits> limits) {
+  public QueueTable(Supplier<StateLimits> limits, IntSupplier partitionCount) {
     this.limits = limits;
+    this.partitionCount = partitionCount;
   }
 
   /** Advances the clock to an entry's append time, and sweeps the indexes if that is due. */
@@ -208,7 +212,7 @@ public final class QueueTable {
       QueueKey key, QueueCommand command, long startOffset, long endOffset) {
     switch (command) {
       case QueueCommand.Open open -> open(key, open, startOffset, endOffset);
-      case QueueCommand.Close _ -> close(key);
+      case QueueCommand.Close _ -> memory.remove(key);
       case AckAndTake ackAndTake -> {
         return query(
             key, ackAndTake.rules(), nowMs, endOffset, view -> update(key, view, ackAndTake));
@@ -218,28 +222,24 @@ public final class QueueTable {
   }
 
   private void open(QueueKey key, QueueCommand.Open open, long startOffset, long endOffset) {
-    if (states.containsKey(key) && !open.isReset()) {
+    QueueState existing = states.get(key);
+    memory.remove(key);
+    if (existing != null && !open.isReset()) {
+      existing.owner = open.owner();
+      memory.add(key, existing);
       return;
     }
-    close(key);
     long offset = Math.clamp(open.offset(), startOffset, endOffset);
     DeliveryCursor cursor =
         open.scheduledAfterMs() == NEVER
             ? new DeliveryCursor(offset, offset, Position.START)
             : new DeliveryCursor(
                 startOffset, offset, Position.endOf(Math.min(open.scheduledAfterMs(), nowMs)));
-    states.put(key, new QueueState(cursor));
+    memory.add(key, new QueueState(cursor, open.owner()));
     // The partition's other queues may be opened by the following entries.
     updateIndex(
         key,
         index -> index.retainedUntilMs = Math.min(index.retainedUntilMs, nowMs + RESTORE_GRACE_MS));
-  }
-
-  private void close(QueueKey key) {
-    QueueState state = states.remove(key);
-    if (state != null) {
-      memory.release(key, state);
-    }
   }
 
   private AckAndTakeResult update(QueueKey key, QueueView view, AckAndTake command) {
@@ -283,7 +283,11 @@ public final class QueueTable {
   public Optional<LimitExceeded> checkSchedule(UUID topicId, long events) {
     return events == 0
         ? Optional.empty()
-        : indexUsage.check(limits.get(), topicId.toString(), events * DueIndex.ENTRY_BYTES);
+        : indexUsage.checkWithReserve(
+            limits.get(),
+            topicId.toString(),
+            events * DueIndex.ENTRY_BYTES,
+            partitionCount.getAsInt());
   }
 
   /**
@@ -426,7 +430,7 @@ public final class QueueTable {
 
   /** Removes the queue states and the index of a deleted partition. */
   public synchronized void drop(UUID topicId, int partition) {
-    List.copyOf(statesOf(new QueueKey(topicId, partition, 0)).keySet()).forEach(this::close);
+    List.copyOf(statesOf(new QueueKey(topicId, partition, 0)).keySet()).forEach(memory::remove);
     trim(topicId, partition, NEVER);
   }
 
@@ -435,12 +439,12 @@ public final class QueueTable {
    * child group.
    */
   public synchronized byte[] splitOff(Predicate<QueueKey> isTransferred) {
-    QueueTable child = new QueueTable(limits);
+    QueueTable child = new QueueTable(limits, partitionCount);
     child.nowMs = nowMs;
     child.memory.limitBytes = memory.limitBytes;
     for (QueueKey key : states.keySet().stream().filter(isTransferred).toList()) {
       child.states.put(key, states.get(key));
-      close(key);
+      memory.remove(key);
     }
     for (QueueKey key : indexes.keySet().stream().filter(isTransferred).toList()) {
       indexUsage.add(key.topicId().toString(), -indexOf(key).heapBytes());
@@ -451,6 +455,13 @@ public final class QueueTable {
 
   public synchronized Set<QueueKey> keys() {
     return Set.copyOf(states.keySet());
+  }
+
+  /** Returns the fingerprint of each queue state's owner. */
+  public synchronized Map<QueueKey, Long> owners() {
+    Map<QueueKey, Long> owners = new HashMap<>();
+    states.forEach((key, state) -> owners.put(key, state.owner));
+    return owners;
   }
 
   /** Returns the losses of the subscriptions that have any, summed over their partitions. */
@@ -513,12 +524,11 @@ public final class QueueTable {
     nowMs = in.readLong();
     memory.limitBytes = in.readLong();
     for (int remaining = in.readInt(); remaining > 0; remaining--) {
-      states.put(readKey(in), QueueState.readFrom(in));
+      memory.add(readKey(in), QueueState.readFrom(in));
     }
     for (int remaining = in.readInt(); remaining > 0; remaining--) {
       indexes.put(readKey(in), DueIndex.readFrom(in));
     }
-    states.forEach(memory::charge);
     indexes.forEach((key, index) -> indexUsage.add(key.topicId().toString(), index.heapBytes()));
   }
 

@@ -12,11 +12,11 @@ import org.junit.jupiter.api.Test;
 class QueueLossLogTest {
   private static final UUID TOPIC = new UUID(1, 2);
 
-  private final QueueTable table = new QueueTable(() -> StateLimits.UNLIMITED);
+  private final QueueTable table = new QueueTable(() -> StateLimits.UNLIMITED, () -> 10);
 
   @Test
   void logsOnlyLossesSinceThisNodeLeadsTheGroup() {
-    table.apply(new QueueKey(TOPIC, 0, 7), new QueueCommand.Open(0, false), 0, 0);
+    table.apply(new QueueKey(TOPIC, 0, 7), new QueueCommand.Open(0, false, 1), 0, 0);
     QueueLossLog log = new QueueLossLog(2000);
 
     trimAt(1000, 1);

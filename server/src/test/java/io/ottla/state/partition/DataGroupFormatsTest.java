@@ -242,7 +242,7 @@ class DataGroupFormatsTest {
         new CreatePartition(ORDERS, "orders", 0, WITH_RETENTION),
         new Append(ORDERS, 0, batch, Optional.empty(), List.of(new Delay(6, 7, 60_000))),
         new DataCommand.OfQueue(key, new QueueCommand.Close()),
-        new DataCommand.OfQueue(key, new QueueCommand.Open(0, false)),
+        new DataCommand.OfQueue(key, new QueueCommand.Open(0, false, 1)),
         new DataCommand.OfQueue(key, new AckAndTake(rules, 7, 10, true, List.of())),
         new DataCommand.OfQueue(key, new AckAndTake(rules, 0, 0, false, acks)));
   }

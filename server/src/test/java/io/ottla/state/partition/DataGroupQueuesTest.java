@@ -50,7 +50,7 @@ class DataGroupQueuesTest {
     apply(
         new DataCommand.CreatePartition(
             TOPIC, "t", 0, new PartitionConfig(1 << 20, 86_400_000, -1, -1, false)));
-    apply(new DataCommand.OfQueue(KEY, new QueueCommand.Open(0, false)));
+    apply(new DataCommand.OfQueue(KEY, new QueueCommand.Open(0, false, 1)));
   }
 
   @Test

@@ -311,7 +311,7 @@ class DataGroupTransactionsTest {
 
   private QueueKey openQueueAt(long offset) throws IOException {
     QueueKey key = new QueueKey(TOPIC, 1, offset + 1);
-    groups.get(1).apply(new DataCommand.OfQueue(key, new QueueCommand.Open(offset, false)));
+    groups.get(1).apply(new DataCommand.OfQueue(key, new QueueCommand.Open(offset, false, 1)));
     return key;
   }
 

@@ -250,7 +250,7 @@ class StateComponentTest {
   private static List<DataCommand> leaseEvent(int partition) {
     var rules = new QueueCommand.QueueRules(1000, new RetryPolicy(3, 1000, 3_600_000), false);
     return List.of(
-        new DataCommand.OfQueue(queueKey(partition), new QueueCommand.Open(0, false)),
+        new DataCommand.OfQueue(queueKey(partition), new QueueCommand.Open(0, false, 1)),
         new DataCommand.OfQueue(
             queueKey(partition), new QueueCommand.AckAndTake(rules, 1, 1, false, List.of())));
   }

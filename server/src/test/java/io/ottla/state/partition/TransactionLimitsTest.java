@@ -187,7 +187,7 @@ class TransactionLimitsTest {
     var queue = new QueueKey(TOPIC, 0, 1);
     var rules = new QueueRules(60_000, RetryPolicy.DEFAULT, false);
     long lease = 7;
-    apply(new DataCommand.OfQueue(queue, new QueueCommand.Open(0, false)));
+    apply(new DataCommand.OfQueue(queue, new QueueCommand.Open(0, false, 1)));
     apply(new DataCommand.OfQueue(queue, new AckAndTake(rules, lease, 1, false, List.of())));
     var accept = new AckAndTake(rules, 0, 0, false, List.of(new Ack(AckType.ACCEPT, lease, 0, 1)));
     var part =

@@ -43,7 +43,7 @@ public final class QueueModel implements Runnable {
   private final long seed;
   private final SplittableRandom random;
   private QueueRules rules;
-  private final QueueTable table = new QueueTable(() -> LIMITS);
+  private final QueueTable table = new QueueTable(() -> LIMITS, () -> 10);
   private final List<EventState> events = new ArrayList<>();
   private final List<DeliveryRange> deliveredRanges = new ArrayList<>();
   private QueueTable replica;
@@ -72,7 +72,7 @@ public final class QueueModel implements Runnable {
     random = new SplittableRandom(seed);
     var retry = new RetryPolicy(random.nextInt(1, 7), 1000, 3_600_000);
     rules = new QueueRules(1000, retry, random.nextInt(4) == 0);
-    replica = seed % 16 == 0 ? new QueueTable(() -> LIMITS) : null;
+    replica = seed % 16 == 0 ? new QueueTable(() -> LIMITS, () -> 10) : null;
   }
 
   /**
@@ -89,8 +89,8 @@ public final class QueueModel implements Runnable {
   @Override
   public void run() {
     forEachReplica(queues -> queues.advanceTo(nowMs));
-    forEachReplica(queues -> queues.apply(KEY, new QueueCommand.Open(0, false), 0, 0));
-    forEachReplica(queues -> queues.apply(NEIGHBOR, new QueueCommand.Open(0, false), 0, 0));
+    forEachReplica(queues -> queues.apply(KEY, new QueueCommand.Open(0, false, 1), 0, 0));
+    forEachReplica(queues -> queues.apply(NEIGHBOR, new QueueCommand.Open(0, false, 1), 0, 0));
     for (int step = 0; step < STEPS; step++) {
       int action = random.nextInt(200);
       if (action < 30) {
@@ -296,7 +296,7 @@ public final class QueueModel implements Runnable {
             "replicas: results differ");
         if (random.nextInt(50) == 0) {
           byte[] checkpoint = replica.toBytes();
-          replica = new QueueTable(() -> LIMITS);
+          replica = new QueueTable(() -> LIMITS, () -> 10);
           replica.load(checkpoint);
           advanceClock(0);
           check(Arrays.equals(replica.toBytes(), table.toBytes()), "replicas: checkpoints differ");

@@ -31,7 +31,7 @@ class QueueStateTest {
   private static final long DAY_MS = 24 * HOUR_MS;
 
   private StateLimits limits = StateLimits.UNLIMITED.with(StateKind.QUEUE_STATE, 2 << 20);
-  private final QueueTable table = new QueueTable(() -> limits);
+  private final QueueTable table = new QueueTable(() -> limits, () -> 10);
   private QueueRules rules = new QueueRules(1000, RetryPolicy.DEFAULT, false);
   private long nowMs = 1_800_000_000_000L;
   private long endOffset;
@@ -189,7 +189,7 @@ class QueueStateTest {
   @ValueSource(booleans = {true, false})
   void queueThatStartsAfterRestoredEventsReceivesTheScheduledOnes(boolean ordered) {
     rules = new QueueRules(1000, RetryPolicy.DEFAULT, ordered);
-    var open = new QueueCommand.Open(10, true, nowMs);
+    var open = new QueueCommand.Open(10, true, nowMs, 1);
     table.scheduleRestored(
         TOPIC, 0, 0, List.of(new Delay(2, 3, nowMs + 1), new Delay(5, 6, nowMs + DAY_MS)));
     endOffset = 10;
@@ -303,6 +303,56 @@ class QueueStateTest {
   }
 
   @Test
+  void manyQueuesOfOneOwnerCostAnotherOwnerNoEvents() {
+    setLimit(32_000);
+    endOffset = 2000;
+    worker.process(1, QueueStateTest::failEveryOther);
+    List<Worker> others = workersOfAnotherOwner(20);
+
+    others.forEach(other -> other.process(1, QueueStateTest::failEveryOther));
+
+    assertThat(others).anyMatch(other -> other.counts().dropped() > 0);
+    assertThat(worker.counts().retrying()).isEqualTo(1000);
+  }
+
+  @Test
+  void manyQueuesOfOneOwnerLeaveLeasesForAnotherOwner() {
+    setLimit(64_000);
+    endOffset = 1000;
+    for (Worker other : workersOfAnotherOwner(40)) {
+      for (int i = 0; i < 100; i++) {
+        other.take(1);
+      }
+    }
+
+    worker.processConcurrently(40);
+
+    assertThat(worker.counts().accepted()).isEqualTo(40);
+  }
+
+  private List<Worker> workersOfAnotherOwner(int queues) {
+    List<Worker> workers = LongStream.range(2, 2L + queues).mapToObj(Worker::new).toList();
+    workers.forEach(
+        other -> table.apply(other.key, new QueueCommand.Open(0, false, 2), 0, endOffset));
+    return workers;
+  }
+
+  @Test
+  void scheduledEventsOfAllOtherTopicsLeaveAShareOfTheReserve() {
+    limits = limits.with(StateKind.SCHEDULED_EVENTS, 18_000);
+
+    for (int i = 0; i < 9; i++) {
+      UUID other = new UUID(9, i);
+      for (int offset = 0; table.checkSchedule(other, 1).isEmpty(); offset++) {
+        table.schedule(other, 0, offset, List.of(new Delay(0, 1, nowMs + HOUR_MS)));
+      }
+    }
+
+    assertThat(table.checkSchedule(TOPIC, 10)).isEmpty();
+    assertThat(table.checkSchedule(TOPIC, 11)).isPresent();
+  }
+
+  @Test
   void leasesOfOneQueueAreBoundedAndLeaveSpaceForAnother() {
     setLimit(64_000);
     Worker other = new Worker(2);
@@ -375,7 +425,7 @@ class QueueStateTest {
     Worker(long sourceId) {
       key = new QueueKey(TOPIC, 0, sourceId);
       advance(0);
-      table.apply(key, new QueueCommand.Open(0, false), 0, endOffset);
+      table.apply(key, new QueueCommand.Open(0, false, 1), 0, endOffset);
     }
 
     /** Takes and acknowledges events until none is due. */
