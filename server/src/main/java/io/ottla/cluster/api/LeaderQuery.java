@@ -249,12 +249,18 @@ public sealed interface LeaderQuery<T> extends RpcRequest<T> {
     }
   }
 
-  /** Looks up event ids. The result is empty if the group does not have the partition. */
+  /**
+   * Looks up event ids. The result is empty if the group does not have the partition, or if its
+   * {@linkplain LeaderReplica#partitionCountFence fence} is below {@code minFence}.
+   */
   @JsonTypeName("find_event_ids")
-  record FindEventIds(PartitionId id, List<Fingerprint> events, long nowMs)
+  record FindEventIds(PartitionId id, List<Fingerprint> events, int minFence, long nowMs)
       implements LeaderQuery<Optional<CommandResult.IdsChecked>> {
     @Override
     public Optional<CommandResult.IdsChecked> execute(LeaderReplica leader) {
+      if (leader.partitionCountFence(id) < minFence) {
+        return Optional.empty();
+      }
       // Check for the partition last, because a split may remove it and its ids at any time.
       CommandResult.IdsChecked found = leader.findEventIds(id, events, nowMs);
       return leader.partition(id.topicId(), id.partition()).map(_ -> found);

@@ -82,7 +82,7 @@ record AppendErrors(ServingCluster cluster, Topic topic) {
       case OVERLOADED -> retriable(ErrorCode.OVERLOADED, detail).notAppended();
       case DISK_FULL -> retriable(ErrorCode.DISK_FULL, detail).notAppended();
       case TIMED_OUT, FAILED -> retriable(ErrorCode.NOT_COMMITTED, detail).notAppended();
-      case CLOSED -> retriable(ErrorCode.NOT_READY, detail).notAppended();
+      case CLOSED, STALE_PARTITION_COUNT -> retriable(ErrorCode.NOT_READY, detail).notAppended();
       case TOO_LARGE -> ServiceError.of(ErrorCode.BATCH_TOO_LARGE, detail).notAppended();
       case INVALID_BATCH -> ServiceError.of(ErrorCode.INVALID_REQUEST, detail).notAppended();
       case SEQUENCE_TOO_OLD ->

@@ -132,7 +132,7 @@ final class AppendSender {
       case IdDedupToken token ->
           dataGroup(index)
               .queryLeader(
-                  new LeaderQuery.FindEventIds(id, token.events(), cluster.clock().millis()))
+                  new LeaderQuery.FindEventIds(id, token.events(), 0, cluster.clock().millis()))
               .flatMap(found -> found.filter(ids -> !ids.duplicates().isEmpty()));
       case SequenceDedupToken token ->
           dataGroup(index)
@@ -330,6 +330,7 @@ final class AppendSender {
                 FAILED,
                 SEQUENCE_TOO_OLD,
                 PRODUCER_EXPIRED,
+                STALE_PARTITION_COUNT,
                 APPENDED_BEFORE,
                 SEQUENCE_GAP,
                 PRODUCER_FENCED,

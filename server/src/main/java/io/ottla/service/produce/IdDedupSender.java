@@ -1,5 +1,6 @@
 package io.ottla.service.produce;
 
+import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.TopicResolver.TopicRef;
@@ -16,6 +17,7 @@ import io.ottla.service.produce.ProduceEvents.ProduceResult.EventResult.Failed;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.CommandResult;
 import io.ottla.state.partition.CommandResult.IdsChecked;
+import io.ottla.state.partition.DataCommand;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.producer.IdDedupToken;
 import io.ottla.state.producer.IdDedupToken.Fingerprint;
@@ -29,6 +31,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
@@ -41,7 +44,9 @@ import org.jspecify.annotations.Nullable;
  * then resent. The new events of a partition are therefore appended atomically and in order.
  *
  * <p>Adding partitions changes the partition that a key or id selects. For the following 24 hours,
- * each id is therefore first looked up where the earlier partition counts would have put it.
+ * each id is therefore first looked up where the earlier partition counts would have put it. Those
+ * partitions are fenced before the lookup, so that a delayed attempt cannot append the id there
+ * afterwards.
  *
  * <p>Single-use, and confined to the request thread.
  */
@@ -181,15 +186,22 @@ final class IdDedupSender {
   }
 
   private ServiceResult<IdsChecked> findIds(int partition, List<PendingEvent> candidates) {
+    Topic topic = topicRef.topic();
     var query =
         new LeaderQuery.FindEventIds(
-            new PartitionId(topicRef.topic().id(), partition),
+            new PartitionId(topic.id(), partition),
             candidates.stream().map(pending -> pending.fingerprint).toList(),
+            topic.partitions(),
             topicRef.cluster().clock().millis());
-    return topicRef
-        .cluster()
-        .dataGroup(topicRef.topic(), partition)
-        .queryLeader(query)
+    DataGroup group = topicRef.cluster().dataGroup(topic, partition);
+    Optional<Optional<IdsChecked>> response = group.queryLeader(query);
+    if (response.isPresent() && response.get().isEmpty()) {
+      var fence = new DataCommand.FencePartitionCount(topic.id(), partition, topic.partitions());
+      if (group.accumulator().submitAndAwait(List.of(fence)).equals(CommandResult.DONE)) {
+        response = group.queryLeader(query);
+      }
+    }
+    return response
         .flatMap(found -> found.map(ServiceResult::ok))
         .orElseGet(() -> lookupFailed(partition));
   }
@@ -271,7 +283,8 @@ final class IdDedupSender {
         EventRules.compression(topicRef.topic()),
         partition.unsent.stream().map(pending -> pending.event).toList(),
         nowMs,
-        new PartitionAppend.Condition.Deduplicated(new IdDedupToken(fingerprints)),
+        new PartitionAppend.Condition.Deduplicated(
+            new IdDedupToken(fingerprints, topicRef.topic().partitions())),
         deadlineNanos);
   }
 

@@ -21,6 +21,7 @@ import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -38,7 +39,6 @@ import org.jspecify.annotations.Nullable;
  * appended.
  */
 final class TopicProduceStream implements ProduceStream {
-  private final TopicRef topicRef;
   private final StreamRequest request;
   private final Partitioner partitioner;
   private final InstantSource clock;
@@ -49,8 +49,9 @@ final class TopicProduceStream implements ProduceStream {
    * Upload state, indexed by partition. An element is null until the partition gets its first
    * event.
    */
-  private final @Nullable StreamedPartition[] partitions;
+  private @Nullable StreamedPartition[] partitions;
 
+  private TopicRef topicRef;
   private long duplicateCount;
   private OptionalLong idWindowMs = OptionalLong.empty();
 
@@ -108,6 +109,7 @@ final class TopicProduceStream implements ProduceStream {
   }
 
   private Optional<ServiceError> appendWithIds(List<NumberedEvent> events, long deadlineNanos) {
+    refreshTopic();
     IdDedupSender sender = new IdDedupSender(topicRef, metrics, clock.millis());
     events.forEach(event -> sender.add(event.event(), partitionOf(event)));
     ProduceResult result = sender.send(deadlineNanos);
@@ -119,6 +121,15 @@ final class TopicProduceStream implements ProduceStream {
     }
     idWindowMs = LongStream.concat(idWindowMs.stream(), result.idWindowMs().stream()).min();
     return result.error();
+  }
+
+  /** Adopts added partitions, because the old ones reject ids that an outdated count assigns. */
+  private void refreshTopic() {
+    Topic current = topicRef.cluster().view().topic(topicRef.topic().id()).orElse(topicRef.topic());
+    if (current.partitions() > partitions.length) {
+      topicRef = new TopicRef(topicRef.cluster(), current);
+      partitions = Arrays.copyOf(partitions, current.partitions());
+    }
   }
 
   /**

@@ -40,6 +40,8 @@ public sealed interface CommandResult {
           "the sequence number is out of order: earlier records from this producer are missing");
   CommandResult PRODUCER_FENCED =
       new NotAppended(Reason.PRODUCER_FENCED, "the producer has been fenced by a higher epoch");
+  CommandResult STALE_PARTITION_COUNT =
+      new NotAppended(Reason.STALE_PARTITION_COUNT, "partitions were added during the request");
   CommandResult NOT_COMPACTED =
       new NotAppended(
           Reason.DOES_NOT_APPLY, "the partition's cleanup policy or segments have changed");
@@ -151,6 +153,9 @@ public sealed interface CommandResult {
     TOO_LARGE,
     /** The group does not have this partition yet, or no longer has it. */
     NO_SUCH_PARTITION,
+    /** The partition was selected with an outdated partition count. */
+    STALE_PARTITION_COUNT,
+
     /** The bytes are not a valid record batch. */
     INVALID_BATCH,
     /** The partition does not meet the precondition of a control command. */

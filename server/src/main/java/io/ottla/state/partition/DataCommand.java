@@ -95,6 +95,13 @@ public sealed interface DataCommand {
   /** Loads event ids from a backup into a restored partition's deduplication window. Idempotent. */
   record RestoreIds(UUID topicId, int partition, IdWindow.Snapshot ids) implements OfPartition {}
 
+  /**
+   * Makes the partition reject new event ids from requests that know fewer partitions of its topic.
+   * Idempotent.
+   */
+  record FencePartitionCount(UUID topicId, int partition, int partitionCount)
+      implements OfPartition {}
+
   /** Changes the configuration of the partition. */
   record AlterPartition(UUID topicId, int partition, PartitionConfig config)
       implements OfPartition {}

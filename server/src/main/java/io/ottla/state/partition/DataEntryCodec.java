@@ -14,6 +14,7 @@ import io.ottla.state.partition.DataCommand.DropSplitCheckpoints;
 import io.ottla.state.partition.DataCommand.EvictSequences;
 import io.ottla.state.partition.DataCommand.ExpireKafkaProducers;
 import io.ottla.state.partition.DataCommand.ExpireProducers;
+import io.ottla.state.partition.DataCommand.FencePartitionCount;
 import io.ottla.state.partition.DataCommand.OfPartition;
 import io.ottla.state.partition.DataCommand.OfQueue;
 import io.ottla.state.partition.DataCommand.OfTransaction;
@@ -67,6 +68,7 @@ import java.util.UUID;
  * 12 restore ids      IdWindow.Snapshot
  * 13 append delayed   delays | token | batch
  * 14 queue            long sourceId | QueueCommand
+ * 20 fence            int partitionCount
  *
  * Group commands: the body is
  *  7 expire producers         int count | count × long producerId
@@ -138,6 +140,7 @@ public final class DataEntryCodec {
   private static final byte TRANSACTION = 17;
   private static final byte SET_LIMITS = 18;
   private static final byte DIGEST_STATE = 19;
+  private static final byte FENCE_PARTITION_COUNT = 20;
 
   private DataEntryCodec() {}
 
@@ -190,6 +193,7 @@ public final class DataEntryCodec {
       case RestoreIds restore -> restore.ids().sizeBytes();
       case AlterPartition alter -> CONFIG_BYTES;
       case DropPartition drop -> 0;
+      case FencePartitionCount _ -> Integer.BYTES;
       case AdvanceLogStartOffset trim -> Long.BYTES + trim.aborted().size() * 2 * Long.BYTES;
       case Compact compact ->
           2 * Long.BYTES + 1 + compact.compaction().retained().bytes().remaining();
@@ -230,6 +234,7 @@ public final class DataEntryCodec {
           case RestoreIds restore -> RESTORE_IDS;
           case AlterPartition alter -> ALTER;
           case DropPartition drop -> DROP;
+          case FencePartitionCount _ -> FENCE_PARTITION_COUNT;
           case AdvanceLogStartOffset trim -> TRIM;
           case Compact compact -> COMPACT;
           case ExpireProducers expire -> EXPIRE_PRODUCERS;
@@ -272,7 +277,7 @@ public final class DataEntryCodec {
             });
   }
 
-  private static void writePartitionId(UUID topicId, int partition, ByteBuffer out) {
+  static void writePartitionId(UUID topicId, int partition, ByteBuffer out) {
     out.putLong(topicId.getMostSignificantBits())
         .putLong(topicId.getLeastSignificantBits())
         .putInt(partition);
@@ -299,6 +304,7 @@ public final class DataEntryCodec {
       case RestoreIds restore -> out.put(restore.ids().toBytes());
       case AlterPartition alter -> writeConfig(alter.config(), out);
       case DropPartition drop -> {}
+      case FencePartitionCount fence -> out.putInt(fence.partitionCount());
       case AdvanceLogStartOffset trim -> {
         out.putLong(trim.newStartOffset());
         trim.aborted().forEach(range -> out.putLong(range.first()).putLong(range.end()));
@@ -469,6 +475,7 @@ public final class DataEntryCodec {
       }
       case RESTORE_IDS -> new RestoreIds(topicId, partition, IdWindow.Snapshot.readFrom(body));
       case ALTER -> new AlterPartition(topicId, partition, readConfig(body));
+      case FENCE_PARTITION_COUNT -> new FencePartitionCount(topicId, partition, body.getInt());
       case DROP -> new DropPartition(topicId, partition);
       case TRIM -> new AdvanceLogStartOffset(topicId, partition, body.getLong(), readAborted(body));
       case COMPACT -> new Compact(topicId, partition, readCompaction(body));

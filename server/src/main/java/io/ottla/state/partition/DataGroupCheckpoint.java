@@ -42,6 +42,7 @@ import java.util.UUID;
  * 8 transactions     see DataGroupTransactions
  * 9 limits           StateLimits
  * 10 receipts        see DataGroupReceipts; omitted if there have never been any
+ * 11 fences          PartitionCountFences; omitted if empty
  *
  * topicId            long msb | long lsb
  * }</pre>

@@ -110,6 +110,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
   private final EventIdTracker eventIds;
   private final DataGroupQueues queues =
       new DataGroupQueues(new QueueTable(limits::get, partitions::size));
+  private final PartitionCountFences fences = new PartitionCountFences();
   private final StateDigests stateDigests = new StateDigests();
   private final List<StateComponent> components;
 
@@ -149,7 +150,8 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     this.eventIds = new EventIdTracker(limits);
     this.producers = new DataGroupProducers(partitions.values(), limits);
     this.transactions = new DataGroupTransactions(group, this, producers);
-    this.components = List.of(limits, groups, queues, transactions, transactions.receipts());
+    this.components =
+        List.of(limits, groups, queues, transactions, transactions.receipts(), fences);
     this.appender = new PartitionAppender(this, producers, eventIds, listener);
     this.opener =
         new PartitionOpener(this, group, disk, directories, openFiles, producers, otherReplicas);
@@ -234,6 +236,11 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
   public CommandResult.IdsChecked findEventIds(
       PartitionId partition, List<Fingerprint> events, long nowMs) {
     return eventIds.lookUp(partition, events, nowMs);
+  }
+
+  @Override
+  public int partitionCountFence(PartitionId partition) {
+    return fences.get(partition);
   }
 
   @Override
@@ -384,6 +391,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
       case RestoreIds restore -> appender.restoreIds(restore, entry);
       case OfQueue queue -> applyQueueCommand(queue);
       case OfTransaction transaction -> transactions.apply(transaction, entry);
+      case DataCommand.FencePartitionCount fence -> fence(fence);
       case AlterPartition alter -> alter(alter);
       case DropPartition drop ->
           drop(partitions.remove(new PartitionId(drop.topicId(), drop.partition())));
@@ -460,6 +468,15 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     limits.set(newLimits);
     eventIds.enforceLimit();
     transactions.enforceLimits();
+    return CommandResult.DONE;
+  }
+
+  private CommandResult fence(DataCommand.FencePartitionCount fence) {
+    PartitionId id = new PartitionId(fence.topicId(), fence.partition());
+    if (!partitions.containsKey(id)) {
+      return CommandResult.NO_SUCH_PARTITION;
+    }
+    fences.raise(id, fence.partitionCount());
     return CommandResult.DONE;
   }
 

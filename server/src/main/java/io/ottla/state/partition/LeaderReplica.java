@@ -44,6 +44,9 @@ public interface LeaderReplica {
    */
   List<IdWindow.Snapshot> eventIdsBelow(PartitionId partition, long endOffset);
 
+  /** Returns the highest count of a {@link DataCommand.FencePartitionCount}, or 0. */
+  int partitionCountFence(PartitionId partition);
+
   /** Looks up event ids in a partition's deduplication window, without appending anything. */
   CommandResult.IdsChecked findEventIds(
       PartitionId partition, List<Fingerprint> events, long nowMs);

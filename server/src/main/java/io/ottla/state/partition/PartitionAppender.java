@@ -104,6 +104,9 @@ final class PartitionAppender {
     Map<Integer, IdWindow.IdEntry> duplicates = eventIds.findDuplicates(partition, token.events());
     CommandResult.Appended appended = null;
     if (duplicates.isEmpty()) {
+      if (token.partitionCount() < state.partitionCountFence(partition)) {
+        return CommandResult.STALE_PARTITION_COUNT;
+      }
       if (overLimit != null) {
         return overLimit;
       }

@@ -17,7 +17,8 @@ sealed interface StateComponent
         DataGroupLimits,
         DataGroupQueues,
         DataGroupReceipts,
-        DataGroupTransactions {
+        DataGroupTransactions,
+        PartitionCountFences {
   /**
    * Identifies a component's section. {@link DataGroupCheckpoint} lists all ids that are in use.
    */
@@ -26,7 +27,8 @@ sealed interface StateComponent
     QUEUES(6),
     TRANSACTIONS(8),
     LIMITS(9),
-    RECEIPTS(10);
+    RECEIPTS(10),
+    PARTITION_COUNT_FENCES(11);
 
     final byte id;
 

@@ -12,11 +12,13 @@ import java.util.List;
  *
  * <pre>{@code
  * int count | count × (long idHash | long checksum | long timestampMs)   big-endian
+ * | int partitionCount
  * }</pre>
  *
  * @param events one fingerprint per record in the batch, without duplicate ids
+ * @param partitionCount the topic's partition count when the partition was selected
  */
-public record IdDedupToken(List<Fingerprint> events) implements DedupToken {
+public record IdDedupToken(List<Fingerprint> events, int partitionCount) implements DedupToken {
   private static final int EVENT_BYTES = 3 * Long.BYTES;
 
   /**
@@ -43,7 +45,7 @@ public record IdDedupToken(List<Fingerprint> events) implements DedupToken {
 
   /** Returns the number of bytes that {@link #writeTo} writes. */
   public int sizeBytes() {
-    return Integer.BYTES + events.size() * EVENT_BYTES;
+    return 2 * Integer.BYTES + events.size() * EVENT_BYTES;
   }
 
   public void writeTo(ByteBuffer out) {
@@ -51,6 +53,7 @@ public record IdDedupToken(List<Fingerprint> events) implements DedupToken {
     for (Fingerprint event : events) {
       out.putLong(event.idHash()).putLong(event.checksum()).putLong(event.timestampMs());
     }
+    out.putInt(partitionCount);
   }
 
   public static IdDedupToken readFrom(ByteBuffer in) throws CorruptEntryException {
@@ -63,6 +66,6 @@ public record IdDedupToken(List<Fingerprint> events) implements DedupToken {
     for (int i = 0; i < count; i++) {
       events.add(new Fingerprint(in.getLong(), in.getLong(), in.getLong()));
     }
-    return new IdDedupToken(events);
+    return new IdDedupToken(events, in.getInt());
   }
 }

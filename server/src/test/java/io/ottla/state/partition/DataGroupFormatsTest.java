@@ -128,10 +128,11 @@ class DataGroupFormatsTest {
 
   private static List<DataCommand> commandsWithIds() {
     var snapshot = new IdWindow.Snapshot(7, List.of(new IdWindow.IdEntry(1, 2, 3, 4, 900)));
-    var token = new IdDedupToken(List.of(new IdDedupToken.Fingerprint(5, 6, 500)));
+    var token = new IdDedupToken(List.of(new IdDedupToken.Fingerprint(5, 6, 500)), 2);
     return List.of(
         new RestorePartition(ORDERS, "orders", 0, WITH_RETENTION, 5),
         new DataCommand.RestoreIds(ORDERS, 0, snapshot),
+        new DataCommand.FencePartitionCount(ORDERS, 0, 2),
         new Append(ORDERS, 0, batch("identified", utf8("1")), Optional.of(token)));
   }
 

@@ -183,6 +183,8 @@ final class DataGroupModel {
     PartitionId id = new PartitionId(command.topicId(), command.partition());
     PartitionState state = partitions.get(id);
     switch (command) {
+      case DataCommand.FencePartitionCount _ ->
+          throw new IllegalArgumentException("event ids are not modeled");
       case DataCommand.RestoreIds _ -> throw new AssertionError("event ids are not modeled");
       case DataCommand.OfQueue _ ->
           throw new AssertionError("queues are not modeled; see QueueModel");

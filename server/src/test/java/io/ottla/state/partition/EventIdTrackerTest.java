@@ -171,7 +171,7 @@ class EventIdTrackerTest {
     for (int id = 1; id <= 5_000; id++) {
       tracker.recordAppend(
           id <= 500 ? narrow : new PartitionId(TOPIC, id % 20),
-          new IdDedupToken(List.of(new Fingerprint(id, id, 500))),
+          new IdDedupToken(List.of(new Fingerprint(id, id, 500)), PARTITIONS),
           new CommandResult.Appended(id),
           nowMs++);
     }
@@ -229,7 +229,10 @@ class EventIdTrackerTest {
     return (CommandResult.IdsChecked)
         apply(
             new DataCommand.Append(
-                TOPIC, partition, batch.build(), Optional.of(new IdDedupToken(fingerprints))));
+                TOPIC,
+                partition,
+                batch.build(),
+                Optional.of(new IdDedupToken(fingerprints, PARTITIONS))));
   }
 
   private CommandResult apply(DataCommand command) throws IOException {

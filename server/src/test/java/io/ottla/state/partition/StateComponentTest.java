@@ -67,7 +67,7 @@ class StateComponentTest {
   private static Scope scope(Tag tag) {
     return switch (tag) {
       case GROUPS -> Scope.DATA_GROUP;
-      case QUEUES -> Scope.PARTITION;
+      case QUEUES, PARTITION_COUNT_FENCES -> Scope.PARTITION;
       case TRANSACTIONS, LIMITS, RECEIPTS -> Scope.INHERITED;
     };
   }
@@ -79,6 +79,8 @@ class StateComponentTest {
           case GROUPS -> commitOffset(partition);
           case QUEUES -> leaseEvent(partition);
           case TRANSACTIONS -> openTransaction(partition);
+          case PARTITION_COUNT_FENCES ->
+              List.of(new DataCommand.FencePartitionCount(TOPIC, partition, 3));
           case RECEIPTS ->
               List.of(
                   DataCommand.OfTransaction.of(
@@ -104,6 +106,7 @@ class StateComponentTest {
               .isPresent();
       case DataGroupReceipts receipts ->
           receipts.check(receipt(partition)) == TransactionResult.DUPLICATE;
+      case PartitionCountFences fences -> fences.get(new PartitionId(TOPIC, partition)) == 3;
       case DataGroupLimits limits -> limits.get().byKind().containsKey(limitedKind(partition));
       case DataGroupQueues queues -> queues.table().keys().contains(queueKey(partition));
       case DataGroupTransactions transactions ->
@@ -140,7 +143,9 @@ class StateComponentTest {
   }
 
   @ParameterizedTest
-  @EnumSource(names = "LIMITS", mode = EnumSource.Mode.EXCLUDE)
+  @EnumSource(
+      names = {"LIMITS", "PARTITION_COUNT_FENCES"},
+      mode = EnumSource.Mode.EXCLUDE)
   void checkpointRestoresStateAndHeapUsage(Tag tag) throws IOException {
     assertThat(usage(component(replica, tag))).isZero();
     populate(tag, 0);

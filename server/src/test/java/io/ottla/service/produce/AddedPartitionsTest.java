@@ -1,0 +1,66 @@
+package io.ottla.service.produce;
+
+import static io.ottla.cluster.runtime.TestDeployment.value;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.cluster.api.TopicResolver.TopicRef;
+import io.ottla.cluster.append.Event;
+import io.ottla.cluster.runtime.TestDeployment;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.service.produce.ProduceEvents.StreamRequest;
+import io.ottla.service.produce.ProduceStream.NumberedEvent;
+import io.ottla.state.metadata.MetadataCommand.AlterTopic;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests deduplication by id for requests that began before partitions were added. */
+class AddedPartitionsTest {
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
+  private static final List<NumberedEvent> EVENTS =
+      IntStream.range(0, 20)
+          .mapToObj(
+              n ->
+                  new NumberedEvent(n, new Event(null, null, null, List.of(), 1).withId("id-" + n)))
+          .toList();
+
+  @Test
+  void delayedAttemptsDoNotStoreWhatTheirRetryStoredInANewPartition(@TempDir Path data)
+      throws IOException {
+    try (var deployment = TestDeployment.open(data)) {
+      deployment.createCluster("c1", 1);
+      deployment.createTopic("t", 1);
+      var produce = new ProduceEvents(deployment.deployment(), InstantSource.system());
+      var upload = new StreamRequest(Optional.empty(), "t", TIMEOUT, Optional.empty());
+      TopicRef before = value(deployment.deployment().topic(Optional.empty(), "t"));
+      ProduceStream delayedUpload = value(produce.openStream(upload));
+      var delayedRequest = new IdDedupSender(before, produce.metrics(), 1);
+      EVENTS.forEach(event -> delayedRequest.add(event.event(), 0));
+
+      var _ =
+          before
+              .cluster()
+              .submit(new AlterTopic(before.topic().id(), before.topic().config(), 2), TIMEOUT);
+      ProduceStream retry = value(produce.openStream(upload));
+      assertThat(retry.append(EVENTS)).isEmpty();
+
+      assertThat(
+              delayedRequest
+                  .send(System.nanoTime() + TIMEOUT.toNanos())
+                  .error()
+                  .map(ServiceError::code))
+          .contains(ErrorCode.NOT_READY);
+      assertThat(delayedUpload.append(EVENTS)).isEmpty();
+      assertThat(delayedUpload.progress().partitions())
+          .hasSize(2)
+          .isEqualTo(retry.progress().partitions());
+    }
+  }
+}
