@@ -91,13 +91,7 @@
       <dependency><groupId>io.ottla</groupId><artifactId>ottla-tools</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.ottla</groupId><artifactId>ottla-cli</artifactId><version>${project.version}</version></dependency>
 
-      <!-- The module `ratis-patch` replaces ratis-common. -->
-      <dependency>
-        <groupId>org.apache.ratis</groupId>
-        <artifactId>ratis-server</artifactId>
-        <version>${ratis.version}</version>
-        <exclusions><exclusion><groupId>org.apache.ratis</groupId><artifactId>ratis-common</artifactId></exclusion></exclusions>
-      </dependency>
+      <!-- The module `ratis-patch` replaces ratis-common and ratis-server. -->
       <dependency>
         <groupId>org.apache.ratis</groupId>
         <artifactId>ratis-server-api</artifactId>

@@ -11,12 +11,15 @@
 
   <artifactId>ottla-ratis-patch</artifactId>
   <name>Ottla Ratis patch</name>
-  <description>The common classes of Apache Ratis, with a faster checksum and a signal that is never lost.</description>
+  <description>The common and server classes of Apache Ratis, four of which are replaced.</description>
 
   <dependencies>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
     <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-proto</artifactId></dependency>
     <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-thirdparty-misc</artifactId></dependency>
+    <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-client</artifactId></dependency>
+    <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-metrics-api</artifactId></dependency>
+    <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-server-api</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><scope>test</scope></dependency>
@@ -24,13 +27,14 @@
 
   <build>
     <plugins>
-      <!-- Repackages ratis-common without the two replaced classes, so that class path order does not matter. -->
+      <!-- Repackages two Ratis libraries, so that class path order does not matter. The original of each replaced class is kept
+           as NAME.class.orig, which only tests load. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
           <execution>
-            <id>ratis-common</id>
+            <id>ratis</id>
             <phase>generate-resources</phase>
             <goals><goal>unpack</goal></goals>
             <configuration>
@@ -40,7 +44,25 @@
                   <groupId>org.apache.ratis</groupId>
                   <artifactId>ratis-common</artifactId>
                   <version>${ratis.version}</version>
-                  <excludes>org/apache/ratis/util/PureJavaCrc32C.class,org/apache/ratis/util/AwaitForSignal.class,META-INF/MANIFEST.MF,META-INF/maven/**</excludes>
+                  <excludes>META-INF/MANIFEST.MF,META-INF/maven/**</excludes>
+                  <fileMappers>
+                    <fileMapper implementation="org.codehaus.plexus.components.io.filemappers.RegExpFileMapper">
+                      <pattern>(AwaitForSignal|AwaitToRun.*|PureJavaCrc32C)\.class$</pattern>
+                      <replacement>$0.orig</replacement>
+                    </fileMapper>
+                  </fileMappers>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>org.apache.ratis</groupId>
+                  <artifactId>ratis-server</artifactId>
+                  <version>${ratis.version}</version>
+                  <excludes>META-INF/MANIFEST.MF,META-INF/maven/**</excludes>
+                  <fileMappers>
+                    <fileMapper implementation="org.codehaus.plexus.components.io.filemappers.RegExpFileMapper">
+                      <pattern>DivisionPropertiesImpl\.class$</pattern>
+                      <replacement>$0.orig</replacement>
+                    </fileMapper>
+                  </fileMappers>
                 </artifactItem>
               </artifactItems>
             </configuration>

@@ -1,10 +1,9 @@
 package io.ottla.replication;
 
 import io.ottla.platform.concurrent.IdleTracker;
-import io.ottla.platform.concurrent.Uninterruptibles;
 import io.ottla.replication.api.ReplicaFiles;
+import io.ottla.replication.journal.Divisions;
 import io.ottla.replication.journal.JournalSyncer;
-import io.ottla.replication.replica.DivisionCloser;
 import io.ottla.replication.replica.GroupReplica;
 import io.ottla.replication.transport.LeadershipTransfer;
 import io.ottla.replication.transport.LinkRpc;
@@ -12,14 +11,12 @@ import io.ottla.replication.transport.LinkRpcType;
 import io.ottla.replication.transport.RaftBrokerConfig;
 import io.ottla.replication.transport.RaftSettings;
 import java.io.IOException;
-import java.lang.reflect.Field;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import org.apache.ratis.conf.RaftProperties;
@@ -30,15 +27,12 @@ import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
-import org.apache.ratis.util.JvmPauseMonitor;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Wraps a broker's Ratis server, and adds and removes its replicas. Thread-safe. */
 final class ReplicaServer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaServer.class);
-
-  private static final long CLOSE_POLL_INTERVAL_MS = 2;
 
   private final RaftBrokerConfig config;
   private final RaftServer server;
@@ -69,6 +63,10 @@ final class ReplicaServer implements AutoCloseable {
     // be validated first, so build it with a placeholder and set the real directory afterwards.
     RaftProperties properties =
         RaftSettings.properties(config.settings(), config.directory().resolve("no-raft-yet"));
+    if (config.network().idleTracker() != IdleTracker.ALWAYS_ACTIVE) {
+      // Members in the same process pause together, so no other leader can have been elected.
+      RaftSettings.ignoreProcessPauses(properties);
+    }
     Map<RaftGroupId, GroupReplica> startingReplicas = new ConcurrentHashMap<>();
     RaftServer server =
         RaftServer.newBuilder()
@@ -79,27 +77,9 @@ final class ReplicaServer implements AutoCloseable {
             .setThreadGroup(new RatisThreadGroup(config.brokerId(), onError))
             .build();
     RaftSettings.setStorage(properties, raftDirectory);
+    RaftSettings.setPauseThresholds(properties, config.settings());
     server.start();
-    if (config.network().idleTracker() != IdleTracker.ALWAYS_ACTIVE) {
-      stopPauseMonitor(server);
-    }
     return new ReplicaServer(config, server, startingReplicas);
-  }
-
-  /**
-   * Stops the Ratis thread that makes leaders step down after a JVM pause. Members in the same
-   * process pause together, so no other leader can have been elected. Ratis has no setting for
-   * this.
-   */
-  private static void stopPauseMonitor(RaftServer server) {
-    try {
-      Field monitor = server.getClass().getDeclaredField("pauseMonitor");
-      monitor.setAccessible(true);
-      ((JvmPauseMonitor) monitor.get(server)).stop();
-    } catch (ReflectiveOperationException e) {
-      throw new IllegalStateException(
-          "unsupported Ratis version: cannot access field pauseMonitor", e);
-    }
   }
 
   LeadershipTransfer transfer() {
@@ -139,7 +119,7 @@ final class ReplicaServer implements AutoCloseable {
     RaftGroupId group = RaftGroupId.valueOf(replica.spec().id());
     rpc().close(group);
     TermIndex journalEnd = replica.division().getRaftLog().getLastEntryTermIndex();
-    awaitClosed(List.of(DivisionCloser.start(replica.division())));
+    Divisions.closeAll(List.of(replica.division()));
     execute(
         GroupManagementRequest.newRemove(
             clientId, server.getId(), callId.incrementAndGet(), group, false, false));
@@ -169,39 +149,23 @@ final class ReplicaServer implements AutoCloseable {
     return (LinkRpc) server.getServerRpc();
   }
 
-  /**
-   * Closes the replicas in parallel, then the server. Ratis would close them sequentially and wait
-   * up to a second for each journal writer thread, so this method also wakes those threads.
-   */
+  /** Closes the replicas in parallel, then the server. */
   @Override
   public void close() {
-    List<DivisionCloser> closers = new ArrayList<>();
+    List<RaftServer.Division> divisions = new ArrayList<>();
     try {
       for (RaftGroupId group : server.getGroupIds()) {
-        closers.add(DivisionCloser.start(server.getDivision(group)));
+        divisions.add(server.getDivision(group));
       }
     } catch (IOException e) {
       LOG.warn("failed to close replicas in parallel: broker={}", config.brokerId(), e);
     }
-    awaitClosed(closers);
+    Divisions.closeAll(divisions);
     try {
       server.close();
     } catch (IOException e) {
       LOG.warn("failed to close Ratis server: broker={}", config.brokerId(), e);
     }
-  }
-
-  /** Waits for the replicas to close, breaking any Ratis deadlock that occurs. */
-  private static void awaitClosed(List<DivisionCloser> closers) {
-    List<DivisionCloser> remaining = new ArrayList<>(closers);
-    Uninterruptibles.await(
-        () -> {
-          while (!remaining.isEmpty()) {
-            remaining.forEach(DivisionCloser::unblock);
-            remaining.removeIf(DivisionCloser::isDone);
-            TimeUnit.MILLISECONDS.sleep(CLOSE_POLL_INTERVAL_MS);
-          }
-        });
   }
 
   /**

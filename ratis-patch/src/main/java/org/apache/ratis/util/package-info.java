@@ -1,4 +1,4 @@
-/** Replacements for two Ratis classes. The rest of ratis-common is repackaged unchanged. */
+/** Replacements for three Ratis classes. The rest of ratis-common is repackaged unchanged. */
 @NullMarked
 package org.apache.ratis.util;
 

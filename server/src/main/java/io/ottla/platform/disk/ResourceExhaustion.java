@@ -50,6 +50,8 @@ public enum ResourceExhaustion {
 
   /**
    * Returns whether the failure or one of its causes was thrown by {@code force} on a JDK channel.
+   * The JDK throws the same exception for a failed write and a failed fsync, so only its own stack
+   * frames distinguish them.
    */
   public static boolean isFsyncFailure(Throwable failure) {
     Throwable cause = failure;

@@ -3,9 +3,12 @@
  * in place. Also contains the ack watermarks, which record how far each replica has acknowledged
  * entries.
  *
- * <p>This package accesses Ratis files but never the Ratis server. It is called by {@code
- * replication}. Validation and repair run on the thread that starts a broker; watermarks may be
- * used from any thread.
+ * <p>This is the only package that may rely on Ratis internals: its file formats, and the threads
+ * and call order of its journal. {@code docs/internals/ratis.md} lists each assumption with its
+ * test.
+ *
+ * <p>It is called by {@code replication}. Validation and repair run on the thread that starts a
+ * broker; watermarks may be used from any thread.
  */
 @NullMarked
 package io.ottla.replication.journal;

@@ -12,7 +12,9 @@ import io.ottla.replication.api.ReplicatedState.Capture;
 import io.ottla.replication.api.ReplicatedState.LostReplicaException;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.replication.journal.AckWatermark;
+import io.ottla.replication.journal.Divisions;
 import io.ottla.replication.journal.Envelope;
+import io.ottla.replication.journal.JournalledStateMachine;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.security.SecureRandom;
@@ -37,7 +39,6 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.exceptions.StateMachineException;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.protocol.RaftServerAsynchronousProtocol;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.FileInfo;
@@ -181,8 +182,7 @@ public final class GroupReplica extends JournalledStateMachine {
     if (request.getEntriesCount() > 0) {
       group.idleTracker().markActive();
     }
-    // Call the division directly to skip the server's group lookup.
-    return ((RaftServerAsynchronousProtocol) division()).appendEntriesAsync(request);
+    return Divisions.append(division(), request);
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.ottla.replication.replica;
 
 import io.ottla.replication.api.Proposal;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
+import io.ottla.replication.journal.Divisions;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -13,7 +14,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.Message;
-import org.apache.ratis.protocol.RaftClientAsynchronousProtocol;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.exceptions.LeaderNotReadyException;
@@ -72,10 +72,8 @@ final class Submissions {
       return proposal.outcome();
     }
     try {
-      // Call the division directly to avoid the server's thread handoff.
       var _ =
-          ((RaftClientAsynchronousProtocol) division)
-              .submitClientRequestAsync(newRequest(division, proposal))
+          Divisions.submit(division, newRequest(division, proposal))
               .whenComplete((reply, failure) -> complete(proposal, reply, failure));
     } catch (IOException | RuntimeException e) {
       proposal.fail(reasonOf(e));

@@ -1,12 +1,10 @@
 package io.ottla.replication.transport;
 
 import io.ottla.replication.api.ReplicationSettings;
-import java.lang.reflect.Field;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.conf.RaftProperties;
-import org.apache.ratis.server.DivisionProperties;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.util.TimeDuration;
@@ -19,7 +17,7 @@ import org.slf4j.LoggerFactory;
  * only liveness, not safety. A single thread calls {@link #adjust}; any thread may call {@link
  * #peakScaleFactor}.
  *
- * <p>Ratis has no API to change the timeouts, so two of its fields are set by reflection. Ratis
+ * <p>The timeouts are written to the server's properties, which a patch makes Ratis reread. Ratis
  * reads the minimum and maximum non-atomically and fails if the minimum is greater. The maximum is
  * therefore set first, and never below the previous minimum.
  */
@@ -99,22 +97,8 @@ public final class ElectionTimeouts {
         serverProperties, toTimeDuration(currentFirstElection.maxMs()));
     RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(
         serverProperties, toTimeDuration(currentFirstElection.minMs()));
-    DivisionProperties properties = replica.properties();
-    if (properties.minRpcTimeoutMs() != current.minMs()
-        || properties.maxRpcTimeoutMs() != current.maxMs()) {
-      setTimeoutField(properties, "rpcTimeoutMax", current.maxMs());
-      setTimeoutField(properties, "rpcTimeoutMin", current.minMs());
-    }
-  }
-
-  private static void setTimeoutField(DivisionProperties properties, String name, long ms) {
-    try {
-      Field field = properties.getClass().getDeclaredField(name);
-      field.setAccessible(true);
-      field.set(properties, toTimeDuration(ms));
-    } catch (ReflectiveOperationException e) {
-      throw new IllegalStateException("unsupported Ratis version: cannot set field " + name, e);
-    }
+    RaftServerConfigKeys.Rpc.setTimeoutMax(serverProperties, toTimeDuration(current.maxMs()));
+    RaftServerConfigKeys.Rpc.setTimeoutMin(serverProperties, toTimeDuration(current.minMs()));
   }
 
   private static TimeDuration toTimeDuration(long ms) {

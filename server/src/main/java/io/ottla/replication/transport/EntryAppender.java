@@ -5,7 +5,6 @@ import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.rpc.CallId;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppender;
@@ -33,8 +32,7 @@ abstract class EntryAppender implements LogAppender {
     this.follower = follower;
     this.signal = new AwaitForSignal(follower.getName() + "-appender");
     this.configuredTimeoutMs =
-        RaftServerConfigKeys.Rpc.timeoutMin(division.getRaftServer().getProperties())
-            .toLong(TimeUnit.MILLISECONDS);
+        RaftSettings.baseElectionTimeoutMs(division.getRaftServer().getProperties());
   }
 
   /**

@@ -2,14 +2,11 @@ package io.ottla.replication.transport;
 
 import io.ottla.replication.replica.GroupReplica;
 import java.io.IOException;
-import java.lang.reflect.Field;
-import java.lang.reflect.Method;
 import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.protocol.RaftGroupId;
-import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 
 /**
@@ -82,27 +79,6 @@ public final class LocalReplica implements ReplicaLink {
     }
   }
 
-  /**
-   * Resets the replica's election timer directly, in place of a heartbeat that would carry no new
-   * information.
-   *
-   * @return false if a real heartbeat is needed, because the replica is not a follower with the
-   *     given term and commit index
-   */
-  boolean trySkipHeartbeat(long term, long commitIndex) {
-    RaftServer.Division division = replica.division();
-    boolean isUpToDate =
-        isOpen()
-            && division.getInfo().isFollower()
-            && division.getInfo().getLeaderId() != null
-            && division.getInfo().getCurrentTerm() == term
-            && division.getRaftLog().getLastCommittedIndex() == commitIndex;
-    if (isUpToDate) {
-      ElectionTimer.INSTANCE.reset(division);
-    }
-    return isUpToDate;
-  }
-
   @Override
   public boolean isOpen() {
     return endpoint.isReachable(group, this);
@@ -116,36 +92,5 @@ public final class LocalReplica implements ReplicaLink {
   /** Called when the replica is about to be closed. */
   void close() {
     gate.close();
-  }
-
-  /** Reflective access to the private Ratis method that resets a follower's election timer. */
-  private record ElectionTimer(Method updateMethod, Object updateType) {
-    static final ElectionTimer INSTANCE = find();
-
-    private static ElectionTimer find() {
-      try {
-        String packagePrefix = "org.apache.ratis.server.impl.";
-        Class<?> updateTypeClass = Class.forName(packagePrefix + "FollowerState$UpdateType");
-        Method updateMethod =
-            Class.forName(packagePrefix + "RaftServerImpl")
-                .getDeclaredMethod("updateLastRpcTime", updateTypeClass);
-        Field requestVoteField =
-            updateTypeClass.getField("REQUEST_VOTE"); // This type only updates the timestamp.
-        updateMethod.setAccessible(true);
-        requestVoteField.setAccessible(true);
-        return new ElectionTimer(updateMethod, requestVoteField.get(null));
-      } catch (ReflectiveOperationException e) {
-        throw new IllegalStateException(
-            "unsupported Ratis version: cannot access the election timer", e);
-      }
-    }
-
-    void reset(RaftServer.Division follower) {
-      try {
-        updateMethod.invoke(follower, updateType);
-      } catch (ReflectiveOperationException e) {
-        throw new IllegalStateException("failed to reset the election timer", e);
-      }
-    }
   }
 }

@@ -21,12 +21,19 @@ public final class RaftSettings {
    */
   static final int MAX_ENTRY_BYTES = JournalScan.MAX_ENTRY_BYTES;
 
+  /** Holds the minimum election timeout as it was before {@link ElectionTimeouts} extended it. */
+  private static final String BASE_TIMEOUT_KEY = "ottla.election.timeout.ms";
+
+  private static final TimeDuration NEVER = TimeDuration.valueOf(365, TimeUnit.DAYS);
+  private static final Duration MAX_TIMER_DELAY = Duration.ofMillis(300);
+
   private RaftSettings() {}
 
   public static RaftProperties properties(ReplicationSettings settings, Path raftDirectory) {
     RaftProperties properties = new RaftProperties();
     properties.set(RaftConfigKeys.Rpc.TYPE_KEY, LinkRpcType.class.getName());
     setStorage(properties, raftDirectory);
+    configureDurability(properties);
     configureJournal(properties, settings);
     configureTimeouts(properties, settings);
     configureThreadPools(properties);
@@ -36,6 +43,46 @@ public final class RaftSettings {
   /** Sets the storage directory for the journals. The Ratis default is a temporary directory. */
   public static void setStorage(RaftProperties properties, Path raftDirectory) {
     RaftServerConfigKeys.setStorageDir(properties, List.<File>of(raftDirectory.toFile()));
+  }
+
+  /**
+   * Keeps a server that is built with these properties from reacting to process pauses. Its
+   * replicas read the same two settings when they are added, so call {@link #setPauseThresholds}
+   * before that.
+   */
+  public static void ignoreProcessPauses(RaftProperties properties) {
+    RaftServerConfigKeys.setSleepDeviationThreshold(properties, NEVER);
+    RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(properties, NEVER);
+  }
+
+  /** Sets the two thresholds that apply both to process pauses and to elections. */
+  public static void setPauseThresholds(RaftProperties properties, ReplicationSettings settings) {
+    // A follower whose timer is later than this was paused itself, so it does not start an
+    // election.
+    RaftServerConfigKeys.setSleepDeviationThreshold(properties, toTimeDuration(MAX_TIMER_DELAY));
+    // A leader that has lost its majority often has the longest journal, so no other member can
+    // win. Let it become a candidate again as quickly as any follower. Pre-vote prevents it from
+    // disrupting a successor.
+    RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(
+        properties, toTimeDuration(settings.electionTimeoutMin()));
+  }
+
+  /** Returns the configured minimum election timeout, without any extension. */
+  static long baseElectionTimeoutMs(RaftProperties properties) {
+    return Long.parseLong(properties.get(BASE_TIMEOUT_KEY));
+  }
+
+  /** Sets everything that durability depends on, even where the Ratis default is the same. */
+  private static void configureDurability(RaftProperties properties) {
+    RaftServerConfigKeys.Log.setUseMemory(properties, false);
+    // Both options report entries as durable before they are.
+    RaftServerConfigKeys.Log.setUnsafeFlushEnabled(properties, false);
+    RaftServerConfigKeys.Log.setAsyncFlushEnabled(properties, false);
+    // Wait without a time limit for the flush callback, which fsyncs the journal's directory.
+    RaftServerConfigKeys.Log.StateMachineData.setSync(properties, true);
+    RaftServerConfigKeys.Log.StateMachineData.setSyncTimeoutRetry(properties, -1);
+    // This option can ack resent entries without appending them. AppendGate orders appends instead.
+    RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(properties, false);
   }
 
   private static void configureJournal(RaftProperties properties, ReplicationSettings settings) {
@@ -79,10 +126,6 @@ public final class RaftSettings {
     // A thread that appends to a full queue holds the journal lock for as long as the disk hangs.
     // Other brokers read this journal before each vote and must not block on that lock.
     RaftServerConfigKeys.Log.setReadLockEnabled(properties, false);
-    // Never enable async-flush or unsafe-flush: they report entries as durable before they are.
-    // Only one request per follower is in flight, so appends need no ordering, which saves a
-    // context switch.
-    RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(properties, false);
     // A replica that needs purged entries is rebuilt instead of receiving a snapshot.
     RaftServerConfigKeys.Log.Appender.setInstallSnapshotEnabled(properties, false);
   }
@@ -98,15 +141,13 @@ public final class RaftSettings {
         properties, toTimeDuration(settings.firstElectionTimeoutMax()));
     RaftServerConfigKeys.Rpc.setRequestTimeout(properties, seconds(10));
     RaftServerConfigKeys.Rpc.setSlownessTimeout(properties, seconds(60));
-    // A leader that has lost its majority often has the longest journal, so no other member can
-    // win. Let it become a candidate again as quickly as any follower. Pre-vote prevents it from
-    // disrupting a successor.
-    RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(
-        properties, toTimeDuration(settings.electionTimeoutMin()));
+    properties.setLong(BASE_TIMEOUT_KEY, settings.electionTimeoutMin().toMillis());
+    RaftServerConfigKeys.LeaderElection.setPreVote(properties, true);
+    setPauseThresholds(properties, settings);
     // The retry cache only wastes heap, because the state machines do their own deduplication.
     RaftServerConfigKeys.RetryCache.setExpiryTime(properties, seconds(5));
     // Do not close the server after a process pause.
-    RaftServerConfigKeys.setCloseThreshold(properties, TimeDuration.valueOf(365, TimeUnit.DAYS));
+    RaftServerConfigKeys.setCloseThreshold(properties, NEVER);
   }
 
   private static void configureThreadPools(RaftProperties properties) {

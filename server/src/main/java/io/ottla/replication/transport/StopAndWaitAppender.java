@@ -136,8 +136,9 @@ final class StopAndWaitAppender extends EntryAppender {
     while (isRunning()) {
       try {
         checkInFlightRequest();
-        if (trySkipHeartbeat()) {
-          follower.updateLastRpcResponseTime();
+        if (isIdle()) {
+          heartbeatRequested = true;
+          sendIfDue();
           LockSupport.parkNanos(this, nanosUntilIdleHeartbeat());
         } else {
           sendIfDue();
@@ -152,21 +153,15 @@ final class StopAndWaitAppender extends EntryAppender {
     }
   }
 
-  /**
-   * Skips the heartbeat if the cluster is idle and the follower is local and up to date. The timers
-   * on both sides are reset instead, which neither commits entries nor confirms leadership.
-   *
-   * @return whether the heartbeat was skipped
-   */
-  private boolean trySkipHeartbeat() {
+  /** Returns whether the cluster is idle and the follower is local and has all entries. */
+  private boolean isIdle() {
     return localEndpoint.network().idleTracker().isIdle()
         && !heartbeatRequested
         && !hasAppendEntries()
         && inFlight.get() == null
         && localEndpoint.isConnected()
         && link instanceof LocalReplica local
-        && local.trySkipHeartbeat(
-            division.getInfo().getCurrentTerm(), getRaftLog().getLastCommittedIndex());
+        && local.isOpen();
   }
 
   private GroupReplica leader() {

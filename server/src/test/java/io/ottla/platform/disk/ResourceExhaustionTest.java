@@ -1,10 +1,13 @@
 package io.ottla.platform.disk;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.FileSystemException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.Test;
@@ -37,13 +40,11 @@ class ResourceExhaustionTest {
   }
 
   @Test
-  void failedFsyncIsNotTreatedAsTransient() {
+  void failedFsyncIsNotTreatedAsTransient() throws IOException {
     IOException diskFull = new IOException("No space left on device");
-    diskFull.setStackTrace(
-        new StackTraceElement[] {
-          new StackTraceElement("sun.nio.ch.FileDispatcherImpl", "force0", null, -2),
-          new StackTraceElement("sun.nio.ch.FileChannelImpl", "force", null, 1)
-        });
+    FileChannel closed = FileChannel.open(Files.createFile(directory.resolve("journal")));
+    closed.close();
+    diskFull.setStackTrace(catchThrowable(() -> closed.force(false)).getStackTrace());
 
     assertThat(ResourceExhaustion.of(new IOException("journal failed", diskFull))).isEmpty();
     assertThat(ResourceExhaustion.isFsyncFailure(new IOException("journal failed", diskFull)))

@@ -1,4 +1,4 @@
-package io.ottla.replication.replica;
+package io.ottla.replication.journal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

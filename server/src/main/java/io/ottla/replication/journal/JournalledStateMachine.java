@@ -1,7 +1,6 @@
-package io.ottla.replication.replica;
+package io.ottla.replication.journal;
 
 import io.ottla.platform.disk.Disk;
-import io.ottla.replication.journal.JournalSyncer;
 import java.io.IOException;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -18,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * Base state machine that hooks into journal writes. Ratis calls {@link #flush} before it fsyncs
  * the journal, and this class uses that callback to fsync the journal's directory and truncations.
  */
-abstract class JournalledStateMachine extends BaseStateMachine {
+public abstract class JournalledStateMachine extends BaseStateMachine {
   private final Disk disk;
   private volatile @Nullable JournalSyncer syncer;
 
@@ -28,7 +27,7 @@ abstract class JournalledStateMachine extends BaseStateMachine {
   private volatile boolean isSyncing;
   private volatile boolean writerInterrupted;
 
-  JournalledStateMachine(Disk disk) {
+  protected JournalledStateMachine(Disk disk) {
     this.disk = disk;
   }
 
@@ -71,7 +70,7 @@ abstract class JournalledStateMachine extends BaseStateMachine {
    * write then fails as it would in a crash. It is never acked, because the replica has already
    * disconnected from the network.
    */
-  void wakeWriter(Supplier<RaftLog> journal) {
+  public void wakeWriter(Supplier<RaftLog> journal) {
     Thread thread = writerThread;
     if (thread != null
         && !isSyncing
@@ -86,14 +85,8 @@ abstract class JournalledStateMachine extends BaseStateMachine {
    * Returns whether {@link #wakeWriter} interrupted the writer thread, in which case a failed write
    * does not indicate a disk failure.
    */
-  boolean wasWriterInterrupted() {
+  protected boolean wasWriterInterrupted() {
     return writerInterrupted;
-  }
-
-  /** Returns whether the journal writer thread has exited or has never flushed. */
-  boolean hasWriterExited() {
-    Thread thread = writerThread;
-    return thread == null || !thread.isAlive();
   }
 
   /**
@@ -111,7 +104,7 @@ abstract class JournalledStateMachine extends BaseStateMachine {
    *
    * @throws IllegalStateException if the journal is not open
    */
-  @Nullable TermIndex findLastDurable(RaftLog journal) {
+  protected @Nullable TermIndex findLastDurable(RaftLog journal) {
     JournalSyncer currentSyncer = syncer;
     if (currentSyncer == null) {
       return null;

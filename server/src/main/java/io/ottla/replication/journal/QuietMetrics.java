@@ -1,4 +1,4 @@
-package io.ottla.replication;
+package io.ottla.replication.journal;
 
 import io.ottla.platform.metrics.Histogram;
 import java.util.Collection;

@@ -1,0 +1,289 @@
+package io.ottla.replication.journal;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.ottla.platform.disk.Disk;
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.transport.RaftSettings;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import java.util.zip.CRC32;
+import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.protocol.RaftClientAsynchronousProtocol;
+import org.apache.ratis.server.RaftServerConfigKeys;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.statemachine.impl.BaseStateMachine;
+import org.apache.ratis.util.TimeDuration;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests the undocumented behavior of Ratis that Ottla relies on. After a Ratis upgrade, a failure
+ * means that the code named in {@code docs/internals/ratis.md} is no longer correct.
+ */
+@ExtendWith(UnpatchedRatis.class)
+class RatisAssumptionsTest {
+  private final Disk disk = new SystemDisk();
+
+  /** A state machine whose flush callback is completed by the test. */
+  static final class BlockedFlush extends BaseStateMachine {
+    final CompletableFuture<Void> result = new CompletableFuture<>();
+    final CompletableFuture<Throwable> journalFailure = new CompletableFuture<>();
+
+    @Override
+    public CompletableFuture<Void> flush(long index) {
+      return result;
+    }
+
+    @Override
+    public void notifyLogFailed(Throwable cause, LogEntryProto entry) {
+      journalFailure.complete(cause);
+    }
+
+    void awaitBlocked() {
+      await().until(() -> result.getNumberOfDependents() > 0);
+    }
+  }
+
+  @Test
+  void flushCallbackRunsAfterSegmentIsCreatedAndBeforeEntryIsDurable(@TempDir Path directory)
+      throws Exception {
+    var flush = new BlockedFlush();
+    try (var replica = new BareReplica(directory, flush)) {
+      var ack = replica.append(1, 0);
+      flush.awaitBlocked();
+
+      assertThat(replica.segments()).containsExactly("log_inprogress_0");
+      assertThat(replica.division.getRaftLog().getFlushIndex()).isEqualTo(-1);
+      assertThat(ack).isNotDone();
+
+      flush.result.complete(null);
+
+      assertThat(ack.get().getResult()).isEqualTo(AppendResult.SUCCESS);
+      assertThat(replica.division.getRaftLog().getFlushIndex()).isZero();
+    }
+  }
+
+  @Test
+  void failedFlushCallbackFailsTheJournal(@TempDir Path directory) throws Exception {
+    var flush = new BlockedFlush();
+    flush.result.completeExceptionally(new IOException("injected"));
+    try (var replica = new BareReplica(directory, flush)) {
+      assertThatThrownBy(replica.append(1, 0)::get).hasMessageContaining("injected");
+
+      assertThat(flush.journalFailure).isCompleted();
+      assertThat(replica.division.getRaftLog().getFlushIndex()).isEqualTo(-1);
+    }
+  }
+
+  /** Records each callback together with the segments that exist at that moment. */
+  private static final class CallRecorder extends BaseStateMachine {
+    final List<String> calls = new CopyOnWriteArrayList<>();
+    volatile BareReplica replica;
+
+    @Override
+    public CompletableFuture<Void> flush(long index) {
+      calls.add("flush " + index + " " + replica.segments());
+      return CompletableFuture.completedFuture(null);
+    }
+
+    @Override
+    public CompletableFuture<Void> truncate(long index) {
+      calls.add("truncate " + index + " " + replica.segments());
+      var future =
+          new CompletableFuture<Void>() {
+            @Override
+            public Void get() {
+              calls.add("get " + replica.segments());
+              return null;
+            }
+          };
+      future.complete(null);
+      return future;
+    }
+  }
+
+  @Test
+  void truncationIsAnnouncedFirstAndItsFutureIsReadOnceAfterwards(@TempDir Path directory)
+      throws Exception {
+    var recorder = new CallRecorder();
+    try (var replica = new BareReplica(directory, recorder)) {
+      recorder.replica = replica;
+      replica.append(1, 0).get();
+      replica.append(1, 1).get();
+
+      replica.append(2, 1).get();
+
+      assertThat(recorder.calls)
+          .containsExactly(
+              "flush 0 [log_inprogress_0]",
+              "flush 1 [log_inprogress_0]",
+              "truncate 1 [log_inprogress_0]",
+              "get [log_0-0]",
+              "flush 1 [log_0-0, log_inprogress_1]");
+    }
+  }
+
+  @Test
+  void segmentsHoldOneTermEachAndCanBeParsed(@TempDir Path directory) throws Exception {
+    var replica = new BareReplica(directory, new BaseStateMachine());
+    try (replica) {
+      replica.append(1, 0).get();
+      replica.append(1, 1).get();
+      replica.append(2, 2).get();
+    }
+
+    assertThat(replica.segments()).containsExactly("log_0-1", "log_inprogress_2");
+    assertThat(JournalScan.validate(disk, replica.journal, TermIndex.INITIAL_VALUE))
+        .isEqualTo(JournalStatus.intact(TermIndex.valueOf(2, 2)));
+  }
+
+  @Test
+  void voteFileCanBeReadAndWritten(@TempDir Path directory) throws Exception {
+    var replica = new BareReplica(directory, new BaseStateMachine());
+    try (replica) {
+      assertThat(replica.grantsVote(7)).isTrue();
+      assertThat(VoteFile.term(disk, replica.journal)).hasValue(7);
+    }
+
+    VoteFile.writeUnvoted(disk, replica.journal, 9);
+
+    try (var restarted = new BareReplica(directory, new BaseStateMachine())) {
+      assertThat(restarted.grantsVote(8)).isFalse();
+      assertThat(restarted.grantsVote(9)).isTrue();
+    }
+  }
+
+  @Test
+  void leaderCommitsWhatItsAppenderReportsAndStoresTheConfigurationEntry(@TempDir Path directory)
+      throws Exception {
+    try (var replica = new BareReplica(directory, new BaseStateMachine())) {
+      replica.elect();
+      RaftLog journal = replica.division.getRaftLog();
+      await().until(() -> journal.getFlushIndex() == 1);
+      assertThat(replica.follower.getNextIndex()).as("first index of the term").isEqualTo(1);
+      assertThat(journal.getLastCommittedIndex()).isEqualTo(-1);
+      replica.appenderCalls.clear();
+
+      replica.follower.updateMatchIndex(1);
+      replica.leaderState.onFollowerSuccessAppendEntries(replica.follower);
+
+      await().until(() -> replica.division.getInfo().isLeaderReady());
+      await().until(() -> replica.appenderCalls.contains("notifyLogAppender"));
+      assertThat(journal.getLastCommittedIndex()).isEqualTo(1);
+      assertThat(replica.journal.resolve("raft-meta.conf"))
+          .hasBinaryContent(journal.get(1).toByteArray());
+      assertThat(replica.division).isInstanceOf(RaftClientAsynchronousProtocol.class);
+
+      replica.leaderState.onFollowerTerm(replica.follower, 3);
+
+      await().until(() -> replica.appenderCalls.contains("stopAsync"));
+    }
+  }
+
+  @Test
+  void pauseMonitorKeepsTheThresholdThatTheServerWasBuiltWith(@TempDir Path directory)
+      throws Exception {
+    Consumer<RaftProperties> anyDelayIsAPause =
+        properties ->
+            RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(
+                properties, TimeDuration.ZERO);
+    try (var replica = new BareReplica(directory, new BaseStateMachine(), anyDelayIsAPause)) {
+      RaftSettings.ignoreProcessPauses(replica.server.getProperties());
+
+      replica.elect();
+
+      await().until(() -> replica.division.getInfo().isFollower());
+    }
+  }
+
+  @Test
+  void idleJournalWriterPollsAndExitsWhenInterrupted(@TempDir Path directory) throws Exception {
+    var writer = new CompletableFuture<Thread>();
+    var stateMachine =
+        new BaseStateMachine() {
+          @Override
+          public CompletableFuture<Void> flush(long index) {
+            writer.complete(Thread.currentThread());
+            return CompletableFuture.completedFuture(null);
+          }
+        };
+    try (var replica = new BareReplica(directory, stateMachine)) {
+      replica.append(1, 0).get();
+      await().until(() -> writer.get().getState() == Thread.State.TIMED_WAITING);
+
+      writer.get().interrupt();
+
+      // The thread is back in its pool, where it waits without a timeout.
+      await().until(() -> writer.get().getState() == Thread.State.WAITING);
+    }
+  }
+
+  @Test
+  void journalFsyncsAreTimedUnderTheExpectedMetricName(@TempDir Path directory) throws Exception {
+    try (var replica = new BareReplica(directory, new BaseStateMachine())) {
+      long before = QuietMetrics.journalFsyncTimes().snapshot().sum();
+
+      replica.append(1, 0).get();
+
+      assertThat(QuietMetrics.journalFsyncTimes().snapshot().sum()).isGreaterThan(before);
+    }
+  }
+
+  @Test
+  void durabilityDoesNotDependOnDefaultSettings(@TempDir Path directory) {
+    RaftProperties properties = RaftSettings.properties(ReplicationSettings.forTests(), directory);
+
+    Map.of(
+            RaftServerConfigKeys.Log.USE_MEMORY_KEY, "false",
+            RaftServerConfigKeys.Log.UNSAFE_FLUSH_ENABLED_KEY, "false",
+            RaftServerConfigKeys.Log.ASYNC_FLUSH_ENABLED_KEY, "false",
+            RaftServerConfigKeys.Log.APPEND_ENTRIES_COMPOSE_ENABLED_KEY, "false",
+            RaftServerConfigKeys.Log.StateMachineData.SYNC_KEY, "true",
+            RaftServerConfigKeys.Log.StateMachineData.SYNC_TIMEOUT_RETRY_KEY, "-1")
+        .forEach((key, value) -> assertThat(properties.get(key)).as(key).isEqualTo(value));
+  }
+
+  /** Upstream fixes to these classes do not reach Ottla, or may invalidate a workaround. */
+  @Test
+  void replacedClassesHaveNotChangedSinceTheyWereReviewed() throws IOException {
+    Map<String, Long> reviewedChecksums =
+        Map.of(
+            "util.AwaitForSignal",
+            3381902475L,
+            "util.AwaitToRun",
+            2358343806L,
+            "util.PureJavaCrc32C",
+            1887896270L,
+            "server.impl.DivisionPropertiesImpl",
+            4081225669L,
+            "server.leader.LogAppender",
+            2828677308L,
+            "server.leader.LogAppenderBase",
+            2070799940L,
+            "server.leader.LogAppenderDefault",
+            4004477500L,
+            "server.raftlog.segmented.SegmentedRaftLogWorker",
+            2560168769L);
+
+    for (var reviewed : reviewedChecksums.entrySet()) {
+      var checksum = new CRC32();
+      checksum.update(UnpatchedRatis.classFile("org.apache.ratis." + reviewed.getKey()));
+      assertThat(checksum.getValue())
+          .as("review the upstream changes to %s, then update its checksum", reviewed.getKey())
+          .isEqualTo(reviewed.getValue());
+    }
+  }
+}

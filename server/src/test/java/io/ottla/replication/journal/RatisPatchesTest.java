@@ -1,0 +1,158 @@
+package io.ottla.replication.journal;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.management.ManagementFactory;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.zip.CRC32C;
+import org.apache.ratis.server.RaftServerConfigKeys;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.server.raftlog.RaftLogBase;
+import org.apache.ratis.statemachine.impl.BaseStateMachine;
+import org.apache.ratis.util.AwaitForSignal;
+import org.apache.ratis.util.PureJavaCrc32C;
+import org.apache.ratis.util.TimeDuration;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests Ratis with and without the classes of {@code ratis-patch}. If a test of the unpatched
+ * library fails after an upgrade, the patch may be unnecessary.
+ */
+class RatisPatchesTest {
+  @Test
+  @ExtendWith(UnpatchedRatis.class)
+  void unpatchedChecksumEqualsTheJdksButDoesNotUseIt() throws IOException {
+    byte[] bytes = new byte[10_001];
+    new Random(1).nextBytes(bytes);
+    var ratis = new PureJavaCrc32C();
+    var jdk = new CRC32C();
+
+    ratis.update(ByteBuffer.wrap(bytes));
+    jdk.update(bytes);
+
+    assertThat(ratis.getValue()).isEqualTo(jdk.getValue());
+    assertThat(UnpatchedRatis.classFile(PureJavaCrc32C.class.getName()))
+        .asString(StandardCharsets.ISO_8859_1)
+        .doesNotContain("java/util/zip/CRC32C");
+    assertThat(
+            UnpatchedRatis.classFile(
+                "org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogOutputStream"))
+        .asString(StandardCharsets.ISO_8859_1)
+        .contains("PureJavaCrc32C");
+  }
+
+  @Test
+  @ExtendWith(UnpatchedRatis.class)
+  void unpatchedSignalIsLostIfNobodyWaitsYet() throws InterruptedException {
+    var commits = new AwaitForSignal("commits");
+
+    commits.signal();
+
+    assertThat(commits.await(1, TimeUnit.MILLISECONDS)).isFalse();
+  }
+
+  @Test
+  @ExtendWith(UnpatchedRatis.class)
+  void unpatchedReplicaIgnoresNewElectionTimeouts(@TempDir Path directory) throws IOException {
+    assertThat(timeoutsAfterChange(directory)).containsOnly(TimeDuration.ONE_DAY);
+  }
+
+  @Test
+  void patchedReplicaUsesNewElectionTimeouts(@TempDir Path directory) throws IOException {
+    assertThat(timeoutsAfterChange(directory))
+        .containsExactly(TimeDuration.ONE_SECOND, TimeDuration.ONE_MINUTE);
+  }
+
+  private static List<TimeDuration> timeoutsAfterChange(Path directory) throws IOException {
+    try (var replica = new BareReplica(directory, new BaseStateMachine())) {
+      var timeouts = replica.division.properties();
+      assertThat(timeouts.minRpcTimeout()).isEqualTo(timeouts.maxRpcTimeout());
+      RaftServerConfigKeys.Rpc.setTimeoutMin(
+          replica.server.getProperties(), TimeDuration.ONE_SECOND);
+      RaftServerConfigKeys.Rpc.setTimeoutMax(
+          replica.server.getProperties(), TimeDuration.ONE_MINUTE);
+      return List.of(timeouts.minRpcTimeout(), timeouts.maxRpcTimeout());
+    }
+  }
+
+  @Test
+  @ExtendWith(UnpatchedRatis.class)
+  void unpatchedJournalDeadlocksIfClosedDuringCacheEviction(@TempDir Path directory)
+      throws Exception {
+    assertThat(closeDuringEvictionDeadlocks(directory)).isTrue();
+  }
+
+  @Test
+  void patchedJournalClosesDuringCacheEviction(@TempDir Path directory) throws Exception {
+    assertThat(closeDuringEvictionDeadlocks(directory)).isFalse();
+  }
+
+  /** Queues first the closing thread and then the eviction thread for the journal's fair lock. */
+  private static boolean closeDuringEvictionDeadlocks(Path directory) throws Exception {
+    try (var replica = new BareReplica(directory, new BaseStateMachine())) {
+      replica.append(1, 0).get();
+      var journal = (RaftLogBase) replica.division.getRaftLog();
+      Thread eviction =
+          Thread.getAllStackTraces().keySet().stream()
+              .filter(
+                  thread ->
+                      thread
+                          .getName()
+                          .startsWith(replica.division.getMemberId() + "-cacheEviction"))
+              .max(Comparator.comparingLong(Thread::threadId))
+              .orElseThrow();
+      await().until(() -> eviction.getState() == Thread.State.WAITING);
+      Thread closer = Thread.ofPlatform().unstarted(() -> closeUnchecked(journal));
+      try (var _ = journal.writeLock()) {
+        closer.start();
+        await().until(() -> LockSupport.getBlocker(closer) != null);
+        // A new term rolls the segment, which triggers an eviction.
+        journal.appendEntry(journal.get(0).toBuilder().setTerm(2).setIndex(1).build()).get();
+        await()
+            .until(() -> LockSupport.getBlocker(closer).equals(LockSupport.getBlocker(eviction)));
+      }
+
+      await()
+          .until(
+              () ->
+                  !eviction.isAlive()
+                      || (isJoining(closer, eviction) && isLockedOutBy(eviction, closer)));
+      boolean isDeadlocked = eviction.isAlive();
+      closer.interrupt();
+      closer.join();
+      return isDeadlocked;
+    }
+  }
+
+  private static boolean isJoining(Thread thread, Thread target) {
+    var info = ManagementFactory.getThreadMXBean().getThreadInfo(thread.threadId());
+    return info != null
+        && info.getLockInfo() != null
+        && info.getLockInfo().getIdentityHashCode() == System.identityHashCode(target);
+  }
+
+  private static boolean isLockedOutBy(Thread thread, Thread owner) {
+    var info = ManagementFactory.getThreadMXBean().getThreadInfo(thread.threadId());
+    return info != null && info.getLockOwnerId() == owner.threadId();
+  }
+
+  private static void closeUnchecked(RaftLog journal) {
+    try {
+      journal.close();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}
