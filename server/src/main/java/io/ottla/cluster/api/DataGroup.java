@@ -1,14 +1,20 @@
 package io.ottla.cluster.api;
 
 import io.ottla.cluster.append.Accumulator;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
+import io.ottla.state.group.model.Group;
+import io.ottla.state.group.model.GroupTable;
 import io.ottla.state.partition.CommandResult;
 import io.ottla.state.partition.DataCommand.OfTransaction;
 import io.ottla.state.partition.LeaderReplica;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionReader;
 import io.ottla.state.transaction.TransactionCommand;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -51,10 +57,42 @@ public interface DataGroup {
   /**
    * Runs a query on the leader and blocks for the result.
    *
-   * @return the result, or empty if there is no leader, or the query fails or times out after a few
-   *     seconds
+   * @return the result, or a retriable error that names the cause. Times out after a few seconds
    */
-  <T> Optional<T> queryLeader(LeaderQuery<T> query);
+  <T> ServiceResult<T> queryLeader(LeaderQuery<T> query);
+
+  /** Returns the error for a query to a group that has no known leader. */
+  static <T> ServiceResult<T> noLeader(int number) {
+    return ServiceResult.rejected(
+        ServiceError.of(ErrorCode.NO_LEADER, "data group " + number + " currently has no leader")
+            .retrySoon());
+  }
+
+  /**
+   * Fetches the consumer groups that this data group coordinates, in pages. Each group is
+   * consistent in itself.
+   */
+  default ServiceResult<List<Group>> consumerGroups() {
+    List<Group> groups = new ArrayList<>();
+    Optional<String> nextName = Optional.of("");
+    while (nextName.isPresent()) {
+      switch (queryLeader(new LeaderQuery.ConsumerGroups(nextName.get()))) {
+        case ServiceResult.Ok<GroupTable.Page>(var page) -> {
+          groups.addAll(page.table().groups());
+          nextName = page.nextName();
+        }
+        case ServiceResult.Rejected<GroupTable.Page>(var error) -> {
+          return ServiceResult.rejected(error);
+        }
+      }
+    }
+    return ServiceResult.ok(groups);
+  }
+
+  /** Fetches one consumer group that this data group coordinates, if it exists. */
+  default ServiceResult<Optional<Group>> consumerGroup(String name) {
+    return queryLeader(new LeaderQuery.FindConsumerGroup(name)).map(table -> table.group(name));
+  }
 
   /** Returns the accumulator that batches concurrent appends into proposals for the leader. */
   Accumulator accumulator();
@@ -63,17 +101,18 @@ public interface DataGroup {
    * Advances a partition's log start offset, and blocks for the result. This may take several
    * entries, so a failure can leave the offset short of the target. A retry is safe.
    *
-   * @return the result of the last entry, or empty if the leader could not be queried
+   * @return the result of the last entry, or an error if the leader could not be queried
    */
-  default Optional<CommandResult> trim(PartitionId id, long targetOffset) {
+  default ServiceResult<CommandResult> trim(PartitionId id, long targetOffset) {
     while (true) {
-      var step = queryLeader(new LeaderQuery.PlanTrim(id, targetOffset));
-      if (step.isEmpty()) {
-        return Optional.empty();
+      var plan = queryLeader(new LeaderQuery.PlanTrim(id, targetOffset));
+      if (plan instanceof ServiceResult.Rejected<?>(ServiceError error)) {
+        return ServiceResult.rejected(error);
       }
-      CommandResult result = accumulator().submitAndAwait(List.of(step.get()));
-      if (!result.equals(CommandResult.DONE) || step.get().newStartOffset() == targetOffset) {
-        return Optional.of(result);
+      var step = plan.toOptional().orElseThrow();
+      CommandResult result = accumulator().submitAndAwait(List.of(step));
+      if (!result.equals(CommandResult.DONE) || step.newStartOffset() == targetOffset) {
+        return ServiceResult.ok(result);
       }
     }
   }

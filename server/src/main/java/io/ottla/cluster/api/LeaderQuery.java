@@ -172,10 +172,6 @@ public sealed interface LeaderQuery<T> extends RpcRequest<T> {
   @JsonTypeName("read_backup_batches")
   record BackupBatches(PartitionId id, long offset, int maxBytes, List<TransactionRange> undecided)
       implements ReaderQuery<Optional<ByteBuffer>> {
-    @Override
-    public boolean returnsBatches() {
-      return true;
-    }
 
     @Override
     public Optional<ByteBuffer> execute(LeaderReplica leader) throws IOException {
@@ -222,12 +218,23 @@ public sealed interface LeaderQuery<T> extends RpcRequest<T> {
     }
   }
 
-  /** Fetches the consumer groups that the data group coordinates. */
+  /** Fetches a page of the consumer groups that the data group coordinates. */
   @JsonTypeName("consumer_groups")
-  record ConsumerGroups() implements LeaderQuery<GroupTable> {
+  record ConsumerGroups(String firstName) implements LeaderQuery<GroupTable.Page> {
+    private static final int PAGE_HEAP_BYTES = 2 << 20;
+
+    @Override
+    public GroupTable.Page execute(LeaderReplica leader) {
+      return leader.groups().page(firstName, PAGE_HEAP_BYTES);
+    }
+  }
+
+  /** Fetches a table that contains only the named consumer group, if it exists. */
+  @JsonTypeName("find_consumer_group")
+  record FindConsumerGroup(String name) implements LeaderQuery<GroupTable> {
     @Override
     public GroupTable execute(LeaderReplica leader) {
-      return leader.groups();
+      return leader.groups().select(name);
     }
   }
 
@@ -240,12 +247,26 @@ public sealed interface LeaderQuery<T> extends RpcRequest<T> {
     }
   }
 
-  /** Fetches the deduplication ids of a partition's events below {@code endOffset}. */
+  /**
+   * Fetches the first page of a partition's deduplication ids with offsets in {@code [fromOffset,
+   * endOffset)}. The page has no ids only if that range has none.
+   */
   @JsonTypeName("event_ids")
-  record IdsBelow(PartitionId id, long endOffset) implements LeaderQuery<List<IdWindow.Snapshot>> {
+  record EventIds(PartitionId id, long fromOffset, long endOffset)
+      implements LeaderQuery<IdWindow.Snapshot> {
     @Override
-    public List<IdWindow.Snapshot> execute(LeaderReplica leader) {
-      return leader.eventIdsBelow(id, endOffset);
+    public IdWindow.Snapshot execute(LeaderReplica leader) {
+      // Include later chunks, so that an evicted range is reported with its eviction time.
+      for (IdWindow.Snapshot chunk : leader.eventIdsBelow(id, Long.MAX_VALUE)) {
+        if (chunk.ids().getLast().offset() >= fromOffset) {
+          return new IdWindow.Snapshot(
+              chunk.evictedUpToMs(),
+              chunk.ids().stream()
+                  .filter(entry -> entry.offset() >= fromOffset && entry.offset() < endOffset)
+                  .toList());
+        }
+      }
+      return new IdWindow.Snapshot(0, List.of());
     }
   }
 

@@ -42,9 +42,8 @@ public final class LeaderRetry {
   public static <T> ServiceResult<T> call(
       ServingCluster cluster, Supplier<ServiceResult<T>> request) {
     ServiceResult<T> result = request.get();
-    return isLocalError(result, ErrorCode.NO_LEADER)
-        ? retry(
-            cluster, request, last -> isLocalError(last, ErrorCode.NO_LEADER), System.nanoTime())
+    return isLeaderUnavailable(result)
+        ? retry(cluster, request, LeaderRetry::isLeaderUnavailable, System.nanoTime())
         : result;
   }
 
@@ -62,8 +61,7 @@ public final class LeaderRetry {
     long startNanos = System.nanoTime();
     Predicate<ServiceResult<T>> shouldRetry =
         last ->
-            (isLocalError(last, ErrorCode.NO_LEADER)
-                    || isLocalError(last, ErrorCode.COORDINATOR_CHANGED))
+            (isLeaderUnavailable(last) || isLocalError(last, ErrorCode.COORDINATOR_CHANGED))
                 && mayRetry.getAsBoolean();
     ServiceResult<T> result = request.get();
     return shouldRetry.test(result) && hasTimeLeft(startNanos)
@@ -103,6 +101,12 @@ public final class LeaderRetry {
   /** Registers a waiter that is woken by leadership changes. The caller must close it. */
   public static Waiter registerWaiter(ServingCluster cluster) {
     return cluster.waiters().register(List.of(SENTINEL_PARTITION));
+  }
+
+  /** A failed call counts too, because its target may have been a leader that has just stopped. */
+  private static boolean isLeaderUnavailable(ServiceResult<?> result) {
+    return isLocalError(result, ErrorCode.NO_LEADER)
+        || isLocalError(result, ErrorCode.NODE_CALL_FAILED);
   }
 
   private static boolean isLocalError(ServiceResult<?> result, ErrorCode code) {

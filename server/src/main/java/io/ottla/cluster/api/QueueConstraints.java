@@ -2,6 +2,7 @@ package io.ottla.cluster.api;
 
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataResult;
 import io.ottla.state.metadata.Topic;
@@ -88,16 +89,12 @@ public final class QueueConstraints {
     var query = new LeaderQuery.ScheduledRetention(topic.id(), cluster.clock().millis());
     RequiredRetention required = RequiredRetention.NONE;
     for (int group : new TreeSet<>(topic.groupOfPartition())) {
-      Optional<RequiredRetention> ofGroup = cluster.dataGroup(group).queryLeader(query);
-      if (ofGroup.isEmpty() && !cluster.view().queuesOf(topic.name()).isEmpty()) {
-        return Optional.of(
-            ServiceError.of(
-                    ErrorCode.NO_LEADER,
-                    "a partition of topic %s has no leader, so its due times cannot be checked"
-                        .formatted(topic.name()))
-                .retrySoon());
+      ServiceResult<RequiredRetention> ofGroup = cluster.dataGroup(group).queryLeader(query);
+      if (ofGroup instanceof ServiceResult.Rejected<?>(ServiceError error)
+          && !cluster.view().queuesOf(topic.name()).isEmpty()) {
+        return Optional.of(error);
       }
-      required = required.max(ofGroup.orElse(RequiredRetention.NONE));
+      required = required.max(ofGroup.toOptional().orElse(RequiredRetention.NONE));
     }
     if (reducesTime && !retainsLongerThan(config, required.ageMs())) {
       String conflict =

@@ -46,7 +46,7 @@ final class DataGroupService extends LeaderService {
     return cluster
         .dataGroup(group.number())
         .localLeader()
-        .orElseThrow(() -> new IOException("the broker is not running"));
+        .orElseThrow(() -> LeaderRpc.notLeader("the broker is not running"));
   }
 
   private Object query(LeaderQuery<?> query) throws IOException {

@@ -1,6 +1,8 @@
 package io.ottla.cluster.forwarding;
 
+import io.ottla.cluster.api.LeaderCallException;
 import io.ottla.cluster.forwarding.LeaderRpc.ProposalResponse;
+import io.ottla.platform.result.ErrorCode;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.replication.rpc.PeerConnection;
@@ -8,7 +10,9 @@ import io.ottla.replication.rpc.RpcCodec;
 import io.ottla.replication.rpc.RpcRequest;
 import java.io.EOFException;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.net.SocketException;
+import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Deque;
@@ -21,6 +25,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * An RPC client, with a connection pool, for the remote leader of one group in one term.
@@ -30,6 +37,9 @@ import java.util.concurrent.TimeUnit;
  * bytes were sent, or if the leader returns that outcome.
  */
 final class LeaderClient {
+  private static final Logger LOG = LoggerFactory.getLogger(LeaderClient.class);
+
+  private static final long WARNING_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final Duration PROPOSAL_TIMEOUT = Duration.ofSeconds(15);
   private static final Duration READ_TIMEOUT = Duration.ofSeconds(5);
 
@@ -52,6 +62,7 @@ final class LeaderClient {
   private final Map<Thread, CompletableFuture<PeerConnection>> pendingConnects =
       new ConcurrentHashMap<>();
   private volatile boolean closed;
+  private volatile long nextWarningNanos = System.nanoTime();
 
   interface ConnectionFactory {
     PeerConnection open() throws IOException;
@@ -79,7 +90,8 @@ final class LeaderClient {
     try {
       connection = acquire(true);
     } catch (IOException e) {
-      return new ProposalOutcome.NotAppended("the leader on node " + node + " is unreachable");
+      return new ProposalOutcome.NotAppended(
+          "the leader on node " + node + " is unreachable: " + e.getMessage());
     }
     try {
       return RpcCodec.decodeResponse(
@@ -88,7 +100,10 @@ final class LeaderClient {
           .toOutcome();
     } catch (IOException e) {
       return new ProposalOutcome.Unknown(
-          "the leader on node " + node + " did not report the outcome");
+          "the leader on node "
+              + node
+              + " did not report the outcome: "
+              + LeaderCallException.describe(e));
     }
   }
 
@@ -96,14 +111,14 @@ final class LeaderClient {
    * Sends a read-only request and blocks for the response. Concurrency is limited, so that many
    * readers do not open one connection each.
    */
-  <R> R read(RpcRequest<R> request) throws IOException {
+  <R> R read(RpcRequest<R> request) throws LeaderCallException {
     try {
       if (!readPermits.tryAcquire(READ_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)) {
-        throw new IOException("too many concurrent reads from node " + node);
+        throw failure(new SocketTimeoutException("it has not responded to earlier requests"));
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IOException("interrupted", e);
+      throw failure(new InterruptedIOException("interrupted"));
     }
     try {
       return sendUnthrottled(request);
@@ -116,16 +131,42 @@ final class LeaderClient {
    * Sends a read-only request outside the limit on concurrent reads. For long polls and read
    * barriers, which must neither occupy a permit nor wait for one.
    */
-  <R> R sendUnthrottled(RpcRequest<R> request) throws IOException {
+  <R> R sendUnthrottled(RpcRequest<R> request) throws LeaderCallException {
     ByteBuffer body = ByteBuffer.wrap(RpcCodec.encodeRequest(request));
-    ByteBuffer response;
     try {
-      response = call(acquire(false), LeaderRpc.REQUEST, body, READ_TIMEOUT);
+      return RpcCodec.decodeResponse(request, callReadOnly(body));
+    } catch (IOException e) {
+      throw failure(e);
+    }
+  }
+
+  private ByteBuffer callReadOnly(ByteBuffer body) throws IOException {
+    PeerConnection connection = acquire(false);
+    try {
+      return call(connection, LeaderRpc.REQUEST, body, READ_TIMEOUT);
     } catch (EOFException | SocketException e) {
       // The leader may have closed a pooled connection.
-      response = call(acquire(true), LeaderRpc.REQUEST, body, READ_TIMEOUT);
+      return call(acquire(true), LeaderRpc.REQUEST, body, READ_TIMEOUT);
     }
-    return RpcCodec.decodeResponse(request, response);
+  }
+
+  /**
+   * Classifies a failure. Logs it unless a failover explains it, because background tasks and
+   * Kafka's error codes cannot report it.
+   */
+  private LeaderCallException failure(IOException cause) {
+    if (cause instanceof EOFException
+        || cause instanceof SocketException
+        || cause instanceof SSLException
+        || cause instanceof InterruptedIOException
+        || LeaderRpc.isNotLeader(cause)) {
+      return new LeaderCallException(ErrorCode.NO_LEADER, node, cause);
+    }
+    if (System.nanoTime() - nextWarningNanos >= 0) {
+      nextWarningNanos = System.nanoTime() + WARNING_INTERVAL_NANOS;
+      LOG.warn("request to leader failed: node={} error={}", node, cause.getMessage());
+    }
+    return new LeaderCallException(ErrorCode.NODE_CALL_FAILED, node, cause);
   }
 
   private ByteBuffer call(
@@ -160,12 +201,15 @@ final class LeaderClient {
     pendingConnects.put(Thread.currentThread(), future);
     try {
       if (closed) {
-        throw new IOException("node " + node + " is no longer the leader");
+        throw new SocketException("it is no longer the leader");
       }
       Thread.startVirtualThread(() -> open(future));
       return future.join();
-    } catch (CompletionException | CancellationException e) {
-      throw new IOException("failed to connect to node " + node, e);
+    } catch (CancellationException e) {
+      throw new SocketException("it is no longer the leader", e);
+    } catch (CompletionException e) {
+      throw new SocketException(
+          "failed to connect: " + LeaderCallException.describe(e.getCause()), e);
     } finally {
       var _ = pendingConnects.remove(Thread.currentThread());
     }

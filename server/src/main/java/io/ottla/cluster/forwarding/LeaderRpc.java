@@ -25,6 +25,9 @@ enum LeaderRpc {
   /** How long a leader waits for leadership confirmation, or for a change during a long poll. */
   static final Duration MAX_WAIT = Duration.ofSeconds(2);
 
+  /** Starts the message of a rejection that the next leader would not repeat. */
+  private static final String NOT_LEADER = "not_leader: ";
+
   private final int kind;
 
   LeaderRpc(int kind) {
@@ -83,5 +86,15 @@ enum LeaderRpc {
         .findAny()
         .orElseThrow(
             () -> new IOException("unknown or truncated leader RPC: kind=" + request.kind()));
+  }
+
+  /** Returns the exception with which a node rejects a request that only a leader can serve. */
+  static IOException notLeader(String reason) {
+    return new IOException(NOT_LEADER + reason);
+  }
+
+  /** Returns whether a call was rejected with {@link #notLeader}. */
+  static boolean isNotLeader(IOException failure) {
+    return String.valueOf(failure.getMessage()).startsWith(NOT_LEADER);
   }
 }

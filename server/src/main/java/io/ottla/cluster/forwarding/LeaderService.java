@@ -1,7 +1,6 @@
 package io.ottla.cluster.forwarding;
 
 import io.ottla.cluster.forwarding.LeaderRpc.ProposalResponse;
-import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.replication.rpc.Frame;
 import io.ottla.replication.rpc.PeerService;
@@ -31,13 +30,8 @@ abstract class LeaderService implements PeerService {
 
   final void requireConfirmedLeadership() throws IOException {
     if (!group.confirmLeadership(System.nanoTime(), true)) {
-      throw new IOException("this node could not confirm its leadership");
+      throw LeaderRpc.notLeader("this node could not confirm its leadership");
     }
-  }
-
-  @Override
-  public final int maxRequestBytes() {
-    return ReplicationGroup.MAX_PAYLOAD_BYTES + Long.BYTES;
   }
 
   @Override
@@ -64,9 +58,15 @@ abstract class LeaderService implements PeerService {
                   ? handleProposal(term, body.slice())
                   : new ProposalOutcome.NotAppended(notLeaderMessage)));
     }
-    byte[] response = isLeaderInTerm(term) ? dispatcher.dispatch(body) : null;
+    byte[] response;
+    try {
+      response = isLeaderInTerm(term) ? dispatcher.dispatch(body) : null;
+    } catch (IOException e) {
+      // A broker that stops closes its files while requests are still reading them.
+      throw isLeaderInTerm(term) ? e : LeaderRpc.notLeader(notLeaderMessage);
+    }
     if (response == null || !isLeaderInTerm(term)) {
-      throw new IOException(notLeaderMessage);
+      throw LeaderRpc.notLeader(notLeaderMessage);
     }
     return response;
   }

@@ -11,10 +11,6 @@ import java.util.Optional;
 @JsonTypeName("read_partition")
 record PartitionReadRequest(PartitionId id, long offset, int maxBytes)
     implements RpcRequest<PartitionReadRequest.ReadResponse> {
-  @Override
-  public boolean returnsBatches() {
-    return true;
-  }
 
   /**
    * The result of a read.

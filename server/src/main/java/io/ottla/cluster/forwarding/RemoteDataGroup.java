@@ -1,24 +1,22 @@
 package io.ottla.cluster.forwarding;
 
+import io.ottla.cluster.api.DataGroup;
+import io.ottla.cluster.api.LeaderCallException;
 import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionReader;
-import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The multi-node support of a data group: reads from its leader if that is remote, and serves other
  * nodes if it is local. Thread-safe.
  */
 public final class RemoteDataGroup {
-  private static final Logger LOG = LoggerFactory.getLogger(RemoteDataGroup.class);
-
   private final ForwardingReplicationGroup group;
   private final ServingCluster cluster;
   private final Supplier<Optional<PartitionReader>> localReplica;
@@ -66,18 +64,17 @@ public final class RemoteDataGroup {
         .map(PartitionReader.class::cast);
   }
 
-  /** Runs a query on the remote leader. Returns empty if there is none or the request fails. */
-  public <T> Optional<T> queryLeader(LeaderQuery<T> query) {
+  /** Runs a query on the remote leader. See {@link DataGroup#queryLeader}. */
+  public <T> ServiceResult<T> queryLeader(LeaderQuery<T> query) {
     RemotePartitionReader remoteReader = currentReader().orElse(null);
     if (remoteReader == null) {
-      return Optional.empty();
+      return DataGroup.noLeader(group.number());
     }
     try {
       remoteReader.ensurePolling();
-      return Optional.of(remoteReader.query(query));
-    } catch (IOException e) {
-      LOG.debug("leader query failed: group={}", group.number(), e);
-      return Optional.empty();
+      return ServiceResult.ok(remoteReader.query(query));
+    } catch (LeaderCallException e) {
+      return ServiceResult.rejected(e.error());
     }
   }
 

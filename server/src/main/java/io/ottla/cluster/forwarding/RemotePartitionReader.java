@@ -1,5 +1,6 @@
 package io.ottla.cluster.forwarding;
 
+import io.ottla.cluster.api.LeaderCallException;
 import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.LeaderQuery.CorruptRangeAt;
 import io.ottla.cluster.api.LeaderQuery.FirstTimestamp;
@@ -178,7 +179,7 @@ final class RemotePartitionReader implements PartitionReader {
     return changed;
   }
 
-  <T> T query(LeaderQuery<T> query) throws IOException {
+  <T> T query(LeaderQuery<T> query) throws LeaderCallException {
     return client.read(query);
   }
 

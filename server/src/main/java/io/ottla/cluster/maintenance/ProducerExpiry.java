@@ -132,7 +132,8 @@ public final class ProducerExpiry {
     Map<Long, Long> lastUsedMs = new HashMap<>();
     List<? extends DataGroup> groups = cluster.dataGroups();
     for (DataGroup group : groups) {
-      Optional<Map<Long, Long>> response = group.queryLeader(new LeaderQuery.ProducersLastUsed());
+      Optional<Map<Long, Long>> response =
+          group.queryLeader(new LeaderQuery.ProducersLastUsed()).toOptional();
       if (response.isEmpty()) {
         return Optional.empty();
       }

@@ -148,7 +148,10 @@ public final class Reconciler implements AutoCloseable {
     for (int number :
         new HashSet<>(cluster.view().topic(topic.id()).orElse(topic).groupOfPartition())) {
       var groupConfigs =
-          cluster.dataGroup(number).queryLeader(new LeaderQuery.TopicConfigs(topic.id()));
+          cluster
+              .dataGroup(number)
+              .queryLeader(new LeaderQuery.TopicConfigs(topic.id()))
+              .toOptional();
       if (groupConfigs.isEmpty()) {
         return Optional.empty();
       }

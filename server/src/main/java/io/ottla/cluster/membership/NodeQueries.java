@@ -1,12 +1,15 @@
 package io.ottla.cluster.membership;
 
+import io.ottla.cluster.api.LeaderCallException;
 import io.ottla.cluster.api.PeerQueries;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.rpc.RpcDispatcher.RpcHandler;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -35,12 +38,16 @@ final class NodeQueries implements PeerQueries {
   }
 
   @Override
-  public <R extends Record, Q extends Record & NodeQuery<R>> Optional<R> query(int node, Q query) {
+  public <R extends Record, Q extends Record & NodeQuery<R>> ServiceResult<R> call(
+      int node, Q query) {
     try {
-      return Optional.of(rpc.callReadOnly(node, query, TIMEOUT));
+      return ServiceResult.ok(rpc.callReadOnly(node, query, TIMEOUT));
     } catch (IOException e) {
       LOG.debug("peer query failed: node={} query={}", node, query.getClass().getName(), e);
-      return Optional.empty();
+      String detail =
+          "a request to node %s failed: %s".formatted(node, LeaderCallException.describe(e));
+      return ServiceResult.rejected(
+          ServiceError.of(ErrorCode.NODE_CALL_FAILED, detail).retrySoon());
     }
   }
 

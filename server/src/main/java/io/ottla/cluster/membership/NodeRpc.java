@@ -1,6 +1,5 @@
 package io.ottla.cluster.membership;
 
-import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.rpc.CallRejectedException;
 import io.ottla.replication.rpc.Frame;
 import io.ottla.replication.rpc.PeerClient;
@@ -26,9 +25,6 @@ final class NodeRpc implements PeerService {
 
   /** The frame kind of all requests and responses of this service. */
   static final int REQUEST = 2;
-
-  /** A command that is forwarded to the controller can be as large as a Raft entry. */
-  private static final int MAX_REQUEST_BYTES = ReplicationGroup.MAX_PAYLOAD_BYTES;
 
   private static final Duration CALL_TIMEOUT = Duration.ofSeconds(15);
 
@@ -114,11 +110,6 @@ final class NodeRpc implements PeerService {
   /** Sets the handler of a request type. */
   <R, Q extends RpcRequest<R>> void register(Class<Q> type, RpcHandler<Q, R> handler) {
     dispatcher.register(type, handler);
-  }
-
-  @Override
-  public int maxRequestBytes() {
-    return MAX_REQUEST_BYTES;
   }
 
   @Override

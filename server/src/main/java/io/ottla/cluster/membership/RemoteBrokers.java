@@ -52,12 +52,7 @@ public final class RemoteBrokers {
 
   @JsonTypeName("segment_batch")
   private record BatchRequest(RemotePartition partition, BatchPosition position)
-      implements RpcRequest<Optional<ByteBuffer>> {
-    @Override
-    public boolean returnsBatches() {
-      return true;
-    }
-  }
+      implements RpcRequest<Optional<ByteBuffer>> {}
 
   @JsonTypeName("segment_layout")
   private record LayoutRequest(RemotePartition partition) implements RpcRequest<Optional<Layout>> {}

@@ -246,7 +246,12 @@ public final class Cluster implements ServingCluster {
     if (view().identity().isEmpty()
         && network.group(0).leadership().isPresent()
         && dataGroups().stream()
-            .allMatch(group -> !group.queryLeader(new LeaderQuery.HasPartitions()).orElse(true))) {
+            .allMatch(
+                group ->
+                    !group
+                        .queryLeader(new LeaderQuery.HasPartitions())
+                        .toOptional()
+                        .orElse(true))) {
       updateLimits();
       var _ = submit(new MetadataCommand.InitializeCluster(identity()), INTERNAL_COMMAND_TIMEOUT);
     }
@@ -452,6 +457,10 @@ public final class Cluster implements ServingCluster {
   /** Returns the limits that this process has memory for. */
   StateLimits proposedLimits() {
     return context.stateBudget().limitsFor(identity().dataGroupCount());
+  }
+
+  StateBudget stateBudget() {
+    return context.stateBudget();
   }
 
   /** Adapts the replicated limits to the memory of the nodes, if the metadata leader is local. */

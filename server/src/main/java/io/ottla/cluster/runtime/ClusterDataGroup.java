@@ -6,6 +6,8 @@ import io.ottla.cluster.append.Accumulator;
 import io.ottla.cluster.directory.space.DiskSpaceMonitor;
 import io.ottla.cluster.directory.space.DiskSpaceMonitor.Level;
 import io.ottla.cluster.directory.space.Shortage;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.RaftBroker;
 import io.ottla.replication.api.ReplicaStatus;
 import io.ottla.replication.api.ReplicationGroup;
@@ -109,13 +111,15 @@ public abstract class ClusterDataGroup implements DataGroup {
   /**
    * Runs a query on the local leader, after confirming its leadership if the query requires that.
    */
-  final <T> Optional<T> queryLocally(LeaderQuery<T> query) {
+  final <T> ServiceResult<T> queryLocally(LeaderQuery<T> query) {
     LeaderReplica leader =
         !query.needsReadBarrier() || confirmLeadership() ? localLeader().orElse(null) : null;
     try {
-      return leader == null ? Optional.empty() : Optional.of(query.execute(leader));
+      return leader == null
+          ? DataGroup.noLeader(number())
+          : ServiceResult.ok(query.execute(leader));
     } catch (IOException e) {
-      return Optional.empty();
+      return ServiceResult.rejected(ErrorCode.NOT_READY, "the leader failed to read: " + e);
     }
   }
 

@@ -4,6 +4,7 @@ import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.append.Accumulator;
 import io.ottla.cluster.directory.space.DiskSpaceMonitor;
 import io.ottla.cluster.forwarding.RemoteDataGroup;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.replication.transport.BrokerLink;
 import io.ottla.replication.transport.ClusterNetwork;
@@ -59,7 +60,7 @@ final class ForwardingDataGroup extends ClusterDataGroup {
   }
 
   @Override
-  public <T> Optional<T> queryLeader(LeaderQuery<T> query) {
+  public <T> ServiceResult<T> queryLeader(LeaderQuery<T> query) {
     return hasRemoteLeader() ? remote.queryLeader(query) : queryLocally(query);
   }
 

@@ -3,6 +3,7 @@ package io.ottla.cluster.runtime;
 import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.append.Accumulator;
 import io.ottla.cluster.directory.space.DiskSpaceMonitor;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.state.partition.LeaderReplica;
@@ -51,7 +52,7 @@ final class LocalDataGroup extends ClusterDataGroup {
   }
 
   @Override
-  public <T> Optional<T> queryLeader(LeaderQuery<T> query) {
+  public <T> ServiceResult<T> queryLeader(LeaderQuery<T> query) {
     return queryLocally(query);
   }
 

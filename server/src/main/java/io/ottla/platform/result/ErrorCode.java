@@ -12,6 +12,8 @@ public enum ErrorCode {
   PORT_IN_USE(Category.CONFLICT, false),
   TOO_MANY_CLUSTERS(Category.LIMIT_REACHED, false),
   NOT_ENOUGH_NODES(Category.UNPROCESSABLE, false),
+  /** A split would lower the memory for event ids or idempotency keys below their usage. */
+  ID_WINDOW_WOULD_SHRINK(Category.CONFLICT, false),
   NODE_NOT_FOUND(Category.NOT_FOUND, false),
   NODE_IN_USE(Category.CONFLICT, false),
   BROKER_NOT_FOUND(Category.NOT_FOUND, false),
@@ -39,6 +41,8 @@ public enum ErrorCode {
   SEQUENCE_TOO_OLD(Category.CONFLICT, false),
   NOT_COMMITTED(Category.UNAVAILABLE, true),
   NO_LEADER(Category.UNAVAILABLE, true),
+  /** A request to another node failed, although that node may be running. */
+  NODE_CALL_FAILED(Category.UNAVAILABLE, true),
   OVERLOADED(Category.UNAVAILABLE, true),
   DISK_FULL(Category.NO_DISK_SPACE, true),
   OFFSET_OUT_OF_RANGE(Category.DELETED, false),

@@ -1,6 +1,8 @@
 package io.ottla.platform.result;
 
+import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 
 /**
  * The result of a service call: either a value or an error that the caller can handle. Immutable.
@@ -40,5 +42,15 @@ public sealed interface ServiceResult<T> {
   /** Transforms the value with a function that cannot fail. An error is returned unchanged. */
   default <R> ServiceResult<R> map(Function<? super T, R> mapper) {
     return then(value -> ok(mapper.apply(value)));
+  }
+
+  /** Transforms the error. A value is returned unchanged. */
+  default ServiceResult<T> mapError(UnaryOperator<ServiceError> mapper) {
+    return this instanceof Rejected<T>(ServiceError error) ? rejected(mapper.apply(error)) : this;
+  }
+
+  /** Returns the value, or empty after an error. For callers that can proceed without the value. */
+  default Optional<T> toOptional() {
+    return this instanceof Ok<T>(T value) ? Optional.of(value) : Optional.empty();
   }
 }

@@ -25,6 +25,10 @@ public final class Frame {
   /** The kind of an error response, whose body is a UTF-8 error message. */
   static final int ERROR_KIND = 0;
 
+  private static final int MIN_LIMIT_BYTES = 8 << 20;
+  private static final int MAX_LIMIT_BYTES = 1 << 30;
+  private static final int HEAP_DIVISOR = 8;
+
   private static final int HEADER_BYTES = 9;
   private static final int MAX_KIND = 255;
 
@@ -36,6 +40,33 @@ public final class Frame {
   private Frame(int kind, byte[] bytes) {
     this.kind = kind;
     this.bytes = bytes;
+  }
+
+  /** Thrown after the header of an oversized frame has been read. */
+  static final class TooLargeException extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    final int bodyBytes;
+
+    TooLargeException(int bodyBytes, int maxBodyBytes) {
+      super(
+          "a message of %s bytes exceeds the receiving node's limit of %s bytes"
+              .formatted(bodyBytes, maxBodyBytes));
+      this.bodyBytes = bodyBytes;
+    }
+  }
+
+  /** Returns the size of the largest body that this process accepts. */
+  static int maxBodyBytes() {
+    return maxBodyBytes(Runtime.getRuntime().maxMemory());
+  }
+
+  /**
+   * Returns the size of the largest body that a node accepts: an eighth of its heap, between 8 MiB
+   * and 1 GiB. The limit grows with the heap because the state that messages describe does.
+   */
+  public static int maxBodyBytes(long heapBytes) {
+    return Math.clamp(heapBytes / HEAP_DIVISOR, MIN_LIMIT_BYTES, MAX_LIMIT_BYTES);
   }
 
   /**
@@ -97,15 +128,18 @@ public final class Frame {
    *
    * @param maxBodyBytes the maximum accepted body size
    * @throws java.io.EOFException if the stream ends before the frame is complete
-   * @throws IOException if the body is too large or corrupt, after which the stream is unusable
+   * @throws TooLargeException if the body is too large; it is left in the stream
+   * @throws IOException if the frame is corrupt, after which the stream is unusable
    */
   static Frame read(DataInputStream in, int maxBodyBytes) throws IOException {
     int length = in.readInt();
     int kind = in.readUnsignedByte();
     int expectedChecksum = in.readInt();
-    if (length < 0 || length > maxBodyBytes) {
-      throw new IOException(
-          "invalid frame size of " + length + " bytes, the maximum is " + maxBodyBytes);
+    if (length < 0) {
+      throw new IOException("invalid frame size of " + length + " bytes");
+    }
+    if (length > maxBodyBytes) {
+      throw new TooLargeException(length, maxBodyBytes);
     }
     byte[] bytes = new byte[HEADER_BYTES + length];
     in.readFully(bytes, HEADER_BYTES, length);

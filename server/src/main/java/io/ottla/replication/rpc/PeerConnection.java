@@ -29,7 +29,7 @@ public final class PeerConnection implements AutoCloseable {
   static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(20);
 
   /** Maximum response size for any service. */
-  private static final int MAX_RESPONSE_BYTES = 8 * 1024 * 1024;
+  private static final int MAX_RESPONSE_BYTES = Frame.maxBodyBytes();
 
   private final Socket rawSocket;
   private final Socket socket;

@@ -242,8 +242,17 @@ public final class PeerServer implements AutoCloseable {
   private void serveRequests(PeerService service, DataInputStream in, OutputStream out)
       throws IOException {
     try (PeerService.ConnectionHandler handler = service.newHandler()) {
+      int maxRequestBytes = service.maxRequestBytes();
       while (true) {
-        Frame request = Frame.read(in, service.maxRequestBytes());
+        Frame request;
+        try {
+          request = Frame.read(in, maxRequestBytes);
+        } catch (Frame.TooLargeException e) {
+          // Closing the connection would hide the reason from a caller that is still writing.
+          Frame.error(String.valueOf(e.getMessage())).write(out);
+          in.skipNBytes(e.bodyBytes);
+          continue;
+        }
         receivedBytes.add(request.bodyBytes());
         Frame response = handleRequest(handler, request);
         sentBytes.add(response.bodyBytes());

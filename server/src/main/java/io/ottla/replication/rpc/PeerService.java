@@ -4,8 +4,10 @@ import java.io.IOException;
 
 /** A named RPC service that a node exposes to its peers. Thread-safe. */
 public interface PeerService {
-  /** Returns the maximum size of a request body. A larger request closes its connection. */
-  int maxRequestBytes();
+  /** Returns the maximum size of a request body. A larger request is rejected. */
+  default int maxRequestBytes() {
+    return Frame.maxBodyBytes();
+  }
 
   /**
    * Returns whether each connection is served by a platform thread, which has lower latency and

@@ -4,15 +4,9 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.platform.json.JsonMappers;
 import io.ottla.platform.json.JsonWithBuffers;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.zip.GZIPInputStream;
-import java.util.zip.GZIPOutputStream;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.ObjectWriter;
@@ -27,7 +21,7 @@ import tools.jackson.databind.json.JsonMapper;
  *
  * <pre>{@code
  * request:  type id length u8 | type id, UTF-8 | value
- * response: compression u8 (0 none, 1 gzip)    | value
+ * response: value
  * }</pre>
  *
  * A value is {@link JsonWithBuffers}; decoded buffers are slices of the input. Fields without an
@@ -38,11 +32,7 @@ import tools.jackson.databind.json.JsonMapper;
  * RpcRequest#returnsPersistedState}.
  */
 public final class RpcCodec {
-  /** Larger responses are compressed, so that all groups or all metadata fit into one frame. */
-  private static final int MAX_UNCOMPRESSED_BYTES = 1 << 20;
-
-  private static final byte UNCOMPRESSED = 0;
-  private static final byte GZIP = 1;
+  private static final byte[] NO_HEADER = {};
 
   private static final JsonMapper JSON =
       JsonMappers.forRecords()
@@ -97,19 +87,17 @@ public final class RpcCodec {
     return (RpcRequest<?>) decodeValue(strict(JSON.readerFor(type)), input);
   }
 
-  static byte[] encodeResponse(RpcRequest<?> request, Object response) throws IOException {
+  static byte[] encodeResponse(RpcRequest<?> request, Object response) {
     ObjectWriter writer = JSON.writerFor(request.responseType(JSON.getTypeFactory()));
-    byte[] encoded = JsonWithBuffers.write(writer, new byte[] {UNCOMPRESSED}, response);
-    return request.returnsBatches() ? encoded : compressIfLarge(encoded);
+    return JsonWithBuffers.write(writer, NO_HEADER, response);
   }
 
   /**
    * Encodes the response to a call whose request has a custom binary format instead of being an
    * {@link RpcRequest}.
    */
-  public static byte[] encodeResponse(Record response) throws IOException {
-    return compressIfLarge(
-        JsonWithBuffers.write(JSON.writer(), new byte[] {UNCOMPRESSED}, response));
+  public static byte[] encodeResponse(Record response) {
+    return JsonWithBuffers.write(JSON.writer(), NO_HEADER, response);
   }
 
   /**
@@ -120,8 +108,7 @@ public final class RpcCodec {
   @SuppressWarnings("unchecked") // responseType() is R
   public static <R> R decodeResponse(RpcRequest<R> request, ByteBuffer input) throws IOException {
     ObjectReader reader = JSON.readerFor(request.responseType(JSON.getTypeFactory()));
-    return (R)
-        decodeValue(request.returnsPersistedState() ? strict(reader) : reader, decompress(input));
+    return (R) decodeValue(request.returnsPersistedState() ? strict(reader) : reader, input);
   }
 
   /**
@@ -131,7 +118,7 @@ public final class RpcCodec {
    * @throws IOException if the input is not a valid response of the given type
    */
   public static <R> R decodeResponse(Class<R> type, ByteBuffer input) throws IOException {
-    return type.cast(decodeValue(JSON.readerFor(type), decompress(input)));
+    return type.cast(decodeValue(JSON.readerFor(type), input));
   }
 
   private static ObjectReader strict(ObjectReader reader) {
@@ -145,33 +132,6 @@ public final class RpcCodec {
       throw new IOException("the message has " + input.remaining() + " trailing bytes");
     }
     return value;
-  }
-
-  private static byte[] compressIfLarge(byte[] response) throws IOException {
-    if (response.length <= MAX_UNCOMPRESSED_BYTES) {
-      return response;
-    }
-    var compressed = new ByteArrayOutputStream();
-    compressed.write(GZIP);
-    try (OutputStream out = new GZIPOutputStream(compressed)) {
-      out.write(response, 1, response.length - 1);
-    }
-    return compressed.toByteArray();
-  }
-
-  private static ByteBuffer decompress(ByteBuffer response) throws IOException {
-    int compression = readUnsignedByte(response);
-    if (compression == UNCOMPRESSED) {
-      return response;
-    }
-    if (compression != GZIP) {
-      throw new IOException("unknown response compression: " + compression);
-    }
-    byte[] compressed = new byte[response.remaining()];
-    response.get(compressed);
-    try (InputStream in = new GZIPInputStream(new ByteArrayInputStream(compressed))) {
-      return ByteBuffer.wrap(in.readAllBytes());
-    }
   }
 
   private static int readUnsignedByte(ByteBuffer input) throws IOException {

@@ -16,11 +16,6 @@ public interface RpcRequest<R> {
     return types.constructType(getClass()).findTypeParameters(RpcRequest.class)[0];
   }
 
-  /** Returns whether the response consists of record batches, which are not worth compressing. */
-  default boolean returnsBatches() {
-    return false;
-  }
-
   /**
    * Returns whether the caller may persist the response. An unknown field is then an error, because
    * skipping it would lose data.

@@ -302,7 +302,7 @@ public final class Topics {
     var query = new LeaderQuery.CheckAddedPartitions(change.topic().name(), added);
     for (int group = 1; added > 0 && group <= cluster.coordinatorCount(); group++) {
       Optional<LimitExceeded> exceeded =
-          cluster.dataGroup(group).queryLeader(query).orElse(Optional.empty());
+          cluster.dataGroup(group).queryLeader(query).toOptional().orElse(Optional.empty());
       if (exceeded.isPresent()) {
         return ServiceResult.rejected(cluster.reject(exceeded.get()));
       }

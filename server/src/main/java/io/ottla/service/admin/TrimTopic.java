@@ -203,12 +203,12 @@ public final class TrimTopic {
 
   private static ServiceResult<LogOffsets> trim(
       Cluster cluster, DataGroup group, Topic topic, int partition, long newStartOffset) {
-    Optional<CommandResult> result =
+    ServiceResult<CommandResult> result =
         group.trim(new PartitionId(topic.id(), partition), newStartOffset);
-    if (result.isEmpty()) {
-      return noLeader(topic, partition);
+    if (result instanceof ServiceResult.Rejected<?>(ServiceError error)) {
+      return ServiceResult.rejected(error);
     }
-    return switch (result.get()) {
+    return switch (result.toOptional().orElseThrow()) {
       case CommandResult.NotAppended notAppended
           when notAppended.equals(CommandResult.NO_SUCH_PARTITION)
               && cluster.confirmOwnership(group, topic, partition) ->

@@ -2,7 +2,6 @@ package io.ottla.service.consumer;
 
 import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.api.DataGroup;
-import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
@@ -15,7 +14,6 @@ import io.ottla.service.consumer.offset.DescribeOffsets;
 import io.ottla.service.consumer.offset.OffsetsResult.PartitionProgress;
 import io.ottla.service.consumer.poll.PollEvents.PollResult;
 import io.ottla.service.consumer.poll.PollResponses;
-import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.service.coordinator.CoordinatorRuntime;
 import io.ottla.service.coordinator.CoordinatorRuntime.GroupPositions;
 import io.ottla.service.coordinator.GroupCoordinators;
@@ -23,7 +21,6 @@ import io.ottla.state.group.GroupReply.MemberKey;
 import io.ottla.state.group.GroupReply.Membership;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.GroupHeader;
-import io.ottla.state.group.model.GroupTable;
 import io.ottla.state.group.model.Member;
 import io.ottla.state.group.model.MemberClient;
 import io.ottla.state.metadata.Topic;
@@ -106,12 +103,11 @@ public final class DescribeConsumerGroups {
       ServingCluster cluster, GroupFilter filter, Function<Group, T> describer) {
     List<Group> matches = new ArrayList<>();
     for (DataGroup dataGroup : cluster.dataGroups()) {
-      Optional<GroupTable> groupTable = dataGroup.queryLeader(new LeaderQuery.ConsumerGroups());
-      if (groupTable.isEmpty()) {
-        return ServiceResult.rejected(
-            CoordinatorErrors.noLeader("a group coordinator of cluster " + cluster.name()));
+      ServiceResult<List<Group>> coordinated = dataGroup.consumerGroups();
+      if (coordinated instanceof ServiceResult.Rejected<?>(ServiceError error)) {
+        return ServiceResult.rejected(error);
       }
-      groupTable.get().groups().stream()
+      coordinated.toOptional().orElseThrow().stream()
           .filter(filter::includes)
           .filter(group -> resolver.authorization().allowsGroup(cluster, group.name()))
           .forEach(matches::add);

@@ -2,7 +2,6 @@ package io.ottla.service.consumer;
 
 import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.api.DataGroup;
-import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
@@ -16,7 +15,6 @@ import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.state.group.GroupReply.MemberKey;
 import io.ottla.state.group.GroupReply.Membership;
 import io.ottla.state.group.model.Group;
-import io.ottla.state.group.model.GroupTable;
 import io.ottla.state.group.model.Member;
 import io.ottla.state.group.model.MemberClient;
 import io.ottla.state.metadata.Consumer;
@@ -94,13 +92,12 @@ public final class DescribeConsumers {
   /** Returns the members of the consumer groups in this data group that the caller may describe. */
   private ServiceResult<List<MemberActivity>> listMembers(
       ServingCluster cluster, DataGroup dataGroup, Optional<String> groupFilter) {
-    Optional<GroupTable> groupTable = dataGroup.queryLeader(new LeaderQuery.ConsumerGroups());
-    if (groupTable.isEmpty()) {
-      return ServiceResult.rejected(
-          CoordinatorErrors.noLeader("a group coordinator of cluster " + cluster.name()));
+    ServiceResult<List<Group>> coordinated = dataGroup.consumerGroups();
+    if (coordinated instanceof ServiceResult.Rejected<?>(ServiceError error)) {
+      return ServiceResult.rejected(error);
     }
     Map<MemberKey, Member> members = new HashMap<>();
-    for (Group group : groupTable.get().groups()) {
+    for (Group group : coordinated.toOptional().orElseThrow()) {
       if (groupFilter.orElse(group.name()).equals(group.name())
           && resolver.authorization().allowsGroup(cluster, group.name())) {
         group

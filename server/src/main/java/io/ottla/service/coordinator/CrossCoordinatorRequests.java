@@ -45,7 +45,13 @@ public final class CrossCoordinatorRequests {
   private record RestoreGroupRequest(String cluster, String group, List<RestoredCommit> commits)
       implements NodeQuery<RestoreGroupResponse> {}
 
-  private record RestoreGroupResponse(Optional<ErrorCode> errorCode, String detail) {}
+  private record RestoreGroupResponse(Optional<ErrorCode> errorCode, String detail) {
+    ServiceResult<Done> toResult() {
+      return errorCode.isEmpty()
+          ? ServiceResult.ok(Done.DONE)
+          : ServiceResult.rejected(errorCode.get(), detail);
+    }
+  }
 
   @JsonTypeName("members_last_seen")
   private record LastSeenRequest(String cluster, int dataGroup, List<MemberKey> members)
@@ -65,9 +71,11 @@ public final class CrossCoordinatorRequests {
         .registerHandler(
             LastSeenRequest.class,
             request ->
-                localLastSeen(request)
-                    .orElseThrow(
-                        () -> new IOException("the group coordinator is not on this node")));
+                switch (localLastSeen(request)) {
+                  case ServiceResult.Ok<LastSeenResponse>(var response) -> response;
+                  case ServiceResult.Rejected<LastSeenResponse>(var error) ->
+                      throw new IOException(error.detail());
+                });
   }
 
   /**
@@ -81,19 +89,11 @@ public final class CrossCoordinatorRequests {
     return LeaderRetry.callAcrossCoordinators(
         cluster,
         () -> {
-          RestoreGroupResponse response =
+          ServiceResult<RestoreGroupResponse> response =
               dataGroup.hasRemoteLeader()
-                  ? resolver
-                      .peerQueries()
-                      .query(dataGroup.leaderNode().orElse(0), request)
-                      .orElse(
-                          new RestoreGroupResponse(
-                              Optional.of(ErrorCode.NO_LEADER),
-                              "the coordinator of group " + group + " is not responding"))
-                  : restoreLocally(request);
-          return response.errorCode().isEmpty()
-              ? ServiceResult.ok(Done.DONE)
-              : ServiceResult.rejected(response.errorCode().get(), response.detail());
+                  ? resolver.peerQueries().call(dataGroup.leaderNode().orElse(0), request)
+                  : ServiceResult.ok(restoreLocally(request));
+          return response.then(RestoreGroupResponse::toResult);
         },
         () -> true);
   }
@@ -135,26 +135,18 @@ public final class CrossCoordinatorRequests {
   public ServiceResult<Map<MemberKey, Long>> lastSeenMs(
       ServingCluster cluster, DataGroup dataGroup, Collection<MemberKey> members) {
     var request = new LastSeenRequest(cluster.name(), dataGroup.number(), List.copyOf(members));
-    Optional<LastSeenResponse> response =
+    ServiceResult<LastSeenResponse> response =
         dataGroup.hasRemoteLeader()
-            ? resolver.peerQueries().query(dataGroup.leaderNode().orElse(0), request)
+            ? resolver.peerQueries().call(dataGroup.leaderNode().orElse(0), request)
             : localLastSeen(request);
-    return response
-        .map(
-            lastSeen ->
-                ServiceResult.ok(
-                    IntStream.range(0, lastSeen.members().size())
-                        .boxed()
-                        .collect(
-                            Collectors.toMap(lastSeen.members()::get, lastSeen.timesMs()::get))))
-        .orElseGet(
-            () ->
-                ServiceResult.rejected(
-                    CoordinatorErrors.noLeader(
-                        "a group coordinator in cluster " + cluster.name())));
+    return response.map(
+        lastSeen ->
+            IntStream.range(0, lastSeen.members().size())
+                .boxed()
+                .collect(Collectors.toMap(lastSeen.members()::get, lastSeen.timesMs()::get)));
   }
 
-  private Optional<LastSeenResponse> localLastSeen(LastSeenRequest request) {
+  private ServiceResult<LastSeenResponse> localLastSeen(LastSeenRequest request) {
     ServiceResult<Map<MemberKey, Long>> result =
         resolver
             .cluster(Optional.of(request.cluster()))
@@ -168,9 +160,12 @@ public final class CrossCoordinatorRequests {
                                     .coordinators()
                                     .lastSeenMs(request.members(), context.nowMs())))
             .then(granted -> ServiceResult.ok(granted.value()));
-    return result instanceof ServiceResult.Ok<Map<MemberKey, Long>>(var lastSeen)
-        ? Optional.of(
-            new LastSeenResponse(List.copyOf(lastSeen.keySet()), List.copyOf(lastSeen.values())))
-        : Optional.empty();
+    // The request spans several coordinators, so an error must not cause it to be forwarded.
+    return result
+        .mapError(error -> ServiceError.of(ErrorCode.NO_LEADER, error.detail()).retrySoon())
+        .map(
+            lastSeen ->
+                new LastSeenResponse(
+                    List.copyOf(lastSeen.keySet()), List.copyOf(lastSeen.values())));
   }
 }

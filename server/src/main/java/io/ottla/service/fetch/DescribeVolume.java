@@ -1,5 +1,6 @@
 package io.ottla.service.fetch;
 
+import io.ottla.cluster.api.LeaderCallException;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.TopicResolver;
 import io.ottla.cluster.api.TopicResolver.TopicRef;
@@ -155,6 +156,8 @@ public final class DescribeVolume {
         histogram =
             source.reader.histogram(
                 topic.id(), source.partition, boundaries, MAX_LOOKUPS / sources.size());
+      } catch (LeaderCallException e) {
+        return ServiceResult.rejected(e.error());
       } catch (IOException e) {
         histogram = Optional.empty();
       }

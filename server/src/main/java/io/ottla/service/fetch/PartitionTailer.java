@@ -1,6 +1,7 @@
 package io.ottla.service.fetch;
 
 import io.ottla.cluster.api.DataGroup;
+import io.ottla.cluster.api.LeaderCallException;
 import io.ottla.cluster.api.PartitionWaiters.Waiter;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
@@ -268,6 +269,11 @@ public final class PartitionTailer implements AutoCloseable {
           Optional.of(
               ServiceResult.rejected(
                   ErrorCode.DAMAGED_RECORD, "corrupt record: " + e.getMessage())));
+    } catch (LeaderCallException e) {
+      return new ReadAttempt.Failed(
+          e.error().code() == ErrorCode.NO_LEADER
+              ? Optional.empty()
+              : Optional.of(ServiceResult.rejected(e.error())));
     } catch (IOException e) {
       return new ReadAttempt.Failed(Optional.empty());
     }

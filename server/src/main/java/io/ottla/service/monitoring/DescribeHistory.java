@@ -1,7 +1,6 @@
 package io.ottla.service.monitoring;
 
 import io.ottla.cluster.api.AuthorizationContext;
-import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
@@ -9,13 +8,11 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.GroupLags;
 import io.ottla.service.consumer.offset.DescribeOffsets;
-import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.monitoring.history.ActivityHistory;
 import io.ottla.service.monitoring.history.ClusterActivity;
 import io.ottla.service.monitoring.history.TrafficSample;
 import io.ottla.state.group.model.Group;
-import io.ottla.state.group.model.GroupTable;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -114,15 +111,15 @@ public final class DescribeHistory {
   }
 
   private static ServiceResult<Group> findGroup(ServingCluster cluster, String name) {
-    Optional<GroupTable> groups =
-        GroupCoordinators.dataGroupOf(cluster, name).queryLeader(new LeaderQuery.ConsumerGroups());
-    return groups.isEmpty()
-        ? ServiceResult.rejected(CoordinatorErrors.noLeader("the coordinator of group " + name))
-        : groups
-            .get()
-            .group(name)
-            .map(ServiceResult::ok)
-            .orElseGet(() -> ServiceResult.rejected(DescribeOffsets.groupNotFound(cluster, name)));
+    return GroupCoordinators.dataGroupOf(cluster, name)
+        .consumerGroup(name)
+        .then(
+            group ->
+                group
+                    .map(ServiceResult::ok)
+                    .orElseGet(
+                        () ->
+                            ServiceResult.rejected(DescribeOffsets.groupNotFound(cluster, name))));
   }
 
   private <T> History<T> buildHistory(

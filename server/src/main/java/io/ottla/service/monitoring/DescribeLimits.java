@@ -61,7 +61,8 @@ public final class DescribeLimits {
     List<GroupUsage> report = new ArrayList<>(metadataUsage(view));
     List<Integer> unavailable = new ArrayList<>();
     for (DataGroup group : cluster.dataGroups()) {
-      Optional<List<StateUsage>> response = group.queryLeader(new LeaderQuery.ReportUsage());
+      Optional<List<StateUsage>> response =
+          group.queryLeader(new LeaderQuery.ReportUsage()).toOptional();
       if (response.isEmpty()) {
         unavailable.add(group.number());
       }

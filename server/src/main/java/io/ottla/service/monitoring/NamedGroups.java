@@ -1,10 +1,7 @@
 package io.ottla.service.monitoring;
 
-import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.state.group.model.Group;
-import io.ottla.state.group.model.GroupTable;
-import io.ottla.state.partition.LeaderReplica;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
@@ -19,7 +16,7 @@ final class NamedGroups {
   static List<Group> listAll(ServingCluster cluster) {
     return namedGroups(
         cluster.dataGroups().stream()
-            .flatMap(group -> group.queryLeader(new LeaderQuery.ConsumerGroups()).stream()));
+            .flatMap(group -> group.consumerGroups().toOptional().orElse(List.of()).stream()));
   }
 
   /** Returns only the groups that this process coordinates. */
@@ -27,12 +24,11 @@ final class NamedGroups {
     return namedGroups(
         cluster.dataGroups().stream()
             .flatMap(group -> group.localLeader().stream())
-            .map(LeaderReplica::groups));
+            .flatMap(leader -> leader.groups().groups().stream()));
   }
 
-  private static List<Group> namedGroups(Stream<GroupTable> tables) {
-    return tables
-        .flatMap(table -> table.groups().stream())
+  private static List<Group> namedGroups(Stream<Group> groups) {
+    return groups
         .filter(group -> !group.isImplicit())
         .sorted(Comparator.comparing(Group::name))
         .toList();

@@ -133,10 +133,12 @@ final class AppendSender {
           dataGroup(index)
               .queryLeader(
                   new LeaderQuery.FindEventIds(id, token.events(), 0, cluster.clock().millis()))
+              .toOptional()
               .flatMap(found -> found.filter(ids -> !ids.duplicates().isEmpty()));
       case SequenceDedupToken token ->
           dataGroup(index)
               .queryLeader(new LeaderQuery.FindSequence(id, token.producer(), token.sequence()))
+              .toOptional()
               .flatMap(found -> found.filter(progress -> !progress.mark().equals(token.before())))
               .map(SequenceExists::new);
       case null, default -> Optional.empty();

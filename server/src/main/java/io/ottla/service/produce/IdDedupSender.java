@@ -194,16 +194,16 @@ final class IdDedupSender {
             topic.partitions(),
             topicRef.cluster().clock().millis());
     DataGroup group = topicRef.cluster().dataGroup(topic, partition);
-    Optional<Optional<IdsChecked>> response = group.queryLeader(query);
-    if (response.isPresent() && response.get().isEmpty()) {
+    ServiceResult<Optional<IdsChecked>> response = group.queryLeader(query);
+    if (response.toOptional().filter(Optional::isEmpty).isPresent()) {
       var fence = new DataCommand.FencePartitionCount(topic.id(), partition, topic.partitions());
       if (group.accumulator().submitAndAwait(List.of(fence)).equals(CommandResult.DONE)) {
         response = group.queryLeader(query);
       }
     }
     return response
-        .flatMap(found -> found.map(ServiceResult::ok))
-        .orElseGet(() -> lookupFailed(partition));
+        .mapError(ServiceError::notAppended)
+        .then(found -> found.map(ServiceResult::ok).orElseGet(() -> lookupFailed(partition)));
   }
 
   private static ServiceResult<IdsChecked> lookupFailed(int partition) {

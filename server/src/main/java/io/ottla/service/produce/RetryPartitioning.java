@@ -81,8 +81,7 @@ record RetryPartitioning(TopicRef topicRef, ProducerSequence producer, long dead
         .cluster()
         .dataGroup(topicRef.topic(), partition)
         .queryLeader(query)
-        .map(ServiceResult::ok)
-        .orElseGet(() -> unavailable(partition));
+        .mapError(ServiceError::notAppended);
   }
 
   private static <T> ServiceResult<T> unavailable(int partition) {

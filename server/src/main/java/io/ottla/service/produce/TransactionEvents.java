@@ -194,7 +194,11 @@ public final class TransactionEvents {
     for (var entry : counts.entrySet()) {
       var query = new LeaderQuery.CheckSchedule(entry.getKey().topicId(), entry.getValue());
       Optional<LimitExceeded> exceeded =
-          cluster.dataGroup(entry.getKey().group()).queryLeader(query).orElse(Optional.empty());
+          cluster
+              .dataGroup(entry.getKey().group())
+              .queryLeader(query)
+              .toOptional()
+              .orElse(Optional.empty());
       if (exceeded.isPresent()) {
         return exceeded;
       }

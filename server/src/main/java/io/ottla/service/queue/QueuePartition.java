@@ -68,6 +68,7 @@ public record QueuePartition(
     return group()
         .queryLeader(
             new LeaderQuery.QueuePartitionsQuery<>(keys, rules, cluster.clock().millis(), query))
+        .toOptional()
         .orElseGet(() -> Collections.nCopies(keys.size(), Optional.empty()));
   }
 

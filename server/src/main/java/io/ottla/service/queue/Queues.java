@@ -1,7 +1,6 @@
 package io.ottla.service.queue;
 
 import io.ottla.cluster.api.AuthorizationContext;
-import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
@@ -379,8 +378,9 @@ public final class Queues {
                   + " consumer-<number>"));
     }
     return GroupCoordinators.dataGroupOf(cluster, name)
-        .queryLeader(new LeaderQuery.ConsumerGroups())
-        .flatMap(groups -> groups.group(name))
+        .consumerGroup(name)
+        .toOptional()
+        .flatMap(group -> group)
         .map(
             _ ->
                 ServiceError.of(

@@ -43,7 +43,8 @@ public record DescribeTransactions(TopicResolver resolver) {
     List<TransactionReport> reports =
         cluster.dataGroups().stream()
             .filter(_ -> cluster.transactionsEnabled())
-            .flatMap(group -> group.queryLeader(new ReportTransactions(false)).stream())
+            .flatMap(
+                group -> group.queryLeader(new ReportTransactions(false)).toOptional().stream())
             .toList();
     return reports.stream()
         .flatMap(report -> report.coordinatedIds().stream())

@@ -89,7 +89,8 @@ public final class IdWindow {
    * @param evictedUpToMs the append time of the newest evicted id, or 0 if none was evicted
    */
   public record Snapshot(long evictedUpToMs, List<IdEntry> ids) {
-    private static final int IDS_PER_CHUNK = 4096;
+    /** The maximum number of ids in a chunk. */
+    public static final int IDS_PER_CHUNK = 4096;
 
     /**
      * Returns the ids with offsets below {@code endOffset}, in order, split into chunks that each

@@ -1,5 +1,7 @@
 package io.ottla.cluster.api;
 
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.state.partition.LeaderReplica;
 import io.ottla.state.partition.PartitionReader;
@@ -30,13 +32,15 @@ public interface FakeDataGroup extends DataGroup {
   }
 
   @Override
-  default <T> Optional<T> queryLeader(LeaderQuery<T> query) {
+  default <T> ServiceResult<T> queryLeader(LeaderQuery<T> query) {
     LeaderReplica replica =
         !query.needsReadBarrier() || confirmLeadership() ? localLeader().orElse(null) : null;
     try {
-      return replica == null ? Optional.empty() : Optional.of(query.execute(replica));
+      return replica == null
+          ? DataGroup.noLeader(number())
+          : ServiceResult.ok(query.execute(replica));
     } catch (IOException e) {
-      return Optional.empty();
+      return ServiceResult.rejected(ErrorCode.NOT_READY, "the leader failed to read: " + e);
     }
   }
 

@@ -1,7 +1,11 @@
 package io.ottla.cluster.forwarding;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.cluster.api.LeaderCallException;
+import io.ottla.cluster.api.LeaderQuery;
+import io.ottla.platform.result.ErrorCode;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.replication.rpc.Frame;
@@ -25,6 +29,7 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -72,6 +77,43 @@ class LeaderClientTest {
     assertThat(outcomes)
         .hasAtLeastOneElementOfType(ProposalOutcome.NotAppended.class)
         .hasAtLeastOneElementOfType(ProposalOutcome.Unknown.class);
+  }
+
+  @Test
+  void failedQueryKeepsItsCauseAndIsNoLeaderOnlyIfTheLeaderIsGone() throws Exception {
+    var failure = new AtomicReference<IOException>();
+    LeaderClient client;
+    try (PeerServer leader =
+        PeerServer.start(new InetSocketAddress(LOOPBACK, 0), Optional.empty())) {
+      leader.register(
+          "s",
+          () ->
+              _ -> {
+                throw failure.get();
+              });
+      client =
+          new LeaderClient(
+              2,
+              new Leadership(2, 1),
+              () ->
+                  PeerConnection.open(
+                      leader.address(), Optional.empty(), "s", Duration.ofSeconds(20)));
+
+      failure.set(new IOException("Input/output error"));
+      assertQueryFails(client, ErrorCode.NODE_CALL_FAILED, "node 2 failed: Input/output error");
+
+      failure.set(LeaderRpc.notLeader("the term has ended"));
+      assertQueryFails(client, ErrorCode.NO_LEADER, "the term has ended");
+    }
+    assertQueryFails(client, ErrorCode.NO_LEADER, "node 2 failed");
+    client.close();
+  }
+
+  private static void assertQueryFails(LeaderClient client, ErrorCode code, String cause) {
+    assertThatThrownBy(() -> client.read(new LeaderQuery.HasPartitions()))
+        .hasMessageContaining(cause)
+        .isInstanceOfSatisfying(
+            LeaderCallException.class, e -> assertThat(e.error().code()).isEqualTo(code));
   }
 
   private final class FakeLeader implements PeerService {

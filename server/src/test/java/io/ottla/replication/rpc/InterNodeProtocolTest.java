@@ -143,10 +143,11 @@ class InterNodeProtocolTest {
     byte[] encoded = RpcCodec.encodeResponse(request, response);
     Object decoded = RpcCodec.decodeResponse(request, ByteBuffer.wrap(encoded));
     assertThat(RpcCodec.encodeResponse(request, decoded)).isEqualTo(encoded);
-    if (!(response instanceof GroupTable)) { // GroupTable does not implement equals().
+    if (!(response instanceof GroupTable
+        || response instanceof GroupTable.Page)) { // GroupTable does not implement equals().
       assertThat(decoded).isEqualTo(response);
     }
-    return toPrintableText(ByteBuffer.wrap(encoded).position(1));
+    return toPrintableText(ByteBuffer.wrap(encoded));
   }
 
   /** Returns the JSON and buffers of a value. {@link RpcCodecTest} pins the headers. */

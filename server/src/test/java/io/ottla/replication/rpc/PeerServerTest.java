@@ -246,7 +246,8 @@ class PeerServerTest {
 
       assertThatThrownBy(
               () -> connection.call(Frame.allocate(7, MAX_REQUEST_BYTES + 1), LONG_TIMEOUT))
-          .isInstanceOf(IOException.class);
+          .isInstanceOf(CallRejectedException.class)
+          .hasMessageContaining("100001 bytes exceeds");
     }
     assertThat(requestCount).hasValue(1);
   }

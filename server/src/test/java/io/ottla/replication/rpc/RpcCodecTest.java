@@ -20,12 +20,7 @@ class RpcCodecTest {
   @JsonTypeName("echo")
   record EchoRequest(ByteBuffer data) implements RpcRequest<Optional<ByteBuffer>> {}
 
-  record BatchesRequest() implements RpcRequest<ByteBuffer> {
-    @Override
-    public boolean returnsBatches() {
-      return true;
-    }
-  }
+  record BatchesRequest() implements RpcRequest<ByteBuffer> {}
 
   record StateRequest(boolean returnsPersistedState) implements RpcRequest<StateResponse> {}
 
@@ -42,7 +37,7 @@ class RpcCodecTest {
         ByteBuffer.wrap(RpcCodec.encodeRequest(new EchoRequest(UTF_8.encode("raw"))));
 
     assertThat(request).isEqualTo(message("\4echo", "{\"data\":3}", "raw"));
-    assertThat(ByteBuffer.wrap(dispatcher.dispatch(request))).isEqualTo(message("\0", "3", "raw"));
+    assertThat(ByteBuffer.wrap(dispatcher.dispatch(request))).isEqualTo(message("", "3", "raw"));
   }
 
   @Test
@@ -80,7 +75,7 @@ class RpcCodecTest {
                 echo, ByteBuffer.wrap(RpcCodec.encodeResponse(echo, Optional.empty()))))
         .isEmpty();
     assertThatThrownBy(
-            () -> RpcCodec.decodeResponse(request, message("\0", "{\"renamed\":\"a\"}", "")))
+            () -> RpcCodec.decodeResponse(request, message("", "{\"renamed\":\"a\"}", "")))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("'name'");
   }
@@ -89,25 +84,14 @@ class RpcCodecTest {
   void unknownResponseFieldsAreSkippedUnlessTheResponseIsPersisted() throws IOException {
     String json = "{\"name\":\"a\",\"more\":1}";
 
-    assertThat(RpcCodec.decodeResponse(new StateRequest(false), message("\0", json, "")).name())
+    assertThat(RpcCodec.decodeResponse(new StateRequest(false), message("", json, "")).name())
         .contains("a");
-    assertThatThrownBy(
-            () -> RpcCodec.decodeResponse(new StateRequest(true), message("\0", json, "")))
+    assertThatThrownBy(() -> RpcCodec.decodeResponse(new StateRequest(true), message("", json, "")))
         .isInstanceOf(IOException.class);
   }
 
   @Test
-  void largeResponsesAreCompressed() throws IOException {
-    var request = new EchoRequest(ByteBuffer.allocate(2 << 20));
-    byte[] response = dispatcher.dispatch(ByteBuffer.wrap(RpcCodec.encodeRequest(request)));
-
-    assertThat(response).hasSizeLessThan(10_000);
-    assertThat(RpcCodec.decodeResponse(request, ByteBuffer.wrap(response)))
-        .contains(request.data());
-  }
-
-  @Test
-  void batchesAreNotCompressedAndAreDecodedWithoutACopy() throws IOException {
+  void batchesAreDecodedWithoutACopy() throws IOException {
     byte[] response = RpcCodec.encodeResponse(new BatchesRequest(), ByteBuffer.allocate(2 << 20));
     ByteBuffer batches = RpcCodec.decodeResponse(new BatchesRequest(), ByteBuffer.wrap(response));
     response[response.length - 1] = 7;

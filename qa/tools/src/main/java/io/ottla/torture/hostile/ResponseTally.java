@@ -18,6 +18,7 @@ final class ResponseTally {
           "disk_full",
           "http_version_not_supported",
           "no_leader",
+          "node_call_failed",
           "not_committed",
           "not_ready",
           "overloaded",

@@ -1,16 +1,13 @@
 package io.ottla.service.admin.backup;
 
 import io.ottla.cluster.api.DataGroup;
-import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
-import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.state.group.model.Group;
-import io.ottla.state.group.model.GroupTable;
 import io.ottla.state.metadata.Topic;
 import java.util.ArrayList;
 import java.util.List;
@@ -92,12 +89,13 @@ public final class BackupCluster {
   private static ServiceResult<List<Group>> namedGroups(Cluster cluster) {
     List<Group> groups = new ArrayList<>();
     for (DataGroup dataGroup : cluster.dataGroups()) {
-      Optional<GroupTable> groupTable = dataGroup.queryLeader(new LeaderQuery.ConsumerGroups());
-      if (groupTable.isEmpty()) {
-        return ServiceResult.rejected(
-            CoordinatorErrors.noLeader("data group " + dataGroup.number()));
+      ServiceResult<List<Group>> coordinated = dataGroup.consumerGroups();
+      if (coordinated instanceof ServiceResult.Rejected<?>(ServiceError error)) {
+        return ServiceResult.rejected(error);
       }
-      groupTable.get().groups().stream().filter(group -> !group.isImplicit()).forEach(groups::add);
+      coordinated.toOptional().orElseThrow().stream()
+          .filter(group -> !group.isImplicit())
+          .forEach(groups::add);
     }
     return ServiceResult.ok(groups);
   }

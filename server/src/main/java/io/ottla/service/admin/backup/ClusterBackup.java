@@ -4,6 +4,7 @@ import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderOffsets;
 import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.runtime.Cluster;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.group.decision.LogBounds;
 import io.ottla.state.group.model.CommittedOffset;
@@ -269,7 +270,7 @@ public final class ClusterBackup implements AutoCloseable {
       } catch (IOException e) {
         // The broker is stopping or its disk is failing. Retry with the next leader.
         LOG.debug("backup read failed: {}", location, e);
-        failure = "the read failed on the leader";
+        failure = "the read failed: " + e.getMessage();
       }
       if (isDeleted(topic)) {
         return Optional.empty();
@@ -280,7 +281,8 @@ public final class ClusterBackup implements AutoCloseable {
   }
 
   private PartitionRead readFromLeader(
-      PartitionReader leader, Topic topic, int partition, long offset) throws IOException {
+      PartitionReader leader, Topic topic, int partition, long offset)
+      throws IOException, InterruptedException, BackupFailedException {
     PartitionId id = new PartitionId(topic.id(), partition);
     List<TransactionRange> transactions = openTransactions.getOrDefault(id, List.of());
     PartitionRead result =
@@ -294,12 +296,11 @@ public final class ClusterBackup implements AutoCloseable {
         bytes.hasRemaining()
             ? BatchPatch.stripRecords(
                 bytes, batch -> transactions.stream().anyMatch(range -> range.contains(batch)))
-            : cluster
-                .dataGroup(topic, partition)
-                .queryLeader(
+            : queryLeader(
+                    topic,
+                    partition,
                     new LeaderQuery.BackupBatches(
                         id, offset, BackupWriter.TARGET_FILE_BYTES, transactions))
-                .flatMap(batches -> batches)
                 .orElse(bytes),
         offsets);
   }
@@ -329,29 +330,49 @@ public final class ClusterBackup implements AutoCloseable {
     for (int topicIndex = 0; topicIndex < topics.size(); topicIndex++) {
       Topic topic = topics.get(topicIndex);
       for (int partition = 0; partition < topic.partitions(); partition++) {
-        long endOffset = header.topics().get(topicIndex).partitions().get(partition).endOffset();
-        var query = new LeaderQuery.IdsBelow(new PartitionId(topic.id(), partition), endOffset);
-        for (IdWindow.Snapshot chunk : queryLeader(topic, partition, query)) {
-          writer.writeIds(topicIndex, partition, chunk.toBytes());
-          throttler.throttle(chunk.sizeBytes());
-        }
+        writePartitionIds(topicIndex, partition, writer);
       }
+    }
+  }
+
+  private void writePartitionIds(int topicIndex, int partition, BackupWriter writer)
+      throws IOException, InterruptedException, BackupFailedException {
+    Topic topic = topics.get(topicIndex);
+    PartitionId id = new PartitionId(topic.id(), partition);
+    long endOffset = header.topics().get(topicIndex).partitions().get(partition).endOffset();
+    IdWindow.Snapshot page =
+        queryLeader(topic, partition, new LeaderQuery.EventIds(id, 0, endOffset));
+    while (!page.ids().isEmpty()) {
+      long nextOffset = page.ids().getLast().offset() + 1;
+      IdWindow.Snapshot next =
+          queryLeader(topic, partition, new LeaderQuery.EventIds(id, nextOffset, endOffset));
+      // Ids may be evicted between two pages. The restored window must not claim to cover them.
+      long evictedUpToMs = Math.max(page.evictedUpToMs(), next.evictedUpToMs());
+      writer.writeIds(
+          topicIndex, partition, new IdWindow.Snapshot(evictedUpToMs, page.ids()).toBytes());
+      throttler.throttle(page.sizeBytes());
+      page = next;
     }
   }
 
   private <T> T queryLeader(Topic topic, int partition, LeaderQuery<T> query)
       throws InterruptedException, BackupFailedException {
     long startNanos = System.nanoTime();
+    String failure = "the partition is moving to another data group";
     while (System.nanoTime() - startNanos < READ_TIMEOUT.toNanos()) {
       DataGroup group = cluster.dataGroup(topic, partition);
-      Optional<T> result = group.queryLeader(query);
-      if (result.isPresent() && cluster.confirmOwnership(group, topic, partition)) {
-        return result.get();
+      switch (group.queryLeader(query)) {
+        case ServiceResult.Ok<T>(T value) -> {
+          if (cluster.confirmOwnership(group, topic, partition)) {
+            return value;
+          }
+        }
+        case ServiceResult.Rejected<T>(ServiceError error) -> failure = error.detail();
       }
       backOff(RETRY_BACKOFF);
     }
     throw new BackupFailedException(
-        "topic %s, partition %d: no leader is available".formatted(topic.name(), partition));
+        "topic %s, partition %d: %s".formatted(topic.name(), partition, failure));
   }
 
   private void writeGroups(BackupWriter writer) throws IOException {

@@ -9,7 +9,6 @@ import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
-import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.state.partition.CommandResult;
 import io.ottla.state.partition.DataCommand.OfTransaction;
 import io.ottla.state.partition.PartitionId;
@@ -20,7 +19,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
@@ -104,15 +102,18 @@ final class CommitPause implements AutoCloseable {
         cluster,
         () -> {
           while (cluster.transactionsEnabled() && reports.size() < cluster.dataGroups().size()) {
-            Optional<TransactionReport> report =
-                cluster.dataGroup(reports.size() + 1).queryLeader(new ReportTransactions(true));
-            if (report.filter(condition).isEmpty()) {
-              return report.isEmpty()
-                  ? ServiceResult.rejected(
-                      CoordinatorErrors.noLeader("data group " + (reports.size() + 1)))
-                  : pauseFailed();
+            switch (cluster
+                .dataGroup(reports.size() + 1)
+                .queryLeader(new ReportTransactions(true))) {
+              case ServiceResult.Ok<TransactionReport>(var report) when condition.test(report) ->
+                  reports.add(report);
+              case ServiceResult.Ok<TransactionReport> _ -> {
+                return pauseFailed();
+              }
+              case ServiceResult.Rejected<TransactionReport>(var error) -> {
+                return ServiceResult.rejected(error);
+              }
             }
-            reports.add(report.get());
           }
           return ServiceResult.ok(reports);
         });

@@ -262,4 +262,43 @@ public final class GroupTable implements GroupView {
     table.load(bytes);
     return table;
   }
+
+  /**
+   * A range of the groups, in name order.
+   *
+   * @param nextName the first group of the next page, or empty if this is the last page
+   */
+  public record Page(GroupTable table, Optional<String> nextName) {}
+
+  /**
+   * Returns the groups from the given name (inclusive) that fit into {@code maxHeapBytes}, but at
+   * least one if there is any.
+   */
+  public Page page(String firstName, long maxHeapBytes) {
+    List<Group> remaining =
+        groups.values().stream()
+            .filter(group -> group.name().compareTo(firstName) >= 0)
+            .sorted(Comparator.comparing(Group::name))
+            .toList();
+    GroupTable page = new GroupTable();
+    for (Group group : remaining) {
+      if (!page.groups.isEmpty() && page.usage.used() + GroupSize.heapBytes(group) > maxHeapBytes) {
+        return new Page(page, Optional.of(group.name()));
+      }
+      page.add(group);
+    }
+    return new Page(page, Optional.empty());
+  }
+
+  /** Returns a table with only the named group, or an empty table if there is no such group. */
+  public GroupTable select(String name) {
+    GroupTable selected = new GroupTable();
+    group(name).ifPresent(selected::add);
+    return selected;
+  }
+
+  private void add(Group group) {
+    groups.put(group.name(), group);
+    usage.add(group.owner().id(), GroupSize.heapBytes(group));
+  }
 }

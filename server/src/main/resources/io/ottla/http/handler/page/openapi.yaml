@@ -166,11 +166,13 @@ paths:
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/ClusterNotFound'}
         '409':
-          description: '`port_in_use`: another cluster or process uses one of the ports'
+          description: |
+            - `port_in_use`: another cluster or process uses one of the ports.
+            - `id_window_would_shrink`: the split could evict event ids; see `allow_shorter_id_window`.
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [port_in_use]
+              x-codes: [id_window_would_shrink, port_in_use]
         '422':
           description: |
             `not_enough_nodes`: there are too few nodes, or they lack memory, need an upgrade, or host brokers that are unavailable or being
@@ -3289,6 +3291,7 @@ components:
         A temporary failure. A retry may succeed.
 
         - `no_leader`: a leader election is in progress, or too few brokers are running.
+        - `node_call_failed`: a request to another node failed. `detail` names the node and the cause.
         - `not_ready`: the server or cluster is starting or stopping.
         - `overloaded`: not enough memory is currently available for the request.
         - `coordinator_changed`: the group coordinator changed during the request.
@@ -3297,7 +3300,7 @@ components:
       content:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
-          x-codes: [coordinator_changed, no_leader, not_committed, not_ready, overloaded]
+          x-codes: [coordinator_changed, no_leader, node_call_failed, not_committed, not_ready, overloaded]
     DiskFull:
       description: '`disk_full`: free disk space is below the reserve'
       headers: {Retry-After: {$ref: '#/components/headers/Retry-After'}}
@@ -3506,6 +3509,10 @@ components:
           type: integer
           minimum: 1
           maximum: 99
+        allow_shorter_id_window:
+          description: Split even if the remaining memory per data group may not hold the current event ids and idempotency keys.
+          type: boolean
+          default: false
         kafka_port: {$ref: '#/components/schemas/KafkaPort'}
 
     KafkaPort:
