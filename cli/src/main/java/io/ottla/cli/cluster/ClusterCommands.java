@@ -157,6 +157,11 @@ public final class ClusterCommands {
     @ArgGroup(multiplicity = "1")
     private ClusterChange change;
 
+    @Option(
+        names = "--allow-shorter-id-window",
+        description = "Add brokers even if that leaves less memory for event ids than is in use.")
+    private boolean allowsShorterIdWindow;
+
     static final class ClusterChange {
       @Option(
           names = "--brokers",
@@ -181,12 +186,14 @@ public final class ClusterCommands {
 
     @Override
     protected int run(OttlaAdmin admin) {
+      Settings settings =
+          change.kafkaPort == null
+              ? Settings.NONE.with("num_brokers", change.brokers)
+              : Settings.NONE.with("kafka_port", KafkaPort.parse(change.kafkaPort));
       ClusterDescription cluster =
           admin.alterCluster(
               name,
-              change.kafkaPort == null
-                  ? Settings.NONE.with("num_brokers", change.brokers)
-                  : Settings.NONE.with("kafka_port", KafkaPort.parse(change.kafkaPort)));
+              allowsShorterIdWindow ? settings.with("allow_shorter_id_window", true) : settings);
       if (json()) {
         console().printLine(cluster.json());
       } else {

@@ -137,6 +137,7 @@ final class ClusterReconciler implements ClusterRegistry {
    * Registers the requests through which a peer waits for its change to take effect on this node.
    */
   private void registerHandlers() {
+    SplitMemoryCheck.registerHandler(nodes.peers(), provisioner.stateBudget());
     nodes
         .peers()
         .registerHandler(

@@ -142,9 +142,13 @@ public final class ClusterRoutes {
 
   /** {@code PATCH /cluster/{name}}: changes the Kafka ports or adds brokers. */
   private Reply alter(Request request) throws InvalidJsonException, ProblemException {
-    Fields fields = request.fields(Set.of("kafka_port", "num_brokers"));
+    Fields fields = request.fields(Set.of("kafka_port", "num_brokers", "allow_shorter_id_window"));
     OptionalInt kafkaPort = kafkaPort(fields);
     OptionalInt numBrokers = fields.integer("num_brokers", 1, ClusterIdentity.MAX_BROKERS);
+    boolean allowsShorterIdWindow = fields.bool("allow_shorter_id_window").orElse(false);
+    if (allowsShorterIdWindow && numBrokers.isEmpty()) {
+      throw fields.invalid("allow_shorter_id_window", "requires \"num_brokers\"");
+    }
     if (numBrokers.isPresent() && kafkaPort.isPresent()) {
       throw fields.invalid("num_brokers", "cannot be combined with \"kafka_port\"");
     }
@@ -154,7 +158,7 @@ public final class ClusterRoutes {
         ClusterJson.of(
             orProblem(
                 numBrokers.isPresent()
-                    ? services.clusters().split(name, numBrokers.getAsInt())
+                    ? services.clusters().split(name, numBrokers.getAsInt(), allowsShorterIdWindow)
                     : services.clusters().alter(name, kafkaPort))));
   }
 

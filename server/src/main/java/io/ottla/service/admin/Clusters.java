@@ -142,11 +142,13 @@ public final class Clusters {
    * Adds brokers to a cluster by splitting its cells, and waits for the cluster to become ready.
    *
    * @param brokers the new number of brokers, which must be a multiple of the current number
+   * @param allowsShorterIdWindow whether to proceed even if event ids could be evicted
    */
-  public ServiceResult<ClusterDescription> split(String cluster, int brokers) {
+  public ServiceResult<ClusterDescription> split(
+      String cluster, int brokers, boolean allowsShorterIdWindow) {
     return deployment
         .resolveCluster(Optional.of(cluster))
-        .then(resolved -> SplitCluster.split(brokers, resolved, deployment.nodes()))
+        .then(resolved -> SplitCluster.split(brokers, allowsShorterIdWindow, resolved, deployment))
         .map(expanded -> ClusterDescriptions.of(expanded));
   }
 

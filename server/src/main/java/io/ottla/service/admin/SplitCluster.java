@@ -4,6 +4,8 @@ import io.ottla.cluster.membership.CommandRejectedException;
 import io.ottla.cluster.membership.DeploymentView;
 import io.ottla.cluster.membership.Nodes;
 import io.ottla.cluster.runtime.Cluster;
+import io.ottla.cluster.runtime.Deployment;
+import io.ottla.cluster.runtime.SplitMemoryCheck;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
@@ -25,7 +27,9 @@ final class SplitCluster {
    * Starts the split unless the cluster already has the target number of brokers, and waits for the
    * cluster to become ready. Once started, the split completes even if this call times out.
    */
-  static ServiceResult<Cluster> split(int targetBrokers, Cluster cluster, Optional<Nodes> nodes) {
+  static ServiceResult<Cluster> split(
+      int targetBrokers, boolean allowsShorterIdWindow, Cluster cluster, Deployment deployment) {
+    Optional<Nodes> nodes = deployment.nodes();
     ClusterIdentity identity =
         nodes
             .flatMap(members -> members.quorum().view().cluster(cluster.id()))
@@ -42,6 +46,12 @@ final class SplitCluster {
     if (targetBrokers > currentBrokers && nodes.isEmpty()) {
       return notEnoughNodes(
           "brokers can be added only to a cluster that runs on at least three nodes");
+    }
+    if (targetBrokers > currentBrokers
+        && !allowsShorterIdWindow
+        && SplitMemoryCheck.check(deployment, cluster, targetBrokers / currentBrokers)
+            instanceof ServiceResult.Rejected<?>(ServiceError error)) {
+      return ServiceResult.rejected(error);
     }
     try {
       if (targetBrokers > currentBrokers) {

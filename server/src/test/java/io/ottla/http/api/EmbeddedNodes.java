@@ -11,6 +11,7 @@ import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.http.server.HttpServer;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.platform.memory.MemoryBudget;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.service.Services;
 import io.ottla.service.webhook.EndpointPolicy;
@@ -48,7 +49,11 @@ final class EmbeddedNodes implements AutoCloseable {
   /** A running node. */
   private record Node(Deployment deployment, Services services, HttpServer server) {
     static Node open(
-        Path directory, List<String> joinAddresses, String address, InstantSource clock)
+        Path directory,
+        List<String> joinAddresses,
+        String address,
+        InstantSource clock,
+        MemoryBudget memory)
         throws IOException {
       HttpServer server = HttpServer.start(new HttpServer.Config("127.0.0.1", 0));
       Deployment deployment =
@@ -60,11 +65,12 @@ final class EmbeddedNodes implements AutoCloseable {
                   new SystemDisk(),
                   clock,
                   new BrokerSettings(
-                      ReplicationSettings.production(),
-                      100,
-                      50,
-                      Duration.ofMillis(50),
-                      Duration.ofMillis(50)),
+                          ReplicationSettings.production(),
+                          100,
+                          50,
+                          Duration.ofMillis(50),
+                          Duration.ofMillis(50))
+                      .withMemory(memory),
                   DiskReserve.automatic()),
               () -> join(directory, joinAddresses, address, clock, server));
       Services services =
@@ -117,6 +123,12 @@ final class EmbeddedNodes implements AutoCloseable {
    */
   static EmbeddedNodes bootstrap(Path directory, InstantSource... clocks)
       throws IOException, InterruptedException {
+    return bootstrap(directory, MemoryBudget.ofThisProcess(), clocks);
+  }
+
+  /** Bootstraps a deployment whose nodes have the given memory. */
+  static EmbeddedNodes bootstrap(Path directory, MemoryBudget memory, InstantSource... clocks)
+      throws IOException, InterruptedException {
     List<String> joinAddresses = freeAddresses(clocks.length);
     EmbeddedNodes nodes = new EmbeddedNodes(joinAddresses);
     // Virtual threads can deadlock here: Helidon takes a lock during class initialization, which
@@ -127,7 +139,8 @@ final class EmbeddedNodes implements AutoCloseable {
         Path nodeDirectory = directory.resolve("node-" + (i + 1));
         String address = joinAddresses.get(i);
         InstantSource clock = clocks[i];
-        nodes.launchers.put(i + 1, () -> Node.open(nodeDirectory, joinAddresses, address, clock));
+        nodes.launchers.put(
+            i + 1, () -> Node.open(nodeDirectory, joinAddresses, address, clock, memory));
         futures.add(executor.submit(nodes.launchers.get(i + 1)));
       }
       for (int i = 0; i < clocks.length; i++) {
@@ -221,13 +234,21 @@ final class EmbeddedNodes implements AutoCloseable {
 
   /** Starts an additional node and returns its id once it has joined. */
   int addNode(Path directory) throws Exception {
+    return addNode(directory, MemoryBudget.ofThisProcess());
+  }
+
+  int addNode(Path directory, MemoryBudget memory) throws Exception {
     int node = launchers.size() + 1;
     String address = freeAddresses(1).getFirst();
     launchers.put(
         node,
         () ->
             Node.open(
-                directory.resolve("node-" + node), joinAddresses, address, InstantSource.system()));
+                directory.resolve("node-" + node),
+                joinAddresses,
+                address,
+                InstantSource.system(),
+                memory));
     start(node);
     return node;
   }

@@ -1,0 +1,189 @@
+package io.ottla.cluster.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.annotation.JsonTypeName;
+import io.ottla.cluster.api.LeaderQuery;
+import io.ottla.cluster.api.QueueQuery;
+import io.ottla.platform.json.JsonSamples;
+import io.ottla.platform.memory.MemoryBudget;
+import io.ottla.replication.rpc.Frame;
+import io.ottla.replication.rpc.PeerClient;
+import io.ottla.replication.rpc.PeerServer;
+import io.ottla.replication.rpc.RpcCodec;
+import io.ottla.replication.rpc.RpcDispatcher;
+import io.ottla.replication.rpc.RpcRequest;
+import io.ottla.state.group.model.Group;
+import io.ottla.state.group.model.GroupTable;
+import io.ottla.state.limit.StateKind;
+import io.ottla.state.limit.StateLimits;
+import io.ottla.state.limit.StateUsage;
+import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.state.metadata.Topic;
+import io.ottla.state.producer.IdWindow;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Sends each typed inter-node request and its response through a real connection, at the largest
+ * size that the limits of the default heap permit.
+ */
+class LargestMessagesTest {
+  private static final long HEAP_BYTES = 512L << 20;
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
+
+  /** The limits are highest if a node hosts a single broker. */
+  private static final StateLimits LIMITS =
+      new StateBudget(MemoryBudget.ofHeap(HEAP_BYTES)).limitsFor(3, new StateBudget.Load(1, 3, 3));
+
+  private static final long PARTITIONS = LIMITS.of(StateKind.PARTITIONS);
+  private static final long NODES = 32;
+  private static final long EVENTS_WITH_IDS = 20_000;
+  private static final int MAX_BATCH_BYTES = 4 << 20;
+
+  /** No limit covers these two, so the test uses 12 TiB of default segments and many elections. */
+  private static final long SEGMENTS = 100_000;
+
+  private static final long EPOCHS = 50;
+
+  private final Map<String, MessageShape> shapes = new HashMap<>();
+
+  LargestMessagesTest() {
+    add(
+        MessageShape.of(),
+        """
+        check_added_partitions check_schedule control_broker corrupt_range find_sequence
+        first_timestamp has_partitions latest_timestamp offset_for_timestamp reconcile_clusters
+        refresh_metadata reload_tokens reset_webhook_breaker scheduled_retention size_from_offset
+        state_digest throttle_webhook
+        """);
+    add(MessageShape.of().withBuffers(MAX_BATCH_BYTES), "read_partition segment_batch");
+    add(MessageShape.of(IdWindow.Snapshot.IDS_PER_CHUNK), "event_ids");
+    add(MessageShape.of(EVENTS_WITH_IDS), "find_event_ids");
+    add(MessageShape.of(Topic.MAX_PARTITIONS), "topic_configs");
+    // Buckets, corrupt ranges, aborted ranges and recent attempts each have a fixed limit.
+    add(MessageShape.of(10_000), "histogram segment_digest plan_trim webhook_sender_state");
+    add(MessageShape.of(StateKind.values().length, StateUsage.MAX_HOLDERS), "state_usage");
+    add(MessageShape.of(SEGMENTS), "list_segments segment_layout");
+    add(MessageShape.of(PARTITIONS), "hold_partitions replica_extents traffic_counters");
+    add(MessageShape.of(PARTITIONS, EPOCHS), "partition_changes");
+    add(MessageShape.of(LIMITS.of(StateKind.PRODUCERS)), "producers_last_used");
+    add(MessageShape.of(NODES, ClusterIdentity.MAX_BROKERS, 3), "node_status limits_after_split");
+    add(
+        MessageShape.of(NODES, ClusterIdentity.MAX_BROKERS, 3).withText(1024),
+        "fetch_deployment_view submit_deployment_command");
+    // The pools for metadata are a ninth of the heap. A cached entry has at most 4 KiB.
+    add(MessageShape.of(256).withText(4096).withBuffers(HEAP_BYTES / 9), "metadata_changes");
+
+    // A member takes at least 512 bytes of heap, and an open transaction 400.
+    long groupBytes = LIMITS.of(StateKind.CONSUMER_GROUPS);
+    long transactions = LIMITS.of(StateKind.OPEN_TRANSACTIONS) / 400;
+    add(MessageShape.of().withBuffers(groupBytes), "consumer_groups find_consumer_group");
+    add(MessageShape.of(groupBytes / 512), "members_last_seen");
+    add(MessageShape.of(1000).withText(4096), "restore_group");
+    add(MessageShape.of(transactions, 3), "describe_transactions");
+    add(MessageShape.of(transactions).withBuffers(MAX_BATCH_BYTES), "read_backup_batches");
+    // A queue's partitions in one of three data groups, each with its recent failures.
+    add(MessageShape.of(LIMITS.of(StateKind.QUEUE_PARTITIONS) / 3, 5), "query_queue");
+  }
+
+  private void add(MessageShape shape, String typeIds) {
+    Stream.of(typeIds.strip().split("\\s+", -1)).forEach(typeId -> shapes.put(typeId, shape));
+  }
+
+  @Test
+  void everyRequestTypeHasASizeForEachCollectionAndBuffer() throws Exception {
+    Map<String, Class<?>> types = requestTypes();
+    assertThat(shapes).containsOnlyKeys(types.keySet());
+
+    for (var type : types.entrySet()) {
+      MessageShape shape = shapes.get(type.getKey()).minimal();
+      for (RpcRequest<?> request : requests(type.getValue(), shape)) {
+        assertThat(shape.build(request.responseType(JsonSamples.TYPES))).isNotNull();
+      }
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void largestRequestsAndResponsesArrive() throws Exception {
+    var dispatcher = new RpcDispatcher();
+    var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+    try (PeerServer server = PeerServer.start(address, Optional.empty());
+        PeerClient client = new PeerClient(server::address, Optional.empty(), "test")) {
+      server.register(
+          "test", () -> frame -> Frame.of(frame.kind(), dispatcher.dispatch(frame.body())));
+      for (var type : requestTypes().entrySet()) {
+        MessageShape shape = shapes.get(type.getKey());
+        for (RpcRequest<?> request : requests(type.getValue(), shape)) {
+          Object response = shape.build(request.responseType(JsonSamples.TYPES));
+          dispatcher.registerSubtypes(type.getValue(), _ -> response);
+          byte[] sent = RpcCodec.encodeRequest(request);
+
+          ByteBuffer received = client.call(Frame.of(2, sent), TIMEOUT).body();
+
+          assertThat(Math.max(sent.length, received.remaining()))
+              .as(type.getKey())
+              .isLessThanOrEqualTo(Frame.maxBodyBytes(HEAP_BYTES));
+          Object decoded = RpcCodec.decodeResponse(request, received);
+          assertThat(decoded).isNotNull();
+          dispatcher.registerSubtypes(type.getValue(), _ -> "releases the response");
+        }
+      }
+    }
+  }
+
+  @Test
+  void pagesOfConsumerGroupsAreBoundedAndContainEachGroupOnce() {
+    GroupTable table = MessageShape.groups(25, 1);
+    for (long maxBytes : List.of(1, 30_000, 1_000_000)) {
+      List<Group> groups = new ArrayList<>();
+      for (Optional<String> next = Optional.of(""); next.isPresent(); ) {
+        GroupTable.Page page = table.page(next.get(), maxBytes);
+        if (page.table().groups().size() != 1) {
+          assertThat(page.table().usage().used()).isBetween(1L, maxBytes);
+        }
+        groups.addAll(page.table().groups());
+        next = page.nextName();
+      }
+      assertThat(groups).hasSize(25).containsExactlyInAnyOrderElementsOf(table.groups());
+    }
+  }
+
+  private static List<RpcRequest<?>> requests(Class<?> type, MessageShape shape)
+      throws ReflectiveOperationException {
+    var request = (RpcRequest<?>) shape.build(type);
+    if (!(request instanceof LeaderQuery.QueuePartitionsQuery<?> queue)) {
+      return List.of(request);
+    }
+    List<RpcRequest<?>> requests = new ArrayList<>();
+    for (Class<?> query : QueueQuery.class.getPermittedSubclasses()) {
+      requests.add(
+          new LeaderQuery.QueuePartitionsQuery<>(
+              queue.keys(), queue.rules(), queue.clockMs(), (QueueQuery<?>) shape.build(query)));
+    }
+    return requests;
+  }
+
+  private static Map<String, Class<?>> requestTypes() throws IOException, ClassNotFoundException {
+    Map<String, Class<?>> types = new TreeMap<>();
+    for (Class<?> type : JsonSamples.serverClasses()) {
+      if (RpcRequest.class.isAssignableFrom(type) && !type.isInterface()) {
+        types.put(type.getAnnotation(JsonTypeName.class).value(), type);
+      }
+    }
+    return types;
+  }
+}
