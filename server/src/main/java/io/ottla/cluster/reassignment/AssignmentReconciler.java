@@ -99,13 +99,8 @@ final class AssignmentReconciler {
         if (topology.assignment(name).node() == context.localNode()
             && !toRun.contains(name.broker())
             && !isHandingOver(name, topology)) {
-          directories.acceptAssignment(
-              name.broker(),
-              topology.assignment(name).sinceIndex(),
-              completedCopyPath(name, topology));
+          acceptAssignment(name, topology);
           toRun.add(name.broker());
-          LOG.info(
-              "broker assigned to this node: cluster={} broker={}", cluster.name(), name.broker());
         }
       }
     } finally {
@@ -121,12 +116,32 @@ final class AssignmentReconciler {
       if (topology.assignment(name).node() != context.localNode()) {
         isConverged &=
             topology.hostOf(name) == context.localNode()
-                || removeDirectory(name.broker(), topology.assignment(name));
+                || removeDirectory(name.broker(), topology.authoritativeAssignment(name));
       } else if (reassignment.isPresent()) {
         serveFiles(reassignment.get(), previouslyInSync.contains(name.broker()));
       }
     }
     return new SplitBootstrap(disk, directories, context).runOnce(snapshot) && isConverged;
+  }
+
+  private void acceptAssignment(BrokerName name, Topology topology) throws IOException {
+    int id = name.broker();
+    if (isCancelledCopy(id, topology.authoritativeAssignment(name))) {
+      disk.deleteTree(directories.directory(id));
+    }
+    directories.acceptAssignment(
+        id, topology.assignment(name).sinceIndex(), completedCopyPath(name, topology));
+    LOG.info("broker assigned to this node: cluster={} broker={}", cluster.name(), id);
+  }
+
+  /**
+   * Returns whether a local directory that is not in use stems from a cancelled rebuild, and the
+   * rest of the cell is in sync. Its deletion must not wait for a node that may never return.
+   */
+  private boolean isCancelledCopy(int id, BrokerAssignment authoritative) {
+    return directories.assignmentState(id).sinceIndex() > authoritative.sinceIndex()
+        && ClusterLayout.cellMembers(id).stream()
+            .allMatch(member -> member == id || context.isInSync(member));
   }
 
   private Set<Integer> standbyBrokers(Set<Integer> localBrokers, Topology topology) {
@@ -208,16 +223,11 @@ final class AssignmentReconciler {
    */
   private boolean removeDirectory(int id, BrokerAssignment assignment) throws IOException {
     Path directory = directories.directory(id);
-    long localSinceIndex = directories.assignmentState(id).sinceIndex();
-    // The copy of a cancelled rebuild must not wait for the broker, whose node may never return.
-    boolean isUnneededCopy =
-        localSinceIndex > assignment.sinceIndex()
-            && ClusterLayout.cellMembers(id).stream()
-                .allMatch(member -> member == id || context.isInSync(member));
-    if (assignment.sinceIndex() == 0 && localSinceIndex == 0) {
+    if (assignment.sinceIndex() == 0 && directories.assignmentState(id).sinceIndex() == 0) {
       // No reassignment explains the directory. A migration from a single server leaves it behind.
       directories.quarantine(id, "moved-to-node-" + assignment.node());
-    } else if ((context.isInSync(id) || isUnneededCopy) && disk.exists(directory)) {
+    } else if ((context.isInSync(id) || isCancelledCopy(id, assignment))
+        && disk.exists(directory)) {
       disk.deleteTree(directory);
       LOG.info(
           "deleted the directory of a reassigned broker: cluster={} broker={} node={}",

@@ -40,7 +40,7 @@ public final class NodeRoutes {
   /** {@code POST /node/{id}/replace}: replaces a lost node with one that is waiting to join. */
   private Reply replace(Request request) throws InvalidJsonException, ProblemException {
     Optional<String> peerAddress = request.fields(Set.of("peer")).text("peer");
-    int id = (int) request.pathNumber(0, 6).orElse(0);
+    int id = nodeId(request);
     return Reply.json(200, orProblem(services.administerNodes().replace(id, peerAddress)));
   }
 

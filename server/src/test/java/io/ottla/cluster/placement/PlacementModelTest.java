@@ -101,7 +101,7 @@ class PlacementModelTest {
 
   private void injectFault(int node) {
     switch (random.nextInt(12)) {
-      case 0, 1, 2 -> liveness.put(node, Liveness.values()[random.nextInt(5)]);
+      case 0, 1, 2 -> liveness.put(node, List.of(Liveness.values()).get(random.nextInt(5)));
       case 3 -> fullNodes.add(node);
       case 4 -> failed.add(assignedDirectory(names.get(random.nextInt(3, names.size()))));
       case 5, 6 -> apply(new DrainNode(node, !topology.draining().contains(node)));

@@ -126,6 +126,19 @@ class ReassignmentModelTest {
   }
 
   @Test
+  void targetThatMissedTheCancellationDeletesItsCopyForTheNextRebuild() throws Exception {
+    beginRebuildOnNodeFour();
+
+    apply(new TopologyCommand.CancelReassignment(1));
+    apply(
+        new TopologyCommand.RebuildBroker(BROKER, 4, log.getLast().cellAssignments(BROKER), true));
+    reconcile(4);
+
+    assertThat(nodes.get(4).isStandby).isTrue();
+    assertThat(nodes.get(4).directories.listQuarantined()).isEmpty();
+  }
+
+  @Test
   void previousDirectoryIsDeletedOnlyOnceRebuiltBrokerIsInSync() throws Exception {
     beginRebuildOnNodeFour();
 
