@@ -46,7 +46,9 @@ class OwnershipTest {
                 "bob",
                 "produce:*@bob-*" + GRANTS,
                 "reader",
-                "consume:*"));
+                "consume:*",
+                "clerk",
+                "consume:orders"));
     server.ok("root", "POST /topic {'name':'extra','partitions':1}");
     server.ok("root", "POST /topic {'name':'private','partitions':1}");
   }
@@ -135,11 +137,11 @@ class OwnershipTest {
   @Test
   void creatingQueueDoesNotRevealForeignNames() throws Exception {
     String create = "POST /queue {'name':'payroll','topics':['orders']}";
-    assertForbidden("ada", create);
+    assertForbidden("clerk", create);
 
     server.ok("root", "POST /queue {'name':'payroll','topics':['private']}");
 
-    assertForbidden("ada", create);
+    assertForbidden("clerk", create);
     assertThat(server.http("reader", create).statusCode()).isEqualTo(409); // may consume the queue
   }
 
