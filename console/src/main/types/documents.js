@@ -18,6 +18,9 @@ var ClusterDocument;
 /** @typedef {{log_directory: string, name: (string|undefined), state: string, reason: (string|undefined)}} */
 var OfflineCluster;
 
+/** @typedef {{level: number, available_level: number, nodes: !Array<{id: number, version: ?string}>}} */
+var FeaturesDocument;
+
 /**
  * @typedef {{id: number, url: string, state: string, controller: boolean, asked: boolean, voter: boolean, draining: boolean, zone: string,
  *   brokers: !Array<{size_bytes: number}>, unused: ?{detail: string, command: ?string}}}

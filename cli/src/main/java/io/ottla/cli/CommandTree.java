@@ -8,6 +8,7 @@ import io.ottla.cli.cluster.ClusterCommands;
 import io.ottla.cli.cluster.LimitCommands;
 import io.ottla.cli.consume.ConsumeCommand;
 import io.ottla.cli.group.GroupCommands;
+import io.ottla.cli.node.FeatureCommands;
 import io.ottla.cli.node.NodeCommands;
 import io.ottla.cli.offset.OffsetCommands;
 import io.ottla.cli.produce.ProduceCommand;
@@ -47,6 +48,7 @@ final class CommandTree {
           "webhook",
           "broker",
           "node",
+          "feature",
           "token",
           "certs",
           "backup",
@@ -121,6 +123,8 @@ final class CommandTree {
               "Lists, drains, removes and replaces nodes.", NodeCommands.subcommands(console));
       case "token" ->
           commandGroup("Creates, lists and revokes tokens.", TokenCommands.subcommands(console));
+      case "feature" ->
+          commandGroup("Shows and raises the feature level.", FeatureCommands.subcommands(console));
       case "certs" -> new CommandLine(new CertsCommand(console));
       case "backup" ->
           new CommandLine(new BackupCommand(console))

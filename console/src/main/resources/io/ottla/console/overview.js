@@ -3,6 +3,7 @@
 import { Alerts, fetchDisks } from './alerts.js';
 import { get, pathOf, sendJson } from './api.js';
 import { Durability } from './cluster.js';
+import { Features } from './features.js';
 import { bytes, duration, number, pluralize, rate } from './format.js';
 import { byUrgency, GROUP_COLUMNS, statusOf } from './groups.js';
 import { useAction, useLive } from './live.js';
@@ -47,6 +48,7 @@ export function Overview() {
       ),
       nodes.length > 1 && h(Nodes, { nodes, moves, waiting }),
       h(Disks, { clusters: clusters.map((cluster) => cluster.name) }),
+      h(Features),
     ]),
     dialog === 'topic' && h(CreateTopic, { cluster: '', onClose: () => setDialog('') }),
     dialog === 'cluster' && h(CreateCluster, { onClose: () => setDialog('') }),

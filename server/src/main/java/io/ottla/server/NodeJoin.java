@@ -49,7 +49,7 @@ final class NodeJoin {
     Optional<PeerTls> peerTls = loadPeerTls(configuration);
     peerTls.ifPresent(tls -> http.registerPeerCertificate(tls::expiresAt));
     try {
-      return Optional.of(
+      Nodes nodes =
           Nodes.open(
               new NodeConfig(
                   peerAddress.get(),
@@ -69,7 +69,9 @@ final class NodeJoin {
                       configuration.find(Settings.ZONE).orElse(""),
                       configuration.get(Settings.NODE_LOST_AFTER))),
               isStopping,
-              http::setStartupStatus));
+              http::setStartupStatus);
+      nodes.setServing(false); // until the HTTP and Kafka servers have started
+      return Optional.of(nodes);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IOException("interrupted while joining the deployment", e);

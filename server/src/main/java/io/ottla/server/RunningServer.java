@@ -28,7 +28,7 @@ final class RunningServer {
   private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(20);
   private static final Duration NOT_READY_WARNING_DELAY = Duration.ofSeconds(30);
   private static final Duration PREFERRED_LEADER_TIMEOUT = Duration.ofSeconds(3);
-  private static final int EXIT_LISTENER_FAILED = 1;
+  private static final int EXIT_FAILED = 1;
   private static final int DEFAULT_PORT = 8080;
 
   /**
@@ -40,7 +40,7 @@ final class RunningServer {
   private final Configuration configuration;
   private final CountDownLatch stopRequested = new CountDownLatch(1);
   private final AtomicBoolean wasSignalled = new AtomicBoolean();
-  private volatile boolean listenerFailed;
+  private volatile boolean hasFailed;
 
   RunningServer(Configuration configuration) {
     this.configuration = configuration;
@@ -54,8 +54,7 @@ final class RunningServer {
     StopSignals.handle(List.of("HUP"), stopRequested::countDown);
     Wiring wiring;
     try {
-      wiring =
-          Wiring.open(configuration, this::onListenerFailure, () -> stopRequested.getCount() == 0);
+      wiring = Wiring.open(configuration, this::onFatalError, () -> stopRequested.getCount() == 0);
     } catch (IOException | UncheckedIOException e) {
       LOG.debug("server failed to start", e);
       System.err.println("ottla: cannot start: " + StartFailure.reason(e));
@@ -79,7 +78,7 @@ final class RunningServer {
     }
     awaitStop();
     int exitCode = stop(wiring::close);
-    return listenerFailed ? EXIT_LISTENER_FAILED : exitCode;
+    return hasFailed ? EXIT_FAILED : exitCode;
   }
 
   /**
@@ -101,12 +100,10 @@ final class RunningServer {
     }
   }
 
-  /**
-   * Shuts down a server that can no longer accept connections, so that its supervisor restarts it.
-   */
-  private void onListenerFailure() {
-    listenerFailed = true;
-    LOG.error("shutting down: the HTTP listener can no longer accept connections");
+  /** Shuts down a server that cannot continue, so that its supervisor restarts it. */
+  private void onFatalError(String reason) {
+    hasFailed = true;
+    LOG.error("shutting down: {}", reason);
     stopRequested.countDown();
   }
 

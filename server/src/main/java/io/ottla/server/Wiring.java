@@ -32,6 +32,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -71,11 +72,11 @@ final class Wiring {
    * <p>The port is bound first because it is part of the brokers' addresses, and because a server
    * that cannot be reached should not touch its data.
    *
-   * @param onListenerFailure called if the HTTP listener can no longer accept connections
+   * @param onFatalError called with the reason if the server cannot continue
    * @param isStopping returns true to abort the startup
    */
   static Wiring open(
-      Configuration configuration, Runnable onListenerFailure, BooleanSupplier isStopping)
+      Configuration configuration, Consumer<String> onFatalError, BooleanSupplier isStopping)
       throws IOException {
     configuration.find(Settings.MEMORY).ifPresent(Wiring::checkHeap);
     MemoryBudget memory = MemoryBudget.ofThisProcess();
@@ -111,7 +112,7 @@ final class Wiring {
                   port,
                   connections,
                   memory,
-                  onListenerFailure,
+                  () -> onFatalError.accept("the HTTP listener can no longer accept connections"),
                   clientLimits(configuration, connections, descriptors.connections()),
                   securitySetup.security()));
     } catch (RuntimeException e) {
@@ -125,7 +126,9 @@ final class Wiring {
               .withMaxTopicPartitions(configuration.get(Settings.LIMIT_TOPIC_PARTITIONS));
       KafkaServer.Config kafka =
           KafkaServerSetup.config(host, http, securitySetup, descriptors.kafkaConnections());
-      return open(configuration, settings, http, kafka, securitySetup, isStopping);
+      Wiring wiring = open(configuration, settings, http, kafka, securitySetup, isStopping);
+      wiring.deployment.nodes().ifPresent(local -> local.onIncompatibleFeatureLevel(onFatalError));
+      return wiring;
     } catch (IOException | RuntimeException e) {
       http.stop();
       securitySetup.close();
@@ -272,6 +275,7 @@ final class Wiring {
             deployment,
             services,
             configuration.get(Settings.KAFKA_AUTO_CREATE_TOPICS));
+    deployment.nodes().ifPresent(nodes -> nodes.setServing(true));
     return new Wiring(deployment, services, http, kafka, securitySetup);
   }
 
@@ -300,12 +304,12 @@ final class Wiring {
   }
 
   /**
-   * Shuts down gracefully: completes in-flight requests, then transfers leadership and fsyncs all
-   * data.
+   * Shuts down gracefully: reports not ready, transfers leadership, completes in-flight requests,
+   * and fsyncs all data. Clients are served until other nodes have taken over.
    */
   void close() throws IOException {
-    services.nodes().ifPresent(nodes -> nodes.quorum().stepDown());
     services.webhooks().stop();
+    deployment.beginShutdown();
     deployment.endLongPolls();
     http.stop();
     kafka.close();

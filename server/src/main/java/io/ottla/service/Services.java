@@ -13,6 +13,7 @@ import io.ottla.cluster.membership.Nodes;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Permissions;
+import io.ottla.service.admin.AdministerFeatures;
 import io.ottla.service.admin.AdministerNodes;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.DeleteProducers;
@@ -106,6 +107,7 @@ public final class Services implements AutoCloseable {
   private final TrimTopic trimTopic;
   private final DeleteProducers deleteProducers;
   private final DescribeLimits describeLimits;
+  private final AdministerFeatures administerFeatures;
   private final CheckCluster checkCluster;
   private final BackupCluster backupCluster;
   private final RestoreBackup restoreBackup;
@@ -135,6 +137,7 @@ public final class Services implements AutoCloseable {
     trimTopic = new TrimTopic(deployment);
     deleteProducers = new DeleteProducers(deployment);
     describeLimits = new DescribeLimits(deployment);
+    administerFeatures = new AdministerFeatures(deployment);
     checkCluster = new CheckCluster(deployment);
     backupCluster = new BackupCluster(deployment);
     restoreBackup = new RestoreBackup(deployment, coordinators);
@@ -209,6 +212,10 @@ public final class Services implements AutoCloseable {
 
   public DescribeLimits describeLimits() {
     return describeLimits;
+  }
+
+  public AdministerFeatures administerFeatures() {
+    return administerFeatures;
   }
 
   public CheckCluster checkCluster() {

@@ -147,19 +147,6 @@ public interface ServingCluster {
   boolean hasLocalRestore();
 
   /**
-   * Returns whether all nodes are known to support the transaction formats. No transaction exists
-   * until they do. Never blocks.
-   */
-  boolean transactionsEnabled();
-
-  /**
-   * Enables transactions, so that {@link #transactionsEnabled} returns true.
-   *
-   * @return the error if they cannot be enabled now, or empty on success
-   */
-  Optional<ServiceError> enableTransactions();
-
-  /**
    * Counts and logs a request that is rejected at a state limit, and returns the error for its
    * client.
    */

@@ -2,6 +2,7 @@ package io.ottla.cluster.membership;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.ottla.cluster.membership.DeploymentView.ClusterEntry;
+import io.ottla.cluster.placement.TopologyCommand;
 import io.ottla.platform.disk.Disk;
 import io.ottla.state.metadata.ClusterIdentity;
 import java.io.IOException;
@@ -52,6 +53,15 @@ record BootstrapState(
         UUID.randomUUID(),
         new DeploymentView(
             -1, nextClusterNumber, entries, List.of(), List.of(), tokens, Optional.empty()));
+  }
+
+  /**
+   * Returns a copy with the feature level of the migrating server, so that a migration keeps it.
+   */
+  BootstrapState withFeatureLevel(int level) {
+    var command = new TopologyCommand.RaiseFeatureLevel(level);
+    return new BootstrapState(
+        nonce, view.withTopology(view.topology().apply(command, view.appliedIndex())));
   }
 
   /** Durably writes the file and returns the deployment id derived from it. */

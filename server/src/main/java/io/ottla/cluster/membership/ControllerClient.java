@@ -49,6 +49,7 @@ public final class ControllerClient {
    */
   public ClusterIdentity create(ClusterIdentity requested, int kafkaPort, List<Integer> nodes)
       throws IOException, InterruptedException {
+    initializeFeatureLevel();
     return quorum
         .submit(DeploymentCommand.create(requested, kafkaPort, nodes))
         .identity()
@@ -89,7 +90,6 @@ public final class ControllerClient {
     if (error.isPresent()) {
       throw new CommandRejectedException(error.get());
     }
-    ensureFeatureLevel(FeatureLevel.SPLITS);
     quorum.submit(DeploymentCommand.split(newIdentity, begin));
   }
 
@@ -128,29 +128,18 @@ public final class ControllerClient {
   }
 
   /**
-   * Raises the deployment's {@link FeatureLevel} to at least {@code level}, which allows all nodes
-   * to write its formats. Versions that do not support the level cannot rejoin afterwards.
-   *
-   * @throws CommandRejectedException if the level must be raised, and a node is unreachable or does
-   *     not support it
+   * Sets the {@link FeatureLevel} of a new deployment to the highest that all nodes support. Does
+   * nothing if it is already set, if this node is not the controller, or if a node is unreachable.
    */
-  public void ensureFeatureLevel(int level) throws IOException, InterruptedException {
-    if (quorum.view().topology().featureLevel() < level) {
-      Map<Integer, NodeStatus> statuses = members.statuses();
-      List<Integer> unsupportedNodes =
-          members.ids().stream()
-              .filter(
-                  node ->
-                      !statuses.containsKey(node)
-                          || statuses.get(node).quorum().maxFeatureLevel() < level)
-              .toList();
-      if (!unsupportedNodes.isEmpty()) {
-        throw new CommandRejectedException(
-            ("all nodes must run a version that supports feature level %d: start or upgrade nodes"
-                    + " %s")
-                .formatted(level, unsupportedNodes));
+  void initializeFeatureLevel() throws IOException, InterruptedException {
+    if (quorum.isController()
+        && quorum.isInSync()
+        && quorum.view().topology().featureLevel() == FeatureLevel.UNSET) {
+      Map<Integer, Build> builds = members.builds();
+      if (builds.keySet().containsAll(members.ids())) {
+        int level = builds.values().stream().mapToInt(Build::maxFeatureLevel).min().orElseThrow();
+        changeTopology(new TopologyCommand.RaiseFeatureLevel(level));
       }
-      changeTopology(new TopologyCommand.RaiseFeatureLevel(level));
     }
   }
 

@@ -2,7 +2,6 @@ package io.ottla.cluster.membership;
 
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.cluster.api.PeerQueries;
-import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.directory.identity.NodeFiles;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.membership.DeploymentGroup.AppliedCommand;
@@ -284,8 +283,7 @@ public final class ControllerQuorum {
         inSyncVoter,
         group.leaderTerm(),
         view().topology().removed(),
-        view().topology().featureLevel(),
-        FeatureLevel.LATEST);
+        view().topology().featureLevel());
   }
 
   /** Returns whether the view has caught up since startup and is fed by an in-sync voter. */

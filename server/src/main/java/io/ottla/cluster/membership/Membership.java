@@ -6,7 +6,9 @@ import io.ottla.replication.rpc.PeerServer;
 import io.ottla.replication.rpc.PeerTls;
 import io.ottla.replication.transport.ClusterNetwork;
 import java.io.IOException;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -259,5 +261,12 @@ public final class Membership {
       poller.addressesOf(status.uuid()).forEach(address -> waiting.put(address, status.uuid()));
     }
     return waiting;
+  }
+
+  /** Returns the build of each reachable node, by node id. */
+  public Map<Integer, Build> builds() {
+    Map<Integer, Build> builds = new HashMap<>();
+    statuses().forEach((node, status) -> builds.put(node, status.build()));
+    return builds;
   }
 }

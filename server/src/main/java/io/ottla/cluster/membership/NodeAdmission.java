@@ -54,7 +54,8 @@ final class NodeAdmission {
    * @param isStopping returns true to abort the wait
    * @param onProgress receives a description of what the node is waiting for
    */
-  NodeFile await(NodeFile initialFile, BooleanSupplier isStopping, Consumer<String> onProgress)
+  NodeFile await(
+      NodeFile initialFile, Build build, BooleanSupplier isStopping, Consumer<String> onProgress)
       throws IOException, InterruptedException {
     String serviceName =
         FileTransferService.migrationServiceName(migration.status().proposedDeploymentId());
@@ -68,7 +69,7 @@ final class NodeAdmission {
       if (isStopping.getAsBoolean()) {
         throw new IOException("stopped before the node joined a deployment");
       }
-      QuorumStatus.requireSupportedFeatureLevel(poller.latestStatusPerNode());
+      build.requireCompatibleWith(poller.latestStatusPerNode());
       DeploymentBootstrap.BootstrapStep step = bootstrap.step(file, poller.statusesByAddress());
       file = step.file();
       String waitReason =

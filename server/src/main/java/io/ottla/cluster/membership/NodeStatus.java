@@ -33,6 +33,7 @@ record NodeStatus(
     List<String> joinAddresses,
     List<String> reachablePeers,
     String url,
+    Build build,
     QuorumStatus quorum,
     MigrationStatus migration,
     long nowMs,

@@ -19,6 +19,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -44,6 +45,8 @@ public final class Nodes implements AutoCloseable {
   private static final long POLL_INTERVAL_MILLIS = 50;
 
   private final NodeConfig config;
+  private final Build build;
+  private final CompletableFuture<String> incompatibility = new CompletableFuture<>();
   private final NodeFiles files;
   private final NodeStatusPoller poller;
   private final NodeRpc rpc;
@@ -57,6 +60,7 @@ public final class Nodes implements AutoCloseable {
   private final PeerTransport transport;
 
   private volatile Supplier<BrokersStatus> localBrokersStatus = () -> BrokersStatus.NONE;
+  private volatile boolean isServing = true;
   private volatile Runnable statusListener = () -> {};
 
   /** The local side of a single-node migration; empty once this node has joined a deployment. */
@@ -65,8 +69,9 @@ public final class Nodes implements AutoCloseable {
   /** Null until this node has joined a deployment. */
   private volatile @Nullable ControllerQuorum quorum;
 
-  private Nodes(NodeConfig config, NodeFiles files, NodeFile file, PeerServer server) {
+  private Nodes(NodeConfig config, Build build, NodeFiles files, NodeFile file, PeerServer server) {
     this.config = config;
+    this.build = build;
     this.files = files;
     this.server = server;
     this.poller = new NodeStatusPoller(config.peerAddress(), config.joinAddresses(), config.tls());
@@ -94,6 +99,13 @@ public final class Nodes implements AutoCloseable {
   public static Nodes open(
       NodeConfig config, BooleanSupplier isStopping, Consumer<String> onProgress)
       throws IOException, InterruptedException {
+    return open(config, Build.CURRENT, isStopping, onProgress);
+  }
+
+  /** Starts a node that reports the given build, so that tests can mix versions. */
+  public static Nodes open(
+      NodeConfig config, Build build, BooleanSupplier isStopping, Consumer<String> onProgress)
+      throws IOException, InterruptedException {
     NodeFiles files = new NodeFiles(config.disk(), config.primaryDirectory());
     NodeFile file = files.open();
     Optional<SingleNodeMigration> migration =
@@ -102,6 +114,7 @@ public final class Nodes implements AutoCloseable {
     Nodes nodes =
         new Nodes(
             config,
+            build,
             files,
             file,
             PeerServer.start(
@@ -117,7 +130,8 @@ public final class Nodes implements AutoCloseable {
       if (migration.isPresent()) {
         NodeAdmission admission =
             new NodeAdmission(config, files, migration.get(), nodes.poller, nodes.server);
-        nodes.members.setNodeFile(admission.await(nodes.members.file(), isStopping, onProgress));
+        nodes.members.setNodeFile(
+            admission.await(nodes.members.file(), build, isStopping, onProgress));
         nodes.migration = Optional.empty();
       }
       SingleNodeMigration.finish(config, nodes.members.file());
@@ -125,7 +139,7 @@ public final class Nodes implements AutoCloseable {
       Loop.create(Thread.ofVirtual(), "incarnation-tracker", nodes.members::trackIncarnations)
           .start();
       nodes.awaitPeerClocks();
-      QuorumStatus.requireSupportedFeatureLevel(nodes.members.statuses().values());
+      build.requireCompatibleWith(nodes.members.statuses().values());
       return nodes;
     } catch (IOException | InterruptedException | RuntimeException e) {
       nodes.close();
@@ -149,6 +163,7 @@ public final class Nodes implements AutoCloseable {
         config.joinAddresses(),
         poller.reachableAddresses(),
         config.url(),
+        build,
         Optional.ofNullable(quorum).map(ControllerQuorum::status).orElse(QuorumStatus.NONE),
         migration.map(SingleNodeMigration::status).orElse(MigrationStatus.NONE),
         config.clock().millis(),
@@ -164,6 +179,7 @@ public final class Nodes implements AutoCloseable {
     members.markJoined();
     poller.onStatus(
         () -> {
+          checkCompatibility();
           newQuorum.onStatuses(members.statuses());
           statusListener.run();
         });
@@ -172,6 +188,24 @@ public final class Nodes implements AutoCloseable {
         PlacementReportRequest.class,
         _ -> localPlacementReport().orElseThrow(() -> new IOException("not the controller")));
     placementTask.start(Thread.ofVirtual());
+  }
+
+  private void checkCompatibility() {
+    try {
+      build.requireCompatibleWith(members.statuses().values());
+    } catch (IOException e) {
+      incompatibility.complete(e.getMessage());
+    }
+  }
+
+  /**
+   * Registers a listener that must stop this node, because its build does not support the feature
+   * level. That happens if the node joins or is downgraded while the level is being raised.
+   *
+   * @param listener receives the reason, at most once; must not block
+   */
+  public void onIncompatibleFeatureLevel(Consumer<String> listener) {
+    var _ = incompatibility.thenAccept(listener);
   }
 
   /** Waits briefly for the peers' clocks, because {@link QuorumClock} takes their median. */
@@ -192,6 +226,7 @@ public final class Nodes implements AutoCloseable {
     Optional<TopologyCommand> command = placementController.runOnce(observe(), System.nanoTime());
     placementLogger.update(localPlacementReport().orElse(PlacementReport.EMPTY), System.nanoTime());
     try {
+      controllerClient().initializeFeatureLevel();
       if (command.isPresent()) {
         controllerClient().changeTopology(command.get());
         LOG.info("topology changed: change={}", command.get());
@@ -247,6 +282,18 @@ public final class Nodes implements AutoCloseable {
   public ControllerClient controllerClient() {
     return new ControllerClient(
         quorum(), members, () -> placementController.placement(observe(), System.nanoTime()));
+  }
+
+  /**
+   * Sets whether this node serves clients, which is the default. While it does not, other nodes do
+   * not transfer leadership to its brokers.
+   */
+  public void setServing(boolean serving) {
+    isServing = serving;
+  }
+
+  public boolean isServing() {
+    return isServing;
   }
 
   public PeerTransport transport() {

@@ -136,8 +136,7 @@ final class PlacementController {
         .filter(status -> status.migration().equals(MigrationStatus.NONE))
         .filter(status -> !Collections.disjoint(status.joinAddresses(), observed.memberAddresses()))
         .filter(
-            status ->
-                status.quorum().maxFeatureLevel() >= observed.view().topology().featureLevel())
+            status -> status.build().maxFeatureLevel() >= observed.view().topology().featureLevel())
         .findFirst()
         .map(status -> new AddNode(observed.allIds().size() + 1, status.uuid()));
   }

@@ -1,8 +1,6 @@
 package io.ottla.cluster.membership;
 
 import io.ottla.cluster.directory.identity.FeatureLevel;
-import java.io.IOException;
-import java.util.Collection;
 import java.util.OptionalLong;
 import java.util.Set;
 
@@ -14,30 +12,13 @@ import java.util.Set;
  *     voter whose replica is in sync
  * @param leaderTerm the term in which the node is the controller, or 0 if it is not
  * @param featureLevel the {@link FeatureLevel} of the node's view
- * @param maxFeatureLevel the highest feature level that the node's version supports
  */
 record QuorumStatus(
     long appliedIndex,
     OptionalLong inSyncVoterSince,
     long leaderTerm,
     Set<Integer> removedNodes,
-    int featureLevel,
-    int maxFeatureLevel) {
+    int featureLevel) {
   static final QuorumStatus NONE =
-      new QuorumStatus(
-          -1, OptionalLong.empty(), 0, Set.of(), FeatureLevel.INITIAL, FeatureLevel.LATEST);
-
-  /** Throws if a node reports a feature level that this version does not support. */
-  static void requireSupportedFeatureLevel(Collection<NodeStatus> statuses) throws IOException {
-    int level =
-        statuses.stream()
-            .mapToInt(status -> status.quorum().featureLevel())
-            .reduce(FeatureLevel.INITIAL, Math::max);
-    if (level > FeatureLevel.LATEST) {
-      throw new IOException(
-          ("the other nodes use feature level %d, but this version supports only up to %d:"
-                  + " upgrade this node")
-              .formatted(level, FeatureLevel.LATEST));
-    }
-  }
+      new QuorumStatus(-1, OptionalLong.empty(), 0, Set.of(), FeatureLevel.UNSET);
 }

@@ -80,10 +80,11 @@ final class SingleNodeMigration {
     if (localSource.hasClusters()) {
       BootstrapState bootstrapState =
           BootstrapState.create(
-              localSource.clusters(),
-              localSource.nextClusterNumber(),
-              nodeCount,
-              config.tokens().read());
+                  localSource.clusters(),
+                  localSource.nextClusterNumber(),
+                  nodeCount,
+                  config.tokens().read())
+              .withFeatureLevel(localSource.featureLevel());
       UUID deploymentId = bootstrapState.write(config.disk(), config.primaryDirectory());
       LOG.info(
           "migrating this server to a deployment of {} nodes: clusters={}",

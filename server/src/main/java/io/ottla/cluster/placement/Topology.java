@@ -58,10 +58,7 @@ public record Topology(
         @JacksonInject(value = "none", useInput = OptBoolean.TRUE)
         @JsonInclude(JsonInclude.Include.NON_EMPTY)
         List<Split> splits,
-    @JsonProperty("feature_level")
-        @JacksonInject(value = "zero", useInput = OptBoolean.TRUE)
-        @JsonInclude(JsonInclude.Include.NON_DEFAULT)
-        int featureLevel) {
+    @JsonProperty("feature_level") int featureLevel) {
   /** The topology of a newly bootstrapped deployment. */
   public static final Topology INITIAL =
       new Topology(
@@ -73,7 +70,7 @@ public record Topology(
           List.of(),
           List.of(),
           List.of(),
-          FeatureLevel.INITIAL);
+          FeatureLevel.UNSET);
 
   /**
    * Returns a broker's assignment. It refers to the source node until a reassignment has finished.

@@ -30,14 +30,16 @@ public final class MigrationSource implements TransferSource {
   private final Disk disk;
   private final Path bootstrapFile;
   private final int nextClusterNumber;
+  private final int featureLevel;
   private final List<IntactCluster> clusters;
   private final Map<Integer, TransferManifest> manifests = new ConcurrentHashMap<>();
 
   private MigrationSource(
-      Disk disk, Path bootstrapFile, int nextClusterNumber, List<IntactCluster> clusters) {
+      Disk disk, Path bootstrapFile, DeploymentFiles files, List<IntactCluster> clusters) {
     this.disk = disk;
     this.bootstrapFile = bootstrapFile;
-    this.nextClusterNumber = nextClusterNumber;
+    this.nextClusterNumber = files.nextClusterNumber();
+    this.featureLevel = files.featureLevel();
     this.clusters = List.copyOf(clusters);
   }
 
@@ -80,7 +82,7 @@ public final class MigrationSource implements TransferSource {
         }
       }
     }
-    return new MigrationSource(disk, bootstrapFile, deploymentFiles.nextClusterNumber(), clusters);
+    return new MigrationSource(disk, bootstrapFile, deploymentFiles, clusters);
   }
 
   private static void requireOneBrokerPerNode(int nodeCount, ClusterIdentity cluster)
@@ -102,6 +104,11 @@ public final class MigrationSource implements TransferSource {
 
   private static IOException cannotMigrate(String problem, String detail) {
     return new IOException("nothing was changed, because " + problem + ": " + detail);
+  }
+
+  /** Returns the feature level of the standalone server. */
+  public int featureLevel() {
+    return featureLevel;
   }
 
   /** Returns whether there is anything that other nodes must copy. */

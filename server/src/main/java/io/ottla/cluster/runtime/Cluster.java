@@ -162,16 +162,6 @@ public final class Cluster implements ServingCluster {
   }
 
   @Override
-  public boolean transactionsEnabled() {
-    return mode.transactionsEnabled();
-  }
-
-  @Override
-  public Optional<ServiceError> enableTransactions() {
-    return mode.enableTransactions();
-  }
-
-  @Override
   public boolean hasFinishedSplit(int brokerCount) {
     return mode.hasFinishedSplit(brokerCount);
   }

@@ -2,7 +2,6 @@ package io.ottla.cluster.runtime;
 
 import io.ottla.cluster.api.PartitionHolds;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicationGroup;
@@ -85,12 +84,6 @@ interface ClusterMode {
 
   /** Implements {@link ServingCluster#isController}. */
   boolean isController();
-
-  /** Implements {@link ServingCluster#transactionsEnabled}. */
-  boolean transactionsEnabled();
-
-  /** Implements {@link ServingCluster#enableTransactions}. */
-  Optional<ServiceError> enableTransactions();
 
   /** Implements {@link ServingCluster#hasFinishedSplit}. */
   boolean hasFinishedSplit(int brokerCount);

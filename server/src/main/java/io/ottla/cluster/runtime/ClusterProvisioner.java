@@ -102,6 +102,10 @@ final class ClusterProvisioner {
     return new ClusterProvisioner(config, directories, files, deploymentFiles, mode);
   }
 
+  DeploymentFiles deploymentFiles() {
+    return deploymentFiles;
+  }
+
   /** Returns the idle tracker shared by all clusters. */
   IdleTracker idleTracker() {
     return idleTracker;

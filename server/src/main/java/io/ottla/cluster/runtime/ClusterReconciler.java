@@ -3,6 +3,7 @@ package io.ottla.cluster.runtime;
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.cluster.api.PeerQueries.EmptyResponse;
 import io.ottla.cluster.api.PeerQueries.NodeCommand;
+import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.directory.space.DiskSpaceMonitor;
 import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.cluster.membership.BrokerControl.BrokerAction;
@@ -15,6 +16,7 @@ import io.ottla.cluster.placement.BrokerAssignment;
 import io.ottla.cluster.placement.BrokerName;
 import io.ottla.cluster.placement.NodeCapacity;
 import io.ottla.cluster.placement.Topology;
+import io.ottla.cluster.placement.TopologyCommand;
 import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.concurrent.Loop;
 import io.ottla.platform.concurrent.RecurringTask;
@@ -295,6 +297,35 @@ final class ClusterReconciler implements ClusterRegistry {
     return commit(() -> nodes.controllerClient().setKafkaPort(cluster.id(), kafkaPort));
   }
 
+  @Override
+  public int featureLevel() {
+    return nodes.quorum().view().topology().featureLevel();
+  }
+
+  @Override
+  public ServiceResult<Done> raiseFeatureLevel(int level) {
+    return commit(
+        () -> {
+          nodes.controllerClient().changeTopology(new TopologyCommand.RaiseFeatureLevel(level));
+          recordFeatureLevel();
+          nodes.peers().queryAll(new ReconcileClusters());
+        });
+  }
+
+  /**
+   * Copies the replicated feature level to {@code deployment.json}. On a new node, this may lower
+   * the level in that file, so that the node can be downgraded like the others.
+   */
+  private void recordFeatureLevel() {
+    try {
+      if (featureLevel() != FeatureLevel.UNSET) {
+        provisioner.deploymentFiles().setFeatureLevel(featureLevel());
+      }
+    } catch (IOException e) {
+      LOG.debug("failed to record the feature level, retrying", e);
+    }
+  }
+
   /** An operation that blocks on the network or the disk. */
   private interface BlockingStep {
     void run() throws IOException, InterruptedException;
@@ -379,6 +410,7 @@ final class ClusterReconciler implements ClusterRegistry {
       }
     }
     if (isInSync) {
+      recordFeatureLevel();
       view.clusters().stream()
           .filter(entry -> !deletedIds.contains(entry.identity().clusterId()))
           .forEach(entry -> runAndLogFailure(entry.identity(), () -> reconcile(entry)));

@@ -14,6 +14,12 @@ interface ClusterRegistry {
   /** Called once the existing clusters are open. */
   void start();
 
+  /** Implements {@link Deployment#featureLevel}. */
+  int featureLevel();
+
+  /** Implements {@link Deployment#raiseFeatureLevel}. Requires the provisioning lock. */
+  ServiceResult<Done> raiseFeatureLevel(int level) throws IOException;
+
   /** Creates a cluster and adds it to the deployment. */
   ServiceResult<Cluster> create(Deployment.ClusterSpec spec, int kafkaPort) throws IOException;
 

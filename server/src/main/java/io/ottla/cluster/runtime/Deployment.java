@@ -3,6 +3,7 @@ package io.ottla.cluster.runtime;
 import io.ottla.cluster.api.PeerQueries;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
+import io.ottla.cluster.directory.identity.DeploymentFiles;
 import io.ottla.cluster.directory.identity.NodeFile;
 import io.ottla.cluster.directory.identity.NodeFiles;
 import io.ottla.cluster.directory.layout.ClusterLayout;
@@ -55,6 +56,7 @@ public final class Deployment implements TopicResolver, AutoCloseable {
   private final ClusterRegistry registry;
   private volatile List<Cluster> clusters = List.of();
   private volatile List<OfflineCluster> offlineClusters = List.of();
+  private volatile boolean isStopping;
 
   private Deployment(
       DeploymentLock directoryLock,
@@ -157,6 +159,7 @@ public final class Deployment implements TopicResolver, AutoCloseable {
     DeploymentLock directoryLock = DeploymentLock.acquire(realPaths);
     DeploymentMode mode = null;
     try {
+      DeploymentFiles.requireSupported(config.disk(), realPaths);
       mode = chooseMode(config, realPaths, joiner);
       ClusterProvisioner provisioner =
           ClusterProvisioner.open(config, new LogDirectories(realPaths), mode);
@@ -289,6 +292,30 @@ public final class Deployment implements TopicResolver, AutoCloseable {
   /** Returns the deployment's nodes, or empty in a single-node deployment. */
   public Optional<Nodes> nodes() {
     return mode.nodes();
+  }
+
+  /**
+   * Returns the feature level, which determines the formats that may be written. It may lag behind
+   * the controller's, so it must not be read while a replicated entry is applied. Never blocks.
+   */
+  public int featureLevel() {
+    return registry.featureLevel();
+  }
+
+  /**
+   * Durably raises the feature level to at least the given one, which all nodes must support.
+   *
+   * @throws UncheckedIOException if a disk operation fails
+   */
+  public ServiceResult<Done> raiseFeatureLevel(int level) {
+    provisioningLock.lock();
+    try {
+      return registry.raiseFeatureLevel(level);
+    } catch (IOException e) {
+      throw new UncheckedIOException("failed to raise the feature level", e);
+    } finally {
+      provisioningLock.unlock();
+    }
   }
 
   /** Returns the default number of brokers for a new cluster. */
@@ -539,6 +566,21 @@ public final class Deployment implements TopicResolver, AutoCloseable {
   @Override
   public IdleTracker idleTracker() {
     return provisioner.idleTracker();
+  }
+
+  /**
+   * Begins a planned shutdown: makes the server report that it is not ready, and transfers all
+   * leaderships to other nodes. Blocks for at most a few seconds. Requests are still served, and
+   * the local replicas keep running until {@link #close}.
+   */
+  public void beginShutdown() {
+    isStopping = true;
+    mode.transferLeaderships(clusters);
+  }
+
+  /** Returns whether {@link #beginShutdown} has been called. */
+  public boolean isStopping() {
+    return isStopping;
   }
 
   /** Completes all pending long polls. Called once no more events will be appended. */

@@ -9,6 +9,7 @@ import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.result.ServiceError;
 import java.io.IOException;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -58,6 +59,12 @@ interface DeploymentMode {
   ClusterMode newClusterMode(ServingCluster cluster, ClusterComponents components);
 
   ClusterRegistry newRegistry(ClusterProvisioner provisioner, Deployment deployment);
+
+  /**
+   * Transfers all leaderships to any other nodes, and prevents transfers back. Blocks until each
+   * transfer has succeeded or timed out, which takes at most a few seconds.
+   */
+  void transferLeaderships(List<Cluster> clusters);
 
   /** Disconnects from any other nodes. Called after all clusters are closed. */
   void close() throws IOException;

@@ -6,7 +6,6 @@ import io.ottla.cluster.api.PartitionWaiters;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.append.Accumulator;
 import io.ottla.cluster.append.AccumulatorLimits;
-import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.forwarding.ClusterLeaders;
 import io.ottla.cluster.forwarding.RemoteDataGroup;
@@ -16,7 +15,6 @@ import io.ottla.cluster.membership.DeploymentView;
 import io.ottla.cluster.membership.Nodes;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicationGroup;
@@ -28,7 +26,6 @@ import io.ottla.state.metadata.MetadataResult;
 import io.ottla.state.metadata.MetadataStateMachine;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionListener;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -185,6 +182,7 @@ final class MultiNodeCluster implements ClusterMode {
 
   @Override
   public void start() {
+    components.network().setCanServe(() -> nodes.isServing() && leaders.hasConfirmedView());
     leaders.start(nodes.members().brokerStatuses());
     brokers.start();
   }
@@ -264,26 +262,6 @@ final class MultiNodeCluster implements ClusterMode {
   @Override
   public boolean isController() {
     return nodes.quorum().isController();
-  }
-
-  @Override
-  public boolean transactionsEnabled() {
-    return nodes.quorum().view().topology().featureLevel() >= FeatureLevel.TRANSACTIONS;
-  }
-
-  @Override
-  public Optional<ServiceError> enableTransactions() {
-    try {
-      nodes.controllerClient().ensureFeatureLevel(FeatureLevel.TRANSACTIONS);
-      return Optional.empty();
-    } catch (IOException e) {
-      return Optional.of(
-          ServiceError.of(ErrorCode.NOT_READY, "cannot enable transactions: " + e.getMessage())
-              .retrySoon());
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return Optional.of(ServiceError.of(ErrorCode.NOT_READY, "the server is stopping"));
-    }
   }
 
   @Override

@@ -12,7 +12,10 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.state.metadata.ClusterIdentity;
 import java.io.IOException;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 
 /** The mode of a deployment of several nodes. Thread-safe. */
 final class MultiNodeDeployment implements DeploymentMode {
@@ -103,6 +106,19 @@ final class MultiNodeDeployment implements DeploymentMode {
   @Override
   public ClusterRegistry newRegistry(ClusterProvisioner provisioner, Deployment deployment) {
     return new ClusterReconciler(nodes, provisioner, deployment);
+  }
+
+  @Override
+  public void transferLeaderships(List<Cluster> clusters) {
+    nodes.setServing(false);
+    try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
+      executor.execute(nodes.quorum()::stepDown);
+      for (Cluster cluster : clusters) {
+        for (Broker broker : cluster.locator().localBrokers()) {
+          broker.raft().ifPresent(raft -> executor.execute(raft::transferAllLeaderships));
+        }
+      }
+    }
   }
 
   @Override

@@ -6,7 +6,6 @@ import io.ottla.cluster.append.Accumulator;
 import io.ottla.cluster.append.AccumulatorLimits;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.listener.ServerAddress;
-import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicationGroup;
@@ -149,16 +148,6 @@ final class SingleNodeCluster implements ClusterMode {
   @Override
   public boolean isController() {
     return true;
-  }
-
-  @Override
-  public boolean transactionsEnabled() {
-    return true;
-  }
-
-  @Override
-  public Optional<ServiceError> enableTransactions() {
-    return Optional.empty();
   }
 
   @Override

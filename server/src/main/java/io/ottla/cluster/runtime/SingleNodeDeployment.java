@@ -12,6 +12,7 @@ import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.ClusterIdentity;
 import java.io.IOException;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -91,12 +92,26 @@ final class SingleNodeDeployment implements DeploymentMode {
   }
 
   @Override
+  public void transferLeaderships(List<Cluster> clusters) {}
+
+  @Override
   public void close() {}
 
   private record LocalRegistry(ClusterProvisioner provisioner, Consumer<Cluster> onCreated)
       implements ClusterRegistry {
     @Override
     public void start() {}
+
+    @Override
+    public int featureLevel() {
+      return provisioner.deploymentFiles().featureLevel();
+    }
+
+    @Override
+    public ServiceResult<Done> raiseFeatureLevel(int level) throws IOException {
+      provisioner.deploymentFiles().setFeatureLevel(Math.max(level, featureLevel()));
+      return ServiceResult.ok(Done.DONE);
+    }
 
     @Override
     public ServiceResult<Cluster> create(Deployment.ClusterSpec spec, int kafkaPort)

@@ -5,6 +5,7 @@ import static io.ottla.security.authorization.Action.DESCRIBE;
 import io.ottla.http.handler.ClusterRoutes;
 import io.ottla.http.handler.ConsumerRoutes;
 import io.ottla.http.handler.EventRoutes;
+import io.ottla.http.handler.FeatureRoutes;
 import io.ottla.http.handler.GroupRoutes;
 import io.ottla.http.handler.HealthRoutes;
 import io.ottla.http.handler.HistoryRoutes;
@@ -77,6 +78,7 @@ final class Routes {
     routes.addAll(new BackupRoutes(services).routes());
     routes.addAll(new TopicRoutes(services).routes());
     routes.addAll(new LimitRoutes(services).routes());
+    routes.addAll(new FeatureRoutes(services).routes());
     routes.addAll(new ProducerRoutes(services).routes());
     routes.addAll(new EventRoutes(services).routes());
     routes.addAll(new SearchRoutes(services).routes());

@@ -138,12 +138,12 @@ final class KafkaConnection {
       awaitThrottle();
       frame = readFrame();
     }
-    if (frame == null) {
-      pending.endWait();
-      pending.awaitEmpty(); // the client may have only half-closed the connection
-    } else {
-      frame.close();
+    if (frame != null) {
+      frame.close(); // arrived during shutdown
     }
+    // Respond to the requests in flight. The client may have only half-closed the connection.
+    pending.endWait();
+    pending.awaitEmpty();
   }
 
   private @Nullable RequestFrame readFrame() throws IOException {

@@ -11,6 +11,7 @@ public enum ErrorCode {
   LOG_DIRECTORY_IN_USE(Category.CONFLICT, false),
   PORT_IN_USE(Category.CONFLICT, false),
   TOO_MANY_CLUSTERS(Category.LIMIT_REACHED, false),
+  INVALID_FEATURE_LEVEL(Category.UNPROCESSABLE, false),
   NOT_ENOUGH_NODES(Category.UNPROCESSABLE, false),
   /** A split would lower the memory for event ids or idempotency keys below their usage. */
   ID_WINDOW_WOULD_SHRINK(Category.CONFLICT, false),

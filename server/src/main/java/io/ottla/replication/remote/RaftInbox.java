@@ -147,7 +147,8 @@ public final class RaftInbox implements PeerService {
     for (GroupSpec spec : network.groupsOf(brokerId)) {
       replicas.put(spec.number(), broker.status(spec.number()));
     }
-    return new BrokerReport(broker.isStopping(), broker.isLowOnSpace(), replicas);
+    return new BrokerReport(
+        broker.isStopping() || !network.canServe(), broker.isLowOnSpace(), replicas);
   }
 
   private GroupSpec spec(int group) throws IOException {

@@ -1,5 +1,6 @@
 package io.ottla.replication.rpc;
 
+import com.fasterxml.jackson.annotation.JacksonInject;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.platform.json.JsonMappers;
@@ -36,7 +37,7 @@ public final class RpcCodec {
 
   private static final JsonMapper JSON =
       JsonMappers.forRecords()
-          .annotationIntrospector(new IncludeAllFields())
+          .annotationIntrospector(new IncludeRequiredFields())
           .propertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)
           .enable(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES)
           .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
@@ -46,13 +47,15 @@ public final class RpcCodec {
 
   private RpcCodec() {}
 
-  /** Disk formats omit some empty fields. Messages include them, since every field is required. */
-  private static final class IncludeAllFields extends JacksonAnnotationIntrospector {
+  /** Disk formats omit some empty fields. Messages omit only those that declare a default. */
+  private static final class IncludeRequiredFields extends JacksonAnnotationIntrospector {
     private static final long serialVersionUID = 1L;
 
     @Override
     public JsonInclude.Value findPropertyInclusion(MapperConfig<?> config, Annotated member) {
-      return JsonInclude.Value.empty();
+      return member.hasAnnotation(JacksonInject.class)
+          ? super.findPropertyInclusion(config, member)
+          : JsonInclude.Value.empty();
     }
   }
 

@@ -20,6 +20,7 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -51,6 +52,7 @@ public final class ClusterNetwork {
   private volatile boolean leaderBalancingDisabled;
 
   private volatile IntPredicate lowDiskCheck = _ -> false;
+  private volatile BooleanSupplier canServe = () -> true;
 
   /** Creates a network that is never considered idle. */
   public ClusterNetwork(UUID clusterId, List<GroupSpec> specs) {
@@ -117,6 +119,20 @@ public final class ClusterNetwork {
 
   public VoteGuard voteGuard() {
     return voteGuard;
+  }
+
+  /** Sets the condition for {@link #canServe}. It must not block. */
+  public void setCanServe(BooleanSupplier condition) {
+    canServe = condition;
+  }
+
+  /**
+   * Returns whether this process can serve the cluster's clients. While it cannot, other nodes do
+   * not transfer leadership to its brokers. They can still win an election, so that a group never
+   * remains without a leader.
+   */
+  public boolean canServe() {
+    return canServe.getAsBoolean();
   }
 
   /** Stops moving leadership to the preferred brokers. */

@@ -22,6 +22,7 @@ import java.util.Optional;
  * balancer would otherwise remove every node.
  */
 public final class Readiness {
+  private static final String STOPPING = "the server is stopping";
   private static final String REMOVED = "this node was removed from the deployment: stop it";
   private static final String NO_CONTROLLER =
       "administration is unavailable: no controller is known to this node. If two voters are"
@@ -48,6 +49,9 @@ public final class Readiness {
    * Returns the reasons why clients should not use this server, or an empty list if it is ready.
    */
   public List<String> reasonsNotReady() {
+    if (deployment.isStopping()) {
+      return List.of(STOPPING);
+    }
     if (deployment.nodes().isPresent()) {
       return reasonsNotServing(deployment.nodes().get());
     }
@@ -85,6 +89,9 @@ public final class Readiness {
    * controller to be in sync with.
    */
   public List<String> reasonsNodeNotReady() {
+    if (deployment.isStopping()) {
+      return List.of(STOPPING);
+    }
     List<String> reasons = new ArrayList<>();
     if (deployment.nodes().isPresent()) {
       Nodes nodes = deployment.nodes().get();

@@ -42,7 +42,6 @@ public record DescribeTransactions(TopicResolver resolver) {
   public List<TransactionDescription> listOpen(ServingCluster cluster) {
     List<TransactionReport> reports =
         cluster.dataGroups().stream()
-            .filter(_ -> cluster.transactionsEnabled())
             .flatMap(
                 group -> group.queryLeader(new ReportTransactions(false)).toOptional().stream())
             .toList();

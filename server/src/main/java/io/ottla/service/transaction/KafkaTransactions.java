@@ -276,9 +276,6 @@ public record KafkaTransactions(Permissions permissions, TransactionCoordinators
   }
 
   private List<TransactionCoordinator> coordinatorsOf(ServingCluster cluster, DeleteIds command) {
-    if (!cluster.transactionsEnabled()) {
-      return List.of();
-    }
     if (!command.isPrefix()) {
       return List.of(coordinators.coordinatorFor(cluster, command.name()));
     }
@@ -297,9 +294,6 @@ public record KafkaTransactions(Permissions permissions, TransactionCoordinators
       return ServiceResult.rejected(
           ErrorCode.INVALID_REQUEST, "a transactional id must have 1 to 249 printable characters");
     }
-    return cluster
-        .enableTransactions()
-        .<ServiceResult<TransactionCoordinator>>map(ServiceResult::rejected)
-        .orElseGet(() -> ServiceResult.ok(coordinators.coordinatorFor(cluster, transactionalId)));
+    return ServiceResult.ok(coordinators.coordinatorFor(cluster, transactionalId));
   }
 }

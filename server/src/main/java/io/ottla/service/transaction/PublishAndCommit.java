@@ -487,12 +487,7 @@ public final class PublishAndCommit {
     if (exceeded.isPresent()) {
       return ServiceResult.rejected(cluster.reject(exceeded.get()));
     }
-    Optional<ServiceError> error =
-        coordinator
-            .group()
-            .diskFullReason()
-            .map(ServiceError::diskFull)
-            .or(cluster::enableTransactions);
+    Optional<ServiceError> error = coordinator.group().diskFullReason().map(ServiceError::diskFull);
     return error.isPresent() ? ServiceResult.rejected(error.get()) : ServiceResult.ok(transaction);
   }
 

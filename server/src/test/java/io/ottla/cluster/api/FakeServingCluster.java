@@ -1,6 +1,5 @@
 package io.ottla.cluster.api;
 
-import io.ottla.platform.result.ServiceError;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.Topic;
 import java.time.Duration;
@@ -62,15 +61,5 @@ public interface FakeServingCluster extends ServingCluster {
   @Override
   default boolean hasLocalRestore() {
     return false;
-  }
-
-  @Override
-  default boolean transactionsEnabled() {
-    return true;
-  }
-
-  @Override
-  default Optional<ServiceError> enableTransactions() {
-    return Optional.empty();
   }
 }

@@ -96,6 +96,7 @@ class DeploymentBootstrapTest {
           joinList,
           List.of(),
           "http://" + address,
+          Build.CURRENT,
           QuorumStatus.NONE,
           MigrationStatus.NONE,
           0,

@@ -65,6 +65,7 @@ class IncarnationTrackerTest {
           List.of(),
           List.of(),
           "",
+          Build.CURRENT,
           QuorumStatus.NONE,
           MigrationStatus.NONE,
           0,

@@ -166,6 +166,7 @@ final class MigratingNode {
         config.joinAddresses(),
         List.of(),
         config.url(),
+        Build.CURRENT,
         QuorumStatus.NONE,
         migration.map(SingleNodeMigration::status).orElse(MigrationStatus.NONE),
         0,
@@ -369,5 +370,11 @@ final class MigratingNode {
       files.put(
           root.relativize(path).toString(), new String(disk.readAll(path), StandardCharsets.UTF_8));
     }
+  }
+
+  void setFeatureLevel(int level) throws IOException {
+    List<Path> directories = List.of(DATA_DIRECTORY);
+    DeploymentFiles.open(disk, directories, new ClusterFiles(disk, directories))
+        .setFeatureLevel(level);
   }
 }

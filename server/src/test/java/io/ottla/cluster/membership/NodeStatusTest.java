@@ -44,6 +44,7 @@ class NodeStatusTest {
         List.of(),
         List.of(),
         "http://10.0.0.2:8080",
+        Build.CURRENT,
         QuorumStatus.NONE,
         MigrationStatus.NONE,
         0,
@@ -91,11 +92,11 @@ class NodeStatusTest {
   @Test
   void missingOrUnsupportedFeatureLevelIsRejected() throws IOException {
     String statusJson = responseJson(status(DEPLOYMENT, List.of(LOCAL, PEER), List.of()));
-    assertThatThrownBy(() -> decode(statusJson.replace("level\":0", "other\":0")))
+    assertThatThrownBy(() -> decode(statusJson.replace("level\":-1", "other\":0")))
         .isInstanceOf(IOException.class);
     NodeStatus older = decode(statusJson);
-    NodeStatus newer = decode(statusJson.replace("level\":0", "level\":99"));
-    assertThatThrownBy(() -> QuorumStatus.requireSupportedFeatureLevel(List.of(older, newer)))
+    NodeStatus newer = decode(statusJson.replace("level\":-1", "level\":99"));
+    assertThatThrownBy(() -> Build.CURRENT.requireCompatibleWith(List.of(older, newer)))
         .hasMessageContaining("feature level 99")
         .hasMessageContaining("upgrade this node");
   }

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -304,18 +305,15 @@ class NodesTest {
   }
 
   @Test
-  void featureLevelRequiresAllNodesAndThenRejectsOlderVersion() throws Exception {
+  void unsupportedFeatureLevelStopsNodeAndPreventsItsRestart() throws Exception {
     int unsupportedLevel = FeatureLevel.LATEST + 1;
-    assertThatThrownBy(
-            () -> nodes.getFirst().controllerClient().ensureFeatureLevel(unsupportedLevel))
-        .hasMessageContaining("upgrade nodes [1, 2, 3]");
-    assertThat(nodes.getFirst().quorum().view().changedTopology())
-        .as("nothing was written")
-        .isEmpty();
+    CompletableFuture<String> stopReason = new CompletableFuture<>();
+    nodes.getFirst().onIncompatibleFeatureLevel(stopReason::complete);
     nodes
         .getFirst()
         .controllerClient()
         .changeTopology(new TopologyCommand.RaiseFeatureLevel(unsupportedLevel));
+    assertThat(stopReason.get()).contains("upgrade this node");
     nodes.removeFirst().close();
     assertThatThrownBy(() -> reopen(0))
         .hasMessageContaining("feature level " + unsupportedLevel)

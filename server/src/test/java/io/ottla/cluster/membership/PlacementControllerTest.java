@@ -188,8 +188,8 @@ class PlacementControllerTest {
         List.of(joinList),
         List.of(),
         "",
-        new QuorumStatus(
-            0, OptionalLong.of(0), 0, Set.of(), FeatureLevel.INITIAL, FeatureLevel.LATEST),
+        Build.CURRENT,
+        new QuorumStatus(0, OptionalLong.of(0), 0, Set.of(), FeatureLevel.LATEST),
         MigrationStatus.NONE,
         0,
         new BrokersStatus(new NodeCapacity("", 1 << 30, 1 << 30, 0, 10, 10), Map.of(), Map.of()));

@@ -3,6 +3,7 @@ package io.ottla.cluster.membership;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.platform.disk.SimulatedDisk;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -216,5 +217,21 @@ class SingleNodeMigrationTest {
 
     assertThat(replacement.isMember()).isTrue();
     assertThat(replacement.listBrokers()).isEmpty();
+  }
+
+  @Test
+  void migrationKeepsTheFeatureLevel() throws IOException {
+    int oldLevel = FeatureLevel.LATEST - 1;
+    startNodes(1);
+    node(1).setFeatureLevel(oldLevel);
+    node(1).start();
+
+    while (!node(2).isMember()) {
+      for (MigratingNode node : nodes.values()) {
+        node.step(statuses());
+      }
+    }
+
+    assertThat(node(2).bootstrapView().orElseThrow().topology().featureLevel()).isEqualTo(oldLevel);
   }
 }

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.cluster.listener.KafkaAddress;
 import io.ottla.cluster.listener.ServerAddress;
+import io.ottla.cluster.membership.Build;
 import io.ottla.cluster.membership.NodeConfig;
 import io.ottla.cluster.membership.Nodes;
 import io.ottla.cluster.runtime.BrokerSettings;
@@ -40,6 +41,7 @@ final class EmbeddedNodes implements AutoCloseable {
 
   private final Map<Integer, Node> running = new ConcurrentSkipListMap<>();
   private final List<String> joinAddresses;
+  private volatile Build build = Build.CURRENT;
   private final Map<Integer, Callable<Node>> launchers = new TreeMap<>();
 
   private EmbeddedNodes(List<String> joinAddresses) {
@@ -53,7 +55,8 @@ final class EmbeddedNodes implements AutoCloseable {
         List<String> joinAddresses,
         String address,
         InstantSource clock,
-        MemoryBudget memory)
+        MemoryBudget memory,
+        Build build)
         throws IOException {
       HttpServer server = HttpServer.start(new HttpServer.Config("127.0.0.1", 0));
       Deployment deployment =
@@ -72,7 +75,7 @@ final class EmbeddedNodes implements AutoCloseable {
                           Duration.ofMillis(50))
                       .withMemory(memory),
                   DiskReserve.automatic()),
-              () -> join(directory, joinAddresses, address, clock, server));
+              () -> join(directory, joinAddresses, address, clock, server, build));
       Services services =
           Services.of(deployment, clock, new WebhookClient(new EndpointPolicy(true, List.of())));
       server.serve(services);
@@ -84,7 +87,8 @@ final class EmbeddedNodes implements AutoCloseable {
         List<String> joinAddresses,
         String address,
         InstantSource clock,
-        HttpServer server)
+        HttpServer server,
+        Build build)
         throws IOException {
       try {
         return Optional.of(
@@ -100,6 +104,7 @@ final class EmbeddedNodes implements AutoCloseable {
                     clock,
                     ReplicationSettings.production(),
                     NodeConfig.NodePolicy.DEFAULT),
+                build,
                 () -> false,
                 server::setStartupStatus));
       } catch (InterruptedException e) {
@@ -108,7 +113,7 @@ final class EmbeddedNodes implements AutoCloseable {
     }
 
     void close() throws IOException {
-      deployment.nodes().ifPresent(local -> local.quorum().stepDown());
+      deployment.beginShutdown();
       deployment.endLongPolls();
       server.stop();
       services.close();
@@ -129,8 +134,16 @@ final class EmbeddedNodes implements AutoCloseable {
   /** Bootstraps a deployment whose nodes have the given memory. */
   static EmbeddedNodes bootstrap(Path directory, MemoryBudget memory, InstantSource... clocks)
       throws IOException, InterruptedException {
+    return bootstrap(directory, memory, Build.CURRENT, clocks);
+  }
+
+  /** Bootstraps a deployment whose nodes have the given memory and report the given build. */
+  static EmbeddedNodes bootstrap(
+      Path directory, MemoryBudget memory, Build build, InstantSource... clocks)
+      throws IOException, InterruptedException {
     List<String> joinAddresses = freeAddresses(clocks.length);
     EmbeddedNodes nodes = new EmbeddedNodes(joinAddresses);
+    nodes.setBuild(build);
     // Virtual threads can deadlock here: Helidon takes a lock during class initialization, which
     // pins every carrier thread.
     try (ExecutorService executor = Executors.newCachedThreadPool()) {
@@ -140,7 +153,8 @@ final class EmbeddedNodes implements AutoCloseable {
         String address = joinAddresses.get(i);
         InstantSource clock = clocks[i];
         nodes.launchers.put(
-            i + 1, () -> Node.open(nodeDirectory, joinAddresses, address, clock, memory));
+            i + 1,
+            () -> Node.open(nodeDirectory, joinAddresses, address, clock, memory, nodes.build));
         futures.add(executor.submit(nodes.launchers.get(i + 1)));
       }
       for (int i = 0; i < clocks.length; i++) {
@@ -227,6 +241,11 @@ final class EmbeddedNodes implements AutoCloseable {
     return running.get(node).server().port();
   }
 
+  /** Sets the build that nodes report if they are started from now on. */
+  void setBuild(Build newBuild) {
+    build = newBuild;
+  }
+
   /** Restarts a stopped node. */
   void start(int node) throws Exception {
     running.put(node, launchers.get(node).call());
@@ -248,7 +267,8 @@ final class EmbeddedNodes implements AutoCloseable {
                 joinAddresses,
                 address,
                 InstantSource.system(),
-                memory));
+                memory,
+                build));
     start(node);
     return node;
   }

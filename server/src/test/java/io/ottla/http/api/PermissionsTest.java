@@ -72,6 +72,8 @@ class PermissionsTest {
       GET /producer | odrws
       DELETE /producer?owner=token:none | o
       GET /limits | o
+      GET /feature | odrws
+      POST /feature/upgrade | o
       POST /transaction {"events":[{"topic":"orders","value":1}]} | ow
       POST /transaction {"events":[{"topic":"orders","value":1},{"topic":"none","value":1}]} | o
       POST /transaction {"consumer_id":1,"cursor":"x"} | o

@@ -78,6 +78,7 @@ class ForeignObjectsTest {
       DELETE /transactional-id?prefix=victim
       DELETE /producer?owner=token:victim&idle_ms=0
       GET /limits
+      POST /feature/upgrade {'level':1}
       GET /events?topic=victim-topic&partition=0&offset=0
       GET /events?wait_ms=0&consumer_id=$standalone
       GET /events?wait_ms=0&consumer_id=$member
@@ -145,6 +146,7 @@ class ForeignObjectsTest {
       GET /node
       GET /
       GET /caller
+      GET /feature
       GET /history
       GET /console
       GET /console/missing.js

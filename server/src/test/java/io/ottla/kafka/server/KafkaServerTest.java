@@ -21,9 +21,12 @@ import java.util.Random;
 import java.util.concurrent.CountDownLatch;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.requests.FetchResponse;
+import org.apache.kafka.common.requests.ProduceResponse;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
@@ -186,6 +189,34 @@ class KafkaServerTest {
         assertThatThrownBy(() -> connect(listener)).isInstanceOf(IOException.class);
         other.getOutputStream().write(messages.request(ApiKeys.API_VERSIONS, (short) 0, 1));
         assertThat(other.getInputStream().read()).isZero();
+      }
+    }
+  }
+
+  @Test
+  void pipelinedRequestDuringShutdownDoesNotDiscardTheEarlierResponse() throws Exception {
+    CountDownLatch started = new CountDownLatch(1);
+    CountDownLatch released = new CountDownLatch(1);
+    Response pending =
+        new Response.Pending(
+            () -> {
+              started.countDown();
+              released.await();
+              return new Response.Ready(new ProduceResponse(new ProduceResponseData()));
+            },
+            released::countDown);
+    Api<?> produce =
+        Api.<ProduceRequestData>of(ApiKeys.PRODUCE, 3, 9, Api.LARGE_REQUEST_BYTES, _ -> pending);
+    try (KafkaServerFixture fixture = new KafkaServerFixture(List.of(produce))) {
+      KafkaListener listener = fixture.listen();
+      try (Socket client = connect(listener)) {
+        client.getOutputStream().write(messages.request(ApiKeys.PRODUCE, (short) 4, 1));
+        started.await();
+
+        listener.initiateShutdown();
+        client.getOutputStream().write(messages.request(ApiKeys.PRODUCE, (short) 4, 2));
+
+        assertThat(client.getInputStream().readAllBytes()).isNotEmpty();
       }
     }
   }

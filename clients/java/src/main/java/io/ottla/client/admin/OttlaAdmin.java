@@ -564,6 +564,21 @@ public final class OttlaAdmin implements AutoCloseable {
     return send(Request.get("node")).objects("nodes", NodeDescription::of);
   }
 
+  /** {@return the feature level, and the versions of the nodes} */
+  public Features describeFeatures() {
+    return Features.of(send(Request.get("feature")));
+  }
+
+  /**
+   * Raises the feature level. Versions that do not support it can no longer start afterwards.
+   *
+   * @param level the new level, which all nodes must support
+   * @return the new state
+   */
+  public Features upgradeFeatureLevel(int level) {
+    return Features.of(send(Request.post("feature", "upgrade").field("level", level)));
+  }
+
   /**
    * Replaces a lost node with a new node that is waiting to join. The new node's brokers are
    * rebuilt from the replicas on other nodes.

@@ -34,7 +34,8 @@ import tools.jackson.databind.SerializationFeature;
 final class ChecksummedJson<T extends Record> {
   /**
    * The only version that this build reads and writes. Every directory with replicated state has
-   * such a file, so raising the version also protects that state from incompatible builds.
+   * such a file, so raising the version makes all existing data unusable. To change a format, add a
+   * {@link FeatureLevel} instead.
    */
   static final int VERSION = 4;
 
@@ -92,7 +93,7 @@ final class ChecksummedJson<T extends Record> {
       if (version != VERSION) {
         throw new UnsupportedFormatException(path, "version", version, VERSION);
       }
-      int level = tree.findPath("feature_level").asInt(FeatureLevel.INITIAL);
+      int level = tree.findPath("feature_level").asInt(FeatureLevel.UNSET);
       if (level > FeatureLevel.LATEST) {
         throw new UnsupportedFormatException(path, "feature level", level, FeatureLevel.LATEST);
       }

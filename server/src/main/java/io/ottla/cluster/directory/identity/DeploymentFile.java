@@ -9,8 +9,8 @@ import java.util.UUID;
  * The content of {@code deployment.json}. Immutable.
  *
  * @param version the format version of this file
- * @param format the format version of all data in the data directories, checked before anything is
- *     modified
+ * @param featureLevel the {@link FeatureLevel} of the data, checked before anything is modified. In
+ *     a multi-node deployment, a copy of the replicated level
  * @param deploymentId the deployment id, identical in all its data directories
  * @param revision incremented by each write; the copy with the highest revision is authoritative
  * @param nextClusterNumber the number for the next cluster; numbers are never reused
@@ -18,16 +18,11 @@ import java.util.UUID;
  */
 record DeploymentFile(
     @JsonProperty("version") int version,
-    @JsonProperty("format") int format,
+    @JsonProperty("feature_level") int featureLevel,
     @JsonProperty("deployment_id") UUID deploymentId,
     @JsonProperty("revision") long revision,
     @JsonProperty("next_cluster_number") int nextClusterNumber,
     @JsonProperty("log_directories") List<String> logDirectories) {
-  /**
-   * The data format that this build writes. Increment it whenever older builds must not open the
-   * data.
-   */
-  static final int FORMAT = 2;
 
   DeploymentFile {
     Objects.requireNonNull(deploymentId, "deploymentId");
@@ -37,11 +32,17 @@ record DeploymentFile(
   DeploymentFile nextRevision(int nextNumber, List<String> directories) {
 
     return new DeploymentFile(
-        ChecksummedJson.VERSION, FORMAT, deploymentId, revision + 1, nextNumber, directories);
+        ChecksummedJson.VERSION, featureLevel, deploymentId, revision + 1, nextNumber, directories);
+  }
+
+  DeploymentFile withFeatureLevel(int level) {
+    return new DeploymentFile(
+        version, level, deploymentId, revision + 1, nextClusterNumber, logDirectories);
   }
 
   /** Returns the initial file of a new deployment, with a random id. */
   static DeploymentFile initial() {
-    return new DeploymentFile(ChecksummedJson.VERSION, FORMAT, UUID.randomUUID(), 0, 0, List.of());
+    return new DeploymentFile(
+        ChecksummedJson.VERSION, FeatureLevel.LATEST, UUID.randomUUID(), 0, 0, List.of());
   }
 }

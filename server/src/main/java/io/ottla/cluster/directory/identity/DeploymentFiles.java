@@ -13,8 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads and writes the redundant copies of {@code deployment.json}, which holds the cluster list
- * and the next cluster number. Not thread-safe.
+ * Reads and writes the redundant copies of {@code deployment.json}, which holds the cluster list,
+ * the next cluster number and the feature level. Not thread-safe, except for {@link #featureLevel}.
  *
  * <pre>{@code
  * <each data-dir>/deployment.json    identical in all data directories
@@ -23,8 +23,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The copy with the highest revision is authoritative. If no copy is intact, the list is rebuilt
  * by scanning the data directories, provided that every cluster found has an intact identity file.
- * The number of an existing cluster is never reused. A newer format is rejected before anything is
- * modified.
+ * The number of an existing cluster is never reused. The rebuilt file has the latest feature level,
+ * because the data may use it. A newer format is rejected before anything is modified.
  */
 public final class DeploymentFiles {
   private static final Logger LOG = LoggerFactory.getLogger(DeploymentFiles.class);
@@ -34,7 +34,7 @@ public final class DeploymentFiles {
 
   private final List<Path> paths;
   private final ChecksummedJson<DeploymentFile> json;
-  private DeploymentFile current;
+  private volatile DeploymentFile current;
 
   private DeploymentFiles(Disk disk, List<Path> dataDirectories) {
     this.paths = new ArrayList<>();
@@ -50,6 +50,13 @@ public final class DeploymentFiles {
   static boolean isDeploymentFile(Path file) {
     String name = file.getFileName().toString();
     return name.equals(NAME) || name.equals(COPY_NAME);
+  }
+
+  /** Throws if this build does not support the directories' version or feature level. Read-only. */
+  public static void requireSupported(Disk disk, List<Path> dataDirectories)
+      throws UnsupportedFormatException {
+    DeploymentFiles files = new DeploymentFiles(disk, dataDirectories);
+    var _ = RedundantFile.read(files.json, files.paths);
   }
 
   /**
@@ -70,13 +77,6 @@ public final class DeploymentFiles {
   private void load(RedundantFile<DeploymentFile> copies, ClusterFiles clusterFiles)
       throws IOException {
     Map<Path, DeploymentFile> intact = copies.intactCopies();
-    for (var copy : intact.entrySet()) {
-      int format = copy.getValue().format();
-      if (format > DeploymentFile.FORMAT) {
-        throw new UnsupportedFormatException(
-            copy.getKey(), "format", format, DeploymentFile.FORMAT);
-      }
-    }
     if (intact.isEmpty()) {
       current = rebuild(copies, clusterFiles.search(), clusterFiles);
       return;
@@ -148,6 +148,19 @@ public final class DeploymentFiles {
     return DeploymentFile.initial().nextRevision(nextNumber, logDirectories);
   }
 
+  /** Returns the {@link FeatureLevel} that is durably recorded. */
+  public int featureLevel() {
+    return current.featureLevel();
+  }
+
+  /** Durably records the feature level. Builds that do not support it then fail to start. */
+  public void setFeatureLevel(int level) throws IOException {
+    if (level != current.featureLevel()) {
+      write(current.withFeatureLevel(level));
+      LOG.info("feature level changed: level={}", level);
+    }
+  }
+
   /** Returns the number of the next cluster. */
   public int nextClusterNumber() {
     return current.nextClusterNumber();
@@ -189,16 +202,17 @@ public final class DeploymentFiles {
    */
   private void write(DeploymentFile next) throws IOException {
     DeploymentFile previous = current;
-    current = next;
     try {
       json.write(paths, next);
+      current = next;
     } catch (IOException e) {
-      // Roll back only the list. Cluster numbers stay reserved, and the next write gets a higher
+      // Roll back the list and level. Cluster numbers stay reserved, and the next write gets a
+      // higher
       // revision than any copy written here.
       current =
           new DeploymentFile(
               next.version(),
-              next.format(),
+              previous.featureLevel(),
               next.deploymentId(),
               next.revision(),
               next.nextClusterNumber(),

@@ -1,22 +1,21 @@
 package io.ottla.cluster.directory.identity;
 
 /**
- * Feature levels, which gate the formats that the nodes of a deployment may write. Each level
- * includes the lower ones. The level is raised when a feature is first used, provided that all
- * nodes support it. See decision 56.
+ * Feature levels, which determine the formats that a deployment may write. Each level includes the
+ * lower ones. A new deployment starts at the highest level that its nodes support. After that, only
+ * an operator raises the level, and it is never lowered.
+ *
+ * <p>{@code docs/internals/formats.md} explains how to add a level.
  */
 public final class FeatureLevel {
-  /** The level of a new deployment. */
-  public static final int INITIAL = 0;
+  /** The level of a new multi-node deployment until its first controller has chosen one. */
+  public static final int UNSET = -1;
 
-  /** Enables the entry, checkpoint and file formats for cell splits. */
-  public static final int SPLITS = 1;
-
-  /** Enables the entry and checkpoint formats for transactions. Same level as {@link #SPLITS}. */
-  public static final int TRANSACTIONS = SPLITS;
+  /** The formats of version 1.0. */
+  public static final int V1_0 = 1;
 
   /** The highest level that this build supports. */
-  public static final int LATEST = SPLITS;
+  public static final int LATEST = V1_0;
 
   private FeatureLevel() {}
 }

@@ -1,6 +1,7 @@
 package io.ottla.http.handler.metrics;
 
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.membership.Build;
 import io.ottla.cluster.membership.Nodes;
 import io.ottla.cluster.membership.PlacementReport;
 import io.ottla.cluster.placement.Topology;
@@ -15,6 +16,7 @@ import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
+import io.ottla.service.admin.AdministerFeatures;
 import io.ottla.service.monitoring.ClusterStats;
 import io.ottla.service.queue.ServedQueue;
 import io.ottla.state.partition.LeaderReplica;
@@ -87,9 +89,16 @@ public final class GetMetrics implements RequestHandler {
     return Reply.bytes(writer.getContentType(), out.toByteArray());
   }
 
+  private void addVersions(Scrape scrape) {
+    AdministerFeatures.Features features = services.administerFeatures().describe();
+    scrape.add(Metric.BUILD, 1, Build.CURRENT.version());
+    scrape.add(Metric.FEATURE_LEVEL, features.level());
+    scrape.add(Metric.AVAILABLE_FEATURE_LEVEL, features.availableLevel());
+  }
+
   private MetricSnapshots snapshots(Optional<Set<String>> names) {
     Scrape scrape = new Scrape();
-    scrape.add(Metric.BUILD, 1, System.getProperty("ottla.version", "unknown"));
+    addVersions(scrape);
     scrape.add(Metric.READY, services.readiness().reasonsNotReady().isEmpty());
     counts
         .certificates()

@@ -11,6 +11,11 @@ import java.util.List;
  * suffix for counters.
  */
 enum Metric {
+  FEATURE_LEVEL(GAUGE, "ottla_feature_level", "The feature level of the deployment."),
+  AVAILABLE_FEATURE_LEVEL(
+      GAUGE,
+      "ottla_feature_level_available",
+      "The highest feature level that all nodes are known to support."),
   BUILD(GAUGE, "ottla_build_info", "Always 1, with the server version as a label.", "version"),
   READY(GAUGE, "ottla_ready", "1 if GET /health/ready succeeds, else 0."),
   CERTIFICATE_EXPIRY(

@@ -101,7 +101,7 @@ final class CommitPause implements AutoCloseable {
     return LeaderRetry.call(
         cluster,
         () -> {
-          while (cluster.transactionsEnabled() && reports.size() < cluster.dataGroups().size()) {
+          while (reports.size() < cluster.dataGroups().size()) {
             switch (cluster
                 .dataGroup(reports.size() + 1)
                 .queryLeader(new ReportTransactions(true))) {

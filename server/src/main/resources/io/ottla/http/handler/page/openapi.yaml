@@ -2614,6 +2614,60 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
 
+  /feature:
+    get:
+      operationId: describeFeatures
+      tags: [Operating]
+      summary: Describe the feature level, as seen by the responding node
+      responses:
+        '200':
+          description: The feature level, and what each node supports
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Features'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
+  /feature/upgrade:
+    post:
+      operationId: upgradeFeatureLevel
+      tags: [Operating]
+      summary: Raise the feature level after all nodes have been upgraded
+      description: This cannot be undone. Versions that do not support the level can no longer start. Requesting the current level changes nothing.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [level]
+              properties:
+                level: {description: The new feature level, type: integer, minimum: 0, maximum: 2147483647}
+            example: {level: 1}
+      responses:
+        '200':
+          description: The feature level, and what each node supports
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Features'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '422':
+          description: '`invalid_feature_level`: the level is below the current one, or a node is unreachable or does not support it'
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [invalid_feature_level]
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
   /node:
     get:
       operationId: listNodes
@@ -3629,6 +3683,22 @@ components:
         - `unreachable`: its node is not responding.
       type: string
       enum: [running, stopped, waiting, failed, unreachable]
+
+    Features:
+      type: object
+      required: [level, available_level, nodes]
+      properties:
+        level: {description: The current feature level; -1 until a new multi-node deployment has chosen one, type: integer}
+        available_level: {description: The highest level that all nodes are known to support, type: integer}
+        nodes:
+          type: array
+          items:
+            type: object
+            required: [id, version, max_level]
+            properties:
+              id: {description: The node id, type: integer}
+              version: {description: The node's version of Ottla; null while it is unreachable, type: [string, 'null']}
+              max_level: {description: The highest level that the node supports; null while it is unreachable, type: [integer, 'null']}
 
     Nodes:
       type: object

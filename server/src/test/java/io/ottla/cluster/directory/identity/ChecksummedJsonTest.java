@@ -20,7 +20,7 @@ class ChecksummedJsonTest {
       new ChecksummedJson<>(new SystemDisk(), DeploymentFile.class);
   private final DeploymentFile value =
       new DeploymentFile(
-          ChecksummedJson.VERSION, 2, new UUID(7, 8), 5, 3, List.of("c1", "sub/c2-ä"));
+          ChecksummedJson.VERSION, 1, new UUID(7, 8), 5, 3, List.of("c1", "sub/c2-ä"));
   private Path path;
 
   @BeforeEach

@@ -27,7 +27,7 @@ class IdentityFormatsTest {
     int version = ChecksummedJson.VERSION;
     add(
         "deployment.json",
-        new DeploymentFile(version, DeploymentFile.FORMAT, id(1), 5, 2, List.of("c1")));
+        new DeploymentFile(version, FeatureLevel.V1_0, id(1), 5, 2, List.of("c1")));
     add("cluster.json", cluster());
     add("broker.json", BrokerFile.of(cluster(), 1));
     NodeIncarnations incarnations =
