@@ -27,6 +27,11 @@ public record PackagedServer(Path target) {
     return new PackagedServer(target == null ? checkout.resolve("server/target") : Path.of(target));
   }
 
+  /** Returns whether the server has been built. */
+  public boolean exists() {
+    return Files.exists(target.resolve("ottla-server.jar"));
+  }
+
   /** Returns the server's class path. */
   public String classPath() {
     return target.resolve("ottla-server.jar")

@@ -1,5 +1,6 @@
 package io.ottla.torture;
 
+import io.ottla.testkit.PackagedServer;
 import io.ottla.torture.combined.CombinedScenario;
 import io.ottla.torture.damage.FileDamageScenario;
 import io.ottla.torture.history.Anomaly;
@@ -12,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -69,8 +71,8 @@ public final class Main implements Callable<Integer> {
       names = "--brokers",
       defaultValue = "3",
       description =
-          "Number of brokers, from 1 to 9. Must be 3 for --faults damage and combined. Default:"
-              + " ${DEFAULT-VALUE}.")
+          "Number of brokers, from 1 to 9. Must be 3 for --faults damage, combined and restart."
+              + " Default: ${DEFAULT-VALUE}.")
   private int brokers;
 
   @Option(
@@ -112,7 +114,8 @@ public final class Main implements Callable<Integer> {
       paramLabel = "N",
       description =
           "For --faults nodes: number of nodes, up to 9. With more than three, brokers are"
-              + " reassigned continuously. Default: 3. For --faults combined: 1 or 3. Default: 1.")
+              + " reassigned continuously. Default: 3. For --faults combined: 1 or 3. Default: 1."
+              + " For --faults restart: 1 or 3. Default: 3.")
   private @Nullable Integer nodeCount;
 
   @Option(
@@ -123,6 +126,12 @@ public final class Main implements Callable<Integer> {
           "For --faults matrix: the cases to run, such as drain:kill, drain or kill. Default: all,"
               + " in random order.")
   private List<String> cases = new ArrayList<>();
+
+  @Option(
+      names = "--upgrade-from",
+      paramLabel = "DIR",
+      description = "For --faults restart: a built checkout of an older version to upgrade from.")
+  private @Nullable Path upgradeFrom;
 
   @Option(
       names = "--dir",
@@ -143,6 +152,7 @@ public final class Main implements Callable<Integer> {
     full,
     heap,
     pause,
+    restart,
     clients,
     requests,
     idle,
@@ -161,15 +171,20 @@ public final class Main implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    boolean needsThreeBrokers = fault == Fault.damage || fault == Fault.combined;
+    boolean isCombined = fault == Fault.combined || fault == Fault.restart;
+    boolean needsThreeBrokers = fault == Fault.damage || isCombined;
     if (brokers < 1 || brokers > 9 || (needsThreeBrokers && brokers != 3)) {
       throw new ParameterException(
           command.commandLine(),
-          "--brokers must be 1 to 9, and 3 for --faults damage and combined");
+          "--brokers must be 1 to 9, and 3 for --faults damage, combined and restart");
     }
-    if (fault == Fault.combined && nodeCount() != 1 && nodeCount() != 3) {
+    if (isCombined && nodeCount() != 1 && nodeCount() != 3) {
       throw new ParameterException(
-          command.commandLine(), "--nodes must be 1 or 3 for --faults combined");
+          command.commandLine(), "--nodes must be 1 or 3 for --faults combined and restart");
+    }
+    if (olderBuild().filter(build -> fault != Fault.restart || !build.exists()).isPresent()) {
+      throw new ParameterException(
+          command.commandLine(), "--upgrade-from requires --faults restart and a built checkout");
     }
     long effectiveSeed = seed == null ? System.nanoTime() : seed;
     Run.print("seed %d", effectiveSeed);
@@ -184,6 +199,11 @@ public final class Main implements Callable<Integer> {
       run.findings().add(Anomaly.INCOMPLETE_RUN, e.toString());
     }
     return reportFindings(run);
+  }
+
+  private Optional<PackagedServer> olderBuild() {
+    return Optional.ofNullable(upgradeFrom)
+        .map(checkout -> new PackagedServer(checkout.resolve("server/target")));
   }
 
   private int nodeCount() {
@@ -202,6 +222,9 @@ public final class Main implements Callable<Integer> {
       case clock -> new ClockJumpScenario(run, CLOCK_JUMPS).execute();
       case full ->
           supported = new DiskFullScenario(run, DISK_FILLS, DISK_RECOVERY_TIMEOUT).execute();
+      case restart ->
+          new CombinedScenario(run, Duration.ofMinutes(minutes), nodeCount())
+              .executeRollingRestart(olderBuild());
       case heap -> new OutOfMemoryScenario(run, HEAP_FILLS).execute();
       case pause -> supported = new PauseScenario(run, PAUSES).execute();
       case clients ->

@@ -1,10 +1,12 @@
 package io.ottla.torture.combined;
 
 import io.ottla.testkit.LoadPause;
+import io.ottla.testkit.PackagedServer;
 import io.ottla.torture.combined.Coverage.Feature;
 import io.ottla.torture.combined.Deployment.Fault;
 import io.ottla.torture.history.Anomaly;
 import io.ottla.torture.run.Run;
+import io.ottla.torture.run.ServerUnderTest;
 import io.ottla.torture.run.Workspace;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -14,6 +16,7 @@ import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * Uses event ids, delays, queues, webhooks and both kinds of transactions on the same topics, while
@@ -42,6 +45,10 @@ public final class CombinedScenario {
   private final Coverage coverage = new Coverage();
   private final Ledger ledger;
   private final Map<Fault, Integer> faultCounts = new EnumMap<>(Fault.class);
+
+  private interface Disruption {
+    void applyTo(Deployment deployment) throws IOException, InterruptedException;
+  }
 
   private interface Check {
     List<Violation> violations() throws IOException, InterruptedException;
@@ -74,12 +81,42 @@ public final class CombinedScenario {
    */
   public void execute(Path directory, List<String> jvmOptions)
       throws IOException, InterruptedException {
+    runWorkload(directory, ServerUnderTest.packaged(), jvmOptions, this::injectFaults);
+  }
+
+  /**
+   * Runs the workload during planned restarts instead of faults.
+   *
+   * @param olderBuild the build to upgrade from; empty to restart the current build
+   */
+  public void executeRollingRestart(Optional<PackagedServer> olderBuild)
+      throws IOException, InterruptedException {
+    try (Workspace workspace = run.createWorkspace()) {
+      runWorkload(
+          workspace.directory(),
+          olderBuild.orElseGet(ServerUnderTest::packaged),
+          List.of(),
+          deployment -> {
+            try (RollingRestart restart = RollingRestart.prepare(run, deployment, nodeCount)) {
+              if (olderBuild.isPresent()) {
+                restart.upgradeFrom(olderBuild.get(), this::awaitProgress);
+              } else {
+                restart.repeatFor(timeLimit, this::awaitProgress);
+              }
+            }
+          });
+    }
+  }
+
+  private void runWorkload(
+      Path directory, PackagedServer build, List<String> jvmOptions, Disruption disruption)
+      throws IOException, InterruptedException {
     try (Deployment deployment = new Deployment(run, directory)) {
-      deployment.start(nodeCount, jvmOptions);
+      deployment.start(nodeCount, build, jvmOptions);
       try (CombinedWorkload workload = new CombinedWorkload(run, deployment, ledger, coverage)) {
         workload.start();
         awaitProgress("before the first fault");
-        injectFaults(deployment);
+        disruption.applyTo(deployment);
         await(() -> missingSince(Map.of(), List.of(Feature.values()), Anomaly.INCOMPLETE_RUN));
         if (!hasFailed()) {
           workload.stopPublishers();

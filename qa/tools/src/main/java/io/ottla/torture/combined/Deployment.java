@@ -2,6 +2,7 @@ package io.ottla.torture.combined;
 
 import io.ottla.testkit.Api;
 import io.ottla.testkit.FreePorts;
+import io.ottla.testkit.PackagedServer;
 import io.ottla.torture.history.Anomaly;
 import io.ottla.torture.history.ReplicaFiles;
 import io.ottla.torture.nodes.Machine;
@@ -49,11 +50,13 @@ final class Deployment implements AutoCloseable {
   }
 
   /** Starts the nodes and creates the cluster. */
-  void start(int nodeCount, List<String> jvmOptions) throws IOException, InterruptedException {
+  void start(int nodeCount, PackagedServer build, List<String> jvmOptions)
+      throws IOException, InterruptedException {
     List<Machine> machines = Machine.onLoopback(nodeCount);
     for (int id = 1; id <= nodeCount; id++) {
       NodeUnderTest node =
           new NodeUnderTest(id, machines, directory.resolve("node-" + id), jvmOptions);
+      node.setBuild(build);
       nodes.add(node);
       apis.add(new Api(node.url(), REQUEST_TIMEOUT));
       node.launch();
@@ -125,6 +128,20 @@ final class Deployment implements AutoCloseable {
     awaitReady();
   }
 
+  /** Stops a node with SIGTERM, and waits for it to exit. */
+  void stop(int node) throws InterruptedException {
+    if (!nodes.get(node - 1).stop(STOP_TIMEOUT)) {
+      run.findings().add(Anomaly.NOT_RECOVERED, "node " + node + " did not stop cleanly");
+    }
+  }
+
+  /** Starts a stopped node with the given build, and waits until all nodes are in sync. */
+  void restart(int node, PackagedServer build) throws IOException, InterruptedException {
+    nodes.get(node - 1).setBuild(build);
+    nodes.get(node - 1).launch();
+    awaitReady();
+  }
+
   private void awaitReady() throws IOException, InterruptedException {
     for (NodeUnderTest node : nodes) {
       String error = node.pollUntilReady(READY_TIMEOUT);
@@ -140,9 +157,7 @@ final class Deployment implements AutoCloseable {
     ServerUnderTest.awaitReplicas(apis.getFirst(), topics, READY_TIMEOUT)
         .forEach(lagging -> run.findings().add(Anomaly.NOT_RECOVERED, lagging));
     for (NodeUnderTest node : nodes) {
-      if (!node.stop(STOP_TIMEOUT)) {
-        run.findings().add(Anomaly.NOT_RECOVERED, "node " + node.id() + " did not stop cleanly");
-      }
+      stop(node.id());
     }
     Path brokers = Files.createDirectories(directory.resolve("all"));
     for (int broker = 1; broker <= BROKERS; broker++) {

@@ -30,7 +30,7 @@ public final class NodeUnderTest {
   private final Path directory;
   private final List<String> extraJvmOptions;
   private final List<String> arguments;
-  private final PackagedServer packaged = ServerUnderTest.packaged();
+  private PackagedServer packaged = ServerUnderTest.packaged();
   private @Nullable ClockShifter clockShifter;
   private @Nullable Process process;
 
@@ -103,6 +103,11 @@ public final class NodeUnderTest {
   /** Sets the offset of the node's wall clock. It stays in effect across restarts. */
   public void shiftClock(Duration shift) throws IOException {
     Objects.requireNonNull(clockShifter, "clock shifts are not enabled").setShift(shift);
+  }
+
+  /** Selects the build for the following launches. */
+  public void setBuild(PackagedServer build) {
+    packaged = build;
   }
 
   /** Starts the node without waiting for readiness, since it may be partitioned from the others. */
