@@ -86,7 +86,7 @@ public final class StartUpTraining {
 
   private static void runOnce(Configuration configuration, boolean isFirstRun)
       throws IOException, InterruptedException {
-    Wiring wiring = Wiring.open(configuration, () -> {}, () -> false);
+    Wiring wiring = Wiring.open(configuration, _ -> {}, () -> false);
     try (HttpClient client = HttpClient.newHttpClient()) {
       awaitReady(wiring);
       URI url = URI.create("http://127.0.0.1:" + wiring.port() + "/");

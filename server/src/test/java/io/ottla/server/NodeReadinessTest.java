@@ -253,7 +253,7 @@ class NodeReadinessTest {
         new CommandLine(new SettingFlags.Transformer().transform(CommandSpec.create()));
     Configuration configuration =
         Configuration.read(parser.parseArgs(flags.toArray(String[]::new)), Map.of());
-    Wiring wiring = Wiring.open(configuration, () -> {}, () -> false);
+    Wiring wiring = Wiring.open(configuration, _ -> {}, () -> false);
     running.put(node, wiring);
     return wiring;
   }
