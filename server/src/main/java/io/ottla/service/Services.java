@@ -20,6 +20,7 @@ import io.ottla.service.admin.DeleteProducers;
 import io.ottla.service.admin.DescribeClusters;
 import io.ottla.service.admin.DescribeTopics;
 import io.ottla.service.admin.Readiness;
+import io.ottla.service.admin.RecoverQuorum;
 import io.ottla.service.admin.Topics;
 import io.ottla.service.admin.TrimTopic;
 import io.ottla.service.admin.backup.BackupCluster;
@@ -112,6 +113,7 @@ public final class Services implements AutoCloseable {
   private final BackupCluster backupCluster;
   private final RestoreBackup restoreBackup;
   private final AdministerNodes administerNodes;
+  private final RecoverQuorum recoverQuorum;
   private final Readiness readiness;
   private final DeploymentStatsCollector statsCollector;
 
@@ -142,6 +144,7 @@ public final class Services implements AutoCloseable {
     backupCluster = new BackupCluster(deployment);
     restoreBackup = new RestoreBackup(deployment, coordinators);
     administerNodes = new AdministerNodes(deployment);
+    recoverQuorum = new RecoverQuorum(deployment);
     readiness = new Readiness(deployment);
     statsCollector = new DeploymentStatsCollector(deployment, timeLagSampler);
     activityRecorder =
@@ -232,6 +235,10 @@ public final class Services implements AutoCloseable {
 
   public AdministerNodes administerNodes() {
     return administerNodes;
+  }
+
+  public RecoverQuorum recoverQuorum() {
+    return recoverQuorum;
   }
 
   public Readiness readiness() {

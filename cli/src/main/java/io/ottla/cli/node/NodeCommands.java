@@ -29,7 +29,8 @@ public final class NodeCommands {
         new NodeList(console),
         new NodeDrain(console),
         new NodeRemove(console),
-        new NodeReplace(console));
+        new NodeReplace(console),
+        new NodeRecoverQuorum(console));
   }
 
   @Command(name = "list", description = "Lists the nodes, and the reassignments that run or wait.")

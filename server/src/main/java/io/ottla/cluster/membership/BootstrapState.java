@@ -52,7 +52,14 @@ record BootstrapState(
     return new BootstrapState(
         UUID.randomUUID(),
         new DeploymentView(
-            -1, nextClusterNumber, entries, List.of(), List.of(), tokens, Optional.empty()));
+            -1,
+            nextClusterNumber,
+            entries,
+            List.of(),
+            List.of(),
+            tokens,
+            Optional.empty(),
+            QuorumHistory.INITIAL));
   }
 
   /**

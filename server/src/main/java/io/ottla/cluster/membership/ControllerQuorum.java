@@ -37,6 +37,11 @@ import org.slf4j.LoggerFactory;
  * thread keeps the view up to date.
  */
 public final class ControllerQuorum {
+  /** Explains why a request that needs the controller has failed. */
+  public static final String NO_CONTROLLER_MESSAGE =
+      "no controller is known to this node. An election takes a few seconds; if two voters are"
+          + " permanently lost, run ottla node recover-quorum";
+
   private static final Logger LOG = LoggerFactory.getLogger(ControllerQuorum.class);
   private static final Duration SUBMIT_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
@@ -59,6 +64,7 @@ public final class ControllerQuorum {
 
   private QuorumStatus lastReportedStatus = QuorumStatus.NONE;
   private Optional<String> loggedStaleReason = Optional.empty();
+  private volatile long controllerSeenNanos = System.nanoTime();
   private volatile boolean hasCaughtUp;
   private volatile boolean closed;
 
@@ -84,6 +90,7 @@ public final class ControllerQuorum {
     applyMembership(view());
     maybeStartVoter();
     rpc.register(SubmitRequest.class, this::handleForwardedCommand);
+    recovery().registerHandlers();
     stopped = new CountDownLatch(1);
     Loop.create(Thread.ofPlatform().daemon(), "controller-quorum-view", this::runOnce).start();
   }
@@ -149,6 +156,28 @@ public final class ControllerQuorum {
             .anyMatch(status -> status.quorum().leaderTerm() > 0);
   }
 
+  /** Returns the time since a controller was last reachable, or else since startup. */
+  Duration timeWithoutController() {
+    return Duration.ofNanos(System.nanoTime() - controllerSeenNanos);
+  }
+
+  QuorumRecovery recovery() {
+    return new QuorumRecovery(this, viewCache, members, rpc);
+  }
+
+  /** Returns whether a recovery has fenced this node's view, and not yet provided a new one. */
+  public boolean isRecoveryIncomplete() {
+    return viewCache.minEpoch() > view().history().epochNumber();
+  }
+
+  /** Writes the directory of the voter that the first view of a new epoch assigns to this node. */
+  void bootstrapVoter(DeploymentView firstView) throws IOException {
+    LocalVoter voter =
+        localVoter(firstView)
+            .orElseThrow(() -> new IOException("another recovery has started in the meantime"));
+    group.bootstrap(config, voter, firstView);
+  }
+
   private void confirmView(Map<Integer, NodeStatus> statuses, long reportedNanos) {
     if (!viewCache.hasApplied(DeploymentView.EMPTY.appliedIndex())) {
       return; // This node has not received its first view.
@@ -205,6 +234,13 @@ public final class ControllerQuorum {
     }
     boolean viewChanged = refreshView();
     members.updateMembers(view()); // Retries in case node.json could not be written earlier.
+    if (viewCache.hasDiverged()) {
+      members.markDiverged();
+    }
+    if (isControllerReachable()) {
+      controllerSeenNanos = System.nanoTime();
+    }
+    stopVoterUnlessAssigned(view());
     try {
       maybeStartVoter();
     } catch (IOException e) {
@@ -226,20 +262,25 @@ public final class ControllerQuorum {
    */
   private void applyMembership(DeploymentView next) {
     members.updateMembers(next);
-    if (group.voter().isPresent() && !group.voter().equals(localVoter(next))) {
-      LOG.info("stopping the local quorum voter because it was reassigned");
-      group.stop();
-    }
+    stopVoterUnlessAssigned(next);
     links.update(voters(next));
   }
 
+  private void stopVoterUnlessAssigned(DeploymentView view) {
+    if (group.voter().isPresent() && !group.voter().equals(localVoter(view))) {
+      LOG.info("stopping the local quorum voter because it was reassigned or fenced");
+      group.stop();
+    }
+  }
+
   private List<BrokerAssignment> voters(DeploymentView view) {
-    return view.topology()
-        .assignmentsOf(
-            BrokerName.VOTERS, Math.min(ClusterLayout.CELL_BROKERS, members.file().nodes().size()));
+    return view.topology().assignmentsOf(BrokerName.VOTERS, ClusterLayout.CELL_BROKERS);
   }
 
   private Optional<LocalVoter> localVoter(DeploymentView view) {
+    if (viewCache.isFenced(view)) {
+      return Optional.empty();
+    }
     List<BrokerAssignment> voters = voters(view);
     return voters.stream()
         .filter(assignment -> assignment.node() == members.id())
@@ -348,7 +389,7 @@ public final class ControllerQuorum {
    */
   Result submit(DeploymentCommand command) throws IOException, InterruptedException {
     long startNanos = System.nanoTime();
-    String reason = "the deployment has no controller";
+    String reason = NO_CONTROLLER_MESSAGE;
     AppliedCommand applied = null;
     while (applied == null
         && System.nanoTime() - startNanos < SUBMIT_TIMEOUT.toNanos()

@@ -5,9 +5,11 @@ import io.ottla.cluster.directory.identity.NodeFiles;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.membership.DeploymentState.Result;
 import io.ottla.replication.RaftBroker;
+import io.ottla.replication.api.Checkpoint;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
+import io.ottla.replication.rebuild.ReplicaBootstrap;
 import io.ottla.replication.replica.LocalReplicationGroup;
 import io.ottla.replication.transport.ClusterNetwork;
 import io.ottla.replication.transport.RaftBrokerConfig;
@@ -17,6 +19,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
@@ -119,6 +122,31 @@ final class DeploymentGroup implements AutoCloseable {
             _ -> new DeploymentState(initialView, this::publish),
             (_, reason, cause) -> onFailure(config, reason, cause));
     voter = localVoter;
+  }
+
+  /**
+   * Durably writes the directory of a voter whose log starts after the given view. The view's index
+   * also serves as the term, so that it exceeds every term of an earlier epoch.
+   *
+   * @throws IOException if the directory exists, because its votes must not be reset
+   */
+  void bootstrap(NodeConfig config, LocalVoter newVoter, DeploymentView firstView)
+      throws IOException {
+    Path directory = newVoter.directory(config);
+    if (config.disk().exists(directory)) {
+      throw new IOException(directory + " already exists");
+    }
+    GroupSpec spec = network.groups().getFirst();
+    long index = firstView.appliedIndex();
+    Checkpoint checkpoint =
+        new Checkpoint(
+            spec.id(),
+            /* term= */ index,
+            index,
+            List.of(),
+            ByteBuffer.wrap(NodeJson.write(firstView)));
+    config.disk().createDirectoriesDurably(directory);
+    ReplicaBootstrap.write(config.disk(), directory, newVoter.number(), Map.of(spec, checkpoint));
   }
 
   Optional<LocalVoter> voter() {

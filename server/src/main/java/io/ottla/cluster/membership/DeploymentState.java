@@ -115,7 +115,7 @@ final class DeploymentState implements ReplicatedState {
         }
       }
     }
-    publish(next.withAppliedIndex(entry.index()));
+    publish(next.committedAfter(view, entry.index()));
     return result;
   }
 

@@ -6,6 +6,7 @@ import io.ottla.cluster.directory.identity.NodeFile;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.cluster.placement.BrokerName;
+import io.ottla.cluster.placement.Reassignment;
 import io.ottla.cluster.placement.Topology;
 import io.ottla.state.metadata.ClusterIdentity;
 import java.util.ArrayList;
@@ -28,6 +29,7 @@ import java.util.function.UnaryOperator;
  * @param replacements the replacements of lost nodes, oldest first
  * @param tokens content of the token file that is replicated to all nodes; empty if there is none
  * @param changedTopology the topology, or empty if it has not changed since bootstrap
+ * @param history the recoveries of the quorum that this view descends from
  */
 public record DeploymentView(
     @JsonProperty("applied_index") long appliedIndex,
@@ -37,10 +39,12 @@ public record DeploymentView(
     @JsonProperty("replacements") List<Replacement> replacements,
     @JsonProperty("tokens") String tokens,
     @JsonProperty("changed_topology") @JsonInclude(JsonInclude.Include.NON_ABSENT)
-        Optional<Topology> changedTopology) {
+        Optional<Topology> changedTopology,
+    @JsonProperty("history") QuorumHistory history) {
   /** The view before the first entry is applied. */
   public static final DeploymentView EMPTY =
-      new DeploymentView(-1, 0, List.of(), List.of(), List.of(), "", Optional.empty());
+      new DeploymentView(
+          -1, 0, List.of(), List.of(), List.of(), "", Optional.empty(), QuorumHistory.INITIAL);
 
   /** Records that the node with id {@code newNodeId} has taken over the number of a lost node. */
   public record Replacement(
@@ -96,7 +100,8 @@ public record DeploymentView(
         deletedClusterIds,
         replacements,
         tokens,
-        Optional.of(topology));
+        Optional.of(topology),
+        history);
   }
 
   /** Returns the cluster with this id. */
@@ -119,6 +124,47 @@ public record DeploymentView(
     return nodes.contains(file.uuid()) ? file.memberOf(file.deploymentId(), nodes, replaced) : file;
   }
 
+  /** Returns this view as the result of applying the entry at {@code index} to {@code previous}. */
+  DeploymentView committedAfter(DeploymentView previous, long index) {
+    return hasSameLayout(previous)
+        ? withAppliedIndex(index)
+        : withAppliedIndex(index).withHistory(new QuorumHistory(history.epochs(), index));
+  }
+
+  /**
+   * Returns whether both views agree on everything that decides which broker directories exist, may
+   * take part in Raft, and can be read. Tokens, ports, drains and voters may differ.
+   */
+  boolean hasSameLayout(DeploymentView other) {
+    return layout().equals(other.layout());
+  }
+
+  private List<Object> layout() {
+    Topology topology = topology();
+    return List.of(
+        clusters.stream().map(ClusterEntry::identity).toList(),
+        replacements,
+        topology.joined(),
+        topology.removed(),
+        brokers().stream().filter(name -> !name.isVoter()).map(topology::assignment).toList(),
+        topology.reassignments().stream().filter(Reassignment::isHandingOver).toList(),
+        topology.rebuilds(),
+        topology.splits(),
+        topology.featureLevel());
+  }
+
+  DeploymentView withHistory(QuorumHistory newHistory) {
+    return new DeploymentView(
+        appliedIndex,
+        nextClusterNumber,
+        clusters,
+        deletedClusterIds,
+        replacements,
+        tokens,
+        changedTopology,
+        newHistory);
+  }
+
   DeploymentView withAppliedIndex(long index) {
     return new DeploymentView(
         index,
@@ -127,7 +173,8 @@ public record DeploymentView(
         deletedClusterIds,
         replacements,
         tokens,
-        changedTopology);
+        changedTopology,
+        history);
   }
 
   DeploymentView withCluster(ClusterIdentity identity, OptionalInt kafkaPort) {
@@ -140,7 +187,8 @@ public record DeploymentView(
         deletedClusterIds,
         replacements,
         tokens,
-        changedTopology);
+        changedTopology,
+        history);
   }
 
   DeploymentView withoutCluster(UUID id) {
@@ -155,7 +203,8 @@ public record DeploymentView(
         deletedIds,
         replacements,
         tokens,
-        changedTopology.map(topology -> topology.withoutCluster(id)));
+        changedTopology.map(topology -> topology.withoutCluster(id)),
+        history);
   }
 
   DeploymentView withProvisionedNode(UUID id, int node) {
@@ -191,7 +240,8 @@ public record DeploymentView(
         deletedClusterIds,
         replacements,
         tokens,
-        changedTopology);
+        changedTopology,
+        history);
   }
 
   DeploymentView withTokens(String newTokens) {
@@ -202,7 +252,8 @@ public record DeploymentView(
         deletedClusterIds,
         replacements,
         newTokens,
-        changedTopology);
+        changedTopology,
+        history);
   }
 
   DeploymentView withReplacement(int node, UUID newNodeId) {
@@ -215,6 +266,7 @@ public record DeploymentView(
         deletedClusterIds,
         updated,
         tokens,
-        changedTopology);
+        changedTopology,
+        history);
   }
 }

@@ -12,7 +12,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,7 +33,12 @@ final class DeploymentViewCache {
   private final DeploymentGroup group;
   private final PeerQueries peers;
   private final Runnable requestRefresh;
-  private final AtomicReference<DeploymentView> latest;
+  private final EpochFence fence;
+
+  /** Written while synchronized on {@code this}, as is {@code hasDiverged}. */
+  private volatile DeploymentView latest;
+
+  private volatile boolean hasDiverged;
   private volatile DeploymentView view;
   private volatile boolean isInitialized;
   private boolean hasLoggedWriteFailure;
@@ -80,7 +84,8 @@ final class DeploymentViewCache {
             .filter(stored -> stored.deploymentId().equals(deploymentId));
     this.isInitialized = persisted.isPresent();
     this.view = persisted.map(PersistedView::view).orElse(DeploymentView.EMPTY);
-    this.latest = new AtomicReference<>(view);
+    this.latest = view;
+    this.fence = EpochFence.open(files, deploymentId);
     peers.registerHandler(ViewQuery.class, this::handleQuery);
   }
 
@@ -90,7 +95,7 @@ final class DeploymentViewCache {
 
   /** Returns the newest view that this node has received, even if it is not persisted. */
   DeploymentView latest() {
-    return latest.get();
+    return latest;
   }
 
   /** Returns whether the published view includes the entry at this index. */
@@ -119,7 +124,7 @@ final class DeploymentViewCache {
       updateLatest(group.view());
       isTrusted = true;
     }
-    long index = isTrusted ? latest.get().appliedIndex() : Long.MIN_VALUE;
+    long index = isTrusted ? latest.appliedIndex() : Long.MIN_VALUE;
     Optional<DeploymentView> fetched =
         statuses.values().stream()
             .filter(
@@ -130,7 +135,7 @@ final class DeploymentViewCache {
             .flatMap(status -> peers.query(status.id(), new ViewQuery(index, false)))
             .flatMap(ViewResponse::view);
     fetched.ifPresent(this::updateLatest);
-    DeploymentView next = latest.get();
+    DeploymentView next = latest;
     if (hasApplied(next.appliedIndex()) || (!isTrusted && fetched.isEmpty()) || !persist(next)) {
       return false;
     }
@@ -144,16 +149,48 @@ final class DeploymentViewCache {
   }
 
   /**
-   * Keeps the candidate if it is newer. The empty view is always replaced, because a deployment
-   * that was migrated from a single node has clusters before its first entry.
+   * Keeps the candidate if it is newer and not fenced. The empty view is always replaced, because a
+   * deployment that was migrated from a single node has clusters before its first entry.
    */
-  private void updateLatest(DeploymentView candidate) {
-    latest.updateAndGet(
-        current ->
-            candidate.appliedIndex() > current.appliedIndex()
-                    || current.equals(DeploymentView.EMPTY)
-                ? candidate
-                : current);
+  synchronized void updateLatest(DeploymentView candidate) {
+    boolean isNewer =
+        candidate.appliedIndex() > latest.appliedIndex() || latest.equals(DeploymentView.EMPTY);
+    if (!isNewer || isFenced(candidate)) {
+      return;
+    }
+    if (latest.history().canAdvanceTo(candidate.history())) {
+      latest = candidate;
+    } else {
+      hasDiverged = true;
+    }
+  }
+
+  /** Returns whether a recovery has undone a layout change that this node has applied. */
+  boolean hasDiverged() {
+    return hasDiverged;
+  }
+
+  /** Returns whether this node must no longer follow, or vote in, the quorum of the given view. */
+  boolean isFenced(DeploymentView candidate) {
+    return hasDiverged || !fence.permits(candidate);
+  }
+
+  int minEpoch() {
+    return fence.minEpoch();
+  }
+
+  /**
+   * Durably stops accepting views of earlier epochs, and returns the last one that was accepted.
+   *
+   * @throws IOException as for {@link EpochFence#raiseTo}
+   */
+  DeploymentView fenceEpochsBefore(int epoch) throws IOException {
+    fence.raiseTo(epoch);
+    LOG.warn("fenced the controller quorum for a recovery: newEpoch={}", epoch);
+    requestRefresh.run();
+    synchronized (this) { // waits for an update that has passed the previous fence
+      return latest;
+    }
   }
 
   private boolean persist(DeploymentView next) {

@@ -35,6 +35,12 @@ public final class Membership {
           + " elsewhere. If the node is running on another machine, stop this one permanently."
           + " Otherwise, start it with an empty data directory and run ./ottla node replace";
 
+  /** Instructions for the operator of a node for which {@link #hasDiverged} is true. */
+  public static final String DIVERGED_NODE_MESSAGE =
+      "this node is fenced: it has applied changes that a recovery of the controller quorum has"
+          + " undone. Save its data directory, start it with an empty one, and run ./ottla node"
+          + " replace";
+
   private final NodeFiles files;
   private final NodeStatusPoller poller;
   private final PeerServer server;
@@ -47,6 +53,10 @@ public final class Membership {
 
   private boolean closed;
   private volatile NodeFile file;
+  private volatile boolean hasDiverged;
+
+  /** The quorum epoch to which the links are restricted. Guarded by the monitor. */
+  private Optional<UUID> epochId = Optional.empty();
 
   Membership(
       NodeFiles files,
@@ -107,6 +117,27 @@ public final class Membership {
     return file.incarnations().stale();
   }
 
+  /** Returns whether this node is fenced because a quorum recovery has undone part of its view. */
+  public boolean hasDiverged() {
+    return hasDiverged;
+  }
+
+  /** Disconnects this node from all others until it is restarted. */
+  synchronized void markDiverged() {
+    if (!hasDiverged) {
+      restrictLinksTo(Optional.of(UUID.randomUUID())); // an epoch that no other node is in
+      hasDiverged = true;
+      LOG.error(DIVERGED_NODE_MESSAGE);
+    }
+  }
+
+  private void restrictLinksTo(Optional<UUID> newEpochId) {
+    if (!hasDiverged && !newEpochId.equals(epochId)) {
+      epochId = newEpochId;
+      links.forEach(clusterLinks -> clusterLinks.updateEpoch(newEpochId));
+    }
+  }
+
   /** Returns the URL that a node advertises to clients, or empty while it is unreachable. */
   public Optional<String> urlOf(int node) {
     return poller.member(node).map(NodeStatus::url);
@@ -119,7 +150,7 @@ public final class Membership {
 
   /**
    * Returns the recent statuses of members, by node id. The result is empty if this node is stale,
-   * removed or replaced, so that it serves no requests.
+   * diverged, removed or replaced, so that it serves no requests.
    */
   SortedMap<Integer, NodeStatus> statuses() {
     SortedMap<Integer, NodeStatus> statuses = poller.members();
@@ -127,6 +158,7 @@ public final class Membership {
     Set<Integer> removed = removedNodes.get();
     statuses.keySet().removeAll(removed);
     return isStale()
+            || hasDiverged
             || removed.contains(localFile.id())
             || statuses.values().stream().anyMatch(status -> status.reportsReplaced(localFile))
         ? new TreeMap<>()
@@ -209,6 +241,7 @@ public final class Membership {
    * reported to peers.
    */
   synchronized void updateMembers(DeploymentView view) {
+    restrictLinksTo(view.history().epochId());
     NodeFile next = view.updateNodeFile(file);
     if (closed || next.equals(file)) {
       return;
@@ -226,6 +259,7 @@ public final class Membership {
   /** Links a cluster's local brokers to its remote ones, until {@link #disconnect} is called. */
   public synchronized NodeLinks connect(ClusterNetwork network) {
     NodeLinks clusterLinks = new NodeLinks(network, server, poller, tls, file);
+    clusterLinks.updateEpoch(epochId);
     links.add(clusterLinks);
     return clusterLinks;
   }

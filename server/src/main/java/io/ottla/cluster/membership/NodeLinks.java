@@ -25,7 +25,8 @@ import java.util.UUID;
  * admitted incarnation of each (see {@link IncarnationTracker}). Each service name contains the
  * incarnations of both nodes and the assignment indexes of both brokers. A replaced node or broker
  * that comes back, or a stale copy of a node, is therefore fenced: it can neither send nor receive
- * entries and votes.
+ * entries and votes. After a {@link QuorumRecovery}, the name also contains the epoch, which fences
+ * nodes that still follow the old quorum.
  */
 public final class NodeLinks implements AutoCloseable {
   /** Time after which unacknowledged entries are resent over another connection. */
@@ -38,6 +39,7 @@ public final class NodeLinks implements AutoCloseable {
   private final Map<Integer, Link> links = new HashMap<>();
   private List<BrokerAssignment> assignments = List.of();
   private NodeFile file;
+  private Optional<UUID> epochId = Optional.empty();
   private boolean closed;
 
   /** The link to one remote broker. */
@@ -47,7 +49,8 @@ public final class NodeLinks implements AutoCloseable {
       int localBroker,
       long localSinceIndex,
       BrokerAssignment remoteAssignment,
-      IncarnationPair incarnations) {}
+      IncarnationPair incarnations,
+      Optional<UUID> epochId) {}
 
   /** The incarnation ids of this node and a peer. */
   private record IncarnationPair(UUID local, UUID remote) {
@@ -76,6 +79,12 @@ public final class NodeLinks implements AutoCloseable {
     this.server = server;
     this.poller = poller;
     this.tls = tls;
+  }
+
+  /** Restricts the links to nodes in this quorum epoch. The initial epoch has no id. */
+  synchronized void updateEpoch(Optional<UUID> newEpochId) {
+    epochId = newEpochId;
+    update(assignments);
   }
 
   /** Updates the links after a change of the member nodes or their incarnations. */
@@ -130,17 +139,20 @@ public final class NodeLinks implements AutoCloseable {
                     localBroker,
                     assignments.get(localBroker - 1).sinceIndex(),
                     assignment,
-                    incarnations));
+                    incarnations,
+                    epochId));
   }
 
   private Link connect(int remoteBroker, Endpoints endpoints) {
     String localPath = "/" + endpoints.incarnations().local() + "/" + endpoints.localSinceIndex();
     String remotePath =
         "/" + endpoints.incarnations().remote() + "/" + endpoints.remoteAssignment().sinceIndex();
+    String epochPath = endpoints.epochId().map(id -> "/" + id).orElse("");
     String serviceName =
         RaftInbox.serviceName(network.clusterId(), endpoints.localBroker())
             + localPath
-            + remotePath;
+            + remotePath
+            + epochPath;
     if (!endpoints.incarnations().equals(IncarnationPair.NONE)) {
       server.register(serviceName, new RaftInbox(network, endpoints.localBroker()));
     }
@@ -148,7 +160,10 @@ public final class NodeLinks implements AutoCloseable {
         new PeerClient(
             () -> poller.addressOf(endpoints.remoteAssignment().node()),
             tls,
-            RaftInbox.serviceName(network.clusterId(), remoteBroker) + remotePath + localPath);
+            RaftInbox.serviceName(network.clusterId(), remoteBroker)
+                + remotePath
+                + localPath
+                + epochPath);
     return new Link(
         endpoints,
         RemoteLink.connect(network, endpoints.localBroker(), remoteBroker, client, REPLY_TIMEOUT),

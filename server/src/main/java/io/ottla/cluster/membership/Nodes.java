@@ -149,6 +149,10 @@ public final class Nodes implements AutoCloseable {
 
   /** Returns the local status, and starts polling the sender's address. */
   private NodeStatus handleStatus(NodeStatusRequest request) throws IOException {
+    if (members.hasDiverged()) {
+      // To its peers, this node stays unreachable, so that it can be replaced.
+      throw new IOException(Membership.DIVERGED_NODE_MESSAGE);
+    }
     if (request.callerChanged()) {
       poller.pollNow(request.callerAddress());
     }
@@ -294,6 +298,11 @@ public final class Nodes implements AutoCloseable {
 
   public boolean isServing() {
     return isServing;
+  }
+
+  /** Returns the procedure that replaces a controller quorum without a majority. */
+  public QuorumRecovery quorumRecovery() {
+    return quorum().recovery();
   }
 
   public PeerTransport transport() {

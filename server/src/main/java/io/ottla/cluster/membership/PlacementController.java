@@ -95,9 +95,7 @@ final class PlacementController {
     }
     lastRunNanos = nowNanos;
     backoff.update(observed.view().topology(), nowNanos);
-    if (!observed.isController()
-        || !observed.isInSync()
-        || observed.activeIds().size() < ClusterLayout.CELL_BROKERS) {
+    if (!observed.isController() || !observed.isInSync()) {
       return Optional.empty();
     }
     Placement placement = placement(observed, nowNanos);

@@ -265,6 +265,27 @@ public record Topology(
     return next;
   }
 
+  /** Returns the topology with voter k newly assigned to the node at position k - 1. */
+  public Topology withNewVoters(List<Integer> nodes, long index) {
+    Topology next = copy(featureLevel);
+    for (int voter = 1; voter <= nodes.size(); voter++) {
+      next.assign(
+          new BrokerName(BrokerName.VOTERS, voter),
+          new BrokerAssignment(nodes.get(voter - 1), index));
+    }
+    return next;
+  }
+
+  /**
+   * Returns the topology with a new assignment of a broker, which irreversibly fences all of its
+   * existing directories. The broker is rebuilt from the rest of its cell.
+   */
+  public Topology withNewDirectory(BrokerName name, int node, long index) {
+    Topology next = copy(featureLevel);
+    next.assign(name, new BrokerAssignment(node, index));
+    return next;
+  }
+
   /** Returns the topology without a cluster that was deleted. */
   public Topology withoutCluster(UUID cluster) {
     Topology next = copy(featureLevel);

@@ -268,6 +268,26 @@ public final class Fields {
     return texts;
   }
 
+  /** Returns a list of positive integers of up to nine digits; empty if the field is absent. */
+  public List<Integer> ids(String name) throws InvalidJsonException {
+    Object value = values.get(name);
+    if (value == null) {
+      return List.of();
+    }
+    if (!(value instanceof List<?> elements)) {
+      throw invalid(name, "must be a list of positive integers");
+    }
+    List<Integer> ids = new ArrayList<>();
+    for (Object element : elements) {
+      if (!(element instanceof JsonTree.NumberLiteral(String text, _))
+          || !text.matches("[1-9][0-9]{0,8}")) {
+        throw invalid(name, "must be a list of positive integers");
+      }
+      ids.add(Integer.parseInt(text));
+    }
+    return ids;
+  }
+
   /**
    * Returns a list of objects, each validated against {@code knownFields}; empty if the field is
    * absent.

@@ -31,10 +31,21 @@ public final class NodeRoutes {
   public List<Route> routes() {
     return List.of(
         Route.of("GET", "/node", this::list).requires(DESCRIBE).onAnyNodeEvenIfIsolated(),
+        Route.of("POST", "/quorum/recover", this::recoverQuorum)
+            .requires(OPERATE)
+            .onAnyNodeEvenIfIsolated(),
         Route.of("POST", "/node/{id}/replace", this::replace).requires(OPERATE),
         Route.of("POST", "/node/{id}/drain", this::drain).requires(OPERATE),
         adminRoute("DELETE", "/node/{id}/drain", id -> services.administerNodes().cancelDrain(id)),
         adminRoute("DELETE", "/node/{id}", id -> services.administerNodes().remove(id)));
+  }
+
+  /** {@code POST /quorum/recover}: plans or executes the recovery of the controller quorum. */
+  private Reply recoverQuorum(Request request) throws InvalidJsonException, ProblemException {
+    var fields = request.fields(Set.of("lost", "execute"));
+    Set<Integer> lost = Set.copyOf(fields.ids("lost"));
+    boolean shouldExecute = fields.bool("execute").orElse(false);
+    return Reply.json(200, orProblem(services.recoverQuorum().recover(lost, shouldExecute)));
   }
 
   /** {@code POST /node/{id}/replace}: replaces a lost node with one that is waiting to join. */

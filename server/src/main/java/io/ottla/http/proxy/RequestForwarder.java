@@ -2,6 +2,7 @@ package io.ottla.http.proxy;
 
 import io.helidon.webserver.CloseConnectionException;
 import io.helidon.webserver.ConnectionContext;
+import io.ottla.cluster.membership.ControllerQuorum;
 import io.ottla.cluster.membership.Nodes;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
@@ -112,11 +113,15 @@ public final class RequestForwarder implements AutoCloseable {
 
   /** Returns the retriable error for a request that no leader is available to handle. */
   public static Problem noLeader() {
+    return noLeader("a leader election is in progress");
+  }
+
+  private static Problem noLeader(String reason) {
     return new Problem(
         503,
         "no_leader",
         true,
-        "No node can handle this request right now: a leader election is in progress.",
+        "No node can handle this request right now: " + reason + ".",
         Map.of("retry_after_seconds", 1));
   }
 
@@ -352,11 +357,15 @@ public final class RequestForwarder implements AutoCloseable {
   private void backOffOrFail(long startNanos) throws ProblemException, InterruptedException {
     if (!hasTimeLeft(startNanos)) {
       counts.recordFailure();
+      Problem problem =
+          nodes.quorum().isControllerReachable()
+              ? noLeader()
+              : noLeader(ControllerQuorum.NO_CONTROLLER_MESSAGE);
       if (nodes.quorum().freshness().isIsolated()) {
         // The request had no effect, so the client may send it to another node.
-        throw new ProblemException(noLeader().with("isolated", true));
+        throw new ProblemException(problem.with("isolated", true));
       }
-      throw new ProblemException(noLeader());
+      throw new ProblemException(problem);
     }
     TimeUnit.MILLISECONDS.sleep(RETRY_BACKOFF_MS);
   }

@@ -65,6 +65,7 @@ public final class ErrorCodes {
           ID_WINDOW_WOULD_SHRINK,
           NODE_NOT_FOUND,
           NODE_IN_USE,
+          RECOVERY_REJECTED,
           BROKER_NOT_FOUND ->
           Errors.BROKER_NOT_AVAILABLE;
     };

@@ -17,6 +17,7 @@ public enum ErrorCode {
   ID_WINDOW_WOULD_SHRINK(Category.CONFLICT, false),
   NODE_NOT_FOUND(Category.NOT_FOUND, false),
   NODE_IN_USE(Category.CONFLICT, false),
+  RECOVERY_REJECTED(Category.CONFLICT, false),
   BROKER_NOT_FOUND(Category.NOT_FOUND, false),
   BROKER_FAILED(Category.CONFLICT, false),
   COMPRESSION_UNAVAILABLE(Category.UNPROCESSABLE, false),

@@ -1,5 +1,6 @@
 package io.ottla.service.admin;
 
+import io.ottla.cluster.membership.ControllerQuorum;
 import io.ottla.cluster.membership.DeploymentView.ClusterEntry;
 import io.ottla.cluster.membership.Membership;
 import io.ottla.cluster.membership.Nodes;
@@ -25,8 +26,9 @@ public final class Readiness {
   private static final String STOPPING = "the server is stopping";
   private static final String REMOVED = "this node was removed from the deployment: stop it";
   private static final String NO_CONTROLLER =
-      "administration is unavailable: no controller is known to this node. If two voters are"
-          + " permanently lost, run ottla node recover-quorum";
+      "administration is unavailable: " + ControllerQuorum.NO_CONTROLLER_MESSAGE;
+  private static final String RECOVERY_INCOMPLETE =
+      "a recovery of the controller quorum has not finished: run ottla node recover-quorum again";
 
   private final Deployment deployment;
 
@@ -79,6 +81,9 @@ public final class Readiness {
     }
     if (deployment.nodes().filter(nodes -> !nodes.quorum().isControllerReachable()).isPresent()) {
       warnings.add(NO_CONTROLLER);
+    }
+    if (deployment.nodes().filter(nodes -> nodes.quorum().isRecoveryIncomplete()).isPresent()) {
+      warnings.add(RECOVERY_INCOMPLETE);
     }
     return warnings;
   }
@@ -169,7 +174,13 @@ public final class Readiness {
     if (nodes.members().isReplaced()) {
       return Optional.of("this node was replaced by another node");
     }
-    return nodes.quorum().freshness().staleReason();
+    if (nodes.members().hasDiverged()) {
+      return Optional.of(Membership.DIVERGED_NODE_MESSAGE);
+    }
+    Optional<String> staleReason = nodes.quorum().freshness().staleReason();
+    return nodes.quorum().isRecoveryIncomplete()
+        ? staleReason.map(reason -> reason + "; " + RECOVERY_INCOMPLETE)
+        : staleReason;
   }
 
   private static List<String> reasonsNotInSync(Cluster cluster) {

@@ -90,4 +90,14 @@ class NodeLinksTest {
     assertThatThrownBy(() -> connectAs(lostNode))
         .hasMessageContaining("is not available on this node");
   }
+
+  @Test
+  void rejectsConnectionFromPreviousQuorumEpoch() throws Exception {
+    connectAs(lostNode).close();
+
+    links.updateEpoch(Optional.of(UUID.randomUUID()));
+
+    assertThatThrownBy(() -> connectAs(lostNode))
+        .hasMessageContaining("is not available on this node");
+  }
 }

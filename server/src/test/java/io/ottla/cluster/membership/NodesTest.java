@@ -72,7 +72,7 @@ class NodesTest {
     return Files.createDirectories(directory.resolve(originalAddress.replace(':', '-')));
   }
 
-  private static Nodes open(Path data, String address, List<String> joinList)
+  static Nodes open(Path data, String address, List<String> joinList)
       throws IOException, InterruptedException {
     return Nodes.open(
         new NodeConfig(
@@ -97,7 +97,7 @@ class NodesTest {
     }
   }
 
-  private static ClusterIdentity cluster(String name) {
+  static ClusterIdentity cluster(String name) {
     List<BrokerIdentity> brokers = new ArrayList<>();
     for (int id = 1; id <= NODES; id++) {
       brokers.add(new BrokerIdentity(id, "127.0.0.1", 8080, 0));

@@ -83,7 +83,8 @@ class LargestMessagesTest {
     add(MessageShape.of(NODES, ClusterIdentity.MAX_BROKERS, 3), "node_status limits_after_split");
     add(
         MessageShape.of(NODES, ClusterIdentity.MAX_BROKERS, 3).withText(1024),
-        "fetch_deployment_view submit_deployment_command");
+        "fetch_deployment_view submit_deployment_command fence_quorum bootstrap_voter");
+    add(MessageShape.of(NODES), "inspect_quorum");
     // The pools for metadata are a ninth of the heap. A cached entry has at most 4 KiB.
     add(MessageShape.of(256).withText(4096).withBuffers(HEAP_BYTES / 9), "metadata_changes");
 

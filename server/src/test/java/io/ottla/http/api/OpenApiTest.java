@@ -41,7 +41,13 @@ class OpenApiTest {
 
   /** Operations whose examples are not run, because they need a backup or additional nodes. */
   private static final Set<String> SKIPPED_EXAMPLES =
-      Set.of("restoreTopics", "replaceNode", "drainNode", "cancelDrain", "removeNode");
+      Set.of(
+          "restoreTopics",
+          "replaceNode",
+          "recoverQuorum",
+          "drainNode",
+          "cancelDrain",
+          "removeNode");
 
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 

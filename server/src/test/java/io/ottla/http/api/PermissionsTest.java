@@ -126,6 +126,7 @@ class PermissionsTest {
       DELETE /token/none |
       GET /node | odrws
       POST /node/9/replace | o
+      POST /quorum/recover | o
       POST /node/9/drain | o
       DELETE /node/9/drain | o
       DELETE /node/9 | o

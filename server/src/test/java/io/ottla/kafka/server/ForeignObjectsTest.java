@@ -116,6 +116,7 @@ class ForeignObjectsTest {
       GET /token
       DELETE /token/victim
       POST /node/1/replace
+      POST /quorum/recover
       POST /node/1/drain
       DELETE /node/1/drain
       DELETE /node/1

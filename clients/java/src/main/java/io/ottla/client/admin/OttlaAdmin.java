@@ -592,6 +592,19 @@ public final class OttlaAdmin implements AutoCloseable {
         .objects("nodes", NodeDescription::of);
   }
 
+  /**
+   * Creates a new controller quorum from the reachable nodes. Administrative changes that reached
+   * only the lost nodes are discarded. Fails with {@code recovery_rejected} if the quorum works.
+   *
+   * @param lost the ids of all unreachable nodes, which must be stopped; may be empty for a dry run
+   * @param execute false for a dry run
+   * @return what was done, or would be
+   */
+  public QuorumRecoveryReport recoverQuorum(List<Integer> lost, boolean execute) {
+    return QuorumRecoveryReport.of(
+        send(Request.post("quorum", "recover").field("lost", lost).field("execute", execute)));
+  }
+
   /** {@return the nodes, the reassignments in progress, and the reasons why others are waiting} */
   public DeploymentDescription describeDeployment() {
     return DeploymentDescription.of(send(Request.get("node")));

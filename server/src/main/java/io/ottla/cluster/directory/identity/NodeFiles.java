@@ -54,7 +54,12 @@ public final class NodeFiles {
    */
   public void moveTo(Path directory) throws IOException {
     for (Path path :
-        List.of(cachedViewPath(), quorumDirectory, paths.getLast(), paths.getFirst())) {
+        List.of(
+            cachedViewPath(),
+            epochFencePath(),
+            quorumDirectory,
+            paths.getLast(),
+            paths.getFirst())) {
       if (disk.exists(path)) {
         disk.rename(path, directory.resolve(path.getFileName()));
       }
@@ -67,7 +72,11 @@ public final class NodeFiles {
    * Returns the cached view of the controller quorum's state, or empty if it is missing or corrupt.
    */
   public <T extends Record> Optional<T> readCachedView(Class<T> type) throws IOException {
-    return RedundantFile.read(new ChecksummedJson<>(disk, type), List.of(cachedViewPath()))
+    return readIfIntact(type, cachedViewPath());
+  }
+
+  private <T extends Record> Optional<T> readIfIntact(Class<T> type, Path path) throws IOException {
+    return RedundantFile.read(new ChecksummedJson<>(disk, type), List.of(path))
         .intactCopies()
         .values()
         .stream()
@@ -81,6 +90,20 @@ public final class NodeFiles {
 
   private Path cachedViewPath() {
     return quorumDirectory.resolveSibling(QUORUM_DIRECTORY + ".json");
+  }
+
+  /** Returns the fence of the last quorum recovery, or empty if it is missing or corrupt. */
+  public <T extends Record> Optional<T> readEpochFence(Class<T> type) throws IOException {
+    return readIfIntact(type, epochFencePath());
+  }
+
+  /** Durably records which epochs of the controller quorum a recovery has fenced. */
+  public <T extends Record> void writeEpochFence(Class<T> type, T fence) throws IOException {
+    new ChecksummedJson<>(disk, type).write(List.of(epochFencePath()), fence);
+  }
+
+  private Path epochFencePath() {
+    return quorumDirectory.resolveSibling(".epoch-fence.json");
   }
 
   /** Durably writes both copies of {@code node.json}. */

@@ -2859,6 +2859,57 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
 
+  /quorum/recover:
+    post:
+      operationId: recoverQuorum
+      tags: [Operating]
+      summary: Create a new controller quorum from the reachable nodes
+      description: >-
+        For use after two of the three voters are lost. Any surviving node accepts the request. Event data is not modified, but administrative changes
+        that reached only the lost nodes are discarded. After a `503`, repeat the request.
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                lost:
+                  type: array
+                  items: {type: integer, minimum: 1, maximum: 999999999}
+                  description: The ids of all unreachable nodes, which must be stopped. Optional for a dry run.
+                execute: {type: boolean, default: false, description: Whether to carry out the plan instead of only returning it}
+            example: {lost: [2, 3], execute: true}
+      responses:
+        '200':
+          description: What was done, or would be
+          content:
+            application/json:
+              schema:
+                type: object
+                additionalProperties: false
+                required: [executed, survivors, lost, voters, warnings]
+                properties:
+                  executed: {type: boolean, description: False for a dry run}
+                  survivors: {type: array, items: {type: integer}, description: The reachable nodes}
+                  lost: {type: array, items: {type: integer}, description: The unreachable nodes}
+                  voters: {type: array, items: {type: integer}, description: The nodes of the new quorum. One is a lost node if only two have survived.}
+                  warnings: {type: array, items: {type: string}, description: What may be lost or remains to be repaired}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409':
+          description: >-
+            `recovery_rejected`: the quorum works, fewer than two nodes have survived, the survivors do not all reach the same nodes, or `lost` differs
+            from the unreachable nodes
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [recovery_rejected]
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
   /health/live:
     get:
       operationId: isLive

@@ -1,0 +1,140 @@
+package io.ottla.cluster.membership;
+
+import io.ottla.cluster.directory.layout.ClusterLayout;
+import io.ottla.cluster.membership.DeploymentView.ClusterEntry;
+import io.ottla.cluster.placement.BrokerName;
+import io.ottla.cluster.placement.Reassignment;
+import io.ottla.cluster.placement.Rebuild;
+import io.ottla.cluster.placement.Split;
+import io.ottla.cluster.placement.Topology;
+import io.ottla.cluster.placement.TopologyCommand.CancelReassignment;
+import io.ottla.cluster.placement.TopologyCommand.MarkBootstrapped;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/**
+ * Derives the first view of a new epoch from the newest view that has survived. Immutable.
+ *
+ * <p>The lost nodes may have committed further entries, and acted on them. No survivor has.
+ *
+ * <p>Invariant: whatever those entries were, a broker keeps its assignment only if no other
+ * directory of it can have acknowledged an entry, or if the node that knows otherwise is fenced
+ * when it returns (see {@link QuorumHistory#canAdvanceTo}).
+ *
+ * @param base the newest view of any survivor
+ * @param survivors the ids of the nodes that take part in the recovery, sorted; at least two
+ * @param lost the ids of all other members, sorted
+ */
+public record RecoveryPlan(DeploymentView base, List<Integer> survivors, List<Integer> lost) {
+  /**
+   * Returns the node of each new voter, with voter k at index k - 1. If only two nodes have
+   * survived, the third is a lost one.
+   */
+  public List<Integer> voters() {
+    Comparator<Integer> drainingLast = Comparator.comparing(base.topology().draining()::contains);
+    return Stream.concat(survivors.stream().sorted(drainingLast), lost.stream())
+        .limit(ClusterLayout.CELL_BROKERS)
+        .toList();
+  }
+
+  /** Returns the first view of the epoch with this number and id. */
+  DeploymentView firstView(int epochNumber, UUID epochId) {
+    var epoch = new QuorumHistory.Epoch(epochNumber, epochId, base.appliedIndex());
+    long index = epoch.firstIndex();
+    Topology topology = markBootstrapped(endMoves(index), index).withNewVoters(voters(), index);
+    DeploymentView view = base.withTopology(topology);
+    // A lost node may have run its brokers, so its replacement must not create them as new.
+    for (ClusterEntry cluster : base.clusters()) {
+      for (int node : lost) {
+        view = view.withProvisionedNode(cluster.identity().clusterId(), node);
+      }
+    }
+    return view.withHistory(base.history().withEpoch(epoch)).committedAfter(base, index);
+  }
+
+  /**
+   * Cancels all reassignments and rebuilds. If a lost target may already have taken part in Raft,
+   * it is unknown which directory is current. The broker then gets a new assignment, which matches
+   * neither directory.
+   */
+  private Topology endMoves(long index) {
+    Topology topology = base.topology();
+    for (Reassignment ongoing : base.topology().reassignments()) {
+      topology = topology.apply(new CancelReassignment(ongoing.id()), index);
+      // Only peers that have applied the end of a reassignment have a link to its target.
+      if (lost.contains(ongoing.to()) && ongoing.isHandingOver() && hasLostPeer(ongoing.name())) {
+        topology = topology.withNewDirectory(ongoing.name(), ongoing.to(), index);
+      }
+    }
+    for (Rebuild ongoing : base.topology().rebuilds()) {
+      topology = topology.apply(new CancelReassignment(ongoing.id()), index);
+      if (lost.contains(ongoing.to())) {
+        topology = topology.withNewDirectory(ongoing.name(), ongoing.to(), index);
+      }
+    }
+    return topology;
+  }
+
+  /**
+   * Keeps the new brokers of a split from being bootstrapped twice. Those on lost nodes may have
+   * run already, and are rebuilt if the rest of their cell has survived.
+   */
+  private Topology markBootstrapped(Topology initial, long index) {
+    Topology topology = initial;
+    for (Split split : initial.splits()) {
+      List<Integer> brokers =
+          split.pendingBrokers().stream()
+              .map(broker -> new BrokerName(split.cluster(), broker))
+              .filter(name -> lost.contains(initial.assignment(name).node()) && !hasLostPeer(name))
+              .map(BrokerName::broker)
+              .toList();
+      topology = topology.apply(new MarkBootstrapped(split.id(), brokers), index);
+    }
+    return topology;
+  }
+
+  private boolean hasLostPeer(BrokerName name) {
+    return lostBrokersInCell(base.topology(), name).stream()
+        .anyMatch(broker -> broker != name.broker());
+  }
+
+  private List<Integer> lostBrokersInCell(Topology topology, BrokerName name) {
+    return ClusterLayout.cellMembers(name.broker()).stream()
+        .filter(
+            broker ->
+                lost.contains(topology.assignment(new BrokerName(name.cluster(), broker)).node()))
+        .toList();
+  }
+
+  /** Describes for the operator what may be lost, and what remains to be repaired. */
+  public List<String> warnings() {
+    List<String> warnings = new ArrayList<>();
+    warnings.add(
+        "changes to tokens, clusters and nodes that no surviving node has applied are undone. A"
+            + " token that was revoked just before the failure may be valid again");
+    if (!base.topology().movesInProgress().isEmpty()) {
+      warnings.add("the broker reassignments in progress start over");
+    }
+    Topology topology = endMoves(base.appliedIndex() + 1);
+    for (ClusterEntry cluster : base.clusters()) {
+      int brokerCount = cluster.identity().brokers().size();
+      for (int first = 1; first <= brokerCount; first += ClusterLayout.CELL_BROKERS) {
+        List<Integer> brokers =
+            lostBrokersInCell(topology, new BrokerName(cluster.identity().clusterId(), first));
+        if (brokers.size() > 1) {
+          warnings.add(
+              ("brokers %s of cluster %s are on lost nodes, so their cell stays unavailable: bring"
+                      + " those nodes back, or see ./ottla recover --help")
+                  .formatted(brokers, cluster.identity().name()));
+        }
+      }
+    }
+    if (lost.contains(voters().getLast())) {
+      warnings.add("the new quorum tolerates no failure until the lost nodes are replaced");
+    }
+    return warnings;
+  }
+}

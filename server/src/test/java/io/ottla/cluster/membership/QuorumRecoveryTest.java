@@ -1,0 +1,198 @@
+package io.ottla.cluster.membership;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.ottla.cluster.directory.identity.NodeFiles;
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.testkit.FreePorts;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+
+/** Recovers the quorum of four in-process nodes without brokers. Nodes 1 to 3 are the voters. */
+@Execution(ExecutionMode.CONCURRENT)
+class QuorumRecoveryTest {
+  @TempDir private Path directory;
+
+  private final Map<Integer, Nodes> running = new TreeMap<>();
+  private List<String> addresses;
+
+  @BeforeEach
+  void bootstrap() throws Exception {
+    addresses = FreePorts.find(4).stream().map(port -> "127.0.0.1:" + port).sorted().toList();
+    start(1, 2, 3, 4);
+    awaitInSync();
+    setTokens(4, "initial");
+    awaitTokens("initial");
+  }
+
+  @AfterEach
+  void close() throws IOException {
+    for (Nodes node : running.values()) {
+      node.close();
+    }
+  }
+
+  @Test
+  void twoSurvivorsRecoverAndTheOldVotersRejoin() throws Exception {
+    assertThatThrownBy(() -> recovery(4).execute(Set.of())).hasMessageContaining("quorum works");
+    long oldIndex = view(4).appliedIndex();
+    stop(1, 2);
+    awaitMembership();
+    assertThat(recovery(4).plan(Set.of()).lost()).containsExactly(1, 2);
+    assertThatThrownBy(() -> recovery(4).execute(Set.of(1))).hasMessageContaining("--lost 1,2");
+    assertThat(view(4).appliedIndex()).isEqualTo(oldIndex);
+
+    recovery(4).execute(Set.of(1, 2));
+
+    assertThat(view(4).tokens()).isEqualTo("initial");
+    assertThat(view(4).appliedIndex()).isGreaterThan(oldIndex);
+    setTokens(4, "recovered");
+    start(1, 2);
+    awaitTokens("recovered");
+    awaitInSync();
+    stop(3);
+    setTokens(2, "committed by the rebuilt voter");
+  }
+
+  @Test
+  @Tag("slow")
+  void interruptedRecoveryIsRepeatedWithoutLosingWhatTheOldQuorumCommitted() throws Exception {
+    awaitMembership();
+    var _ = recovery(4).fence(List.of(3, 4), 1);
+    stop(3, 4);
+    start(3, 4);
+    awaitMembership();
+    setTokens(1, "after the fence");
+    assertThat(running.get(3).quorum().isRecoveryIncomplete()).isTrue();
+    assertThatThrownBy(() -> recovery(1).fence(List.of(3), 1))
+        .hasMessageContaining("another recovery");
+    assertThat(view(3).tokens()).isEqualTo("initial");
+
+    recovery(4).execute(Set.of());
+
+    awaitTokens("after the fence");
+    stop(1, 2, 3, 4);
+    start(1, 2, 3, 4);
+    setTokens(3, "after a restart");
+  }
+
+  @Test
+  @Tag("slow")
+  void returningNodesWithAnUndoneLayoutChangeStayFenced() throws Exception {
+    stop(3, 4);
+    running.get(1).controllerClient().create(NodesTest.cluster("undone"), 0, List.of(1, 2, 3));
+    eventually(() -> !view(2).clusters().isEmpty());
+    stop(1, 2);
+    start(3);
+    assertThatThrownBy(() -> recovery(3).execute(Set.of(1, 2, 4)))
+        .hasMessageContaining("a quorum needs two");
+    start(4);
+    awaitMembership();
+    recovery(3).execute(Set.of(1, 2));
+
+    start(1, 2);
+
+    for (int node : List.of(1, 2)) {
+      eventually(running.get(node).members()::hasDiverged);
+      eventually(() -> running.get(node).quorum().controllerId().isEmpty());
+      eventually(() -> running.get(3).members().urlOf(node).isEmpty());
+      assertThat(view(node).clusters()).hasSize(1);
+    }
+    setTokens(3, "unaffected");
+    assertThat(view(3).clusters()).isEmpty();
+  }
+
+  @Test
+  @Tag("slow")
+  void recoversIfRunningNodesHaveLostTheirVoterDirectories() throws Exception {
+    stop(1, 2, 3);
+    for (int node : List.of(1, 2, 3)) {
+      new SystemDisk().deleteTree(dataDirectory(node).resolve(NodeFiles.QUORUM_DIRECTORY));
+    }
+    start(1, 2, 3);
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .ignoreException(CommandRejectedException.class) // while an election is still expected
+        .until(() -> recovery(1).plan(Set.of()).lost().isEmpty());
+
+    recovery(1).execute(Set.of());
+
+    assertThat(view(1).tokens()).isEqualTo("initial");
+    awaitInSync();
+  }
+
+  private QuorumRecovery recovery(int node) {
+    return running.get(node).quorumRecovery();
+  }
+
+  private DeploymentView view(int node) {
+    return running.get(node).quorum().view();
+  }
+
+  private void setTokens(int node, String tokens) throws IOException, InterruptedException {
+    eventually(running.get(node).quorum()::awaitCurrentView);
+    running.get(node).controllerClient().replicateTokens(view(node).tokens(), tokens);
+  }
+
+  private void awaitTokens(String tokens) {
+    running.keySet().forEach(node -> eventually(() -> view(node).tokens().equals(tokens)));
+  }
+
+  private void awaitInSync() {
+    running.values().forEach(node -> eventually(node.quorum()::isInSync));
+  }
+
+  /** Waits until each node reaches exactly the running nodes. */
+  private void awaitMembership() {
+    for (Nodes node : running.values()) {
+      eventually(() -> node.members().statuses().keySet().equals(running.keySet()));
+    }
+  }
+
+  private static void eventually(Callable<Boolean> condition) {
+    await().atMost(Duration.ofMinutes(1)).pollDelay(Duration.ZERO).until(condition);
+  }
+
+  private Path dataDirectory(int node) throws IOException {
+    return Files.createDirectories(directory.resolve("node-" + node));
+  }
+
+  private void start(int... nodes) throws Exception {
+    try (ExecutorService executor = Executors.newCachedThreadPool()) {
+      Map<Integer, Future<Nodes>> starting = new TreeMap<>();
+      for (int node : nodes) {
+        String address = addresses.get(node - 1);
+        starting.put(
+            node, executor.submit(() -> NodesTest.open(dataDirectory(node), address, addresses)));
+      }
+      for (int node : nodes) {
+        running.put(node, starting.get(node).get());
+      }
+    }
+  }
+
+  private void stop(int... nodes) throws IOException {
+    for (int node : nodes) {
+      running.remove(node).close();
+    }
+  }
+}

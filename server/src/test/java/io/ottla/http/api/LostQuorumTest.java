@@ -1,0 +1,99 @@
+package io.ottla.http.api;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.ottla.cluster.membership.DeploymentView;
+import io.ottla.cluster.placement.BrokerName;
+import io.ottla.cluster.placement.TopologyCommand.BeginReassignment;
+import io.ottla.platform.disk.SystemDisk;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.concurrent.FutureTask;
+import org.awaitility.core.ThrowingRunnable;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Follows the documented recovery after two voters are lost while the cell keeps its majority. */
+@Tag("slow")
+@Timeout(300)
+class LostQuorumTest {
+  @TempDir private Path directory;
+
+  @Test
+  void recoveryRestoresAdministrationAndKeepsAllEvents() throws Exception {
+    InstantSource clock = InstantSource.system();
+    try (EmbeddedNodes nodes = EmbeddedNodes.bootstrap(directory, clock, clock, clock)) {
+      nodes.createCluster("c1");
+      Api api = nodes.api(nodes.addNode(directory));
+      api.post("/topic", "{\"name\":\"t\",\"partitions\":1}").ok(201);
+      publish(api, 1);
+      moveFirstBrokerToFourthNode(nodes);
+      api.post("/quorum/recover", "{\"execute\":true}").problem(409, "recovery_rejected");
+      api.post("/quorum/recover", "{\"lost\":[\"1\"]}").invalid("lost");
+      nodes.stop(1);
+      nodes.stop(2);
+      new SystemDisk().deleteTree(directory.resolve("node-2"));
+      eventually(
+          () -> assertThat(api.post("/node/2/replace", "{}").text()).contains("recover-quorum"));
+      publish(api, 2);
+
+      assertThat(api.post("/quorum/recover", "{}").ok(200).get("lost")).hasToString("[1,2]");
+      api.post("/quorum/recover", "{\"lost\":[1,2],\"execute\":true}").ok(200);
+
+      publish(api, 3);
+      eventually(() -> assertThat(api.post("/topic", "{\"name\":\"u\"}").status()).isIn(201, 409));
+      nodes.start(1);
+      replaceSecondNode(nodes, api);
+      nodes.stop(3);
+      publish(api, 4);
+      assertThat(
+              api.get("/events?topic=t&partition=0&offset=0").ok(200).findValuesAsString("value"))
+          .containsExactly("1", "2", "3", "4");
+      eventually(() -> assertThat(api.post("/topic", "{\"name\":\"v\"}").status()).isIn(201, 409));
+    }
+  }
+
+  private static void moveFirstBrokerToFourthNode(EmbeddedNodes nodes) throws Exception {
+    awaitInSync(nodes);
+    DeploymentView view = nodes.nodes(4).quorum().view();
+    BrokerName broker = new BrokerName(view.clusters().getFirst().identity().clusterId(), 1);
+    nodes
+        .nodes(4)
+        .controllerClient()
+        .changeTopology(new BeginReassignment(broker, 4, view.topology().cellAssignments(broker)));
+    eventually(
+        () -> assertThat(nodes.nodes(4).quorum().view().topology().hostOf(broker)).isEqualTo(4));
+    awaitInSync(nodes);
+  }
+
+  private static void replaceSecondNode(EmbeddedNodes nodes, Api api) throws Exception {
+    FutureTask<Boolean> replacement =
+        new FutureTask<>(
+            () -> {
+              nodes.start(2);
+              return true;
+            });
+    Thread.ofPlatform().daemon().start(replacement);
+    eventually(() -> api.post("/node/2/replace", "{}").ok(200));
+    replacement.get();
+    awaitInSync(nodes);
+  }
+
+  private static void awaitInSync(EmbeddedNodes nodes) {
+    for (int node : nodes.ids()) {
+      eventually(() -> nodes.api(node).get("/health/ready?scope=node").ok(200));
+    }
+  }
+
+  private static void publish(Api api, int value) {
+    String event = "{\"id\":\"e%s\",\"value\":%s}".formatted(value, value);
+    eventually(() -> assertThat(api.post("/events?topic=t", event).status()).isIn(200, 201));
+  }
+
+  private static void eventually(ThrowingRunnable assertion) {
+    await().atMost(EmbeddedNodes.TIMEOUT).untilAsserted(assertion);
+  }
+}
