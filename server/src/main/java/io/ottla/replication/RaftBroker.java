@@ -162,6 +162,7 @@ public final class RaftBroker implements AutoCloseable {
               rebuild(hosted.replica().spec().number());
             } else {
               hosted.checkpoints().takeIfDue();
+              rebuilds.checkCatchUp(hosted.replica().spec());
             }
           }
         },
@@ -178,6 +179,16 @@ public final class RaftBroker implements AutoCloseable {
     ValidationResult validation = new ReplicaValidator(config, watermarks).validate(spec);
     VoteGuard voteGuard = config.network().voteGuard();
     Optional<String> dataLoss = validation.dataLoss();
+    if (dataLoss.isEmpty() && ReplicaRebuild.isRequired(config.disk(), files(spec))) {
+      LOG.info("resuming rebuild: broker={} group={}", brokerId(), spec.number());
+      voteGuard.onReplicaLost(brokerId(), spec.number());
+      if (validation.unverified()) {
+        rebuild(spec.number());
+      } else {
+        rebuilds.resume(spec.number(), validation.lastEntry());
+      }
+      return;
+    }
     if (dataLoss.isEmpty()) {
       voteGuard.onReplicaValidated(
           brokerId(), spec.number(), validation.lastEntry(), validation.unverified());
@@ -232,6 +243,7 @@ public final class RaftBroker implements AutoCloseable {
             replica,
             new ReplicaCheckpoints(replica, checkpointStore(files), config, files.journal())));
     config.network().voteGuard().onReplicaStarted(brokerId(), spec.number());
+    rebuilds.onCatchUpStarted(spec);
     return Optional.empty();
   }
 
@@ -287,6 +299,10 @@ public final class RaftBroker implements AutoCloseable {
    * in sync.
    */
   public Optional<String> outOfSyncReason(int group) {
+    Optional<String> spaceError = rebuilds.spaceError(group);
+    if (spaceError.isPresent()) {
+      return spaceError;
+    }
     HostedReplica hosted = replicas.get(group);
     if (hosted == null) {
       return Optional.of("it is being rebuilt from another broker");
@@ -298,6 +314,18 @@ public final class RaftBroker implements AutoCloseable {
   /** Returns the number of replica rebuilds started since broker startup. */
   public long rebuildsStarted() {
     return rebuilds.startedCount();
+  }
+
+  /** Returns the number of rebuilds that are stopped at the disk reserve. */
+  public int rebuildsWaitingForSpace() {
+    return rebuilds.waitingForSpaceCount();
+  }
+
+  /** Returns the approximate total size of the running replicas' journals. Never blocks. */
+  public long journalBytes() {
+    return replicas.values().stream()
+        .mapToLong(hosted -> hosted.checkpoints().estimatedJournalBytes())
+        .sum();
   }
 
   /** Returns the number of replicas currently being rebuilt. */

@@ -3,7 +3,6 @@ package io.ottla.replication;
 import io.ottla.platform.disk.Disk;
 import io.ottla.replication.api.Checkpoint;
 import io.ottla.replication.api.CheckpointStore;
-import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicatedState.LostReplicaException;
 import io.ottla.replication.api.ReplicatedState.ObsoleteFiles;
 import io.ottla.replication.api.ReplicationSettings;
@@ -32,7 +31,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Takes a replica's checkpoints and purges the journal entries that they cover. Confined to the
- * broker's maintenance thread, except that any thread may call {@link #age}.
+ * broker's maintenance thread, except that any thread may call {@link #age} and {@link
+ * #estimatedJournalBytes}.
  *
  * <p>Two checkpoints are retained. The replica must be able to start from either, since one may be
  * corrupt. Only data older than both is therefore removed: files that neither references, and the
@@ -63,7 +63,6 @@ final class ReplicaCheckpoints {
   private final ReplicationSettings settings;
   private final Deque<PendingRelease> pendingReleases = new ArrayDeque<>();
   private final List<Long> pinnedIndexes = new ArrayList<>();
-  private final int maxRetainedEntries;
   private long takenAtNanos = System.nanoTime();
 
   /** When the latest checkpoint became durable, or when the replica was restored from it. */
@@ -77,6 +76,11 @@ final class ReplicaCheckpoints {
   /** True until the replica is first observed to be up to date after startup. */
   private boolean isReplaying = true;
 
+  /** The size of the journal, excluding the entries applied since the last checkpoint. */
+  private volatile long checkpointedJournalBytes;
+
+  private volatile boolean isJournalSizeStale = true;
+
   private record PendingRelease(long checkpointIndex, ObsoleteFiles files) {}
 
   ReplicaCheckpoints(
@@ -87,11 +91,6 @@ final class ReplicaCheckpoints {
     this.journal = journal;
     this.network = config.network();
     this.settings = config.settings();
-    int replicaCount = 0;
-    for (GroupSpec spec : network.groups()) {
-      replicaCount += spec.memberBrokerIds().size();
-    }
-    this.maxRetainedEntries = settings.maxRetainedEntries(replicaCount);
     // Files referenced only by an older checkpoint were deleted when the replica was restored.
     this.latestIndex = replica.latestCheckpoint().getIndex();
   }
@@ -107,9 +106,12 @@ final class ReplicaCheckpoints {
    * </ul>
    */
   void takeIfDue() throws IOException {
+    if (isJournalSizeStale) {
+      measureJournal();
+    }
     boolean sizeLimitReached =
         replica.bytesSinceCapture() >= settings.checkpointIntervalBytes()
-            || replica.status().appliedIndex() - latestIndex >= maxRetainedEntries / 4;
+            || replica.status().appliedIndex() - latestIndex >= maxRetainedEntries() / 4;
     boolean intervalElapsed =
         System.nanoTime() - takenAtNanos >= settings.checkpointInterval().toNanos();
     boolean needsCheckpoint =
@@ -136,6 +138,25 @@ final class ReplicaCheckpoints {
     return replica.status().appliedIndex() - latestIndex >= LONG_REPLAY_ENTRIES
         || replica.bytesSinceCapture()
             >= settings.checkpointIntervalBytes() / LONG_REPLAY_BYTES_DIVISOR;
+  }
+
+  /** Returns the current limit, which changes as brokers are assigned to this node or leave it. */
+  int maxRetainedEntries() {
+    return settings.maxRetainedEntries(network.localReplicaCount());
+  }
+
+  /** Returns the approximate size of the journal, without disk I/O. */
+  long estimatedJournalBytes() {
+    return checkpointedJournalBytes + replica.bytesSinceCapture();
+  }
+
+  private void measureJournal() {
+    isJournalSizeStale = false;
+    try {
+      checkpointedJournalBytes = Math.max(0, journalBytes() - replica.bytesSinceCapture());
+    } catch (IOException e) {
+      LOG.debug("failed to measure the journal: path={}", journal, e);
+    }
   }
 
   /** Returns the age of the latest checkpoint, or zero if no entry has been applied since. */
@@ -198,6 +219,7 @@ final class ReplicaCheckpoints {
     }
     releaseObsoleteFiles();
     purgeJournal();
+    measureJournal();
   }
 
   /**
@@ -259,12 +281,12 @@ final class ReplicaCheckpoints {
     long purgeIndex = oldestRequiredIndex();
     RaftLog raftLog = division.getRaftLog();
     if (journalBytes() < settings.lagRetentionBytes()
-        && raftLog.getNextIndex() - raftLog.getStartIndex() <= maxRetainedEntries) {
+        && raftLog.getNextIndex() - raftLog.getStartIndex() <= maxRetainedEntries()) {
       purgeIndex = Math.min(purgeIndex, minCommitIndex(division));
     }
     // Retain one extra entry: a leader needs the entry preceding the first one that it sends.
     if (purgeIndex > 1) {
-      var _ = raftLog.purge(purgeIndex - 1);
+      var _ = raftLog.purge(purgeIndex - 1).thenRun(() -> isJournalSizeStale = true);
     }
   }
 

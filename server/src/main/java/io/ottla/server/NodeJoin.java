@@ -1,5 +1,6 @@
 package io.ottla.server;
 
+import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.cluster.membership.NodeConfig;
 import io.ottla.cluster.membership.Nodes;
 import io.ottla.http.server.HttpServer;
@@ -17,6 +18,7 @@ import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 
 /** Joins this node to a multi-node deployment, if one is configured. Stateless. */
@@ -63,6 +65,7 @@ final class NodeJoin {
                           : TokenSynchronizer.bootstrapTokens(
                               tokens.get().file(), new SystemDisk()),
                   new SystemDisk(),
+                  diskReserve(configuration),
                   Clock.systemUTC(),
                   ReplicationSettings.production(),
                   new NodeConfig.NodePolicy(
@@ -105,5 +108,13 @@ final class NodeJoin {
         + (host.contains(":") ? "[" + host + "]" : host)
         + ":"
         + port;
+  }
+
+  /** Returns the configured disk reserve, or the default one. */
+  static DiskReserve diskReserve(Configuration configuration) {
+    return configuration
+        .find(Settings.DISK_RESERVE)
+        .map(bytes -> new DiskReserve(OptionalLong.of(bytes)))
+        .orElseGet(DiskReserve::automatic);
   }
 }

@@ -2,7 +2,6 @@ package io.ottla.server;
 
 import com.sun.management.OperatingSystemMXBean;
 import io.ottla.cluster.directory.layout.ClusterLayout;
-import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.cluster.listener.ServerAddress;
 import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.cluster.runtime.Deployment;
@@ -30,7 +29,6 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -245,10 +243,7 @@ final class Wiring {
                 new SystemDisk(),
                 clock,
                 settings,
-                configuration
-                    .find(Settings.DISK_RESERVE)
-                    .map(bytes -> new DiskReserve(OptionalLong.of(bytes)))
-                    .orElseGet(DiskReserve::automatic)),
+                NodeJoin.diskReserve(configuration)),
             () ->
                 NodeJoin.join(configuration, http, securitySetup.security().tokens(), isStopping));
     tempDirectory.deleteStaleDirectories(); // safe now that the data directories are locked

@@ -4,6 +4,7 @@ import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.Disk.OpenMode;
 import io.ottla.platform.disk.DiskFile;
 import io.ottla.replication.api.Entry;
+import io.ottla.replication.api.FileCheck;
 import io.ottla.replication.api.ReplicatedState;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -25,7 +26,7 @@ public final class RegisterState implements ReplicatedState {
   private final Path brokerDirectory;
   private final Path directory;
   private DiskFile file;
-  private long sizeBytes;
+  private volatile long sizeBytes;
   private volatile long appliedCount;
   private volatile boolean closed;
   volatile IOException failNextApply;
@@ -73,7 +74,8 @@ public final class RegisterState implements ReplicatedState {
     bytes.put(entry.payload().duplicate()).flip();
     int length = bytes.remaining();
     file.write(bytes, sizeBytes);
-    sizeBytes += length;
+    long newSizeBytes = sizeBytes + length;
+    sizeBytes = newSizeBytes;
     long count = appliedCount + 1;
     appliedCount = count;
     return ByteBuffer.allocate(8).putLong(count).flip();
@@ -104,6 +106,20 @@ public final class RegisterState implements ReplicatedState {
       @Override
       public ObsoleteFiles obsoleteFiles() {
         return ObsoleteFiles.NONE;
+      }
+    };
+  }
+
+  @Override
+  public FileCheck fileCheck(byte[] checkpoint) {
+    return new FileCheck() {
+      @Override
+      public void verifyCopy(PinnedFile pinned, Path copy) {}
+
+      @Override
+      public Optional<Path> localVersion(PinnedFile pinned) throws IOException {
+        Path path = brokerDirectory.resolve(pinned.path());
+        return disk.exists(path) ? Optional.of(path) : Optional.empty();
       }
     };
   }
@@ -149,6 +165,6 @@ public final class RegisterState implements ReplicatedState {
   private ByteBuffer readContent() throws IOException {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     out.write(disk.readAll(brokerDirectory.resolve(relativePath())));
-    return ByteBuffer.wrap(out.toByteArray());
+    return ByteBuffer.wrap(out.toByteArray(), 0, (int) Math.min(out.size(), sizeBytes));
   }
 }

@@ -7,6 +7,7 @@ import io.ottla.replication.api.Entry;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicaFiles;
 import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.copy.CopyContext;
 import io.ottla.replication.journal.AckWatermarks;
 import io.ottla.replication.journal.Envelope;
 import io.ottla.replication.journal.VoteFile;
@@ -120,7 +121,11 @@ public final class StartupSimulator {
   private RecoveredReplica recoverReplica(int brokerId, GroupSpec spec, AckWatermarks watermarks)
       throws IOException {
     ReplicaFiles files = new ReplicaFiles(brokerDirectories.apply(brokerId), spec);
-    new ReplicaRebuild(disk, files, position -> watermarks.recordRebuild(spec.id(), position))
+    new ReplicaRebuild(
+            disk,
+            files,
+            CopyContext.withoutReserve(),
+            position -> watermarks.recordRebuild(spec.id(), position))
         .finish();
     ValidationResult validation = new ReplicaValidator(config(brokerId), watermarks).validate(spec);
     if (validation.dataLoss().isEmpty()) {

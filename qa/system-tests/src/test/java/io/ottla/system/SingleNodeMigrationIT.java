@@ -226,8 +226,8 @@ class SingleNodeMigrationIT {
     for (int node = 1; node <= NODES; node++) {
       launchAsNode(node);
     }
-    killDuringCopy(1, dataDirectory(1).resolve(".arriving"));
-    killDuringCopy(ORIGINAL_NODE, dataDirectory(3).resolve(".arriving"));
+    killDuringCopy(1, dataDirectory(1).resolve(".partial"));
+    killDuringCopy(ORIGINAL_NODE, dataDirectory(3).resolve(".partial"));
 
     assertEachNodeHasOneBroker();
   }

@@ -4,7 +4,7 @@ import io.ottla.cluster.directory.identity.NodeFile;
 import io.ottla.cluster.directory.identity.NodeFiles;
 import io.ottla.cluster.reassignment.FileTransferService;
 import io.ottla.cluster.reassignment.RemoteTransferSource;
-import io.ottla.cluster.reassignment.TransferSource;
+import io.ottla.replication.copy.TransferSource;
 import io.ottla.replication.rpc.PeerConnection;
 import io.ottla.replication.rpc.PeerServer;
 import java.io.IOException;

@@ -1,5 +1,6 @@
 package io.ottla.cluster.membership;
 
+import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.platform.disk.Disk;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.replication.rpc.PeerTls;
@@ -22,6 +23,7 @@ import java.util.Optional;
  * @param directories the data directories; node-level files are stored in the first
  * @param tokens the tokens to replicate to all nodes if this node bootstraps a deployment from its
  *     existing clusters
+ * @param reserve the space that the copy of a single-node migration leaves free
  * @param settings settings for replication between nodes
  */
 public record NodeConfig(
@@ -32,6 +34,7 @@ public record NodeConfig(
     List<Path> directories,
     InitialTokens tokens,
     Disk disk,
+    DiskReserve reserve,
     InstantSource clock,
     ReplicationSettings settings,
     NodePolicy policy) {

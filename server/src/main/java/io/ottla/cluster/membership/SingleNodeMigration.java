@@ -3,7 +3,8 @@ package io.ottla.cluster.membership;
 import io.ottla.cluster.directory.identity.NodeFile;
 import io.ottla.cluster.reassignment.BootstrapCopy;
 import io.ottla.cluster.reassignment.MigrationSource;
-import io.ottla.cluster.reassignment.TransferSource;
+import io.ottla.replication.copy.CopyContext;
+import io.ottla.replication.copy.TransferSource;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -41,6 +42,7 @@ final class SingleNodeMigration {
 
   private final BootstrapCopy bootstrapCopy;
   private final Optional<MigrationSource> localSource;
+  private final CopyContext copyContext;
   private final int nodeNumber;
   private volatile MigrationStatus status;
 
@@ -52,10 +54,12 @@ final class SingleNodeMigration {
 
   private SingleNodeMigration(
       BootstrapCopy bootstrapCopy,
+      CopyContext copyContext,
       Optional<MigrationSource> localSource,
       int nodeNumber,
       MigrationStatus status) {
     this.bootstrapCopy = bootstrapCopy;
+    this.copyContext = copyContext;
     this.localSource = localSource;
     this.nodeNumber = nodeNumber;
     this.status = status;
@@ -70,6 +74,7 @@ final class SingleNodeMigration {
   static SingleNodeMigration open(NodeConfig config) throws IOException {
     int nodeCount = config.joinAddresses().size();
     BootstrapCopy bootstrapCopy = new BootstrapCopy(config.disk(), config.directories());
+    CopyContext copyContext = new CopyContext(config.reserve()::reserveBytes);
     MigrationSource localSource =
         MigrationSource.open(
             config.disk(),
@@ -92,12 +97,13 @@ final class SingleNodeMigration {
           localSource.clusters().size());
       return new SingleNodeMigration(
           bootstrapCopy,
+          copyContext,
           Optional.of(localSource),
           nodeNumber,
           new MigrationStatus(deploymentId, NodeFile.ZERO_UUID, 0, 0));
     }
     return new SingleNodeMigration(
-        bootstrapCopy, Optional.empty(), nodeNumber, statusOf(bootstrapCopy));
+        bootstrapCopy, copyContext, Optional.empty(), nodeNumber, statusOf(bootstrapCopy));
   }
 
   private static MigrationStatus statusOf(BootstrapCopy bootstrapCopy) throws IOException {
@@ -150,7 +156,11 @@ final class SingleNodeMigration {
     reportProgress(address, 0, onProgress);
     try (TransferSource source = connector.connect(address, deploymentId)) {
       bootstrapCopy.copy(
-          source, copyId, isStopping, percent -> reportProgress(address, percent, onProgress));
+          source,
+          copyId,
+          copyContext,
+          isStopping,
+          percent -> reportProgress(address, percent, onProgress));
     }
     status = statusOf(bootstrapCopy);
   }

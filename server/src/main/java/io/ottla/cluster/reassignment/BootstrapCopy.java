@@ -3,6 +3,10 @@ package io.ottla.cluster.reassignment;
 import io.ottla.cluster.directory.identity.ClusterFiles;
 import io.ottla.cluster.directory.identity.DeploymentFiles;
 import io.ottla.platform.disk.Disk;
+import io.ottla.replication.copy.CopyContext;
+import io.ottla.replication.copy.DirectoryCopy;
+import io.ottla.replication.copy.TransferFile;
+import io.ottla.replication.copy.TransferSource;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -21,8 +25,8 @@ import org.slf4j.LoggerFactory;
  * thread-safe.
  *
  * <pre>{@code
- * <data-dir>/.arriving/…                       incomplete copy
- * <data-dir>/.arrived-<deployment>-<node>/…    complete copy, verified and fsynced
+ * <data-dir>/.partial/…                         incomplete copy
+ * <data-dir>/.complete-<deployment>-<node>/…    complete copy, fsynced
  * }</pre>
  *
  * <p>Both have the layout of a data directory. A complete copy is installed by renaming, but only
@@ -31,9 +35,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class BootstrapCopy {
   private static final Logger LOG = LoggerFactory.getLogger(BootstrapCopy.class);
-  private static final String STAGING_NAME = ".arriving";
+  private static final String STAGING_NAME = ".partial";
   private static final Pattern COMPLETED_NAME =
-      Pattern.compile("\\.arrived-([0-9a-f-]{36})-([1-9])");
+      Pattern.compile("\\.complete-([0-9a-f-]{36})-([1-9])");
 
   private final Disk disk;
   private final List<Path> dataDirectories;
@@ -49,7 +53,7 @@ public final class BootstrapCopy {
   /** Identifies the deployment and the node id that a copy is for. */
   public record CopyId(UUID deploymentId, int node) {
     private String directoryName() {
-      return ".arrived-" + deploymentId + "-" + node;
+      return ".complete-" + deploymentId + "-" + node;
     }
   }
 
@@ -72,7 +76,11 @@ public final class BootstrapCopy {
    * @param onProgress receives the progress in percent
    */
   public void copy(
-      TransferSource source, CopyId copyId, BooleanSupplier isStopping, IntConsumer onProgress)
+      TransferSource source,
+      CopyId copyId,
+      CopyContext context,
+      BooleanSupplier isStopping,
+      IntConsumer onProgress)
       throws IOException {
     Optional<CopyId> existing = findCompleted();
     if (existing.equals(Optional.of(copyId))) {
@@ -88,7 +96,7 @@ public final class BootstrapCopy {
     List<TransferFile> files = source.files(copyId.node());
     requireEmptyDestinations(files);
     long fetchedBytes =
-        new DirectoryCopy(disk, staging)
+        new DirectoryCopy(disk, staging, context)
             .runPass(
                 source,
                 copyId.node(),
@@ -125,12 +133,13 @@ public final class BootstrapCopy {
   }
 
   /**
-   * Moves the complete copy with this id into the data directory, if it exists. Must be called at
-   * every startup until the node has participated in the deployment, and before it does. Every step
-   * is idempotent.
+   * Moves the complete copy with this id into the data directory, if it exists, and deletes an
+   * incomplete one. Must be called at every startup until the node has participated in the
+   * deployment, and before it does. Every step is idempotent.
    */
   public void install(CopyId copyId) throws IOException {
     Path copy = primaryDirectory.resolve(copyId.directoryName());
+    disk.deleteTree(primaryDirectory.resolve(STAGING_NAME));
     if (!disk.exists(copy)) {
       return;
     }

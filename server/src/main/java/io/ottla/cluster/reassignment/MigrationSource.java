@@ -7,6 +7,8 @@ import io.ottla.cluster.directory.identity.DeploymentFiles;
 import io.ottla.cluster.directory.identity.IntactCluster;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.platform.disk.Disk;
+import io.ottla.replication.copy.TransferFile;
+import io.ottla.replication.copy.TransferSource;
 import io.ottla.state.metadata.ClusterIdentity;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -147,7 +149,7 @@ public final class MigrationSource implements TransferSource {
       Path destination = Path.of(cluster.identity().logDirectory());
       manifest.addDirectory(cluster.directory(), destination);
       for (Path child : disk.list(cluster.directory())) {
-        if (!TransferManifest.isDirectory(disk, child)) {
+        if (!disk.isDirectory(child)) {
           manifest.addTree(child, destination.resolve(child.getFileName().toString()));
         }
       }

@@ -5,6 +5,8 @@ import io.ottla.cluster.placement.BrokerName;
 import io.ottla.cluster.placement.Reassignment;
 import io.ottla.cluster.placement.Topology;
 import io.ottla.cluster.placement.TopologyCommand;
+import io.ottla.replication.copy.CopyContext;
+import io.ottla.replication.copy.TransferSource;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.partition.SplitCheckpoints;
 import java.io.IOException;
@@ -64,6 +66,9 @@ public interface ReassignmentContext {
    * @return an action that stops serving them
    */
   Runnable serveFiles(Reassignment reassignment, TransferSource source);
+
+  /** Returns the disk reserve and the counters for incoming copies. */
+  CopyContext copies();
 
   /** Connects to the source node of a reassignment. */
   TransferSource connect(Reassignment reassignment) throws IOException;

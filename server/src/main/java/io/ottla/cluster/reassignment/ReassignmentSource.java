@@ -3,6 +3,8 @@ package io.ottla.cluster.reassignment;
 import io.ottla.cluster.directory.space.Ballast;
 import io.ottla.platform.disk.Disk;
 import io.ottla.replication.api.ReplicaFiles;
+import io.ottla.replication.copy.TransferFile;
+import io.ottla.replication.copy.TransferSource;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
@@ -13,12 +15,12 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** Exposes the directory of a broker that is being reassigned to the target node. Thread-safe. */
-final class ReassignmentSource implements TransferSource {
+public final class ReassignmentSource implements TransferSource {
   /**
    * Id of the manifest that is available only once the broker has stopped. Requesting any new id
    * lists the directory again.
    */
-  static final int FINAL_MANIFEST_ID = 0;
+  public static final int FINAL_MANIFEST_ID = 0;
 
   /** Name prefixes of files that are not transferred, because each node creates its own. */
   private static final List<String> NODE_LOCAL_PREFIXES =
@@ -32,6 +34,13 @@ final class ReassignmentSource implements TransferSource {
   ReassignmentSource(Disk disk, Path directory) {
     this.disk = disk;
     this.directory = directory;
+  }
+
+  /** Returns a source for a directory that no longer changes. */
+  public static TransferSource ofStopped(Disk disk, Path directory) {
+    ReassignmentSource source = new ReassignmentSource(disk, directory);
+    source.markStopped();
+    return source;
   }
 
   /** Records that the broker has stopped and will not restart during the reassignment. */

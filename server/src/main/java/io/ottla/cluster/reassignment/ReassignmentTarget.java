@@ -10,6 +10,10 @@ import io.ottla.cluster.placement.TopologyCommand.BeginHandover;
 import io.ottla.cluster.placement.TopologyCommand.FinishReassignment;
 import io.ottla.cluster.reassignment.ReassignmentContext.TopologySnapshot;
 import io.ottla.platform.disk.Disk;
+import io.ottla.replication.copy.CopyThrottler;
+import io.ottla.replication.copy.DirectoryCopy;
+import io.ottla.replication.copy.DiskReserveException;
+import io.ottla.replication.copy.TransferSource;
 import io.ottla.state.metadata.ClusterIdentity;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -18,8 +22,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -31,22 +33,14 @@ import org.slf4j.LoggerFactory;
  * thread-safe, except that any thread may read the progress.
  *
  * <pre>{@code
- * broker-2.arriving-17    incomplete copy for reassignment 17
- * broker-2.arrived-17     complete, durable copy of the stopped broker; never modified
+ * broker-2.partial-17     incomplete copy for reassignment 17
+ * broker-2.complete-17    complete, durable copy of the stopped broker; never modified
  * }</pre>
  */
 final class ReassignmentTarget {
   private static final Logger LOG = LoggerFactory.getLogger(ReassignmentTarget.class);
   private static final Pattern COPY_NAME =
-      Pattern.compile("broker-(\\d+)\\.(arriving|arrived)-(\\d{1,18})");
-
-  /**
-   * The copy rate limit. It exceeds the target average of 64 MiB/s to make up for the time spent on
-   * handovers, and leaves a quarter of a gigabit link free.
-   */
-  private static final long THROTTLE_BYTES_PER_SECOND = 80L << 20;
-
-  private static final long MAX_BURST_NANOS = TimeUnit.SECONDS.toNanos(1);
+      Pattern.compile("broker-(\\d+)\\.(partial|complete)-(\\d{1,18})");
 
   /**
    * The handover starts once a pass fetches no more than this, or after {@link #MAX_PASSES} passes.
@@ -55,6 +49,9 @@ final class ReassignmentTarget {
 
   private static final int MAX_PASSES = 10;
 
+  /** A first pass that resumes a copy can take long without fetching much. */
+  private static final int MIN_PASSES = 2;
+
   private final ClusterIdentity cluster;
   private final Disk disk;
   private final BrokerDirectories directories;
@@ -62,7 +59,11 @@ final class ReassignmentTarget {
   private final BooleanSupplier isClosed;
   private final Map<Long, DirectoryCopy> copies = new HashMap<>();
   private final Map<Long, Integer> progressPercents = new ConcurrentHashMap<>();
+  private final CopyThrottler throttler = new CopyThrottler();
   private int lastManifestId;
+
+  /** The last reassignment that was logged as stopped at the disk reserve. */
+  private long lastStoppedId;
 
   ReassignmentTarget(
       ClusterIdentity cluster,
@@ -79,12 +80,12 @@ final class ReassignmentTarget {
 
   static Path stagingPath(Path brokerDirectory, long reassignmentId) {
     return brokerDirectory.resolveSibling(
-        brokerDirectory.getFileName() + ".arriving-" + reassignmentId);
+        brokerDirectory.getFileName() + ".partial-" + reassignmentId);
   }
 
   static Path completedPath(Path brokerDirectory, long reassignmentId) {
     return brokerDirectory.resolveSibling(
-        brokerDirectory.getFileName() + ".arrived-" + reassignmentId);
+        brokerDirectory.getFileName() + ".complete-" + reassignmentId);
   }
 
   /** Returns the progress of each copy in percent, by reassignment id. */
@@ -109,7 +110,19 @@ final class ReassignmentTarget {
   boolean runOnce(TopologySnapshot snapshot) throws IOException, InterruptedException {
     deleteObsoleteCopies(snapshot);
     for (Reassignment reassignment : incoming(snapshot)) {
-      advance(reassignment);
+      try {
+        advance(reassignment);
+      } catch (DiskReserveException e) {
+        if (lastStoppedId != reassignment.id()) {
+          lastStoppedId = reassignment.id();
+          LOG.warn(
+              "broker copy is waiting for space: cluster={} broker={} reason={}",
+              cluster.name(),
+              reassignment.name().broker(),
+              e.getMessage());
+        }
+        throw e; // The reassignment is cancelled if this persists.
+      }
     }
     return incoming(snapshot).isEmpty();
   }
@@ -118,7 +131,8 @@ final class ReassignmentTarget {
     Path brokerDirectory = directories.directory(reassignment.name().broker());
     Path staging = stagingPath(brokerDirectory, reassignment.id());
     DirectoryCopy copy =
-        copies.computeIfAbsent(reassignment.id(), _ -> new DirectoryCopy(disk, staging));
+        copies.computeIfAbsent(
+            reassignment.id(), _ -> new DirectoryCopy(disk, staging, context.copies()));
     if (!reassignment.isHandingOver()) {
       requireCellInSync(reassignment);
       try (TransferSource source = context.connect(reassignment)) {
@@ -126,7 +140,8 @@ final class ReassignmentTarget {
         long totalBytes = 0;
         long lastPassBytes = Long.MAX_VALUE;
         for (int passes = 0;
-            passes < MAX_PASSES && lastPassBytes > HANDOVER_THRESHOLD_BYTES;
+            passes < MIN_PASSES
+                || (passes < MAX_PASSES && lastPassBytes > HANDOVER_THRESHOLD_BYTES);
             passes++) {
           lastPassBytes =
               copy.runPass(source, ++lastManifestId, false, progressListener(reassignment));
@@ -171,7 +186,7 @@ final class ReassignmentTarget {
    * throttled, because the broker is stopped.
    */
   private DirectoryCopy.ProgressListener progressListener(Reassignment reassignment) {
-    AtomicLong dueNanos = new AtomicLong(System.nanoTime());
+
     return (doneBytes, totalBytes, fetchedBytes) -> {
       if (isClosed.getAsBoolean()
           || context
@@ -182,11 +197,7 @@ final class ReassignmentTarget {
       }
       progressPercents.merge(reassignment.id(), (int) (doneBytes * 99 / totalBytes), Math::max);
       if (!reassignment.isHandingOver()) {
-        // Limit the burst that follows a stall.
-        dueNanos.accumulateAndGet(System.nanoTime() - MAX_BURST_NANOS, Math::max);
-        LockSupport.parkNanos(
-            dueNanos.addAndGet(TimeUnit.SECONDS.toNanos(fetchedBytes) / THROTTLE_BYTES_PER_SECOND)
-                - System.nanoTime());
+        throttler.acquire(fetchedBytes);
       }
     };
   }
@@ -212,7 +223,7 @@ final class ReassignmentTarget {
                   || topology.reassignment(id).isPresent()
                   || topology.splits().stream().anyMatch(split -> split.id() == id);
           if (!isInProgress
-              && (assignment.sinceIndex() != id || matcher.group(2).equals("arriving"))) {
+              && (assignment.sinceIndex() != id || matcher.group(2).equals("partial"))) {
             disk.deleteTree(child);
           }
         }

@@ -1,5 +1,7 @@
 package io.ottla.cluster.reassignment;
 
+import io.ottla.replication.copy.TransferFile;
+import io.ottla.replication.copy.TransferSource;
 import io.ottla.replication.rpc.Frame;
 import io.ottla.replication.rpc.PeerConnection;
 import java.io.ByteArrayOutputStream;

@@ -2,9 +2,12 @@ package io.ottla.cluster.reassignment;
 
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.DiskFile;
+import io.ottla.replication.copy.TransferFile;
+import io.ottla.state.partition.PartitionMetadata;
+import io.ottla.storage.segment.SegmentNames;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.NotDirectoryException;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -33,36 +36,42 @@ final class TransferManifest {
   /** Adds a directory without its contents. */
   void addDirectory(Path path, Path destination) {
     localPaths.add(path);
-    files.add(new TransferFile(destination, TransferFile.DIRECTORY, 0));
+    files.add(new TransferFile(destination, TransferFile.DIRECTORY, 0, 0));
   }
 
   /**
    * Adds a file, or a directory recursively. The receiving node stores it at {@code destination}.
    */
   void addTree(Path path, Path destination) throws IOException {
-    if (isDirectory(disk, path)) {
+    addTree(path, destination, 0);
+  }
+
+  private void addTree(Path path, Path destination, long parentPartitionId) throws IOException {
+    if (disk.isDirectory(path)) {
       addDirectory(path, destination);
+      long partitionId = partitionId(path);
       for (Path child : disk.list(path)) {
-        addTree(child, destination.resolve(child.getFileName().toString()));
+        try {
+          addTree(child, destination.resolve(child.getFileName().toString()), partitionId);
+        } catch (NoSuchFileException e) {
+          // The running broker has deleted or renamed the file. The next manifest reflects that.
+        }
       }
     } else {
+      long appendOnlyId = SegmentNames.isUncompactedLog(path) ? parentPartitionId : 0;
       long version =
           disk.lastModified(path)
               .filter(Instant.now().minus(MTIME_GRANULARITY)::isAfter)
               .map(Instant::toEpochMilli)
               .orElse(0L);
-      files.add(new TransferFile(destination, disk.sizeBytes(path), version));
+      files.add(new TransferFile(destination, disk.sizeBytes(path), version, appendOnlyId));
       localPaths.add(path);
     }
   }
 
-  static boolean isDirectory(Disk disk, Path path) throws IOException {
-    try {
-      var _ = disk.list(path);
-      return true;
-    } catch (NotDirectoryException e) {
-      return false;
-    }
+  /** Returns the content id of the partition in a directory, or 0 if it holds none. */
+  private long partitionId(Path directory) throws IOException {
+    return PartitionMetadata.read(disk, directory).map(PartitionMetadata::contentId).orElse(0L);
   }
 
   List<TransferFile> files() {

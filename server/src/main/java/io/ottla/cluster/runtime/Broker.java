@@ -145,12 +145,14 @@ public final class Broker {
     return current == null ? List.of() : current.stateMachines().values();
   }
 
-  /** Returns the total size of the broker's partitions, or 0 if it is not running. */
+  /** Returns the total size of the broker's partitions and journals, or 0 if it is not running. */
   public long sizeBytes() {
-    return stateMachines().stream()
-        .flatMap(stateMachine -> stateMachine.partitions().stream())
-        .mapToLong(PartitionReplica::sizeBytes)
-        .sum();
+    long partitionBytes =
+        stateMachines().stream()
+            .flatMap(stateMachine -> stateMachine.partitions().stream())
+            .mapToLong(PartitionReplica::sizeBytes)
+            .sum();
+    return partitionBytes + raft().map(RaftBroker::journalBytes).orElse(0L);
   }
 
   /**

@@ -19,6 +19,7 @@ import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.time.GuardedClock;
+import io.ottla.replication.copy.CopyContext;
 import io.ottla.replication.transport.ClusterNetwork;
 import io.ottla.replication.transport.RaftBrokerConfig;
 import io.ottla.state.limit.LimitExceeded;
@@ -74,6 +75,7 @@ public final class Cluster implements ServingCluster {
   private final CatalogWriter catalogWriter;
   private final BrokerLifecycle lifecycle;
   private final DiskSpaceMonitor spaceMonitor;
+  private final CopyContext copies;
   private final BrokerMonitor brokerMonitor;
   private final RecurringTask leaderLogTask;
 
@@ -93,6 +95,7 @@ public final class Cluster implements ServingCluster {
     this.context = context;
     this.clock = context.clock();
     this.network = network;
+    this.copies = new CopyContext(context.reserve()::reserveBytes);
     this.rejections = new LimitRejections(identity.name());
     this.maintenance = newMaintenance(scrubThrottler);
     members.addBrokers(identity.brokers().stream().map(this::newBroker).toList());
@@ -107,6 +110,7 @@ public final class Cluster implements ServingCluster {
             brokerDirectories,
             lifecycle,
             spaceMonitor,
+            copies,
             this::newBroker,
             this::notifyChange);
     this.mode = context.modeFactory().apply(this, components);
@@ -288,6 +292,11 @@ public final class Cluster implements ServingCluster {
   /** Returns the monitor of the free space on the brokers' disks. */
   public DiskSpaceMonitor spaceMonitor() {
     return spaceMonitor;
+  }
+
+  /** Returns the counters of the copies to the local brokers. */
+  public CopyContext copies() {
+    return copies;
   }
 
   /** Returns the background tasks of the cluster. */
@@ -567,7 +576,8 @@ public final class Cluster implements ServingCluster {
           context.disk(),
           clock.clock(),
           settings.replication(),
-          wasMember);
+          wasMember,
+          copies);
     }
 
     @Override

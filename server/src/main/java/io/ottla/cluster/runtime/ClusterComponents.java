@@ -2,6 +2,7 @@ package io.ottla.cluster.runtime;
 
 import io.ottla.cluster.directory.identity.BrokerDirectories;
 import io.ottla.cluster.directory.space.DiskSpaceMonitor;
+import io.ottla.replication.copy.CopyContext;
 import io.ottla.replication.transport.ClusterNetwork;
 import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
 import java.util.function.Function;
@@ -18,5 +19,6 @@ record ClusterComponents(
     BrokerDirectories directories,
     BrokerLifecycle lifecycle,
     DiskSpaceMonitor spaceMonitor,
+    CopyContext copies,
     Function<BrokerIdentity, Broker> brokerFactory,
     Runnable onChange) {}

@@ -16,10 +16,11 @@ import io.ottla.cluster.reassignment.FileTransferService;
 import io.ottla.cluster.reassignment.ReassignmentContext;
 import io.ottla.cluster.reassignment.ReassignmentRunner;
 import io.ottla.cluster.reassignment.RemoteTransferSource;
-import io.ottla.cluster.reassignment.TransferSource;
 import io.ottla.platform.disk.Disk;
 import io.ottla.replication.RaftBroker;
 import io.ottla.replication.api.GroupSpec;
+import io.ottla.replication.copy.CopyContext;
+import io.ottla.replication.copy.TransferSource;
 import io.ottla.replication.transport.ClusterNetwork;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.partition.DataGroupStateMachine;
@@ -46,6 +47,7 @@ final class MultiNodeBrokers implements ReassignmentContext {
   private final Nodes nodes;
   private final ClusterNetwork network;
   private final BrokerLifecycle lifecycle;
+  private final CopyContext copies;
   private final ReassignmentRunner reassignmentRunner;
 
   /** Null until {@link #start} is called. */
@@ -60,6 +62,7 @@ final class MultiNodeBrokers implements ReassignmentContext {
     this.nodes = nodes;
     this.network = components.network();
     this.lifecycle = components.lifecycle();
+    this.copies = components.copies();
     this.reassignmentRunner =
         new ReassignmentRunner(members.identity(), disk, components.directories(), this);
   }
@@ -206,6 +209,11 @@ final class MultiNodeBrokers implements ReassignmentContext {
     return nodes
         .transport()
         .register("reassignment/" + reassignment.id(), new FileTransferService(source));
+  }
+
+  @Override
+  public CopyContext copies() {
+    return copies;
   }
 
   @Override

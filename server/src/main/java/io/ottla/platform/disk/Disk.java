@@ -4,6 +4,7 @@ import io.ottla.platform.metrics.Histogram;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
@@ -50,7 +51,7 @@ public interface Disk {
   /**
    * Creates a hard link, or a durable copy if hard links are not supported.
    *
-   * @param existing a durable file that is never modified again
+   * @param existing a file. Later changes to it may or may not be visible through the new path
    * @param link the new path, which must not exist
    */
   default void link(Path existing, Path link) throws IOException {
@@ -95,6 +96,15 @@ public interface Disk {
    *     missing
    */
   boolean exists(Path path) throws IOException;
+
+  /** Returns whether a directory exists at the path. */
+  default boolean isDirectory(Path path) throws IOException {
+    try {
+      return !list(path).isEmpty() || exists(path);
+    } catch (NotDirectoryException e) {
+      return false;
+    }
+  }
 
   /** Returns the size of a file. */
   long sizeBytes(Path path) throws IOException;

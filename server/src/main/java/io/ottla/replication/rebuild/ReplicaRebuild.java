@@ -4,10 +4,14 @@ import io.ottla.platform.disk.Disk;
 import io.ottla.replication.api.Checkpoint;
 import io.ottla.replication.api.CheckpointStore;
 import io.ottla.replication.api.FileCheck;
-import io.ottla.replication.api.FileCopy;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicaFiles;
 import io.ottla.replication.api.ReplicatedState.PinnedFile;
+import io.ottla.replication.copy.CopyContext;
+import io.ottla.replication.copy.DirectoryCopy;
+import io.ottla.replication.copy.DirectoryCopy.Reuse;
+import io.ottla.replication.copy.DiskReserveException;
+import io.ottla.replication.copy.TransferFile;
 import io.ottla.replication.journal.AckWatermarks;
 import io.ottla.replication.journal.JournalSyncer;
 import io.ottla.replication.journal.TruncationMarker;
@@ -19,11 +23,12 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.BooleanSupplier;
 import java.util.zip.CRC32C;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.slf4j.Logger;
@@ -37,7 +42,10 @@ import org.slf4j.LoggerFactory;
  * <h2>On disk</h2>
  *
  * <pre>{@code
- * rebuild/<group>/files/…      fsynced copies of the files that the checkpoint references
+ * rebuild/<group>/files/…      the files that the checkpoint references; hard links to the
+ *                              replica's own files where possible
+ * rebuild/<group>/required     empty marker: files of the replica were deleted to free space,
+ *                              so it must not start before a copy is installed
  * rebuild/<group>/checkpoint   the source's checkpoint, with file paths mapped to this broker
  * rebuild/<group>/raft-meta    present only if the replica has lost its own
  * rebuild/<group>/ready        commit marker, written last. Lists the directories to delete,
@@ -45,9 +53,10 @@ import org.slf4j.LoggerFactory;
  *                              the preceding lines in hex
  * }</pre>
  *
- * Every step after the commit is idempotent. The replica retains its {@code raft-meta} and thus its
- * vote. If that file is also missing or corrupt, it is replaced with one in which the replica has
- * voted for itself in the latest term.
+ * An uncommitted copy is kept across failures and restarts, and the next attempt resumes it. Every
+ * step after the commit is idempotent. The replica retains its {@code raft-meta} and thus its vote.
+ * If that file is also missing or corrupt, it is replaced with one in which the replica has voted
+ * for itself in the latest term.
  *
  * <p>Invariant: the disk always holds either the old journal and checkpoint, or the copied
  * checkpoint with each of its files staged or installed. A replica with neither would be mistaken
@@ -61,6 +70,13 @@ public final class ReplicaRebuild {
   private final ReplicaFiles files;
   private final Path stagingDirectory;
   private final WatermarkRecorder watermarkRecorder;
+  private final DirectoryCopy directoryCopy;
+
+  /** How each complete file in the staging directory was obtained, by its path there. */
+  private final Map<Path, Reuse> reuseByCopy = new HashMap<>();
+
+  /** The replica's files that differ from the source, and for which a verified copy is staged. */
+  private final Set<Path> replacedFiles = new HashSet<>();
 
   /** Maps each source directory of the most recent copy to its destination on this broker. */
   private final Map<Path, Path> targetDirectories = new HashMap<>();
@@ -73,11 +89,13 @@ public final class ReplicaRebuild {
     void recordRebuild(TermIndex checkpoint) throws IOException;
   }
 
-  public ReplicaRebuild(Disk disk, ReplicaFiles files, WatermarkRecorder watermarkRecorder) {
+  public ReplicaRebuild(
+      Disk disk, ReplicaFiles files, CopyContext context, WatermarkRecorder watermarkRecorder) {
     this.disk = disk;
     this.watermarkRecorder = watermarkRecorder;
     this.files = files;
     this.stagingDirectory = files.rebuild();
+    this.directoryCopy = new DirectoryCopy(disk, stagedFiles(), context);
   }
 
   /**
@@ -89,13 +107,25 @@ public final class ReplicaRebuild {
     for (GroupSpec spec : config.network().groupsOf(config.brokerId())) {
       ReplicaFiles files = new ReplicaFiles(config.directory(), spec);
       new ReplicaRebuild(
-              config.disk(), files, checkpoint -> watermarks.recordRebuild(spec.id(), checkpoint))
+              config.disk(),
+              files,
+              config.copies(),
+              checkpoint -> watermarks.recordRebuild(spec.id(), checkpoint))
           .finish();
     }
   }
 
   private Path readyMarker() {
     return stagingDirectory.resolve("ready");
+  }
+
+  private static Path requiredMarker(ReplicaFiles files) {
+    return files.rebuild().resolve("required");
+  }
+
+  /** Returns whether an unfinished rebuild has deleted files that the replica needs to start. */
+  public static boolean isRequired(Disk disk, ReplicaFiles files) throws IOException {
+    return disk.exists(requiredMarker(files));
   }
 
   private Path stagedFiles() {
@@ -106,44 +136,96 @@ public final class ReplicaRebuild {
    * Copies the source into the staging directory. The copy has no effect until {@link #commit}.
    *
    * @param check verifies each copied file and chooses its destination
-   * @param isCancelled polled between chunks; true cancels the copy
+   * @param isReplicaIntact whether the replica only lags, so that its files need not be read in
+   *     full
+   * @throws DiskReserveException if the copy does not fit
    */
-  void copy(ReplicaSource source, FileCheck check, BooleanSupplier isCancelled) throws IOException {
-    if (disk.exists(readyMarker())) {
-      throw new IllegalStateException(
-          "a committed copy is waiting to be installed: " + stagingDirectory);
-    }
-    disk.deleteTree(stagingDirectory);
-    disk.createDirectories(stagedFiles());
-    TreeSet<Path> directories = new TreeSet<>();
+  void copy(
+      ReplicaSource source,
+      FileCheck check,
+      boolean isReplicaIntact,
+      DirectoryCopy.ProgressListener progress)
+      throws IOException {
+    requireUncommitted();
     targetDirectories.clear();
     fileCheck = check;
-    List<PinnedFile> relocatedFiles = new ArrayList<>();
-    for (PinnedFile file : source.checkpoint().files()) {
-      Path directory = targetDirectory(file.path().getParent());
-      Path relativePath = directory.resolve(file.path().getFileName());
-      relocatedFiles.add(new PinnedFile(relativePath, file.lengthBytes()));
-      Path target = stagedFiles().resolve(relativePath);
-      disk.createDirectories(target.getParent());
-      FileCopy.copy(
-          disk,
-          (chunk, position) -> source.read(file, chunk, position),
-          file.lengthBytes(),
-          target,
-          isCancelled);
-      check.verifyCopy(file, target);
-      for (Path parent = target.getParent();
-          parent.startsWith(stagingDirectory);
-          parent = parent.getParent()) {
-        directories.add(parent);
-      }
+    List<PinnedFile> sourceFiles = source.checkpoint().files();
+    List<TransferFile> manifest = new ArrayList<>();
+    for (PinnedFile file : sourceFiles) {
+      Path path = targetDirectory(file.path().getParent()).resolve(file.path().getFileName());
+      // A pinned prefix is immutable, so the content id also serves as its version.
+      long contentId = check.contentId(file);
+      manifest.add(new TransferFile(path, file.lengthBytes(), contentId, contentId));
     }
-    for (Path directory : directories.descendingSet()) {
-      disk.forceDirectory(directory);
+    directoryCopy.runPass(
+        new CheckpointTransfer(source, manifest),
+        CheckpointTransfer.MANIFEST_ID,
+        new ReplicaBasis(sourceFiles, isReplicaIntact),
+        progress);
+    List<PinnedFile> relocatedFiles = new ArrayList<>();
+    for (int fileIndex = 0; fileIndex < manifest.size(); fileIndex++) {
+      TransferFile file = manifest.get(fileIndex);
+      relocatedFiles.add(new PinnedFile(file.path(), file.sizeBytes()));
+      Path copy = stagedFiles().resolve(file.path());
+      if (reuseByCopy.get(copy) == Reuse.UNCHANGED) {
+        check.linkDerivedFiles(sourceFiles.get(fileIndex), copy);
+      }
     }
     disk.writeDurably(
         stagingDirectory.resolve("checkpoint"),
         source.checkpoint().withFiles(relocatedFiles).toBytes());
+  }
+
+  /** Offers the replica's files for reuse, and verifies the files that have fetched bytes. */
+  private final class ReplicaBasis implements DirectoryCopy.Basis {
+    private final List<PinnedFile> sourceFiles;
+    private final boolean isIntact;
+
+    ReplicaBasis(List<PinnedFile> sourceFiles, boolean isIntact) {
+      this.sourceFiles = sourceFiles;
+      this.isIntact = isIntact;
+    }
+
+    @Override
+    public Optional<Path> find(int fileIndex) throws IOException {
+      return fileCheck.localVersion(sourceFiles.get(fileIndex));
+    }
+
+    @Override
+    public boolean isIntact() {
+      return isIntact;
+    }
+
+    @Override
+    public void onCopied(int fileIndex, Path copy, Reuse reuse) throws IOException {
+      if (reuse != Reuse.UNCHANGED) {
+        fileCheck.verifyCopy(sourceFiles.get(fileIndex), copy);
+      }
+      if (reuse == Reuse.NONE) {
+        find(fileIndex).ifPresent(replacedFiles::add);
+      }
+      reuseByCopy.put(copy, reuse);
+    }
+  }
+
+  /** Returns the replica's files that the most recent copy does not need. */
+  List<Path> unneededFiles() throws IOException {
+    List<Path> unneeded = new ArrayList<>(replacedFiles);
+    unneeded.addAll(fileCheck.obsoleteFiles());
+    return unneeded;
+  }
+
+  /**
+   * Deletes the {@link #unneededFiles} to free space. The replica must be closed, and cannot start
+   * again until a copy is installed. Its journal, vote and checkpoint remain.
+   */
+  void deleteUnneededFiles() throws IOException {
+    disk.writeDurably(requiredMarker(files), new byte[0]);
+    forceStagingPath();
+    for (Path path : unneededFiles()) {
+      disk.delete(path);
+    }
+    replacedFiles.clear();
   }
 
   /**
@@ -183,18 +265,23 @@ public final class ReplicaRebuild {
    *     member in that term
    */
   void commit(List<Path> ownedDirectories, long term, String localPeerId) throws IOException {
+    disk.delete(stagingDirectory.resolve(VoteFile.NAME)); // Left by an interrupted commit.
     if (VoteFile.term(disk, files.journal()).isEmpty()) {
       String meta = "term=" + term + "\nvotedFor=" + localPeerId + "\n";
       disk.writeDurably(
           stagingDirectory.resolve(VoteFile.NAME), meta.getBytes(StandardCharsets.UTF_8));
     }
     // Fsync all directories leading to the copy before any of the replica's files can be deleted.
-    disk.forceDirectory(stagingDirectory);
-    disk.forceDirectory(stagingDirectory.getParent());
-    disk.forceDirectory(files.brokerDirectory());
+    forceStagingPath();
     String lines = String.join("\n", ownedDirectories.stream().map(Path::toString).toList());
     disk.writeDurably(
         readyMarker(), (lines + "\n" + checksumLine(lines)).getBytes(StandardCharsets.UTF_8));
+  }
+
+  private void forceStagingPath() throws IOException {
+    disk.forceDirectory(stagingDirectory);
+    disk.forceDirectory(stagingDirectory.getParent());
+    disk.forceDirectory(files.brokerDirectory());
   }
 
   /** Returns whether the replica still has a readable vote file. */
@@ -210,23 +297,26 @@ public final class ReplicaRebuild {
 
   /** Deletes an uncommitted copy. */
   void discard() throws IOException {
+    requireUncommitted();
+    disk.deleteTree(isRequired(disk, files) ? stagedFiles() : stagingDirectory);
+    replacedFiles.clear();
+  }
+
+  private void requireUncommitted() throws IOException {
     if (disk.exists(readyMarker())) {
       throw new IllegalStateException(
           "a committed copy is waiting to be installed: " + stagingDirectory);
     }
-    disk.deleteTree(stagingDirectory);
   }
 
   /**
-   * Installs the committed copy, or just cleans up the staging directory if there is none. A copy
-   * that was damaged after its commit is discarded, and the replica's remaining files must then be
-   * validated.
+   * Installs the committed copy, if there is one. A copy that was damaged after its commit is
+   * discarded, and the replica's remaining files must then be validated.
    *
    * @return whether a copy was installed
    */
   public boolean finish() throws IOException {
     if (!disk.exists(readyMarker())) {
-      disk.deleteTree(stagingDirectory);
       return false;
     }
     Optional<Checkpoint> checkpoint =
@@ -311,13 +401,14 @@ public final class ReplicaRebuild {
       disk.forceDirectory(target.getParent());
     }
     watermarkRecorder.recordRebuild(checkpoint.termIndex());
+    disk.delete(requiredMarker(files));
     deleteStaging();
   }
 
   private void deleteStaging() throws IOException {
     disk.delete(readyMarker());
     disk.forceDirectory(stagingDirectory);
-    disk.deleteTree(stagingDirectory);
+    discard();
   }
 
   /** Deletes the journal segments but retains the replica's vote. */

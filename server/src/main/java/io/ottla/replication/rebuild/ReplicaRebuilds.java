@@ -4,6 +4,8 @@ import io.ottla.replication.api.FileCheck;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicaFiles;
 import io.ottla.replication.api.ReplicaStatus;
+import io.ottla.replication.copy.DiskReserveException;
+import io.ottla.replication.journal.AckWatermark;
 import io.ottla.replication.journal.AckWatermarks;
 import io.ottla.replication.rebuild.TimeLimitedSource.SourceTimeoutException;
 import io.ottla.replication.transport.BrokerLink;
@@ -20,6 +22,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -38,9 +41,13 @@ import org.slf4j.LoggerFactory;
  *
  * <h2>Failure</h2>
  *
- * A failed copy is retried with exponential backoff, from a different member if possible. Calls to
+ * A failed copy is resumed with exponential backoff, from a different member if possible. Calls to
  * a source time out after the stall timeout, which doubles for the next source each time it
  * expires. A member with a hung disk is skipped until its outstanding call returns.
+ *
+ * <p>If a copy reaches the disk reserve, the replica is stopped and the files that the copy does
+ * not need are deleted. If there are none, the copy is retried until space is freed or the source
+ * shrinks.
  *
  * <p>Once a copy is committed, it is installed rather than copied again. If installation fails, the
  * broker fails and finishes the installation on its next startup.
@@ -50,14 +57,20 @@ public final class ReplicaRebuilds {
   private static final Duration MAX_SOURCE_BACKOFF = Duration.ofSeconds(1);
   private static final Duration MAX_RETRY_BACKOFF = Duration.ofSeconds(30);
   private static final long MAX_SOURCE_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(10);
-  private static final long ERROR_LOG_DELAY_NANOS = TimeUnit.SECONDS.toNanos(10);
-  private static final long ERROR_LOG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(60);
+  private static final String START_BROKERS_HINT =
+      "; start the other brokers of the group, or reattach their disks";
 
   private final RaftBrokerConfig config;
   private final ReplicaOwner owner;
   private final RebuildThreads threads = new RebuildThreads();
   private final AtomicLong startedCount = new AtomicLong();
   private final AtomicInteger inProgressCount = new AtomicInteger();
+
+  /** The running replicas that have not caught up yet, by group. */
+  private final Map<Integer, ReplaySpaceGuard> catchingUp = new ConcurrentHashMap<>();
+
+  /** The error of each rebuild that is stopped at the disk reserve, by group. */
+  private final Map<Integer, String> spaceErrors = new ConcurrentHashMap<>();
 
   /** The broker that owns the replicas. */
   public interface ReplicaOwner {
@@ -96,7 +109,11 @@ public final class ReplicaRebuilds {
    *     acked later entries
    */
   public record RemovedReplica(
-      List<Path> ownedDirectories, TermIndex journalEnd, boolean mayHaveAckedMore) {}
+      List<Path> ownedDirectories, TermIndex journalEnd, boolean mayHaveAckedMore) {
+    private RemovedReplica withValidatedEnd(TermIndex end) {
+      return new RemovedReplica(ownedDirectories, AckWatermark.max(journalEnd, end), false);
+    }
+  }
 
   public ReplicaRebuilds(RaftBrokerConfig config, ReplicaOwner owner) {
     this.config = config;
@@ -127,9 +144,91 @@ public final class ReplicaRebuilds {
     start(group, Cause.LAG);
   }
 
+  /**
+   * Resumes a rebuild that had deleted files of the replica before the broker stopped.
+   *
+   * @param journalEnd the last entry of the validated journal. It bounds the replica's acks, so the
+   *     source need not be a leader
+   */
+  public void resume(int group, TermIndex journalEnd) {
+    start(group, Cause.DAMAGE, Optional.of(journalEnd));
+  }
+
+  /** Records that a running replica begins to catch up from its leader's journal. */
+  public void onCatchUpStarted(GroupSpec spec) {
+    catchingUp.put(
+        spec.number(),
+        ReplaySpaceGuard.start(config, spec, owner.status(spec.number()).appliedIndex()));
+  }
+
+  /**
+   * Rebuilds a replica whose catch-up is filling the disk, and deletes the abandoned copy of one
+   * that has caught up. Called by the maintenance thread.
+   */
+  public void checkCatchUp(GroupSpec spec) throws IOException {
+    int group = spec.number();
+    ReplaySpaceGuard guard = catchingUp.get(group);
+    if (guard == null || isInProgress(group)) {
+      return;
+    }
+    ReplicaStatus status = owner.status(group);
+    if (status.upToDate()) {
+      catchingUp.remove(group, guard);
+      Path staging = new ReplicaFiles(config.directory(), spec).rebuild();
+      if (config.disk().exists(staging)) {
+        // The group's rebuild thread has exclusive access to the directory.
+        threads.start(config.brokerId(), group, () -> discardCopy(spec));
+      }
+    } else if (guard.shouldRebuild(status.appliedIndex())) {
+      LOG.info(
+          "journal replay may not fit on the disk, rebuilding instead: broker={} group={}",
+          config.brokerId(),
+          group);
+      start(group, Cause.LOW_SPACE);
+    }
+  }
+
+  private void discardCopy(GroupSpec spec) {
+    try {
+      newRebuild(spec).discard();
+    } catch (IOException e) {
+      LOG.warn(
+          "failed to delete an abandoned copy: broker={} group={}",
+          config.brokerId(),
+          spec.number(),
+          e);
+    }
+  }
+
+  private ReplicaRebuild newRebuild(GroupSpec spec) {
+    return new ReplicaRebuild(
+        config.disk(),
+        new ReplicaFiles(config.directory(), spec),
+        config.copies(),
+        checkpoint -> {
+          owner.watermarks().recordRebuild(spec.id(), checkpoint);
+          config
+              .network()
+              .voteGuard()
+              .onReplicaRebuilt(config.brokerId(), spec.number(), checkpoint);
+        });
+  }
+
+  /** Returns the error, with its remedy, if a group's rebuild is stopped at the disk reserve. */
+  public Optional<String> spaceError(int group) {
+    return Optional.ofNullable(spaceErrors.get(group));
+  }
+
+  /** Returns the number of rebuilds that are stopped at the disk reserve. */
+  public int waitingForSpaceCount() {
+    return spaceErrors.size();
+  }
+
   private enum Cause {
     /** The replica is intact, but the leader has purged the next entry it needs. */
     LAG,
+    /** The replica is intact, but replaying the entries that it missed may fill the disk. */
+    LOW_SPACE,
     /** The replica's state or files are damaged. Its journal, if available, shows what it acked. */
     DAMAGE,
     /** The replica acked entries that are missing from its journal. */
@@ -137,9 +236,13 @@ public final class ReplicaRebuilds {
   }
 
   private void start(int group, Cause cause) {
+    start(group, cause, Optional.empty());
+  }
+
+  private void start(int group, Cause cause, Optional<TermIndex> validatedEnd) {
     if (!owner.isTerminated()) {
       GroupSpec spec = config.network().spec(group);
-      threads.start(config.brokerId(), group, () -> rebuild(spec, cause));
+      threads.start(config.brokerId(), group, () -> rebuild(spec, cause, validatedEnd));
     }
   }
 
@@ -163,17 +266,18 @@ public final class ReplicaRebuilds {
     return threads.isRunning(group);
   }
 
-  private void rebuild(GroupSpec spec, Cause cause) {
+  private void rebuild(GroupSpec spec, Cause cause, Optional<TermIndex> validatedEnd) {
     startedCount.incrementAndGet();
     inProgressCount.incrementAndGet();
     try {
-      new RebuildTask(spec, cause).run();
+      new RebuildTask(spec, cause, validatedEnd).run();
     } catch (Throwable e) {
       owner.fail("rebuild of group " + spec.number() + " failed", e);
       if (e instanceof Error error) {
         throw error;
       }
     } finally {
+      spaceErrors.remove(spec.number());
       inProgressCount.decrementAndGet();
     }
   }
@@ -196,25 +300,22 @@ public final class ReplicaRebuilds {
     /** Timeout for each call to a source. Doubles every time it expires. */
     private long sourceTimeoutNanos = config.settings().stallTimeout().toNanos();
 
-    private long lastErrorLogNanos =
-        startedNanos + ERROR_LOG_DELAY_NANOS - ERROR_LOG_INTERVAL_NANOS;
+    private final RebuildErrorTimer errorTimer = new RebuildErrorTimer();
 
-    RebuildTask(GroupSpec spec, Cause cause) throws IOException {
+    /** Whether the replica only lags, so that its files are reused without reading them in full. */
+    private boolean isReplicaIntact;
+
+    RebuildTask(GroupSpec spec, Cause cause, Optional<TermIndex> validatedEnd) throws IOException {
       this.spec = spec;
       this.cause = cause;
-      this.rebuild =
-          new ReplicaRebuild(
-              config.disk(), new ReplicaFiles(config.directory(), spec), this::recordRebuild);
+      this.rebuild = newRebuild(spec);
       ReplicaStatus status = owner.status(spec.number());
       this.appliedAtStart = status.appliedIndex();
+      this.isReplicaIntact = status.running() && (cause == Cause.LAG || cause == Cause.LOW_SPACE);
       if (cause != Cause.LAG || !status.running()) {
-        removedReplica = Optional.of(owner.removeReplica(spec));
+        RemovedReplica removed = owner.removeReplica(spec);
+        removedReplica = Optional.of(validatedEnd.map(removed::withValidatedEnd).orElse(removed));
       }
-    }
-
-    private void recordRebuild(TermIndex checkpoint) throws IOException {
-      owner.watermarks().recordRebuild(spec.id(), checkpoint);
-      config.network().voteGuard().onReplicaRebuilt(config.brokerId(), spec.number(), checkpoint);
     }
 
     void run() throws IOException {
@@ -223,11 +324,15 @@ public final class ReplicaRebuilds {
         Optional<ReplicaSource> source = findSource();
         if (source.isEmpty()) {
           maybeLogError(
-              "no running member is known to have every entry that the replica may have acked");
+              "no running member is known to have every entry that the replica may have acked"
+                  + START_BROKERS_HINT);
           sourceBackoff.sleep(owner::isTerminated);
         } else {
           done = tryRebuildFrom(source.get());
         }
+      }
+      if (removedReplica.isEmpty() && !owner.isTerminated()) {
+        onCatchUpStarted(spec);
       }
     }
 
@@ -251,10 +356,11 @@ public final class ReplicaRebuilds {
                 () -> owner.isTerminated() || owner.status(spec.number()).upToDate());
             return true;
           }
+          isReplicaIntact = false;
           onAttemptFailed(source, "rebuilt replica is not intact: " + dataLoss.get(), null);
         }
       }
-      retryBackoff.sleep(owner::isTerminated);
+      retryBackoff.sleep(this::isCancelled);
       return false;
     }
 
@@ -277,7 +383,10 @@ public final class ReplicaRebuilds {
                 .isPresent();
         if (isUnavailable) {
           maybeLogError(
-              "broker " + member + " must be reachable because this replica may have voted for it");
+              "broker "
+                  + member
+                  + " must be reachable because this replica may have voted for it"
+                  + START_BROKERS_HINT);
           return false;
         }
       }
@@ -295,16 +404,54 @@ public final class ReplicaRebuilds {
           : Optional.of("the copy was damaged before it was installed");
     }
 
-    private boolean tryCopy(ReplicaSource source) {
+    private boolean isCancelled() {
+      return owner.isTerminated() || hasCaughtUp();
+    }
+
+    private void onChunk(long doneBytes, long totalBytes, int fetchedBytes) throws IOException {
+      if (isCancelled()) {
+        throw new IOException("copy cancelled");
+      }
+      errorTimer.onProgress(totalBytes - doneBytes);
+      if (fetchedBytes > 0) {
+        spaceErrors.remove(spec.number());
+      }
+    }
+
+    private void onReserveReached(ReplicaSource source, String error) throws IOException {
+      if (rebuild.unneededFiles().isEmpty()) {
+        if (spaceErrors.put(spec.number(), error) == null) {
+          LOG.warn(
+              "rebuild is waiting for space: broker={} group={} reason={}",
+              config.brokerId(),
+              spec.number(),
+              error);
+        }
+        maybeLogError(error);
+      } else if (prepareInstall(source)) {
+        LOG.info(
+            "deleting obsolete segments to free space for a rebuild: broker={} group={}",
+            config.brokerId(),
+            spec.number());
+        rebuild.deleteUnneededFiles();
+      }
+    }
+
+    private boolean tryCopy(ReplicaSource source) throws IOException {
       try {
         FileCheck check = owner.fileCheck(spec, source.checkpoint().stateBytes());
-        rebuild.copy(source, check, owner::isTerminated);
+        rebuild.copy(source, check, isReplicaIntact, this::onChunk);
+        spaceErrors.remove(spec.number());
         return true;
+      } catch (DiskReserveException e) {
+        onReserveReached(source, String.valueOf(e.getMessage()));
       } catch (NoSuchFileException e) {
         // The file was deleted during the copy. The source's next checkpoint will not reference it.
         LOG.info("source file was deleted during the copy, retrying: group={}", spec.number(), e);
       } catch (IOException e) {
-        onAttemptFailed(source, "copy failed: " + e, e);
+        if (!isCancelled()) {
+          onAttemptFailed(source, "copy failed: " + e, e);
+        }
       }
       return false;
     }
@@ -318,7 +465,6 @@ public final class ReplicaRebuilds {
         return true;
       }
       if (hasCaughtUp()) {
-        rebuild.discard();
         return false;
       }
       RemovedReplica removed = owner.removeReplica(spec);
@@ -402,16 +548,14 @@ public final class ReplicaRebuilds {
           source.brokerId(),
           reason,
           cause);
-      maybeLogError(reason);
+      maybeLogError(reason + START_BROKERS_HINT);
     }
 
     private void maybeLogError(String reason) {
       long now = System.nanoTime();
-      if (now - lastErrorLogNanos >= ERROR_LOG_INTERVAL_NANOS) {
-        lastErrorLogNanos = now;
+      if (errorTimer.onFailure(now)) {
         LOG.error(
-            "replica cannot be rebuilt: broker={} group={} elapsedSeconds={} reason={}; start"
-                + " the other brokers of the group, or reattach their disks",
+            "replica cannot be rebuilt: broker={} group={} elapsedSeconds={} reason={}",
             config.brokerId(),
             spec.number(),
             TimeUnit.NANOSECONDS.toSeconds(now - startedNanos),

@@ -120,6 +120,11 @@ final class TimeLimitedSource implements ReplicaSource {
     return callWithTimeout(() -> delegate().read(file, target, positionBytes));
   }
 
+  @Override
+  public int checksum(PinnedFile file, long positionBytes, int lengthBytes) throws IOException {
+    return callWithTimeout(() -> delegate().checksum(file, positionBytes, lengthBytes));
+  }
+
   private <T extends @Nullable Object> T callWithTimeout(Callable<T> task) throws IOException {
     Future<T> future = executor.submit(task);
     lastCall = future;

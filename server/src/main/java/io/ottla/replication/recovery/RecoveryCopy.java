@@ -5,13 +5,18 @@ import io.ottla.platform.disk.Disk.OpenMode;
 import io.ottla.platform.disk.DiskFile;
 import io.ottla.replication.api.Checkpoint;
 import io.ottla.replication.api.CheckpointStore;
-import io.ottla.replication.api.FileCopy;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicaFiles;
 import io.ottla.replication.api.ReplicatedState.PinnedFile;
+import io.ottla.replication.copy.CopyContext;
+import io.ottla.replication.copy.DirectoryCopy;
+import io.ottla.replication.copy.TransferFile;
 import io.ottla.replication.journal.VoteFile;
+import io.ottla.replication.rebuild.CheckpointTransfer;
 import io.ottla.replication.rebuild.ReplicaRebuild;
+import io.ottla.replication.transport.ReplicaSource;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -60,6 +65,12 @@ final class RecoveryCopy {
   List<Path> stage(StoppedReplica source, long term, Optional<Path> sourceDirectory)
       throws IOException {
     disk.deleteTree(staging.brokerDirectory());
+    if (source.checkpoint().isPresent() && sourceDirectory.isPresent()) {
+      // This must come first, because the copy deletes all other files in the directory.
+      copyFiles(
+          new DirectorySource(
+              disk, source.brokerId(), sourceDirectory.get(), source.checkpoint().get()));
+    }
     List<Path> pathsToInstall = new ArrayList<>();
     TreeSet<Path> directories = new TreeSet<>();
     disk.createDirectories(staging.journal());
@@ -78,12 +89,6 @@ final class RecoveryCopy {
       addWithAncestors(staging.checkpoints(), directories);
       pathsToInstall.add(relative(staging.checkpoints()));
       if (sourceDirectory.isPresent()) {
-        for (PinnedFile file : checkpoint.files()) {
-          Path target = staging.brokerDirectory().resolve(file.path());
-          disk.createDirectories(target.getParent());
-          copy(sourceDirectory.get().resolve(file.path()), file.lengthBytes(), target);
-          addWithAncestors(target.getParent(), directories);
-        }
         pathsToInstall.addAll(ReplicaRebuild.topLevelDirectories(checkpoint));
       }
     }
@@ -120,13 +125,34 @@ final class RecoveryCopy {
     return paths;
   }
 
-  private void copy(Path source, long lengthBytes, Path target) throws IOException {
-    if (disk.exists(source)) {
-      try (DiskFile in = disk.open(source, OpenMode.READ)) {
-        FileCopy.copy(disk, in::read, lengthBytes, target, () -> false);
+  private void copyFiles(DirectorySource source) throws IOException {
+    List<TransferFile> manifest =
+        source.checkpoint().files().stream()
+            .map(file -> new TransferFile(file.path(), file.lengthBytes(), 0, 0))
+            .toList();
+    new DirectoryCopy(disk, staging.brokerDirectory(), CopyContext.withoutReserve())
+        .runPass(
+            new CheckpointTransfer(source, manifest),
+            CheckpointTransfer.MANIFEST_ID,
+            true,
+            (_, _, _) -> {});
+  }
+
+  /** The files of a stopped replica. A missing file is read as empty. */
+  private record DirectorySource(Disk disk, int brokerId, Path directory, Checkpoint checkpoint)
+      implements ReplicaSource {
+    @Override
+    public int read(PinnedFile file, ByteBuffer target, long positionBytes) throws IOException {
+      Path path = directory.resolve(file.path());
+      if (!disk.exists(path)) {
+        return 0;
       }
-    } else {
-      FileCopy.copy(disk, (_, _) -> 0, lengthBytes, target, () -> false);
+      try (DiskFile input = disk.open(path, OpenMode.READ)) {
+        return input.read(target, positionBytes);
+      }
     }
+
+    @Override
+    public void close() {}
   }
 }

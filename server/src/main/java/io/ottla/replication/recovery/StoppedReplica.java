@@ -11,6 +11,7 @@ import io.ottla.replication.journal.AckWatermarks;
 import io.ottla.replication.journal.JournalPrefix;
 import io.ottla.replication.journal.JournalScan;
 import io.ottla.replication.journal.VoteFile;
+import io.ottla.replication.rebuild.ReplicaRebuild;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -26,6 +27,8 @@ import org.apache.ratis.server.protocol.TermIndex;
  * @param prefix the intact journal entries after the checkpoint
  * @param watermark the broker's ack watermark for the group
  * @param term the highest term in the replica's files
+ * @param isRebuildRequired whether an unfinished rebuild has deleted segments that the checkpoint
+ *     references
  * @param unfinishedWork an interrupted operation that the next startup must finish; if present, the
  *     other components are unreliable
  */
@@ -37,6 +40,7 @@ record StoppedReplica(
     JournalPrefix prefix,
     Optional<AckWatermark> watermark,
     long term,
+    boolean isRebuildRequired,
     Optional<String> unfinishedWork) {
 
   static StoppedReplica inspect(Disk disk, int brokerId, Path directory, GroupSpec spec)
@@ -58,6 +62,7 @@ record StoppedReplica(
         prefix,
         watermark,
         term,
+        ReplicaRebuild.isRequired(disk, files),
         unfinishedWork(disk, files));
   }
 
@@ -89,6 +94,9 @@ record StoppedReplica(
   Optional<String> findDataLoss(TermIndex acked, boolean isOnlyMember) {
     if (allCheckpointsCorrupt) {
       return Optional.of("no checkpoint is intact");
+    }
+    if (isRebuildRequired) {
+      return Optional.of("an unfinished rebuild has deleted some of its segments");
     }
     if (!hasJournal && !isOnlyMember) {
       return Optional.of("its journal is missing");

@@ -54,7 +54,9 @@ enum BrokerRpc {
   /** Releases a rebuild source. The request is the lease id (i64). */
   RELEASE(9),
   /** Sends a heartbeat independently of in-flight entries. Same format as {@link #APPEND}. */
-  HEARTBEAT(10);
+  HEARTBEAT(10),
+  /** Like {@link #READ}, but the data in the response is the CRC-32C (i32) of the chunk. */
+  CHECKSUM(11);
 
   private final int kind;
 

@@ -1,6 +1,8 @@
 package io.ottla.replication.remote;
 
 import io.ottla.replication.api.Checkpoint;
+import io.ottla.replication.copy.CopyThrottler;
+import io.ottla.replication.copy.TransferSource;
 import io.ottla.replication.transport.ReplicaSource;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -15,7 +17,6 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,18 +32,17 @@ final class PinnedSources {
   private static final Logger LOG = LoggerFactory.getLogger(PinnedSources.class);
 
   /** Maximum number of bytes returned by one read. */
-  static final int MAX_CHUNK_BYTES = 1024 * 1024;
+  static final int MAX_CHUNK_BYTES = TransferSource.CHUNK_BYTES;
 
   /** The file number that denotes the serialized checkpoint itself. */
   static final int CHECKPOINT_FILE_NUMBER = -1;
 
   private static final Duration LEASE_DURATION = Duration.ofSeconds(60);
-  private static final long MAX_BYTES_PER_SECOND = 64 * 1024 * 1024;
 
   private final Duration leaseDuration;
   private final LongSupplier nanoClock;
   private final Executor expiryExecutor;
-  private final Throttler throttler = new Throttler(MAX_BYTES_PER_SECOND);
+  private final CopyThrottler throttler = new CopyThrottler();
 
   /** Starts at a random value, because peers may still use ids from before a restart. */
   private final AtomicLong lastId =
@@ -132,6 +132,20 @@ final class PinnedSources {
    */
   Optional<ByteBuffer> read(long id, int fileNumber, long positionBytes, int maxBytes)
       throws IOException {
+    Optional<ByteBuffer> chunk = readUnthrottled(id, fileNumber, positionBytes, maxBytes);
+    chunk.ifPresent(bytes -> throttler.acquire(bytes.remaining()));
+    return chunk;
+  }
+
+  /** Like {@link #read}, but returns the CRC-32C (i32) of the chunk, and is not throttled. */
+  Optional<ByteBuffer> checksum(long id, int fileNumber, long positionBytes, int maxBytes)
+      throws IOException {
+    return readUnthrottled(id, fileNumber, positionBytes, maxBytes)
+        .map(chunk -> ByteBuffer.allocate(Integer.BYTES).putInt(0, TransferSource.checksum(chunk)));
+  }
+
+  private Optional<ByteBuffer> readUnthrottled(
+      long id, int fileNumber, long positionBytes, int maxBytes) throws IOException {
     PinnedSource pinned = sources.get(id);
     if (pinned == null) {
       throw new IOException("the rebuild source was released");
@@ -161,42 +175,11 @@ final class PinnedSources {
     if (fileNumber < 0 || fileNumber >= checkpoint.files().size()) {
       throw new IOException("the checkpoint has no file number " + fileNumber);
     }
-    throttler.acquire(chunk.remaining());
     pinned.source.read(checkpoint.files().get(fileNumber), chunk, positionBytes);
   }
 
   /** Returns the number of currently pinned sources. */
   int count() {
     return sources.size();
-  }
-
-  /** A byte rate limiter shared by several threads. Thread-safe. */
-  private static final class Throttler {
-    private static final long NANOS_PER_SECOND = TimeUnit.SECONDS.toNanos(1);
-
-    private final long bytesPerSecond;
-
-    /** The earliest time at which the rate limit allows the next read. */
-    private final AtomicLong nextFreeNanos = new AtomicLong(System.nanoTime());
-
-    Throttler(long bytesPerSecond) {
-      this.bytesPerSecond = bytesPerSecond;
-    }
-
-    /**
-     * Blocks until the delay incurred by earlier reads has elapsed. The given bytes delay the next
-     * caller.
-     */
-    void acquire(int bytes) {
-      long costNanos = bytes * NANOS_PER_SECOND / bytesPerSecond;
-      long now = System.nanoTime();
-      long startNanos =
-          nextFreeNanos.getAndUpdate(free -> (free - now < 0 ? now : free) + costNanos);
-      for (long waitNanos = startNanos - now;
-          waitNanos > 0;
-          waitNanos = startNanos - System.nanoTime()) {
-        LockSupport.parkNanos(waitNanos);
-      }
-    }
   }
 }

@@ -103,7 +103,8 @@ public final class RaftInbox implements PeerService {
         }
         case OPEN_SOURCE ->
             rpc.frame(openSource(BrokerRpc.body(request, 2 * Integer.BYTES + 2 * Long.BYTES + 1)));
-        case READ -> rpc.frame(read(BrokerRpc.body(request, 2 * Integer.BYTES + 2 * Long.BYTES)));
+        case READ, CHECKSUM ->
+            rpc.frame(read(rpc, BrokerRpc.body(request, 2 * Integer.BYTES + 2 * Long.BYTES)));
         case RELEASE -> {
           sources.release(BrokerRpc.body(request, Long.BYTES).getLong());
           yield rpc.frame(new byte[0]);
@@ -206,10 +207,16 @@ public final class RaftInbox implements PeerService {
     return lastEntry;
   }
 
-  private byte[] read(ByteBuffer body) throws IOException {
+  private byte[] read(BrokerRpc rpc, ByteBuffer body) throws IOException {
+    long leaseId = body.getLong();
+    int fileNumber = body.getInt();
+    long positionBytes = body.getLong();
+    int maxBytes = body.getInt();
     try {
       Optional<ByteBuffer> chunk =
-          sources.read(body.getLong(), body.getInt(), body.getLong(), body.getInt());
+          rpc == BrokerRpc.READ
+              ? sources.read(leaseId, fileNumber, positionBytes, maxBytes)
+              : sources.checksum(leaseId, fileNumber, positionBytes, maxBytes);
       return chunk.isEmpty()
           ? new byte[] {RemoteReplicaSource.STATUS_BUSY}
           : ByteBuffer.allocate(1 + chunk.get().remaining())

@@ -12,6 +12,9 @@ import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -42,6 +45,7 @@ final class RemoteReplicaSource implements ReplicaSource {
   private final int brokerId;
   private final long leaseId;
   private final Checkpoint checkpoint;
+  private final Map<PinnedFile, Integer> fileNumbers = new HashMap<>();
 
   private RemoteReplicaSource(
       PeerClient client, int brokerId, long leaseId, Checkpoint checkpoint) {
@@ -49,6 +53,9 @@ final class RemoteReplicaSource implements ReplicaSource {
     this.brokerId = brokerId;
     this.leaseId = leaseId;
     this.checkpoint = checkpoint;
+    for (int number = 0; number < checkpoint.files().size(); number++) {
+      fileNumbers.put(checkpoint.files().get(number), number);
+    }
   }
 
   /**
@@ -68,10 +75,18 @@ final class RemoteReplicaSource implements ReplicaSource {
     try {
       ByteBuffer bytes = ByteBuffer.allocate(sizeBytes);
       while (bytes.hasRemaining()) {
-        if (read(client, leaseId, PinnedSources.CHECKPOINT_FILE_NUMBER, bytes, bytes.position())
-            == 0) {
+        Frame read =
+            chunkRequest(
+                BrokerRpc.READ,
+                leaseId,
+                PinnedSources.CHECKPOINT_FILE_NUMBER,
+                bytes.position(),
+                bytes.remaining());
+        ByteBuffer chunk = call(client, read);
+        if (!chunk.hasRemaining()) {
           throw new IOException("checkpoint from broker " + brokerId + " is truncated");
         }
+        bytes.put(chunk);
       }
       Checkpoint checkpoint =
           Checkpoint.parse(spec.id(), bytes.array())
@@ -113,11 +128,24 @@ final class RemoteReplicaSource implements ReplicaSource {
 
   @Override
   public int read(PinnedFile file, ByteBuffer target, long positionBytes) throws IOException {
-    int fileNumber = checkpoint.files().indexOf(file);
+    ByteBuffer chunk = callWithRetries(BrokerRpc.READ, file, positionBytes, target.remaining());
+    int bytesRead = chunk.remaining();
+    target.put(chunk);
+    return bytesRead;
+  }
+
+  @Override
+  public int checksum(PinnedFile file, long positionBytes, int lengthBytes) throws IOException {
+    return callWithRetries(BrokerRpc.CHECKSUM, file, positionBytes, lengthBytes).getInt();
+  }
+
+  private ByteBuffer callWithRetries(
+      BrokerRpc rpc, PinnedFile file, long positionBytes, int maxBytes) throws IOException {
+    int fileNumber = Objects.requireNonNull(fileNumbers.get(file), "not a file of the checkpoint");
     long startedNanos = System.nanoTime();
     while (true) {
       try {
-        return read(client, leaseId, fileNumber, target, positionBytes);
+        return call(client, chunkRequest(rpc, leaseId, fileNumber, positionBytes, maxBytes));
       } catch (CallRejectedException | NoSuchFileException e) {
         throw e;
       } catch (IOException e) {
@@ -130,26 +158,28 @@ final class RemoteReplicaSource implements ReplicaSource {
     }
   }
 
-  private static int read(
-      PeerClient client, long leaseId, int fileNumber, ByteBuffer target, long positionBytes)
-      throws IOException {
+  private static Frame chunkRequest(
+      BrokerRpc rpc, long leaseId, int fileNumber, long positionBytes, int maxBytes) {
     byte[] request = new byte[2 * Long.BYTES + 2 * Integer.BYTES];
     ByteBuffer.wrap(request)
         .putLong(leaseId)
         .putInt(fileNumber)
         .putLong(positionBytes)
-        .putInt(target.remaining());
-    ByteBuffer response = client.call(BrokerRpc.READ.frame(request), READ_TIMEOUT).body();
+        .putInt(maxBytes);
+    return rpc.frame(request);
+  }
+
+  /** Sends a chunk request, and returns the data of its response. */
+  private static ByteBuffer call(PeerClient client, Frame request) throws IOException {
+    ByteBuffer response = client.call(request, READ_TIMEOUT).body();
     byte status = response.get();
     if (status == STATUS_FILE_MISSING) {
-      throw new NoSuchFileException("file " + fileNumber + " of the checkpoint no longer exists");
+      throw new NoSuchFileException("a file of the checkpoint no longer exists");
     }
     if (status == STATUS_BUSY) {
       throw new IOException("the source is still blocked on an earlier disk read");
     }
-    int bytesRead = response.remaining();
-    target.put(response);
-    return bytesRead;
+    return response;
   }
 
   @Override

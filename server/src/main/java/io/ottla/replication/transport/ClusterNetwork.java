@@ -199,6 +199,14 @@ public final class ClusterNetwork {
     return specs.get(number);
   }
 
+  /** Returns the number of replicas on the brokers that run in this process. */
+  public int localReplicaCount() {
+    return brokers.values().stream()
+        .filter(broker -> !broker.isRemote())
+        .mapToInt(broker -> groupsOf(broker.brokerId()).size())
+        .sum();
+  }
+
   /** Returns the groups that have a replica on the given broker. */
   public List<GroupSpec> groupsOf(int brokerId) {
     List<GroupSpec> memberGroups = new ArrayList<>(specs.values());

@@ -2,6 +2,7 @@ package io.ottla.replication.transport;
 
 import io.ottla.platform.disk.Disk;
 import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.copy.CopyContext;
 import java.nio.file.Path;
 import java.time.InstantSource;
 
@@ -17,6 +18,7 @@ import java.time.InstantSource;
  * @param settings limits and timeouts
  * @param isExistingMember whether this broker has been a member before. If so, a missing journal
  *     indicates data loss and triggers a rebuild instead of starting an empty replica
+ * @param copies the disk reserve and the counters for rebuilds
  */
 public record RaftBrokerConfig(
     int brokerId,
@@ -25,4 +27,28 @@ public record RaftBrokerConfig(
     Disk disk,
     InstantSource clock,
     ReplicationSettings settings,
-    boolean isExistingMember) {}
+    boolean isExistingMember,
+    CopyContext copies) {
+  /**
+   * Creates the configuration of a broker whose rebuilds need no disk reserve, because its state is
+   * small.
+   */
+  public RaftBrokerConfig(
+      int brokerId,
+      Path directory,
+      ClusterNetwork network,
+      Disk disk,
+      InstantSource clock,
+      ReplicationSettings settings,
+      boolean isExistingMember) {
+    this(
+        brokerId,
+        directory,
+        network,
+        disk,
+        clock,
+        settings,
+        isExistingMember,
+        CopyContext.withoutReserve());
+  }
+}

@@ -2,6 +2,7 @@ package io.ottla.replication.transport;
 
 import io.ottla.replication.api.Checkpoint;
 import io.ottla.replication.api.ReplicatedState.PinnedFile;
+import io.ottla.replication.copy.TransferSource;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.apache.ratis.server.protocol.TermIndex;
@@ -51,13 +52,24 @@ public interface ReplicaSource extends AutoCloseable {
   int brokerId();
 
   /**
-   * Reads from a file that the checkpoint references.
+   * Reads from a file that the checkpoint references, until the target is full or the file ends.
    *
    * @return the number of bytes read, or 0 at the end of the file
    * @throws java.nio.file.NoSuchFileException if the file has been deleted, in which case the
    *     caller must start over with a newer checkpoint
    */
   int read(PinnedFile file, ByteBuffer target, long positionBytes) throws IOException;
+
+  /**
+   * Returns the CRC-32C of the bytes that {@link #read} would return, without transferring them.
+   *
+   * @param lengthBytes at most {@link TransferSource#CHUNK_BYTES}
+   */
+  default int checksum(PinnedFile file, long positionBytes, int lengthBytes) throws IOException {
+    ByteBuffer chunk = ByteBuffer.allocate(lengthBytes);
+    read(file, chunk, positionBytes);
+    return TransferSource.checksum(chunk.flip());
+  }
 
   @Override
   void close();

@@ -28,7 +28,16 @@ public record ClusterStats(
     List<TopicStats> topics,
     List<Lag> lags,
     MaintenanceStats maintenance,
-    LimitStats limits) {
+    LimitStats limits,
+    CopyStats copies) {
+
+  /**
+   * Totals of the rebuilds and reassignments to this process, since it started.
+   *
+   * @param fetchedBytes the bytes read from other brokers
+   * @param reusedBytes the bytes that were already on the local disk
+   */
+  public record CopyStats(long fetchedBytes, long reusedBytes) {}
 
   /**
    * Statistics of the limits on replicated state.
@@ -76,6 +85,7 @@ public record ClusterStats(
    * @param space the free disk space; empty before the first measurement
    * @param rebuilds the number of replica rebuilds begun since the broker started
    * @param rebuilding the number of replica rebuilds in progress
+   * @param rebuildsWaitingForSpace the number of those that are stopped at the disk reserve
    */
   public record BrokerStats(
       int broker,
@@ -83,7 +93,8 @@ public record ClusterStats(
       Path dataDirectory,
       Optional<DiskSpaceMonitor.MeasuredSpace> space,
       long rebuilds,
-      int rebuilding) {}
+      int rebuilding,
+      int rebuildsWaitingForSpace) {}
 
   /**
    * Statistics of a topic.

@@ -100,7 +100,9 @@ public final class DeploymentStatsCollector {
         topicStats(cluster),
         lags(cluster),
         cluster.maintenance().stats(),
-        new ClusterStats.LimitStats(DescribeLimits.localUsage(cluster), cluster.rejectionCounts()));
+        new ClusterStats.LimitStats(DescribeLimits.localUsage(cluster), cluster.rejectionCounts()),
+        new ClusterStats.CopyStats(
+            cluster.copies().fetchedBytes(), cluster.copies().reusedBytes()));
   }
 
   private static List<ReplicaStats> replicaStats(int group, List<Broker> brokers) {
@@ -141,7 +143,8 @@ public final class DeploymentStatsCollector {
         Optional.of(spaceMonitor.reading(broker.id()))
             .filter(DiskSpaceMonitor.MeasuredSpace::isKnown),
         broker.raft().map(RaftBroker::rebuildsStarted).orElse(0L),
-        broker.raft().map(RaftBroker::rebuildsInProgress).orElse(0));
+        broker.raft().map(RaftBroker::rebuildsInProgress).orElse(0),
+        broker.raft().map(RaftBroker::rebuildsWaitingForSpace).orElse(0));
   }
 
   private static Path dataDirectory(Cluster cluster, Broker broker) {

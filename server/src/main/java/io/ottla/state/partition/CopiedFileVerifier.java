@@ -7,18 +7,24 @@ import io.ottla.state.partition.PartitionDirectories.OwnedDirectory;
 import io.ottla.storage.log.LogRepair.ScrubResult;
 import io.ottla.storage.log.OfflineSegments;
 import io.ottla.storage.log.RepairSource;
+import io.ottla.storage.segment.LogFile;
+import io.ottla.storage.segment.SegmentNames;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Verifies every batch in the segments that a replica rebuild copies from another broker. Not
- * thread-safe; each rebuild uses its own instance.
+ * Verifies every batch in the segments that a replica rebuild copies from another broker, and finds
+ * the local segments that it can reuse. Not thread-safe; each rebuild uses its own instance.
  *
  * <p>A corrupt batch is repaired from this replica's old files or from another replica. If there is
  * no intact copy, the batch is kept and a warning is logged: a replica with the same corruption as
@@ -32,6 +38,11 @@ final class CopiedFileVerifier implements FileCheck {
   private final List<DataGroupCheckpoint.PartitionCheckpoint> checkpoints;
   private final OtherReplicas otherReplicas;
   private final List<OwnedDirectory> oldDirectories;
+
+  /** The checkpoint's partitions, by each name that their directory may have on the source. */
+  private final Map<String, List<PartitionMetadata>> partitionsByName = new HashMap<>();
+
+  private final Map<PartitionMetadata, Path> oldPaths = new HashMap<>();
 
   /**
    * Creates a verifier for the files that a checkpoint references.
@@ -50,6 +61,14 @@ final class CopiedFileVerifier implements FileCheck {
     this.checkpoints = checkpoints;
     this.otherReplicas = otherReplicas;
     this.oldDirectories = oldDirectories;
+    for (DataGroupCheckpoint.PartitionCheckpoint checkpoint : checkpoints) {
+      for (String name : PartitionDirectories.possibleNames(checkpoint.metadata())) {
+        partitionsByName.computeIfAbsent(name, _ -> new ArrayList<>()).add(checkpoint.metadata());
+      }
+    }
+    for (OwnedDirectory directory : oldDirectories) {
+      oldPaths.put(directory.metadata(), stateMachine.directories().path(directory.name()));
+    }
   }
 
   @Override
@@ -89,6 +108,70 @@ final class CopiedFileVerifier implements FileCheck {
           result.corruptCount(),
           result.repairedCount());
     }
+  }
+
+  @Override
+  public Optional<Path> localVersion(PinnedFile file) throws IOException {
+    String name = file.path().getFileName().toString();
+    Optional<Path> path =
+        partitionOf(file).map(oldPaths::get).map(directory -> directory.resolve(name));
+    // Abort indexes are small, and verifying one may truncate it.
+    boolean isReusable =
+        name.endsWith(SegmentNames.LOG_SUFFIX) && path.isPresent() && disk.exists(path.get());
+    return isReusable ? path : Optional.empty();
+  }
+
+  @Override
+  public long contentId(PinnedFile file) {
+    return partitionOf(file).map(PartitionMetadata::contentId).orElse(0L);
+  }
+
+  /** Returns the partition of a source file, or empty if its directory name is ambiguous. */
+  private Optional<PartitionMetadata> partitionOf(PinnedFile file) {
+    List<PartitionMetadata> candidates =
+        partitionsByName.getOrDefault(file.path().getParent().getFileName().toString(), List.of());
+    return candidates.size() == 1 ? Optional.of(candidates.getFirst()) : Optional.empty();
+  }
+
+  /**
+   * Links a segment's indexes. They are validated when they are loaded, and rebuilt if incomplete.
+   */
+  @Override
+  public void linkDerivedFiles(PinnedFile file, Path copy) throws IOException {
+    Optional<Path> segment = localVersion(file);
+    if (segment.isEmpty()) {
+      return;
+    }
+    for (String suffix :
+        List.of(SegmentNames.OFFSET_INDEX_SUFFIX, SegmentNames.TIME_INDEX_SUFFIX)) {
+      String name = SegmentNames.stem(copy).orElseThrow() + suffix;
+      Path index = segment.get().resolveSibling(name);
+      if (disk.exists(index)) {
+        disk.link(index, copy.resolveSibling(name));
+      }
+    }
+  }
+
+  /** Returns the segments removed by retention, compaction or the deletion of their partition. */
+  @Override
+  public List<Path> obsoleteFiles() throws IOException {
+    Map<PartitionMetadata, Set<Path>> retainedNames = new HashMap<>();
+    for (DataGroupCheckpoint.PartitionCheckpoint checkpoint : checkpoints) {
+      retainedNames.put(
+          checkpoint.metadata(),
+          checkpoint.log().files().stream().map(LogFile::path).collect(Collectors.toSet()));
+    }
+    List<Path> obsolete = new ArrayList<>();
+    for (OwnedDirectory directory : oldDirectories) {
+      Set<Path> retained = retainedNames.getOrDefault(directory.metadata(), Set.of());
+      for (Path path : disk.list(stateMachine.directories().path(directory.name()))) {
+        if (path.toString().endsWith(SegmentNames.LOG_SUFFIX)
+            && !retained.contains(path.getFileName())) {
+          obsolete.add(path);
+        }
+      }
+    }
+    return obsolete;
   }
 
   /**

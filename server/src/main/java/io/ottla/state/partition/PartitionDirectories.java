@@ -3,7 +3,6 @@ package io.ottla.state.partition;
 import io.ottla.platform.disk.Disk;
 import io.ottla.storage.log.LogCheckpoint;
 import java.io.IOException;
-import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -257,7 +256,7 @@ public final class PartitionDirectories {
   public void quarantineUnowned(Mover mover) throws IOException {
     List<String> unowned = new ArrayList<>();
     for (String name : List.copyOf(ownerByName.keySet())) {
-      if (isDirectory(path(name)) && ownerByName.replace(name, UNKNOWN_OWNER, QUARANTINING)) {
+      if (disk.isDirectory(path(name)) && ownerByName.replace(name, UNKNOWN_OWNER, QUARANTINING)) {
         unowned.add(name);
       }
     }
@@ -270,15 +269,6 @@ public final class PartitionDirectories {
       unowned.forEach(ownerByName::remove);
     } finally {
       unowned.forEach(name -> ownerByName.replace(name, QUARANTINING, UNKNOWN_OWNER));
-    }
-  }
-
-  private boolean isDirectory(Path path) throws IOException {
-    try {
-      disk.list(path);
-      return disk.exists(path);
-    } catch (NotDirectoryException e) {
-      return false;
     }
   }
 

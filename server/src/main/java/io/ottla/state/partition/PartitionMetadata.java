@@ -34,7 +34,7 @@ import java.util.zip.CRC32C;
  * A file is intact only if it matches this format byte for byte. It is written when the directory
  * is created, and becomes durable with the first checkpoint that references the partition.
  */
-record PartitionMetadata(
+public record PartitionMetadata(
     UUID topicId, String topicName, int partition, int group, long incarnation) {
   static final String FILE_NAME = "partition.metadata";
 
@@ -81,7 +81,7 @@ record PartitionMetadata(
   }
 
   /** Reads the directory's metadata file. Returns empty if it is missing or corrupt. */
-  static Optional<PartitionMetadata> read(Disk disk, Path directory) throws IOException {
+  public static Optional<PartitionMetadata> read(Disk disk, Path directory) throws IOException {
     Path file = directory.resolve(FILE_NAME);
     if (!disk.exists(file)) {
       return Optional.empty();
@@ -125,5 +125,13 @@ record PartitionMetadata(
 
   private static String value(Map<String, String> values, String name) {
     return values.getOrDefault(name, "");
+  }
+
+  /**
+   * Returns a 64-bit hash that distinguishes this partition from others with the same directory
+   * name.
+   */
+  public long contentId() {
+    return UUID.nameUUIDFromBytes(toBytes()).getLeastSignificantBits();
   }
 }

@@ -144,7 +144,10 @@ public record LogCheckpoint(
     return files();
   }
 
-  List<LogFile> files() {
+  /**
+   * Returns the files that this checkpoint references. Indexes that can be rebuilt are excluded.
+   */
+  public List<LogFile> files() {
     List<LogFile> files = new ArrayList<>();
     for (SegmentSummary segment : segments) {
       files.add(

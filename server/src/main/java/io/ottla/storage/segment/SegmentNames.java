@@ -28,6 +28,8 @@ public final class SegmentNames {
   private static final Pattern FILE_NAME_PATTERN =
       Pattern.compile("(\\d{20}(?:\\.\\d+)?)\\.(?:log|index|timeindex)(?:\\.tmp)?");
 
+  private static final Pattern UNCOMPACTED_LOG_PATTERN = Pattern.compile("\\d{20}\\.log");
+
   private SegmentNames() {}
 
   public static String stem(long baseOffset, int compactions) {
@@ -44,5 +46,10 @@ public final class SegmentNames {
   public static Optional<String> stem(Path file) {
     Matcher matcher = FILE_NAME_PATTERN.matcher(file.getFileName().toString());
     return matcher.matches() ? Optional.of(matcher.group(1)) : Optional.empty();
+  }
+
+  /** Returns whether a file holds the batches of a segment that has never been compacted. */
+  public static boolean isUncompactedLog(Path file) {
+    return UNCOMPACTED_LOG_PATTERN.matcher(file.getFileName().toString()).matches();
   }
 }

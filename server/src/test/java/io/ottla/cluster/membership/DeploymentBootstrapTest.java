@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.cluster.directory.identity.NodeFile;
 import io.ottla.cluster.directory.identity.NodeFiles;
+import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.testkit.TestScale;
@@ -63,6 +64,7 @@ class DeploymentBootstrapTest {
                 List.of(DATA_DIRECTORY),
                 () -> "",
                 disk,
+                DiskReserve.automatic(),
                 InstantSource.system(),
                 ReplicationSettings.production(),
                 NodeConfig.NodePolicy.DEFAULT);

@@ -7,12 +7,13 @@ import io.ottla.cluster.directory.identity.DeploymentFiles;
 import io.ottla.cluster.directory.identity.NodeFile;
 import io.ottla.cluster.directory.identity.NodeFiles;
 import io.ottla.cluster.directory.layout.ClusterLayout;
+import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.cluster.listener.KafkaPorts;
-import io.ottla.cluster.reassignment.TransferSource;
 import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.platform.time.GuardedClock.TimeSource;
 import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.copy.TransferSource;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
 import java.io.IOException;
@@ -59,6 +60,7 @@ final class MigratingNode {
             List.of(DATA_DIRECTORY),
             () -> "tokens",
             disk,
+            DiskReserve.automatic(),
             InstantSource.system(),
             ReplicationSettings.production(),
             NodeConfig.NodePolicy.DEFAULT);
@@ -347,7 +349,7 @@ final class MigratingNode {
    */
   private Path brokerDirectory(NodeFile nodeFile, String broker) throws IOException {
     Path copy =
-        DATA_DIRECTORY.resolve(".arrived-%s-%d".formatted(nodeFile.deploymentId(), nodeFile.id()));
+        DATA_DIRECTORY.resolve(".complete-%s-%d".formatted(nodeFile.deploymentId(), nodeFile.id()));
     return disk.exists(copy.resolve(broker))
         ? copy.resolve(broker)
         : DATA_DIRECTORY.resolve(broker);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.cluster.directory.identity.FeatureLevel;
+import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.cluster.placement.TopologyCommand;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.api.ReplicationSettings;
@@ -83,6 +84,7 @@ class NodesTest {
             List.of(data),
             () -> "",
             new SystemDisk(),
+            DiskReserve.automatic(),
             InstantSource.system(),
             ReplicationSettings.production(),
             NodeConfig.NodePolicy.DEFAULT),

@@ -2,6 +2,7 @@ package io.ottla.cluster.membership;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.replication.remote.FaultyProxy;
@@ -80,6 +81,7 @@ class SlowNodesTest {
             List.of(Files.createDirectories(directory.resolve("node-" + port))),
             () -> "",
             new SystemDisk(),
+            DiskReserve.automatic(),
             InstantSource.system(),
             ReplicationSettings.production(),
             NodeConfig.NodePolicy.DEFAULT);

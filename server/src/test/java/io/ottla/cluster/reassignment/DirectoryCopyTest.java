@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.replication.copy.CopyContext;
+import io.ottla.replication.copy.DirectoryCopy;
+import io.ottla.replication.copy.TransferSource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,7 +29,7 @@ class DirectoryCopyTest {
           Files.write(from.resolve(name), bytes), FileTime.from(Instant.now().minusSeconds(60)));
     }
     ReassignmentSource source = new ReassignmentSource(new SystemDisk(), from);
-    DirectoryCopy copy = new DirectoryCopy(new SystemDisk(), to);
+    DirectoryCopy copy = new DirectoryCopy(new SystemDisk(), to, CopyContext.withoutReserve());
     assertThat(copy.runPass(source, 1, false, (_, _, _) -> {})).isEqualTo(4L * bytes.length);
     assertThatThrownBy(() -> source.files(ReassignmentSource.FINAL_MANIFEST_ID))
         .hasMessage("the broker is still running");
@@ -52,7 +55,7 @@ class DirectoryCopyTest {
     Files.write(Files.createDirectory(from.resolve("topics")).resolve("segment"), new byte[10]);
 
     long fetchedBytes =
-        new DirectoryCopy(new SystemDisk(), to)
+        new DirectoryCopy(new SystemDisk(), to, CopyContext.withoutReserve())
             .runPass(
                 new ReassignmentSource(new SystemDisk(), from),
                 1,

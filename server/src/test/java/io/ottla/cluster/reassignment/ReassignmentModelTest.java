@@ -16,6 +16,8 @@ import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.platform.time.GuardedClock.TimeSource;
+import io.ottla.replication.copy.CopyContext;
+import io.ottla.replication.copy.TransferSource;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.partition.SplitCheckpoints;
 import java.io.IOException;
@@ -380,6 +382,11 @@ class ReassignmentModelTest {
     @Override
     public SplitCheckpoints splitCheckpoints(int broker, int group, int size) {
       throw new AssertionError("unexpected split");
+    }
+
+    @Override
+    public CopyContext copies() {
+      return CopyContext.withoutReserve();
     }
 
     @Override

@@ -17,6 +17,8 @@ import io.ottla.replication.api.Entry;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicaFiles;
 import io.ottla.replication.api.ReplicatedState;
+import io.ottla.replication.copy.CopyContext;
+import io.ottla.replication.copy.TransferSource;
 import io.ottla.replication.journal.AckWatermarks;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.partition.CommandResult;
@@ -377,6 +379,11 @@ class SplitModelTest {
     @Override
     public Runnable serveFiles(Reassignment reassignment, TransferSource source) {
       throw new AssertionError("unexpected reassignment");
+    }
+
+    @Override
+    public CopyContext copies() {
+      return CopyContext.withoutReserve();
     }
 
     @Override

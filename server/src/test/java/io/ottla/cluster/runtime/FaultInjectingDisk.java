@@ -63,6 +63,12 @@ public class FaultInjectingDisk implements Disk {
   }
 
   @Override
+  public void link(Path existing, Path link) throws IOException {
+    fault.before(Operation.CREATE, link);
+    delegate.link(existing, link);
+  }
+
+  @Override
   public void delete(Path path) throws IOException {
     delegate.delete(path);
   }

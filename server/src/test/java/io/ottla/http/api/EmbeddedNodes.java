@@ -101,6 +101,7 @@ final class EmbeddedNodes implements AutoCloseable {
                     List.of(directory),
                     () -> "",
                     new SystemDisk(),
+                    DiskReserve.automatic(),
                     clock,
                     ReplicationSettings.production(),
                     NodeConfig.NodePolicy.DEFAULT),

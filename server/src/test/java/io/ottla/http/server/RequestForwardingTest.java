@@ -3,6 +3,7 @@ package io.ottla.http.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.helidon.webserver.CloseConnectionException;
+import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.cluster.membership.NodeConfig;
 import io.ottla.cluster.membership.Nodes;
 import io.ottla.http.json.JsonBuffer;
@@ -119,6 +120,7 @@ class RequestForwardingTest {
             List.of(nodeDirectory),
             () -> "",
             new SystemDisk(),
+            DiskReserve.automatic(),
             InstantSource.system(),
             ReplicationSettings.production(),
             NodeConfig.NodePolicy.DEFAULT),

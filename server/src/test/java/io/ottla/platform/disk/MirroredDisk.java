@@ -37,6 +37,12 @@ public final class MirroredDisk implements Disk {
   }
 
   @Override
+  public synchronized void link(Path existing, Path link) throws IOException {
+    real.link(existing, link);
+    model.link(existing, link);
+  }
+
+  @Override
   public synchronized void delete(Path path) throws IOException {
     real.delete(path);
     model.delete(path);

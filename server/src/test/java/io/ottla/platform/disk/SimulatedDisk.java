@@ -153,7 +153,8 @@ public final class SimulatedDisk implements Disk {
     }
   }
 
-  private synchronized boolean isDirectory(Path path) {
+  @Override
+  public synchronized boolean isDirectory(Path path) {
     return directoryOrNull(path.toAbsolutePath()) != null;
   }
 

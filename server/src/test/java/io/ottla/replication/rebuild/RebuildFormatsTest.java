@@ -3,6 +3,7 @@ package io.ottla.replication.rebuild;
 import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicaFiles;
+import io.ottla.replication.copy.CopyContext;
 import io.ottla.testkit.Golden;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -23,7 +24,7 @@ class RebuildFormatsTest {
         new ReplicaFiles(brokerDirectory, new GroupSpec(1, new UUID(1, 2), List.of(1), 1));
     disk.createDirectories(files.rebuild());
 
-    new ReplicaRebuild(disk, files, _ -> {})
+    new ReplicaRebuild(disk, files, CopyContext.withoutReserve(), _ -> {})
         .commit(List.of(Path.of("topics/liked-0"), Path.of("topics/liked-3")), 7, "self");
 
     Golden golden = Golden.named("rebuild");

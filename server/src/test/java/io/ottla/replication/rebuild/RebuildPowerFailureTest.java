@@ -13,6 +13,7 @@ import io.ottla.replication.api.FileCheck;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicaFiles;
 import io.ottla.replication.api.ReplicatedState.PinnedFile;
+import io.ottla.replication.copy.CopyContext;
 import io.ottla.replication.journal.VoteFile;
 import io.ottla.replication.transport.ReplicaSource;
 import java.io.IOException;
@@ -104,8 +105,8 @@ class RebuildPowerFailureTest {
   }
 
   private static void rebuild(Disk disk) throws IOException {
-    ReplicaRebuild rebuild = new ReplicaRebuild(disk, FILES, _ -> {});
-    rebuild.copy(new FakeSource(disk, NEW_CHECKPOINT), FileCheck.NONE, () -> false);
+    ReplicaRebuild rebuild = new ReplicaRebuild(disk, FILES, CopyContext.withoutReserve(), _ -> {});
+    rebuild.copy(new FakeSource(disk, NEW_CHECKPOINT), FileCheck.NONE, true, (_, _, _) -> {});
     rebuild.commit(OWNED_DIRECTORIES, 2, "self");
     assertThat(rebuild.finish()).isTrue();
   }
@@ -138,9 +139,9 @@ class RebuildPowerFailureTest {
             return isNameFree ? directory : Path.of("registers/longer-name");
           }
         };
-    ReplicaRebuild rebuild = new ReplicaRebuild(disk, FILES, _ -> {});
+    ReplicaRebuild rebuild = new ReplicaRebuild(disk, FILES, CopyContext.withoutReserve(), _ -> {});
 
-    rebuild.copy(new FakeSource(disk, checkpoint), check, () -> false);
+    rebuild.copy(new FakeSource(disk, checkpoint), check, true, (_, _, _) -> {});
 
     assertThat(rebuild.areTargetsUnchanged()).isFalse();
   }
@@ -204,7 +205,7 @@ class RebuildPowerFailureTest {
   }
 
   private static void finishRebuild(Disk disk) throws IOException {
-    new ReplicaRebuild(disk, FILES, _ -> {}).finish();
+    new ReplicaRebuild(disk, FILES, CopyContext.withoutReserve(), _ -> {}).finish();
   }
 
   private interface IoAction {
@@ -237,8 +238,8 @@ class RebuildPowerFailureTest {
             return targetDirectory.get();
           }
         };
-    ReplicaRebuild rebuild = new ReplicaRebuild(disk, FILES, _ -> {});
-    rebuild.copy(new FakeSource(disk, NEW_CHECKPOINT), check, () -> false);
+    ReplicaRebuild rebuild = new ReplicaRebuild(disk, FILES, CopyContext.withoutReserve(), _ -> {});
+    rebuild.copy(new FakeSource(disk, NEW_CHECKPOINT), check, true, (_, _, _) -> {});
     assertThat(rebuild.areTargetsUnchanged()).isTrue();
     rebuild.commit(List.of(), 2, "self");
     disk.powerCycle(new Random(1));
@@ -256,8 +257,9 @@ class RebuildPowerFailureTest {
   void corruptCopyIsDiscardedAndOldReplicaIsKept() throws IOException {
     for (String corruptFile : List.of("checkpoint", "ready", "files/" + STATE_FILE)) {
       SimulatedDisk disk = diskWithLaggingReplica();
-      ReplicaRebuild rebuild = new ReplicaRebuild(disk, FILES, _ -> {});
-      rebuild.copy(new FakeSource(disk, NEW_CHECKPOINT), FileCheck.NONE, () -> false);
+      ReplicaRebuild rebuild =
+          new ReplicaRebuild(disk, FILES, CopyContext.withoutReserve(), _ -> {});
+      rebuild.copy(new FakeSource(disk, NEW_CHECKPOINT), FileCheck.NONE, true, (_, _, _) -> {});
       rebuild.commit(OWNED_DIRECTORIES, 2, "self");
       try (DiskFile file = disk.open(FILES.rebuild().resolve(corruptFile), OpenMode.READ_WRITE)) {
         file.truncate(file.sizeBytes() - 1);
@@ -275,8 +277,8 @@ class RebuildPowerFailureTest {
   @Test
   void truncatedDirectoryListDeletesNothing() throws IOException {
     SimulatedDisk disk = diskWithLaggingReplica();
-    ReplicaRebuild rebuild = new ReplicaRebuild(disk, FILES, _ -> {});
-    rebuild.copy(new FakeSource(disk, NEW_CHECKPOINT), FileCheck.NONE, () -> false);
+    ReplicaRebuild rebuild = new ReplicaRebuild(disk, FILES, CopyContext.withoutReserve(), _ -> {});
+    rebuild.copy(new FakeSource(disk, NEW_CHECKPOINT), FileCheck.NONE, true, (_, _, _) -> {});
     rebuild.commit(OWNED_DIRECTORIES, 2, "self");
     try (DiskFile file = disk.open(FILES.rebuild().resolve("ready"), OpenMode.READ_WRITE)) {
       file.truncate("registers".length());
@@ -304,15 +306,19 @@ class RebuildPowerFailureTest {
   @Test
   void completedCopyCannotBeOverwritten() throws IOException {
     SimulatedDisk disk = diskWithLaggingReplica();
-    ReplicaRebuild rebuild = new ReplicaRebuild(disk, FILES, _ -> {});
-    rebuild.copy(new FakeSource(disk, NEW_CHECKPOINT), FileCheck.NONE, () -> false);
+    ReplicaRebuild rebuild = new ReplicaRebuild(disk, FILES, CopyContext.withoutReserve(), _ -> {});
+    rebuild.copy(new FakeSource(disk, NEW_CHECKPOINT), FileCheck.NONE, true, (_, _, _) -> {});
     rebuild.commit(OWNED_DIRECTORIES, 2, "self");
     disk.deleteTree(FILES.checkpoints());
 
     assertThat(
             catchThrowable(
                 () ->
-                    rebuild.copy(new FakeSource(disk, NEW_CHECKPOINT), FileCheck.NONE, () -> true)))
+                    rebuild.copy(
+                        new FakeSource(disk, NEW_CHECKPOINT),
+                        FileCheck.NONE,
+                        true,
+                        (_, _, _) -> {})))
         .isInstanceOf(IllegalStateException.class);
     rebuild.finish();
 

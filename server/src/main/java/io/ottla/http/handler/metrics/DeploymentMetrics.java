@@ -41,8 +41,11 @@ final class DeploymentMetrics {
         scrape.add(Metric.BROKER_UP, broker.state() == BrokerState.RUNNING, name, id);
         scrape.add(Metric.REBUILDS, broker.rebuilds(), name, id);
         scrape.add(Metric.REBUILDING, broker.rebuilding(), name, id);
+        scrape.add(Metric.REBUILDS_WAITING, broker.rebuildsWaitingForSpace(), name, id);
         broker.space().ifPresent(space -> disks.put(broker.dataDirectory().toString(), space));
       }
+      scrape.add(Metric.COPY_FETCHED, cluster.copies().fetchedBytes(), name);
+      scrape.add(Metric.COPY_REUSED, cluster.copies().reusedBytes(), name);
       for (TopicStats topic : cluster.topics()) {
         scrape.add(Metric.TOPIC_DISK, topic.diskBytes(), name, topic.name());
       }

@@ -372,6 +372,22 @@ enum Metric {
       "Replicas on the broker that are currently being rebuilt.",
       "cluster",
       "broker"),
+  REBUILDS_WAITING(
+      GAUGE,
+      "ottla_broker_rebuilds_waiting_for_space",
+      "Replica rebuilds on the broker that are stopped at the disk reserve.",
+      "cluster",
+      "broker"),
+  COPY_FETCHED(
+      COUNTER,
+      "ottla_copy_fetched_bytes_total",
+      "Bytes that rebuilds and reassignments have fetched from other brokers.",
+      "cluster"),
+  COPY_REUSED(
+      COUNTER,
+      "ottla_copy_reused_bytes_total",
+      "Bytes that rebuilds and reassignments have found on the local disk and not fetched.",
+      "cluster"),
   EXPIRED_EVENTS(
       COUNTER, "ottla_retention_expired_events_total", "Events deleted by retention.", "cluster"),
   COMPACTIONS(

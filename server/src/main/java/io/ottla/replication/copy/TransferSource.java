@@ -1,8 +1,9 @@
-package io.ottla.cluster.reassignment;
+package io.ottla.replication.copy;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.zip.CRC32C;
 
 /**
  * Files that another node can copy. A source has one or more manifests (file lists), each
@@ -19,7 +20,8 @@ public interface TransferSource extends AutoCloseable {
    * Reads a chunk of a file.
    *
    * @param fileIndex zero-based index in the result of {@link #files}
-   * @return the number of bytes read; 0 at or past the end of the file
+   * @return the number of bytes read, which may be fewer than requested; 0 at or past the end of
+   *     the file
    */
   int read(int manifestId, int fileIndex, ByteBuffer target, long positionBytes) throws IOException;
 
@@ -28,7 +30,14 @@ public interface TransferSource extends AutoCloseable {
       throws IOException {
     ByteBuffer chunk = ByteBuffer.allocate(lengthBytes);
     read(manifestId, fileIndex, chunk, positionBytes);
-    return DirectoryCopy.checksum(chunk.flip());
+    return checksum(chunk.flip());
+  }
+
+  /** Consumes the remaining bytes of a buffer and returns their CRC-32C. */
+  static int checksum(ByteBuffer bytes) {
+    CRC32C checksum = new CRC32C();
+    checksum.update(bytes);
+    return (int) checksum.getValue();
   }
 
   @Override
