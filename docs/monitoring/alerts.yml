@@ -67,6 +67,15 @@ groups:
           summary: Free space in {{ $labels.data_directory }} is predicted to fall below the reserve within a day.
           description: Add disk space, or reduce the retention of the largest topics (PATCH /topic/{name}). ottla_topic_disk_bytes shows their sizes.
 
+      - alert: OttlaRebuildWaitingForSpace
+        expr: ottla_broker_rebuilds_waiting_for_space > 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: Broker {{ $labels.broker }} of cluster {{ $labels.cluster }} cannot catch up, because its copy has reached the disk reserve.
+          description: Enlarge its disk, or delete events or topics. The copy resumes automatically.
+
       - alert: OttlaBrokerDown
         expr: ottla_broker_up == 0
         for: 5m

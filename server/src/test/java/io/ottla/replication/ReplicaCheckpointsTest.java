@@ -290,4 +290,16 @@ class ReplicaCheckpointsTest {
         .as("seed=%d", seed)
         .hasSizeLessThan(ratis.journal.lastKey().intValue());
   }
+
+  @Test
+  void replicasOnOtherNodesDoNotReduceJournalRetention() throws Exception {
+    network.join(new FakeLink(1));
+    for (int group = 2; group < 2_000; group++) {
+      network.add(new GroupSpec(group, new UUID(0, group), List.of(4, 5, 6), 4));
+    }
+
+    assertThat(network.localReplicaCount()).isEqualTo(1);
+    assertThat(checkpoints.maxRetainedEntries())
+        .isEqualTo(TestCluster.withManualCheckpoints().lagRetentionEntries());
+  }
 }

@@ -53,7 +53,8 @@ public record PartitionMetadata(
     }
   }
 
-  byte[] toBytes() {
+  /** Returns the content of the file. */
+  public byte[] toBytes() {
     String lines = formatFields();
     CRC32C checksum = new CRC32C();
     checksum.update(lines.getBytes(StandardCharsets.UTF_8));

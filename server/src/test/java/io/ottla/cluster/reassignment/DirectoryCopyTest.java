@@ -3,18 +3,24 @@ package io.ottla.cluster.reassignment;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.cluster.runtime.FaultInjectingDisk;
+import io.ottla.platform.disk.DiskSpace;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.copy.CopyContext;
 import io.ottla.replication.copy.DirectoryCopy;
+import io.ottla.replication.copy.DiskReserveException;
 import io.ottla.replication.copy.TransferSource;
+import io.ottla.state.partition.PartitionMetadata;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -63,5 +69,75 @@ class DirectoryCopyTest {
                 (_, _, _) -> Files.deleteIfExists(journal));
 
     assertThat(fetchedBytes).isEqualTo(10);
+  }
+
+  @Test
+  void handoverComparesOnlyTheEndOfAGrownSegment(@TempDir Path from, @TempDir Path to)
+      throws IOException {
+    byte[] bytes = new byte[8 * TransferSource.CHUNK_BYTES];
+    Path segment = writePartition(from, bytes);
+    ReassignmentSource source = new ReassignmentSource(new SystemDisk(), from);
+    DirectoryCopy copy = new DirectoryCopy(new SystemDisk(), to, CopyContext.withoutReserve());
+    copy.runPass(source, 1, false, (_, _, _) -> {});
+    Files.write(segment, new byte[10], StandardOpenOption.APPEND);
+    source.markStopped();
+    List<Integer> fetchedByChunk = new ArrayList<>();
+
+    copy.runPass(
+        source,
+        ReassignmentSource.FINAL_MANIFEST_ID,
+        true,
+        (_, _, fetched) -> fetchedByChunk.add(fetched));
+
+    assertThat(fetchedByChunk).containsExactly(0, 10);
+    assertThat(Files.mismatch(segment, to.resolve(from.relativize(segment)))).isEqualTo(-1);
+  }
+
+  @Test
+  void segmentOfARecreatedTopicIsComparedInFull(@TempDir Path from, @TempDir Path to)
+      throws IOException {
+    writePartition(from, new byte[TransferSource.CHUNK_BYTES]);
+    ReassignmentSource source = new ReassignmentSource(new SystemDisk(), from);
+    DirectoryCopy copy = new DirectoryCopy(new SystemDisk(), to, CopyContext.withoutReserve());
+    copy.runPass(source, 1, false, (_, _, _) -> {});
+    byte[] sameEnd = new byte[TransferSource.CHUNK_BYTES + 1];
+    sameEnd[0] = 1;
+    Path segment = writePartition(from, sameEnd);
+
+    copy.runPass(source, 2, false, (_, _, _) -> {});
+
+    assertThat(Files.mismatch(segment, to.resolve(from.relativize(segment)))).isEqualTo(-1);
+  }
+
+  @Test
+  void copyStopsAtTheReserveAndResumesAfterARestart(@TempDir Path from, @TempDir Path to)
+      throws IOException {
+    long chunkBytes = TransferSource.CHUNK_BYTES;
+    Files.write(from.resolve("file"), new byte[3 * TransferSource.CHUNK_BYTES]);
+    FaultInjectingDisk disk = new FaultInjectingDisk();
+    disk.setSpace(
+        _ -> new DiskSpace(3 * chunkBytes - to.resolve("file").toFile().length(), 3 * chunkBytes));
+    CopyContext context = new CopyContext(_ -> chunkBytes);
+    ReassignmentSource source = new ReassignmentSource(disk, from);
+
+    assertThatThrownBy(
+            () -> new DirectoryCopy(disk, to, context).runPass(source, 1, false, (_, _, _) -> {}))
+        .isInstanceOf(DiskReserveException.class);
+    assertThat(to.resolve("file")).hasSize(2 * chunkBytes);
+
+    disk.setSpace(_ -> DiskSpace.UNBOUNDED);
+    assertThat(new DirectoryCopy(disk, to, context).runPass(source, 2, false, (_, _, _) -> {}))
+        .isEqualTo(chunkBytes);
+  }
+
+  /** Writes a partition with a new topic id, and returns the path of its only segment. */
+  private static Path writePartition(Path brokerDirectory, byte[] segment) throws IOException {
+    Path directory = Files.createDirectories(brokerDirectory.resolve("topics/t-0"));
+    Path metadata =
+        Files.write(
+            directory.resolve("partition.metadata"),
+            new PartitionMetadata(UUID.randomUUID(), "t", 0, 1, 1).toBytes());
+    Files.setLastModifiedTime(metadata, FileTime.from(Instant.now().minusSeconds(60)));
+    return Files.write(directory.resolve("00000000000000000000.log"), segment);
   }
 }

@@ -273,6 +273,53 @@ class RebuildPowerFailureTest {
     }
   }
 
+  @Test
+  void replicaNeverStartsWithFilesThatWereDeletedForSpace() throws IOException {
+    Path obsolete = BROKER.resolve("registers/dropped/entries");
+    FileCheck check =
+        new FileCheck() {
+          @Override
+          public void verifyCopy(PinnedFile file, Path copy) {}
+
+          @Override
+          public Optional<Path> localVersion(PinnedFile file) {
+            return Optional.of(BROKER.resolve(file.path()));
+          }
+
+          @Override
+          public List<Path> obsoleteFiles() {
+            return List.of(obsolete);
+          }
+        };
+    for (int seed = 0; seed < 1_000; seed++) {
+      SimulatedDisk disk = diskWithLaggingReplica();
+      ReplicaRebuild rebuild =
+          new ReplicaRebuild(disk, FILES, CopyContext.withoutReserve(), _ -> {});
+      runWithPowerFailure(
+          disk,
+          seed % 100,
+          new Random(seed),
+          () -> {
+            rebuild.copy(new FakeSource(disk, NEW_CHECKPOINT), check, true, (_, _, _) -> {});
+            rebuild.deleteUnneededFiles();
+            rebuild.commit(OWNED_DIRECTORIES, 2, "self");
+            rebuild.finish();
+          });
+      finishRebuild(disk);
+
+      Checkpoint latest =
+          new CheckpointStore(disk, FILES.checkpoints(), SPEC.id()).readLatest().orElseThrow();
+      boolean isRequired = ReplicaRebuild.isRequired(disk, FILES);
+      if (latest.index() == OLD_CHECKPOINT.index()) {
+        assertThat(isRequired || disk.exists(obsolete)).as("seed %s", seed).isTrue();
+        assertThat(disk.exists(FILES.journal().resolve("log_0-4"))).as("seed %s", seed).isTrue();
+      } else {
+        assertThat(isRequired).as("seed %s", seed).isFalse();
+        assertOldOrNewReplica(disk, "seed " + seed);
+      }
+    }
+  }
+
   /** The truncated list names the parent directory, which contains the files of all groups. */
   @Test
   void truncatedDirectoryListDeletesNothing() throws IOException {

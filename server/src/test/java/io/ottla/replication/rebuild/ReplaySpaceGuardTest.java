@@ -1,0 +1,78 @@
+package io.ottla.replication.rebuild;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.cluster.runtime.FaultInjectingDisk;
+import io.ottla.platform.disk.DiskSpace;
+import io.ottla.replication.FakeLink;
+import io.ottla.replication.api.GroupSpec;
+import io.ottla.replication.api.ReplicaStatus;
+import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.copy.CopyContext;
+import io.ottla.replication.transport.ClusterNetwork;
+import io.ottla.replication.transport.RaftBrokerConfig;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+class ReplaySpaceGuardTest {
+  private static final long RESERVE_BYTES = 100;
+
+  private final FaultInjectingDisk disk = new FaultInjectingDisk();
+  private final FakeLink follower = new FakeLink(2).caughtUpTo(50);
+
+  @Test
+  void replayEndsWhenItHasUsedHalfOfTheSpaceAboveTheReserve() {
+    ReplaySpaceGuard guard = startWithFreeBytes(200);
+
+    setFreeBytes(150);
+    assertThat(guard.shouldRebuild(1)).isFalse();
+    setFreeBytes(149);
+    assertThat(guard.shouldRebuild(1)).as("nothing was replayed").isFalse();
+    assertThat(guard.shouldRebuild(2)).isTrue();
+  }
+
+  @Test
+  void replayContinuesIfTheReplicaIsNeededForAMajority() {
+    ReplaySpaceGuard guard = startWithFreeBytes(200);
+
+    setFreeBytes(50);
+    follower.status = ReplicaStatus.ABSENT;
+
+    assertThat(guard.shouldRebuild(1)).isFalse();
+  }
+
+  @Test
+  void replayContinuesIfItStartedNearTheReserve() {
+    ReplaySpaceGuard guard = startWithFreeBytes(110);
+
+    setFreeBytes(50);
+
+    assertThat(guard.shouldRebuild(1)).isFalse();
+  }
+
+  private void setFreeBytes(long bytes) {
+    disk.setSpace(_ -> new DiskSpace(bytes, 1_000));
+  }
+
+  private ReplaySpaceGuard startWithFreeBytes(long bytes) {
+    setFreeBytes(bytes);
+    GroupSpec spec = new GroupSpec(1, UUID.randomUUID(), List.of(1, 2, 3), 1);
+    ClusterNetwork network = new ClusterNetwork(UUID.randomUUID(), List.of(spec));
+    network.join(new FakeLink(1).caughtUpTo(50));
+    network.join(follower);
+    var config =
+        new RaftBrokerConfig(
+            3,
+            Path.of("broker-3"),
+            network,
+            disk,
+            InstantSource.system(),
+            ReplicationSettings.forTests(),
+            true,
+            new CopyContext(_ -> RESERVE_BYTES));
+    return ReplaySpaceGuard.start(config, spec, 0);
+  }
+}
