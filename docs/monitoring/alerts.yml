@@ -103,6 +103,15 @@ groups:
           summary: Node {{ $labels.node }} is still down. With three nodes, a second failure stops all reads and writes.
           description: Bring the node back. If its machine or disk is permanently lost, start a new node and run ./ottla node replace {{ $labels.node }}.
 
+      - alert: OttlaVoterNotInSync
+        expr: max by (job, node) (ottla_node_voter_in_sync) == 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: The controller quorum voter on node {{ $labels.node }} is not in sync. The loss of another voter stops all administration.
+          description: Check that the node is running and has free disk space, and read its log. Stop no other voter until it is in sync.
+
       - alert: OttlaNodesCannotReachEachOther
         expr: ottla_node_up == 0 and on (job, node) max by (job, node) (ottla_node_up) == 1
         for: 5m

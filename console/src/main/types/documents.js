@@ -22,7 +22,7 @@ var OfflineCluster;
 var FeaturesDocument;
 
 /**
- * @typedef {{id: number, url: string, state: string, controller: boolean, asked: boolean, voter: boolean, draining: boolean, zone: string,
+ * @typedef {{id: number, url: string, state: string, controller: boolean, asked: boolean, voter: boolean, voter_in_sync: boolean, draining: boolean, zone: string,
  *   brokers: !Array<{size_bytes: number}>, unused: ?{detail: string, command: ?string}}}
  */
 var NodeDocument;

@@ -110,10 +110,10 @@ function ClusterCard({ cluster }) {
 }
 
 /** Summarizes a node's brokers, data size, zone and drain state. */
-function nodeSummary({ brokers, draining, voter, zone }) {
+function nodeSummary({ brokers, draining, voter, voter_in_sync, zone }) {
   const size = bytes(brokers.reduce((sum, broker) => sum + broker.size_bytes, 0));
   const drain = brokers.length > 0 || voter ? 'draining' : 'drained, may be removed';
-  return [`${pluralize(brokers.length, 'broker')}, ${size}`, zone && `zone ${zone}`, draining && drain].filter(Boolean).join(' · ');
+  return [`${pluralize(brokers.length, 'broker')}, ${size}`, zone && `zone ${zone}`, voter && !voter_in_sync && 'voter not in sync', draining && drain].filter(Boolean).join(' · ');
 }
 
 function Nodes({ nodes, moves, waiting }) {

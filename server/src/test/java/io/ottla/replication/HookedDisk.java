@@ -8,16 +8,16 @@ import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 
 /** Creates wrappers of the system disk that call a hook before or after each operation. */
-final class HookedDisk {
+public final class HookedDisk {
   private HookedDisk() {}
 
   /** Receives the name of the {@link Disk} method and its first path argument. */
   @FunctionalInterface
-  interface Hook {
+  public interface Hook {
     void onOperation(String operation, Path path) throws IOException;
   }
 
-  static Disk before(Hook hook) {
+  public static Disk before(Hook hook) {
     return of(hook, (_, _) -> {});
   }
 

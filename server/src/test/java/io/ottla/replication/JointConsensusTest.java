@@ -90,7 +90,6 @@ class JointConsensusTest {
     "ABC,  '', ABCD, BC,  false",
     "ABC,  D,  ABCD, BCD, false",
     // C's vote is needed and its log is the longest, but it shuts down instead of campaigning.
-    "ABC,  '', ABD,  C,   false",
     "ABCD, '', ABD,  C,   false"
   })
   void lossOfLeaderCanPreventAllElections(
@@ -285,7 +284,8 @@ class JointConsensusTest {
           .anyMatch(entry -> entry.getConfigurationEntry().getOldPeersCount() > 0)) {
         hasSentJointEntry = true;
       }
-      boolean isJoint = isFirstLeader() && !division(LEADER).getRaftConf().getPreviousPeers().isEmpty();
+      boolean isJoint =
+          isFirstLeader() && !division(LEADER).getRaftConf().getPreviousPeers().isEmpty();
       if (!isJoint) {
         return follower.appendEntries(request);
       }

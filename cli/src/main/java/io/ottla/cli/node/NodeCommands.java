@@ -75,7 +75,9 @@ public final class NodeCommands {
 
     private static String state(NodeDescription node) {
       boolean isEmpty = node.brokers() == 0 && !node.voter();
-      return node.state() + (!node.draining() ? "" : isEmpty ? ", drained" : ", draining");
+      return node.state()
+          + (!node.draining() ? "" : isEmpty ? ", drained" : ", draining")
+          + (node.voter() && !node.voterInSync() ? ", voter not in sync" : "");
     }
 
     static int printNodes(Console console, boolean json, List<NodeDescription> nodes) {

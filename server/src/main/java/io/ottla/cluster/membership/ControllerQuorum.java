@@ -57,6 +57,7 @@ public final class ControllerQuorum {
   private final DeploymentViewCache viewCache;
   private final ViewFreshness freshness = new ViewFreshness(System::nanoTime);
   private final NodeLinks links;
+  private final VoterHandover handover;
   private final ReadBarrier readBarrier = new ReadBarrier(this::catchUp);
 
   /** At zero whenever the background thread is not running. */
@@ -74,12 +75,14 @@ public final class ControllerQuorum {
       NodeFiles files,
       NodeRpc rpc,
       PeerQueries peers,
+      PeerTransport transport,
       Runnable publishStatus)
       throws IOException {
     this.members = members;
     this.publishStatus = publishStatus;
     this.config = config;
     this.rpc = rpc;
+    this.handover = new VoterHandover(config, transport, rpc, wakeupSignal::signal);
     this.group = new DeploymentGroup(members.file(), wakeupSignal::signal);
     this.viewCache =
         new DeploymentViewCache(files, members.deploymentId(), group, peers, wakeupSignal::signal);
@@ -243,6 +246,9 @@ public final class ControllerQuorum {
     stopVoterUnlessAssigned(view());
     try {
       maybeStartVoter();
+      if (voters(view()).stream().allMatch(this::isCaughtUp)) {
+        handover.deleteObsoleteDirectories(voters(view()), view().appliedIndex());
+      }
     } catch (IOException e) {
       throw new UncheckedIOException("failed to start the local quorum voter", e);
     } finally {
@@ -264,6 +270,7 @@ public final class ControllerQuorum {
     members.updateMembers(next);
     stopVoterUnlessAssigned(next);
     links.update(voters(next));
+    handover.update(next.topology().voterMove());
   }
 
   private void stopVoterUnlessAssigned(DeploymentView view) {
@@ -289,18 +296,19 @@ public final class ControllerQuorum {
   }
 
   /**
-   * Starts the voter assigned to this node, if any. A reassigned voter may already have voted on
-   * its previous node, so its first start waits until both other voters have fenced that node.
+   * Starts the voter assigned to this node, if any. A voter without its directory may already have
+   * voted on its previous node, so its first start waits until both other voters have fenced that
+   * node.
    */
   private void maybeStartVoter() throws IOException {
     DeploymentView view = view();
     LocalVoter voter = localVoter(view).orElse(null);
-    if (voter == null || group.voter().isPresent()) {
+    if (voter == null || group.voter().isPresent() || handover.isPending()) {
       return;
     }
     Map<Integer, NodeStatus> statuses = members.statuses();
     if (voter.sinceIndex() == 0
-        || config.disk().exists(voter.directory(config))
+        || config.voterDirectories().hasFiles(voter.sinceIndex())
         || voters(view).stream()
             .map(BrokerAssignment::node)
             .filter(node -> node != members.id())
@@ -322,6 +330,7 @@ public final class ControllerQuorum {
     return new QuorumStatus(
         view().appliedIndex(),
         inSyncVoter,
+        group.isCaughtUp(),
         group.leaderTerm(),
         view().topology().removed(),
         view().topology().featureLevel());
@@ -341,6 +350,23 @@ public final class ControllerQuorum {
       hasCaughtUp = true;
     }
     return latestIndex.isPresent() && hasCaughtUp;
+  }
+
+  /** Returns whether a node has a voter. During a move, both the source and the target do. */
+  public boolean hasVoter(int node) {
+    DeploymentView view = view();
+    return voters(view).stream().anyMatch(voter -> voter.node() == node)
+        || view.topology().voterMove().filter(move -> move.from() == node).isPresent();
+  }
+
+  /** Returns whether a node is reachable, and its voter is running and in sync. Does not block. */
+  public boolean hasInSyncVoter(int node) {
+    return voters(view()).stream().anyMatch(voter -> voter.node() == node && isCaughtUp(voter));
+  }
+
+  private boolean isCaughtUp(BrokerAssignment voter) {
+    NodeStatus status = members.statuses().get(voter.node());
+    return status != null && status.quorum().hasCaughtUpVoter(voter);
   }
 
   /** Returns the node id of the controller, or empty if none is known. */
@@ -440,6 +466,7 @@ public final class ControllerQuorum {
     group.close();
     try {
       stopped.await();
+      handover.stop();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

@@ -1,7 +1,6 @@
 package io.ottla.cluster.membership;
 
 import io.ottla.cluster.directory.identity.NodeFile;
-import io.ottla.cluster.directory.identity.NodeFiles;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.membership.DeploymentState.Result;
 import io.ottla.replication.RaftBroker;
@@ -36,8 +35,8 @@ import org.slf4j.LoggerFactory;
  * The Raft group of the controller quorum, which replicates the {@link DeploymentView}. The node
  * that hosts its leader is the controller. Thread-safe.
  *
- * <p>The group has up to three voters, which are assigned to nodes in the same way as brokers. A
- * voter that is reassigned to this node is rebuilt from the other two.
+ * <p>The group has up to three voters, which are assigned to nodes in the same way as brokers. Its
+ * Raft members never change, because a voter moves with its directory (see {@link VoterHandover}).
  */
 final class DeploymentGroup implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DeploymentGroup.class);
@@ -67,9 +66,7 @@ final class DeploymentGroup implements AutoCloseable {
    */
   record LocalVoter(int number, long sinceIndex) {
     Path directory(NodeConfig config) {
-      return config
-          .primaryDirectory()
-          .resolve(NodeFiles.QUORUM_DIRECTORY + (sinceIndex == 0 ? "" : "-" + sinceIndex));
+      return config.voterDirectories().path(sinceIndex);
     }
   }
 
@@ -153,16 +150,14 @@ final class DeploymentGroup implements AutoCloseable {
     return Optional.ofNullable(voter);
   }
 
-  /**
-   * Stops the local replica. Its files remain on disk, but a later assignment never reuses them.
-   */
+  /** Stops the local replica. Its files remain on disk, and no longer change. */
   synchronized void stop() {
     RaftBroker current = broker;
     broker = null;
-    voter = null;
     if (current != null) {
       current.stop();
     }
+    voter = null; // Last, because the directory of an absent voter may be copied.
   }
 
   /**
@@ -234,6 +229,12 @@ final class DeploymentGroup implements AutoCloseable {
         .map(link -> link.status(GROUP))
         .filter(status -> status.running() && status.upToDate())
         .isPresent();
+  }
+
+  /** Returns whether the local replica has been level with a leader in the last ten seconds. */
+  boolean isCaughtUp() {
+    RaftBroker current = broker;
+    return current != null && current.isCaughtUp(GROUP);
   }
 
   /**

@@ -69,6 +69,10 @@ public record NodeConfig(
     return directories.getFirst();
   }
 
+  VoterDirectories voterDirectories() {
+    return new VoterDirectories(disk, primaryDirectory());
+  }
+
   /**
    * Parses {@code host:port} without resolving the host.
    *

@@ -96,7 +96,7 @@ final class NodeRpc implements PeerService {
     return RpcCodec.decodeResponse(request, response.body());
   }
 
-  private void requireReachable(int node) throws IOException {
+  void requireReachable(int node) throws IOException {
     if (poller.member(node).isEmpty()) {
       throw new IOException("node " + node + " is unreachable");
     }

@@ -176,7 +176,8 @@ public final class Nodes implements AutoCloseable {
 
   private void startQuorum() throws IOException {
     ControllerQuorum newQuorum =
-        new ControllerQuorum(members, config, files, rpc, queries, poller::announceStatusChange);
+        new ControllerQuorum(
+            members, config, files, rpc, queries, transport, poller::announceStatusChange);
     quorum = newQuorum;
     LOG.info("node {} of {}: deployment={}", members.id(), members.count(), members.deploymentId());
     newQuorum.start();
@@ -232,6 +233,9 @@ public final class Nodes implements AutoCloseable {
     try {
       controllerClient().initializeFeatureLevel();
       if (command.isPresent()) {
+        if (command.get() instanceof TopologyCommand.BeginVoterMove move) {
+          transferLeadershipBefore(move);
+        }
         controllerClient().changeTopology(command.get());
         LOG.info("topology changed: change={}", command.get());
       }
@@ -239,6 +243,16 @@ public final class Nodes implements AutoCloseable {
       LOG.debug("failed to change the topology: change={}", command, e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
+    }
+  }
+
+  /** Avoids an election timeout if the voter that is about to be stopped is the leader. */
+  private void transferLeadershipBefore(TopologyCommand.BeginVoterMove move) {
+    if (quorum().view().topology().hostOf(move.name()) == members.id()) {
+      move.expectedVoters().stream()
+          .filter(voter -> voter.node() != members.id())
+          .findFirst()
+          .ifPresent(voter -> quorum().transferLeadershipTo(voter.node()));
     }
   }
 

@@ -22,7 +22,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -104,7 +103,7 @@ final class PlacementController {
             .or(
                 () ->
                     reassignmentMonitor.nextCommand(
-                        observed.view().topology(), placement::canRebuildPendingBrokers, nowNanos))
+                        observed.view().topology(), placement, nowNanos))
             .or(placement::nextCommand);
     command.ifPresent(backoff::onCommand);
     return command;
@@ -154,8 +153,7 @@ final class PlacementController {
       Optional<ObservedBroker> replica =
           name.isVoter()
               ? status
-                  .map(reported -> reported.quorum().inSyncVoterSince())
-                  .filter(OptionalLong.of(assignment.sinceIndex())::equals)
+                  .filter(reported -> reported.quorum().hasCaughtUpVoter(assignment))
                   .map(_ -> new ObservedBroker(Health.IN_SYNC, 0))
               : status
                   .flatMap(reported -> reported.brokers().broker(name, assignment))

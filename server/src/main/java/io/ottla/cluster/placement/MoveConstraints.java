@@ -48,7 +48,11 @@ final class MoveConstraints {
   /** Checks the conditions that do not depend on the choice of the target. */
   Optional<Obstacle> checkSource(BrokerName name) {
     if (topology.movesInProgress().stream().anyMatch(move -> move.name().isInSameCell(name))) {
-      return obstacle(WaitReason.QUEUED, "another broker of its cell is being moved");
+      return obstacle(
+          WaitReason.QUEUED,
+          name.isVoter()
+              ? "another voter is being moved"
+              : "another broker of its cell is being moved");
     }
     if (targets(name).isEmpty()) {
       return noTarget(observed.nodeOf(name));

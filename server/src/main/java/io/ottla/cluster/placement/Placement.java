@@ -2,10 +2,13 @@ package io.ottla.cluster.placement;
 
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.placement.ObservedDeployment.Health;
+import io.ottla.cluster.placement.TopologyCommand.AbortVoterMove;
 import io.ottla.cluster.placement.TopologyCommand.BeginReassignment;
 import io.ottla.cluster.placement.TopologyCommand.BeginSplit;
+import io.ottla.cluster.placement.TopologyCommand.BeginVoterMove;
 import io.ottla.cluster.placement.TopologyCommand.CancelReassignment;
 import io.ottla.cluster.placement.TopologyCommand.FinishRebuild;
+import io.ottla.cluster.placement.TopologyCommand.FinishVoterMove;
 import io.ottla.cluster.placement.TopologyCommand.MarkLost;
 import io.ottla.cluster.placement.TopologyCommand.RebuildBroker;
 import java.util.ArrayList;
@@ -41,7 +44,7 @@ import java.util.stream.Collectors;
  *
  * <ul>
  *   <li>Add before remove: no command invalidates a broker's directory before another node has a
- *       complete one.
+ *       complete one. The same holds for a voter, unless its node is lost or its move has failed.
  *   <li>A broker or voter that must leave its node is being moved, can be moved, or is listed by
  *       {@link #waiting}.
  * </ul>
@@ -148,6 +151,14 @@ public final class Placement {
    * #waiting} explains why none is possible.
    */
   public Optional<TopologyCommand> nextCommand() {
+    for (VoterMove move : topology.voterMoves()) {
+      if (observed.isInSync(move.name())) {
+        return Optional.of(new FinishVoterMove(move.id()));
+      }
+      if (canAbort(move) && (observed.isDown(move.from()) || observed.isDown(move.to()))) {
+        return Optional.of(abort(move));
+      }
+    }
     for (Rebuild rebuild : topology.rebuilds()) {
       // A broker on standby receives no entries, so it is complete as soon as all replicas run.
       if (observed.health(rebuild.name()) == Health.LAGGING || observed.isInSync(rebuild.name())) {
@@ -173,6 +184,21 @@ public final class Placement {
         .filter(candidate -> constraints.checkTarget(candidate.move()).isEmpty())
         .max(Candidate.BY_BENEFIT)
         .map(candidate -> toCommand(candidate.move()));
+  }
+
+  /** Returns whether a voter is not in sync on its target, and the other two could rebuild it. */
+  boolean canAbort(VoterMove move) {
+    return !observed.isInSync(move.name()) && observed.arePeersInSync(move.name());
+  }
+
+  /** Returns the command that rebuilds a voter on its target if possible, or else on its source. */
+  AbortVoterMove abort(VoterMove move) {
+    boolean staysOnSource = !canRunVoter(move.to()) && observed.isReachable(move.from());
+    return new AbortVoterMove(move.id(), staysOnSource ? move.from() : move.to());
+  }
+
+  private boolean canRunVoter(int node) {
+    return observed.isUp(node) && !observed.capacity(node).isShortOfSpace();
   }
 
   /**
@@ -218,7 +244,10 @@ public final class Placement {
   private TopologyCommand toCommand(Move move) {
     BrokerName name = move.name();
     List<BrokerAssignment> cell = topology.cellAssignments(name);
-    return name.isVoter() || constraints.requiresRebuild(name)
+    if (name.isVoter() && !observed.isLost(observed.nodeOf(name))) {
+      return new BeginVoterMove(name, move.to(), cell);
+    }
+    return constraints.requiresRebuild(name)
         ? new RebuildBroker(name, move.to(), cell, observed.isLost(observed.nodeOf(name)))
         : new BeginReassignment(name, move.to(), cell);
   }

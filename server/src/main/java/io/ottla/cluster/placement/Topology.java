@@ -6,16 +6,19 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.OptBoolean;
 import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.directory.layout.ClusterLayout;
+import io.ottla.cluster.placement.TopologyCommand.AbortVoterMove;
 import io.ottla.cluster.placement.TopologyCommand.AddNode;
 import io.ottla.cluster.placement.TopologyCommand.AssignCluster;
 import io.ottla.cluster.placement.TopologyCommand.BeginHandover;
 import io.ottla.cluster.placement.TopologyCommand.BeginReassignment;
 import io.ottla.cluster.placement.TopologyCommand.BeginSplit;
+import io.ottla.cluster.placement.TopologyCommand.BeginVoterMove;
 import io.ottla.cluster.placement.TopologyCommand.CancelReassignment;
 import io.ottla.cluster.placement.TopologyCommand.DrainNode;
 import io.ottla.cluster.placement.TopologyCommand.FinishReassignment;
 import io.ottla.cluster.placement.TopologyCommand.FinishRebuild;
 import io.ottla.cluster.placement.TopologyCommand.FinishSplit;
+import io.ottla.cluster.placement.TopologyCommand.FinishVoterMove;
 import io.ottla.cluster.placement.TopologyCommand.MarkBootstrapped;
 import io.ottla.cluster.placement.TopologyCommand.MarkLost;
 import io.ottla.cluster.placement.TopologyCommand.RaiseFeatureLevel;
@@ -31,7 +34,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /**
  * The nodes that were added to or removed from a deployment, and the assignment of brokers to
@@ -44,6 +46,7 @@ import java.util.stream.Stream;
  * @param lost the draining nodes that an operator has declared lost
  * @param assignments the assignments, by cluster and broker. Broker k is on node k unless it is
  *     listed here
+ * @param voterMoves the ongoing voter move, if any; see {@link #voterMove}
  * @param featureLevel the {@link FeatureLevel} that all nodes support
  */
 public record Topology(
@@ -54,6 +57,7 @@ public record Topology(
     @JsonProperty("assignments") SortedMap<UUID, SortedMap<Integer, BrokerAssignment>> assignments,
     @JsonProperty("reassignments") List<Reassignment> reassignments,
     @JsonProperty("rebuilds") List<Rebuild> rebuilds,
+    @JsonProperty("voter_moves") List<VoterMove> voterMoves,
     @JsonProperty("splits")
         @JacksonInject(value = "none", useInput = OptBoolean.TRUE)
         @JsonInclude(JsonInclude.Include.NON_EMPTY)
@@ -67,6 +71,7 @@ public record Topology(
           new TreeSet<>(),
           new TreeSet<>(),
           new TreeMap<>(),
+          List.of(),
           List.of(),
           List.of(),
           List.of(),
@@ -133,17 +138,30 @@ public record Topology(
     return rebuildOf(name).map(Rebuild::previous).orElseGet(() -> assignment(name));
   }
 
-  /** Returns the node of the {@link #authoritativeAssignment}. */
-  public int hostOf(BrokerName name) {
-    return authoritativeAssignment(name).node();
+  /** Returns the ongoing voter move. Only one voter is moved at a time. */
+  public Optional<VoterMove> voterMove() {
+    return voterMoves.stream().findAny();
   }
 
-  /** Returns the ongoing reassignments and rebuilds. */
+  private Optional<VoterMove> voterMove(long id) {
+    return voterMove().filter(ongoing -> ongoing.id() == id);
+  }
+
+  /** Returns the node of a broker or voter. During any kind of move, this is the source. */
+  public int hostOf(BrokerName name) {
+    return voterMove()
+        .filter(ongoing -> ongoing.name().equals(name))
+        .map(VoterMove::from)
+        .orElseGet(() -> authoritativeAssignment(name).node());
+  }
+
+  /** Returns the ongoing reassignments, rebuilds and voter moves. */
   public List<Move> movesInProgress() {
-    return Stream.concat(
-            reassignments.stream().map(ongoing -> new Move(ongoing.name(), ongoing.to())),
-            rebuilds.stream().map(ongoing -> new Move(ongoing.name(), ongoing.to())))
-        .toList();
+    List<Move> moves = new ArrayList<>();
+    reassignments.forEach(ongoing -> moves.add(new Move(ongoing.name(), ongoing.to())));
+    rebuilds.forEach(ongoing -> moves.add(new Move(ongoing.name(), ongoing.to())));
+    voterMoves.forEach(ongoing -> moves.add(new Move(ongoing.name(), ongoing.to())));
+    return moves;
   }
 
   /**
@@ -184,6 +202,10 @@ public record Topology(
           errorUnless(
               reassignment(id).filter(Reassignment::isHandingOver).isPresent(),
               "the reassignment is no longer in progress");
+      case BeginVoterMove(BrokerName name, int to, List<BrokerAssignment> expected) ->
+          errorUnless(name.isVoter() && canReassign(name, to, expected), "the voters have changed");
+      case AbortVoterMove(long id, _) ->
+          errorUnless(voterMove(id).isPresent(), "the move is no longer in progress");
       case BeginSplit(UUID cluster, int parents, _) ->
           errorUnless(
               brokers.stream().filter(name -> name.cluster().equals(cluster)).count() == parents
@@ -195,7 +217,8 @@ public record Topology(
           errorUnless(
               splits.stream().filter(split -> split.id() == id).allMatch(Split::hasMajorities),
               "a new cell has no majority yet");
-      case CancelReassignment _, MarkBootstrapped _, RaiseFeatureLevel _ -> Optional.empty();
+      case CancelReassignment _, FinishVoterMove _, MarkBootstrapped _, RaiseFeatureLevel _ ->
+          Optional.empty();
     };
   }
 
@@ -256,6 +279,10 @@ public record Topology(
         next.assign(ongoing.name(), new BrokerAssignment(ongoing.to(), id));
       }
       case CancelReassignment(long id) -> next.cancel(id);
+      case BeginVoterMove(BrokerName name, int to, _) -> next.beginVoterMove(name, to, index);
+      case FinishVoterMove(long id) -> next.voterMoves.removeIf(ongoing -> ongoing.id() == id);
+      case AbortVoterMove(_, int node) ->
+          next.assign(next.voterMoves.removeFirst().name(), new BrokerAssignment(node, index));
       case BeginSplit split -> next.beginSplit(split, index);
       case MarkBootstrapped(long id, List<Integer> brokers) ->
           next.splits.replaceAll(
@@ -268,6 +295,7 @@ public record Topology(
   /** Returns the topology with voter k newly assigned to the node at position k - 1. */
   public Topology withNewVoters(List<Integer> nodes, long index) {
     Topology next = copy(featureLevel);
+    next.voterMoves.clear();
     for (int voter = 1; voter <= nodes.size(); voter++) {
       next.assign(
           new BrokerName(BrokerName.VOTERS, voter),
@@ -306,6 +334,7 @@ public record Topology(
         new TreeMap<>(assignments),
         new ArrayList<>(reassignments),
         new ArrayList<>(rebuilds),
+        new ArrayList<>(voterMoves),
         new ArrayList<>(splits),
         level);
   }
@@ -321,6 +350,11 @@ public record Topology(
       rebuilds.add(new Rebuild(index, name, assignment(name), command.to(), command.isNodeLost()));
     }
     assign(name, new BrokerAssignment(command.to(), index));
+  }
+
+  private void beginVoterMove(BrokerName name, int to, long index) {
+    voterMoves.add(new VoterMove(index, name, assignment(name), to));
+    assign(name, new BrokerAssignment(to, index));
   }
 
   private void cancel(long id) {

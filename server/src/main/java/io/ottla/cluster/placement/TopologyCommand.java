@@ -80,6 +80,31 @@ public sealed interface TopologyCommand {
   record FinishRebuild(@JsonProperty("id") long id) implements TopologyCommand {}
 
   /**
+   * Starts a {@link VoterMove}, and assigns the voter to the target. Rejected if the assignments of
+   * the voters differ from {@code expectedVoters}.
+   */
+  @JsonTypeName("begin_voter_move")
+  record BeginVoterMove(
+      @JsonProperty("name") BrokerName name,
+      @JsonProperty("to") int to,
+      @JsonProperty("expected_voters") List<BrokerAssignment> expectedVoters)
+      implements TopologyCommand {}
+
+  /** Ends a move whose voter is in sync on the target. */
+  @JsonTypeName("finish_voter_move")
+  record FinishVoterMove(@JsonProperty("id") long id) implements TopologyCommand {}
+
+  /**
+   * Ends a move that cannot complete. Since the target may already have voted, the voter gets a new
+   * assignment that fences both directories, and is rebuilt from the other two.
+   *
+   * @param node the source or the target, on which the voter is rebuilt
+   */
+  @JsonTypeName("abort_voter_move")
+  record AbortVoterMove(@JsonProperty("id") long id, @JsonProperty("node") int node)
+      implements TopologyCommand {}
+
+  /**
    * Expands a cluster from {@code parents} brokers to {@code brokers}, a multiple of that number.
    * None of them is reassigned until the split has finished.
    */

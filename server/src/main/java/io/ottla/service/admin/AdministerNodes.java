@@ -55,6 +55,7 @@ public final class AdministerNodes {
                             true,
                             true,
                             true,
+                            true,
                             false,
                             "",
                             localBrokers(),
@@ -86,11 +87,9 @@ public final class AdministerNodes {
     List<NodeDescription> descriptions = new ArrayList<>();
     for (Nodes.NodeState node : nodes.states()) {
       BrokersStatus status = statusByNode.getOrDefault(node.id(), BrokersStatus.NONE);
-      List<BrokerName> assigned =
-          view.brokers().stream().filter(name -> topology.hostOf(name) == node.id()).toList();
       List<HostedBroker> brokers =
-          assigned.stream()
-              .filter(name -> !name.isVoter())
+          view.brokers().stream()
+              .filter(name -> !name.isVoter() && topology.hostOf(name) == node.id())
               .map(
                   name ->
                       describeBroker(view, name, status.broker(name, topology.assignment(name))))
@@ -102,7 +101,8 @@ public final class AdministerNodes {
               node.isUp() ? "up" : "unreachable",
               node.isController(),
               node.id() == nodes.members().id(),
-              assigned.size() > brokers.size(),
+              nodes.quorum().hasVoter(node.id()),
+              nodes.quorum().hasInSyncVoter(node.id()),
               topology.draining().contains(node.id()),
               status.capacity().zone(),
               brokers,

@@ -12,7 +12,9 @@ import java.util.Optional;
  * @param state {@code up} or {@code unreachable}
  * @param controller whether the node is the last known controller
  * @param asked whether this is the responding node
- * @param voter whether the node is one of the three voters of the controller quorum
+ * @param voter whether the node is one of the three voters of the controller quorum, or is handing
+ *     one over
+ * @param voterInSync whether its voter is running and has recently been level with the controller
  * @param brokers the brokers on the node, including those that are being moved away
  * @param unused why the node will have no brokers unless an operator acts; otherwise empty
  */
@@ -23,6 +25,7 @@ public record NodeDescription(
     boolean controller,
     boolean asked,
     boolean voter,
+    boolean voterInSync,
     boolean draining,
     String zone,
     List<HostedBroker> brokers,

@@ -189,7 +189,7 @@ class PlacementControllerTest {
         List.of(),
         "",
         Build.CURRENT,
-        new QuorumStatus(0, OptionalLong.of(0), 0, Set.of(), FeatureLevel.LATEST),
+        new QuorumStatus(0, OptionalLong.of(0), true, 0, Set.of(), FeatureLevel.LATEST),
         MigrationStatus.NONE,
         0,
         new BrokersStatus(new NodeCapacity("", 1 << 30, 1 << 30, 0, 10, 10), Map.of(), Map.of()));

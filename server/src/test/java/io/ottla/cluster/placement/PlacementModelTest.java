@@ -6,9 +6,11 @@ import io.ottla.cluster.placement.ObservedDeployment.Health;
 import io.ottla.cluster.placement.ObservedDeployment.Liveness;
 import io.ottla.cluster.placement.ObservedDeployment.ObservedBroker;
 import io.ottla.cluster.placement.ObservedDeployment.ObservedNode;
+import io.ottla.cluster.placement.TopologyCommand.AbortVoterMove;
 import io.ottla.cluster.placement.TopologyCommand.AssignCluster;
 import io.ottla.cluster.placement.TopologyCommand.BeginHandover;
 import io.ottla.cluster.placement.TopologyCommand.BeginReassignment;
+import io.ottla.cluster.placement.TopologyCommand.BeginVoterMove;
 import io.ottla.cluster.placement.TopologyCommand.DrainNode;
 import io.ottla.cluster.placement.TopologyCommand.FinishReassignment;
 import io.ottla.cluster.placement.TopologyCommand.MarkLost;
@@ -37,6 +39,8 @@ import org.junit.jupiter.params.provider.CsvSource;
  * <ul>
  *   <li>Add before remove: the authoritative directory of each broker is complete, and no other
  *       directory has taken part in Raft since it last did.
+ *   <li>Each voter has a complete directory, or can take one over without a quorum. It is rebuilt
+ *       instead only if a node that it depends on is down or lost, and the other two are in sync.
  *   <li>A directory is given up only after a timeout or an order.
  *   <li>Nothing is sent to a node that is stale or short of space.
  *   <li>If no command is possible, each broker that should leave its node has a reason.
@@ -146,7 +150,15 @@ class PlacementModelTest {
   /** Takes the next step that the nodes would take for a broker. */
   private void advance(BrokerName name) {
     Reassignment reassignment = topology.reassignmentOf(name).orElse(null);
-    if (reassignment == null) {
+    VoterMove voterMove =
+        topology.voterMove().filter(move -> move.name().equals(name)).orElse(null);
+    if (voterMove != null) {
+      if (canWrite(voterMove.to())
+          && canWrite(voterMove.from())
+          && (hasDirectory(name) || arePeersInSync(name))) {
+        complete.add(assignedDirectory(name));
+      }
+    } else if (reassignment == null) {
       if (canWrite(topology.assignment(name).node()) && arePeersInSync(name)) {
         complete.add(assignedDirectory(name));
       }
@@ -195,8 +207,28 @@ class PlacementModelTest {
       case BeginReassignment begin -> canWrite(begin.to()) && arePeersInSync(begin.name());
       case RebuildBroker rebuild ->
           canWrite(rebuild.to()) && arePeersInSync(rebuild.name()) && mayRebuild(rebuild.name());
+      case BeginVoterMove begin -> canWrite(begin.to()) && arePeersInSync(begin.name());
+      case AbortVoterMove _ -> mayAbort(topology.voterMove().orElseThrow());
       default -> true;
     };
+  }
+
+  private boolean mayAbort(VoterMove move) {
+    return arePeersInSync(move.name()) && !(isReachable(move.from()) && isReachable(move.to()));
+  }
+
+  /** Returns whether a voter has a complete directory on its node, or on the source of its move. */
+  private boolean hasDirectory(BrokerName voter) {
+    return complete.contains(assignedDirectory(voter))
+        || topology
+            .voterMove()
+            .filter(move -> move.name().equals(voter))
+            .filter(move -> complete.contains(new Directory(voter, move.source())))
+            .isPresent();
+  }
+
+  private long votersWithDirectory() {
+    return names.stream().filter(name -> name.isVoter() && hasDirectory(name)).count();
   }
 
   private boolean mayRebuild(BrokerName name) {
@@ -204,14 +236,19 @@ class PlacementModelTest {
     return isLost(node)
         || (topology.draining().contains(node)
             && isReachable(node)
-            && (name.isVoter() || health(name) == Health.FAILED));
+            && health(name) == Health.FAILED);
   }
 
   private void apply(TopologyCommand command) {
     if (topology.validate(command, names).isPresent()) {
       return;
     }
+    boolean followsFault = command instanceof RebuildBroker || command instanceof AbortVoterMove;
+    long minVoters = followsFault ? 2 : votersWithDirectory();
     topology = topology.apply(command, ++index);
+    assertThat(votersWithDirectory())
+        .as("voters after %s, seed %d", command, seed)
+        .isGreaterThanOrEqualTo(minVoters);
     for (BrokerName name : names.subList(3, names.size())) {
       BrokerAssignment authoritative = topology.authoritativeAssignment(name);
       assertThat(

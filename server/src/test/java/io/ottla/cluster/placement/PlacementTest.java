@@ -213,6 +213,52 @@ class PlacementTest {
   }
 
   @Test
+  void sourceCannotBeRemovedUntilItsVoterIsInSyncOnTheTarget() {
+    long id = beginVoterMove();
+    var remove = new TopologyCommand.RemoveNode(3);
+    assertThat(topology.validate(remove, List.of(VOTER))).isPresent();
+
+    apply(new TopologyCommand.FinishVoterMove(id));
+
+    assertThat(topology.validate(remove, List.of(VOTER))).isEmpty();
+  }
+
+  @Test
+  void stalledVoterMoveIsAbortedToANodeWithSpace() {
+    long id = beginVoterMove();
+
+    assertThat(dueAtMinute(0)).isEmpty();
+    assertThat(dueAtMinute(1)).contains(new TopologyCommand.AbortVoterMove(id, 4));
+    putNode(4, Liveness.UP, "", 0);
+    assertThat(dueAtMinute(1)).contains(new TopologyCommand.AbortVoterMove(id, 3));
+  }
+
+  @Test
+  void voterMoveIsNotAbortedWhileTheQuorumNeedsItsDirectory() {
+    beginVoterMove();
+    brokers.put(new BrokerName(BrokerName.VOTERS, 1), new ObservedBroker(Health.UNAVAILABLE, 0));
+    putNode(4, Liveness.DOWN, "", DISK_BYTES);
+
+    assertThat(dueAtMinute(0)).isEmpty();
+    assertThat(dueAtMinute(1)).isEmpty();
+    assertThat(placement().nextCommand()).isEmpty();
+  }
+
+  @Test
+  void quorumRecoveryEndsAVoterMove() {
+    beginVoterMove();
+
+    assertThat(topology.withNewVoters(List.of(1, 2, 3), 100).voterMove()).isEmpty();
+  }
+
+  private long beginVoterMove() {
+    drainThirdOfFourNodes();
+    apply(placement().nextCommand().orElseThrow());
+    brokers.put(VOTER, new ObservedBroker(Health.UNAVAILABLE, 0));
+    return topology.voterMove().orElseThrow().id();
+  }
+
+  @Test
   void drainReportsHowMuchSpaceTheOnlyTargetLacks() {
     drainThirdOfFourNodes();
     putNode(4, Liveness.UP, "", DISK_BYTES * 19 / 100);
@@ -350,8 +396,7 @@ class PlacementTest {
   }
 
   private Optional<TopologyCommand> dueAtMinute(int minutes) {
-    return monitor.nextCommand(
-        topology, placement()::canRebuildPendingBrokers, TimeUnit.MINUTES.toNanos(minutes));
+    return monitor.nextCommand(topology, placement(), TimeUnit.MINUTES.toNanos(minutes));
   }
 
   private void bootstrap(int cells) {

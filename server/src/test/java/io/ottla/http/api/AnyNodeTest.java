@@ -195,6 +195,8 @@ class AnyNodeTest {
             () -> {
               assertThat(get("/node").findValuesAsString("voter"))
                   .containsExactly("false", "true", "true", "true");
+              assertThat(get("/node").findValuesAsString("voter_in_sync"))
+                  .containsExactly("false", "true", "true", "true");
               assertThat(directory.resolve("node-1/c1/broker-1")).doesNotExist();
               nodes.api(4).get("/health/ready?scope=node").ok(200);
             });

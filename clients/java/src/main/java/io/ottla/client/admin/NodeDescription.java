@@ -10,7 +10,9 @@ import io.ottla.client.wire.Fields;
  * @param state {@code up} or {@code unreachable}
  * @param controller whether the node is the controller
  * @param draining whether its brokers are being reassigned to other nodes
- * @param voter whether it is one of the three voters of the controller quorum
+ * @param voter whether it is one of the three voters of the controller quorum, or is handing one
+ *     over
+ * @param voterInSync whether its voter is running and in sync
  * @param brokers the number of brokers assigned to it
  * @param json the JSON returned by the server
  */
@@ -21,6 +23,7 @@ public record NodeDescription(
     boolean controller,
     boolean draining,
     boolean voter,
+    boolean voterInSync,
     int brokers,
     String json) {
   static NodeDescription of(Fields fields) {
@@ -31,6 +34,7 @@ public record NodeDescription(
         fields.flag("controller"),
         fields.flag("draining"),
         fields.flag("voter"),
+        fields.flag("voter_in_sync"),
         fields.objects("brokers", Fields::json).size(),
         fields.json());
   }

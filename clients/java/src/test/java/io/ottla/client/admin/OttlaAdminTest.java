@@ -115,11 +115,12 @@ class OttlaAdminTest {
   void listsNodes() {
     String node =
         "{\"id\":2,\"url\":\"http://h:8080\",\"state\":\"up\",\"controller\":true,"
-            + "\"voter\":true,\"draining\":false,\"brokers\":[{\"id\":2}]}";
+            + "\"voter\":true,\"voter_in_sync\":true,\"draining\":false,\"brokers\":[{\"id\":2}]}";
     server.stub("GET /node", 200, "{\"nodes\":[" + node + "]}");
 
     assertThat(admin.listNodes())
-        .containsExactly(new NodeDescription(2, "http://h:8080", "up", true, false, true, 1, node));
+        .containsExactly(
+            new NodeDescription(2, "http://h:8080", "up", true, false, true, true, 1, node));
   }
 
   @Test

@@ -3,8 +3,10 @@ package io.ottla.cluster.directory.identity;
 import io.ottla.platform.disk.Disk;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /**
  * Reads and writes the two copies of {@code node.json} in the first data directory. The copy with
@@ -13,6 +15,10 @@ import java.util.Optional;
 public final class NodeFiles {
   /** The name of the controller quorum's directory within the first data directory. */
   public static final String QUORUM_DIRECTORY = ".nodes";
+
+  /** Matches the cached view and the directories of all voter assignments. */
+  private static final Pattern QUORUM_FILE =
+      Pattern.compile(Pattern.quote(QUORUM_DIRECTORY) + "(-\\d+)?(\\.[a-z]+)?");
 
   private final List<Path> paths;
   private final Path quorumDirectory;
@@ -53,13 +59,11 @@ public final class NodeFiles {
    * node.json} are moved last, so that an interrupted call can be resumed.
    */
   public void moveTo(Path directory) throws IOException {
-    for (Path path :
-        List.of(
-            cachedViewPath(),
-            epochFencePath(),
-            quorumDirectory,
-            paths.getLast(),
-            paths.getFirst())) {
+    List<Path> moved = new ArrayList<>(disk.list(quorumDirectory.toAbsolutePath().getParent()));
+    moved.removeIf(path -> !QUORUM_FILE.matcher(path.getFileName().toString()).matches());
+    moved.add(epochFencePath());
+    moved.addAll(paths.reversed());
+    for (Path path : moved) {
       if (disk.exists(path)) {
         disk.rename(path, directory.resolve(path.getFileName()));
       }

@@ -278,6 +278,9 @@ public final class GetMetrics implements RequestHandler {
     for (Nodes.NodeState node : nodes.states()) {
       String id = Integer.toString(node.id());
       scrape.add(Metric.NODE_IS_CONTROLLER, node.isController(), id);
+      if (nodes.quorum().hasVoter(node.id())) {
+        scrape.add(Metric.NODE_VOTER_IN_SYNC, nodes.quorum().hasInSyncVoter(node.id()), id);
+      }
       if (node.id() != nodes.members().id()) {
         scrape.add(Metric.NODE_UP, node.isUp(), id);
       }

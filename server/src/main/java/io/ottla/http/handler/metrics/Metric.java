@@ -311,6 +311,11 @@ enum Metric {
       GAUGE,
       "ottla_node_view_age_seconds",
       "Time since this node last confirmed that its view of the deployment is current."),
+  NODE_VOTER_IN_SYNC(
+      GAUGE,
+      "ottla_node_voter_in_sync",
+      "1 if the node's controller quorum voter is running and in sync, else 0. Only for voters.",
+      "node"),
   NODE_CLOCK_SKEW(
       GAUGE,
       "ottla_node_clock_ahead_seconds",

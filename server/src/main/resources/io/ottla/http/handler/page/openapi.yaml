@@ -3759,14 +3759,15 @@ components:
           type: array
           items:
             type: object
-            required: [id, url, state, controller, asked, voter, draining, zone, brokers, unused]
+            required: [id, url, state, controller, asked, voter, voter_in_sync, draining, zone, brokers, unused]
             properties:
               id: {description: The node id, type: integer}
               url: {description: The node's client URL; empty while the node is unreachable, type: string}
               state: {type: string, enum: [up, unreachable]}
               controller: {description: Whether this node is the controller, type: boolean}
               asked: {description: Whether this node served the request, type: boolean}
-              voter: {description: Whether this node is one of the three voters of the controller quorum, type: boolean}
+              voter: {description: Whether this node is one of the three voters of the controller quorum or is handing one over, type: boolean}
+              voter_in_sync: {description: Whether this node runs a voter that has been level with the controller in the last ten seconds, type: boolean}
               draining: {type: boolean}
               zone: {type: string}
               brokers:
