@@ -61,7 +61,7 @@ final class LocalLink implements BrokerLink {
   }
 
   @Override
-  public boolean isStopping() {
+  public boolean declinesLeadership() {
     return broker.isStopping();
   }
 

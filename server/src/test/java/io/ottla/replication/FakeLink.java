@@ -48,7 +48,7 @@ public final class FakeLink implements BrokerLink {
   }
 
   @Override
-  public boolean isStopping() {
+  public boolean declinesLeadership() {
     return stopping;
   }
 

@@ -333,7 +333,7 @@ public final class Nodes implements AutoCloseable {
    *
    * @param url the URL advertised to clients; empty while the node is unreachable
    */
-  public record NodeState(int id, String url, boolean isUp, boolean isController) {}
+  public record NodeState(int id, String url, String version, boolean isUp, boolean isController) {}
 
   /** Returns the state of each node. */
   public List<NodeState> states() {
@@ -345,6 +345,7 @@ public final class Nodes implements AutoCloseable {
           new NodeState(
               id,
               status.map(NodeStatus::url).orElse(""),
+              status.map(reported -> reported.build().version()).orElse(""),
               status.isPresent(),
               controller.isPresent() && controller.getAsInt() == id));
     }

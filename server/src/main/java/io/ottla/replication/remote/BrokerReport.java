@@ -15,16 +15,17 @@ import java.util.Map;
  * <h2>Format</h2>
  *
  * <pre>{@code
- * stopping u8 | low on space u8 | count i32, then per replica:
+ * declines leadership u8 | low on space u8 | count i32, then per replica:
  *   group i32 | running u8 | applied i64 | committed i64 | term i64 | leader u8 | up to date u8
  *   | stalled utf
  * }</pre>
  *
- * @param stopping whether the broker is shutting down gracefully
+ * @param declinesLeadership whether the broker is shutting down, or its node cannot serve clients
  * @param lowOnSpace whether the broker's disk is below its reserve
  * @param replicas the status of each replica, by group number
  */
-record BrokerReport(boolean stopping, boolean lowOnSpace, Map<Integer, ReplicaStatus> replicas) {
+record BrokerReport(
+    boolean declinesLeadership, boolean lowOnSpace, Map<Integer, ReplicaStatus> replicas) {
   /** The report assumed for an unreachable broker. */
   static final BrokerReport NONE = new BrokerReport(false, false, Map.of());
 
@@ -35,7 +36,7 @@ record BrokerReport(boolean stopping, boolean lowOnSpace, Map<Integer, ReplicaSt
   byte[] toBytes() throws IOException {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     DataOutputStream out = new DataOutputStream(bytes);
-    out.writeBoolean(stopping);
+    out.writeBoolean(declinesLeadership);
     out.writeBoolean(lowOnSpace);
     out.writeInt(replicas.size());
     for (Map.Entry<Integer, ReplicaStatus> entry : replicas.entrySet()) {
@@ -54,7 +55,7 @@ record BrokerReport(boolean stopping, boolean lowOnSpace, Map<Integer, ReplicaSt
 
   static BrokerReport parse(byte[] bytes) throws IOException {
     DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes));
-    boolean stopping = in.readBoolean();
+    boolean declinesLeadership = in.readBoolean();
     boolean lowOnSpace = in.readBoolean();
     Map<Integer, ReplicaStatus> replicas = new HashMap<>();
     for (int remaining = in.readInt(); remaining > 0; remaining--) {
@@ -69,6 +70,6 @@ record BrokerReport(boolean stopping, boolean lowOnSpace, Map<Integer, ReplicaSt
               in.readBoolean(),
               in.readUTF()));
     }
-    return new BrokerReport(stopping, lowOnSpace, replicas);
+    return new BrokerReport(declinesLeadership, lowOnSpace, replicas);
   }
 }

@@ -149,7 +149,7 @@ public final class RaftInbox implements PeerService {
       replicas.put(spec.number(), broker.status(spec.number()));
     }
     return new BrokerReport(
-        broker.isStopping() || !network.canServe(), broker.isLowOnSpace(), replicas);
+        broker.declinesLeadership() || !network.canServe(), broker.isLowOnSpace(), replicas);
   }
 
   private GroupSpec spec(int group) throws IOException {

@@ -191,8 +191,8 @@ public final class RemoteLink implements BrokerLink, TransportEndpoint, AutoClos
   }
 
   @Override
-  public boolean isStopping() {
-    return report().stopping();
+  public boolean declinesLeadership() {
+    return report().declinesLeadership();
   }
 
   @Override

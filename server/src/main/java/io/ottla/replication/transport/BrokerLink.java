@@ -28,10 +28,10 @@ public interface BrokerLink {
   }
 
   /**
-   * Returns whether the broker is shutting down gracefully, in which case leadership must not be
-   * transferred to it.
+   * Returns whether leadership must not be transferred to the broker, because it is shutting down
+   * or is on another node that cannot serve clients.
    */
-  boolean isStopping();
+  boolean declinesLeadership();
 
   /**
    * Returns whether the broker's disk is below its reserve, in which case another broker should be

@@ -53,7 +53,7 @@ public final class FastFailover {
   private static boolean isEligible(ClusterNetwork network, GroupSpec spec, int member) {
     return network
         .broker(member)
-        .filter(broker -> !broker.isStopping())
+        .filter(broker -> !broker.declinesLeadership())
         .map(broker -> broker.status(spec.number()))
         .filter(status -> status.running() && status.stalled().isEmpty())
         .isPresent();

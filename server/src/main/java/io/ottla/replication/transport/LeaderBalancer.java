@@ -111,7 +111,7 @@ public final class LeaderBalancer {
   private boolean canTakeOver(ReplicaStatus leader, GroupSpec spec, int brokerId) {
     return network
         .broker(brokerId)
-        .filter(broker -> !broker.isStopping() && !broker.isLowOnSpace())
+        .filter(broker -> !broker.declinesLeadership() && !broker.isLowOnSpace())
         .filter(broker -> isCaughtUp(broker.status(spec.number()), leader))
         .isPresent();
   }

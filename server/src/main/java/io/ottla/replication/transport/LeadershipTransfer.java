@@ -89,7 +89,7 @@ public final class LeadershipTransfer {
     int group = replica.spec().number();
     candidates.removeIf(
         broker ->
-            broker.isStopping()
+            broker.declinesLeadership()
                 || !broker.status(group).running()
                 || !broker.status(group).stalled().isEmpty());
     candidates.sort(

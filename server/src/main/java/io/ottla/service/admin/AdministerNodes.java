@@ -3,6 +3,7 @@ package io.ottla.service.admin;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.membership.BrokersStatus;
 import io.ottla.cluster.membership.BrokersStatus.LocalBrokerStatus;
+import io.ottla.cluster.membership.Build;
 import io.ottla.cluster.membership.CommandRejectedException;
 import io.ottla.cluster.membership.DeploymentView;
 import io.ottla.cluster.membership.Nodes;
@@ -51,6 +52,7 @@ public final class AdministerNodes {
                         new NodeDescription(
                             1,
                             localUrl,
+                            Build.CURRENT.version(),
                             "up",
                             true,
                             true,
@@ -98,6 +100,7 @@ public final class AdministerNodes {
           new NodeDescription(
               node.id(),
               node.url(),
+              node.version(),
               node.isUp() ? "up" : "unreachable",
               node.isController(),
               node.id() == nodes.members().id(),

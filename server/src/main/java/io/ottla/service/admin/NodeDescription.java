@@ -9,6 +9,7 @@ import java.util.Optional;
  * response to {@code GET /node}, so the component names are public API.
  *
  * @param url the node's client URL; empty while it is unreachable
+ * @param version the node's version of Ottla; empty while it is unreachable
  * @param state {@code up} or {@code unreachable}
  * @param controller whether the node is the last known controller
  * @param asked whether this is the responding node
@@ -21,6 +22,7 @@ import java.util.Optional;
 public record NodeDescription(
     int id,
     String url,
+    String version,
     String state,
     boolean controller,
     boolean asked,

@@ -3759,10 +3759,11 @@ components:
           type: array
           items:
             type: object
-            required: [id, url, state, controller, asked, voter, voter_in_sync, draining, zone, brokers, unused]
+            required: [id, url, version, state, controller, asked, voter, voter_in_sync, draining, zone, brokers, unused]
             properties:
               id: {description: The node id, type: integer}
               url: {description: The node's client URL; empty while the node is unreachable, type: string}
+              version: {description: The node's version of Ottla; empty while the node is unreachable, type: string}
               state: {type: string, enum: [up, unreachable]}
               controller: {description: Whether this node is the controller, type: boolean}
               asked: {description: Whether this node served the request, type: boolean}
