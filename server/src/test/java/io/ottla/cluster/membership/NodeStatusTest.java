@@ -103,14 +103,14 @@ class NodeStatusTest {
 
   private static String responseJson(NodeStatus status) throws IOException {
     return UTF_8
-        .decode(ByteBuffer.wrap(RpcCodec.encodeResponse(status)).position(1 + Integer.BYTES))
+        .decode(ByteBuffer.wrap(RpcCodec.encodeResponse(status)).position(Integer.BYTES))
         .toString();
   }
 
   private static NodeStatus decode(String json) throws IOException {
     byte[] bytes = json.getBytes(UTF_8);
-    ByteBuffer response = ByteBuffer.allocate(1 + Integer.BYTES + bytes.length);
-    response.put((byte) 0).putInt(bytes.length).put(bytes).flip();
+    ByteBuffer response = ByteBuffer.allocate(Integer.BYTES + bytes.length);
+    response.putInt(bytes.length).put(bytes).flip();
     return RpcCodec.decodeResponse(new NodeStatusRequest("", false), response);
   }
 }
