@@ -65,6 +65,9 @@ public final class PartitionTailer implements AutoCloseable {
 
   private volatile boolean cancelled;
 
+  /** Why the latest read attempt failed, if it was a request to a remote leader. */
+  private Optional<ServiceError> callError = Optional.empty();
+
   private PartitionTailer(
       TopicResolver resolver, TopicRef topicRef, FetchRequest request, BatchReader batchReader) {
     this.resolver = resolver;
@@ -144,8 +147,9 @@ public final class PartitionTailer implements AutoCloseable {
       } else if ((!cluster.isMultiNode() && selectSource().isEmpty())
           || waitedNanos >= RETRY_TIMEOUT_NANOS) {
         return ServiceResult.rejected(
-            CoordinatorErrors.noLeader(
-                "partition " + request.partition() + " of topic " + topic.name()));
+            callError.orElse(
+                CoordinatorErrors.noLeader(
+                    "partition " + request.partition() + " of topic " + topic.name())));
       } else {
         waiter.await(RETRY_BACKOFF_NANOS);
       }
@@ -162,6 +166,16 @@ public final class PartitionTailer implements AutoCloseable {
 
   /** Attempts one read. Returns empty if no replica is available. */
   private Optional<ServiceResult<FetchResult>> tryRead() {
+    callError = Optional.empty();
+    try {
+      return resolveAndRead();
+    } catch (LeaderCallException e) {
+      callError = Optional.of(e.error());
+      return Optional.empty();
+    }
+  }
+
+  private Optional<ServiceResult<FetchResult>> resolveAndRead() throws LeaderCallException {
     Optional<ReadSource> source = selectSource();
     if (nextOffset.isEmpty() && source.isPresent()) {
       StartFrom from = request.from().orElse(new StartFrom.Earliest());
@@ -270,10 +284,8 @@ public final class PartitionTailer implements AutoCloseable {
               ServiceResult.rejected(
                   ErrorCode.DAMAGED_RECORD, "corrupt record: " + e.getMessage())));
     } catch (LeaderCallException e) {
-      return new ReadAttempt.Failed(
-          e.error().code() == ErrorCode.NO_LEADER
-              ? Optional.empty()
-              : Optional.of(ServiceResult.rejected(e.error())));
+      callError = Optional.of(e.error());
+      return new ReadAttempt.Failed(Optional.empty());
     } catch (IOException e) {
       return new ReadAttempt.Failed(Optional.empty());
     }

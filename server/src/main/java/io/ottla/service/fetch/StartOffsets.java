@@ -1,5 +1,6 @@
 package io.ottla.service.fetch;
 
+import io.ottla.cluster.api.LeaderCallException;
 import io.ottla.cluster.api.LeaderOffsets;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.platform.result.ServiceResult;
@@ -25,8 +26,8 @@ public final class StartOffsets {
    * receives open transactions in full. Returns empty if the replica is unavailable or does not
    * have the partition.
    */
-  public static OptionalLong resolve(
-      PartitionReader reader, UUID topicId, int partition, StartFrom from) {
+  static OptionalLong resolve(PartitionReader reader, UUID topicId, int partition, StartFrom from)
+      throws LeaderCallException {
     Optional<LogOffsets> offsets = reader.offsets(topicId, partition);
     if (offsets.isEmpty()) {
       return OptionalLong.empty();
@@ -44,7 +45,8 @@ public final class StartOffsets {
    * so that the read includes every event that has been acknowledged.
    */
   static OptionalLong resolveEnd(
-      PartitionReader reader, UUID topicId, int partition, StartFrom until) {
+      PartitionReader reader, UUID topicId, int partition, StartFrom until)
+      throws LeaderCallException {
     return until instanceof StartFrom.Latest
         ? reader.offsets(topicId, partition).stream().mapToLong(LogOffsets::logEndOffset).findAny()
         : resolve(reader, topicId, partition, until);
@@ -61,30 +63,48 @@ public final class StartOffsets {
     LeaderOffsets leaders = LeaderOffsets.now(cluster);
     for (Map.Entry<TopicPartition, StartFrom> start : starts.entrySet()) {
       TopicPartition partition = start.getKey();
-      Optional<PartitionReader> leader = leaders.leaderReader(partition);
-      OptionalLong offset =
-          leader.isEmpty()
-              ? OptionalLong.empty()
-              : resolve(leader.get(), partition.topicId(), partition.partition(), start.getValue());
-      if (offset.isPresent()) {
-        offsets.put(partition, offset.getAsLong());
-      } else if (!start.getValue().equals(StartFrom.EARLIEST)) {
-        return ServiceResult.rejected(
-            CoordinatorErrors.noLeader(
-                CoordinatorErrors.describePartition(partition, cluster.view())));
+      switch (resolveOnLeader(leaders, partition, start.getValue())) {
+        case ServiceResult.Ok<Long>(Long offset) -> offsets.put(partition, offset);
+        case ServiceResult.Rejected<Long>(var error) -> {
+          if (!start.getValue().equals(StartFrom.EARLIEST)) {
+            return ServiceResult.rejected(error);
+          }
+        }
       }
     }
     return ServiceResult.ok(offsets);
   }
 
+  /** Resolves a start position on the partition's leader. Any error is retriable. */
+  public static ServiceResult<Long> resolveOnLeader(
+      LeaderOffsets leaders, TopicPartition partition, StartFrom from) {
+    Optional<PartitionReader> leader = leaders.leaderReader(partition);
+    try {
+      OptionalLong offset =
+          leader.isEmpty()
+              ? OptionalLong.empty()
+              : resolve(leader.get(), partition.topicId(), partition.partition(), from);
+      return offset.isPresent()
+          ? ServiceResult.ok(offset.getAsLong())
+          : ServiceResult.rejected(
+              CoordinatorErrors.noLeader(
+                  CoordinatorErrors.describePartition(partition, leaders.cluster().view())));
+    } catch (LeaderCallException e) {
+      return ServiceResult.rejected(e.error());
+    }
+  }
+
   private static OptionalLong offsetForTimestamp(
-      PartitionReader reader, UUID topicId, int partition, long timestampMs) {
+      PartitionReader reader, UUID topicId, int partition, long timestampMs)
+      throws LeaderCallException {
     try {
       return switch (reader.offsetForTimestamp(topicId, partition, timestampMs)) {
         case OffsetLookup.Found(long offset, _, _) -> OptionalLong.of(offset);
         case OffsetLookup.NotFound(long logEndOffset) -> OptionalLong.of(logEndOffset);
         case OffsetLookup.NoSuchPartition() -> OptionalLong.empty();
       };
+    } catch (LeaderCallException e) {
+      throw e;
     } catch (IOException e) {
       return OptionalLong.empty(); // The broker is shutting down; a retry uses another one.
     }

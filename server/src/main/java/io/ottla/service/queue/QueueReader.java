@@ -1,5 +1,6 @@
 package io.ottla.service.queue;
 
+import io.ottla.cluster.api.LeaderCallException;
 import io.ottla.cluster.api.QueueQuery;
 import io.ottla.platform.metrics.TopicTraffic;
 import io.ottla.platform.result.ServiceError;
@@ -110,6 +111,8 @@ public final class QueueReader {
           unreadAcks.add(
               new Ack(AckType.REJECT, range.lease(), offset, offset + 1, 0, CORRUPTION_REASON));
           offset++;
+        } catch (LeaderCallException e) {
+          stopReason = e.error();
         } catch (IOException e) {
           stopReason = partition.unavailable();
         }

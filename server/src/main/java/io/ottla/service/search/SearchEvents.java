@@ -1,6 +1,7 @@
 package io.ottla.service.search;
 
 import io.ottla.cluster.api.DataGroup;
+import io.ottla.cluster.api.LeaderCallException;
 import io.ottla.cluster.api.TopicResolver;
 import io.ottla.cluster.api.TopicResolver.TopicRef;
 import io.ottla.platform.metrics.TopicTraffic;
@@ -133,6 +134,8 @@ public final class SearchEvents {
               ? SearchPlan.resume(partitions, request.filter(), cursor.get().offsets())
               : SearchPlan.create(partitions, request.filter());
       return ServiceResult.ok(run(topic, request, plan, fromLeaders));
+    } catch (LeaderCallException e) {
+      return ServiceResult.rejected(e.error());
     } catch (IOException e) {
       return ServiceResult.rejected(unavailableError(topicRef));
     }

@@ -11,7 +11,6 @@ import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.coordinator.ConsumerLookup;
 import io.ottla.service.coordinator.ConsumerLookup.ConsumerRef;
 import io.ottla.service.coordinator.ConsumerRegistration;
-import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.fetch.StartOffsets;
 import io.ottla.state.group.GroupRequest;
@@ -22,7 +21,6 @@ import io.ottla.state.group.model.StartFrom;
 import io.ottla.state.group.model.TopicPartition;
 import io.ottla.state.metadata.Names;
 import io.ottla.state.metadata.Topic;
-import io.ottla.state.partition.PartitionReader;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
@@ -101,17 +99,13 @@ final class ResetOffsets {
     LeaderOffsets leaders = LeaderOffsets.now(topicRef.cluster());
     for (int i = 0; i < topic.partitions(); i++) {
       TopicPartition partition = new TopicPartition(topic.id(), i);
-      Optional<PartitionReader> leader = leaders.leaderReader(partition);
-      OptionalLong offset =
-          leader.isEmpty()
-              ? OptionalLong.empty()
-              : StartOffsets.resolve(leader.get(), topic.id(), i, to);
-      if (offset.isEmpty()) {
-        return ServiceResult.rejected(
-            CoordinatorErrors.noLeader(
-                CoordinatorErrors.describePartition(partition, topicRef.cluster().view())));
+      switch (StartOffsets.resolveOnLeader(leaders, partition, to)) {
+        case ServiceResult.Ok<Long>(Long offset) ->
+            targets.put(partition, new OffsetToCommit(topic.name(), offset, ""));
+        case ServiceResult.Rejected<Long>(var error) -> {
+          return ServiceResult.rejected(error);
+        }
       }
-      targets.put(partition, new OffsetToCommit(topic.name(), offset.getAsLong(), ""));
     }
     return ServiceResult.ok(targets);
   }

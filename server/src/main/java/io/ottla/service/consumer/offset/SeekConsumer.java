@@ -3,7 +3,6 @@ package io.ottla.service.consumer.offset;
 import io.ottla.cluster.api.LeaderOffsets;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.TopicResolver;
-import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.offset.CommitRequest.PartitionOffset;
 import io.ottla.service.consumer.offset.SeekResult.PartitionPosition;
@@ -23,12 +22,10 @@ import io.ottla.state.group.model.Member;
 import io.ottla.state.group.model.Member.Ownership;
 import io.ottla.state.group.model.StartFrom;
 import io.ottla.state.group.model.TopicPartition;
-import io.ottla.state.partition.PartitionReader;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -85,18 +82,13 @@ public final class SeekConsumer {
     for (Map.Entry<TopicPartition, Ownership> entry :
         assignedPartitions(consumerRef, groups.get()).entrySet()) {
       TopicPartition partition = entry.getKey();
-      Optional<PartitionReader> leader = leaders.leaderReader(partition);
-      OptionalLong offset =
-          leader.isEmpty()
-              ? OptionalLong.empty()
-              : StartOffsets.resolve(leader.get(), partition.topicId(), partition.partition(), to);
-      if (offset.isEmpty()) {
-        ServiceError error =
-            CoordinatorErrors.noLeader(
-                CoordinatorErrors.describePartition(partition, consumerRef.cluster().view()));
-        return ServiceResult.rejected(error);
+      switch (StartOffsets.resolveOnLeader(leaders, partition, to)) {
+        case ServiceResult.Ok<Long>(Long offset) ->
+            targets.put(partition, new OffsetToCommit(entry.getValue().topic(), offset, ""));
+        case ServiceResult.Rejected<Long>(var error) -> {
+          return ServiceResult.rejected(error);
+        }
       }
-      targets.put(partition, new OffsetToCommit(entry.getValue().topic(), offset.getAsLong(), ""));
     }
     return ServiceResult.ok(targets);
   }
