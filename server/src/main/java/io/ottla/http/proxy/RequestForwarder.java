@@ -2,6 +2,7 @@ package io.ottla.http.proxy;
 
 import io.helidon.webserver.CloseConnectionException;
 import io.helidon.webserver.ConnectionContext;
+import io.ottla.cluster.api.LeaderCallException;
 import io.ottla.cluster.membership.ControllerQuorum;
 import io.ottla.cluster.membership.Nodes;
 import io.ottla.http.problem.Problem;
@@ -349,6 +350,12 @@ public final class RequestForwarder implements AutoCloseable {
         }
       } catch (IOException e) {
         LOG.debug("cannot connect to node: node={}", targetNode, e);
+        if (!hasTimeLeft(startNanos) && nodes.quorum().controllerId().isPresent()) {
+          counts.recordFailure();
+          String cause = LeaderCallException.describe(e);
+          throw new ProblemException(
+              noLeader("cannot connect to node " + targetNode.orElseThrow() + ": " + cause));
+        }
       }
       backOffOrFail(startNanos);
     }

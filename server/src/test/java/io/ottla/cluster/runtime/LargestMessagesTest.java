@@ -32,9 +32,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /**
  * Sends each typed inter-node request and its response through a real connection, at the largest
@@ -81,6 +83,7 @@ class LargestMessagesTest {
     add(MessageShape.of(PARTITIONS, EPOCHS), "partition_changes");
     add(MessageShape.of(LIMITS.of(StateKind.PRODUCERS)), "producers_last_used");
     add(MessageShape.of(NODES, ClusterIdentity.MAX_BROKERS, 3), "node_status limits_after_split");
+    add(MessageShape.of(1000).withText(1024), "placement_report list_quarantined");
     add(
         MessageShape.of(NODES, ClusterIdentity.MAX_BROKERS, 3).withText(1024),
         "fetch_deployment_view submit_deployment_command fence_quorum bootstrap_voter");
@@ -119,6 +122,7 @@ class LargestMessagesTest {
 
   @Test
   @Tag("slow")
+  @Timeout(value = 10, unit = TimeUnit.MINUTES)
   void largestRequestsAndResponsesArrive() throws Exception {
     var dispatcher = new RpcDispatcher();
     var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);

@@ -28,6 +28,7 @@ import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
+import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
@@ -123,7 +124,10 @@ final class BareReplica implements AutoCloseable {
         LogEntryProto.newBuilder()
             .setTerm(term)
             .setIndex(index)
-            .setStateMachineLogEntry(StateMachineLogEntryProto.newBuilder().setLogData(data)));
+            .setStateMachineLogEntry(
+                StateMachineLogEntryProto.newBuilder()
+                    .setClientId(ClientId.randomId().toByteString())
+                    .setLogData(data)));
     return Divisions.append(division, request.build());
   }
 

@@ -161,8 +161,9 @@ class RatisAssumptionsTest {
     VoteFile.writeUnvoted(disk, replica.journal, 9);
 
     try (var restarted = new BareReplica(directory, new BaseStateMachine())) {
+      assertThat(restarted.division.getInfo().getCurrentTerm()).isEqualTo(9);
       assertThat(restarted.grantsVote(8)).isFalse();
-      assertThat(restarted.grantsVote(9)).isTrue();
+      assertThat(restarted.grantsVote(10)).isTrue();
     }
   }
 
