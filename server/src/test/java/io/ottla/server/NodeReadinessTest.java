@@ -49,6 +49,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
@@ -60,6 +61,7 @@ import tools.jackson.databind.JsonNode;
  * which it cannot distinguish from a network partition.
  */
 @Tag("slow")
+@Timeout(300)
 class NodeReadinessTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
   private static final String READY = "/health/ready";
@@ -141,16 +143,10 @@ class NodeReadinessTest {
   void nodeThatCannotWriteViewRejectsRevokedTokenAndIsNotReady() throws Exception {
     start(4);
     createTopic();
-    Path view = directory.resolve("node-4/.nodes.json");
-    Path tokenLock = directory.resolve("tokens-4.json.lock");
-    for (Path file : List.of(view, tokenLock)) {
-      Files.deleteIfExists(file);
-      Files.createDirectory(file); // makes writes fail
-    }
+    Path view = blockWrites("node-4/.nodes.json");
+    Path tokenLock = blockWrites("tokens-4.json.lock");
 
-    try (Api api = api(1, adminToken)) {
-      assertThat(api.delete("/token/shop").status()).isBetween(200, 204);
-    }
+    revokeShopToken();
 
     eventually(() -> publish(4, shopToken, 0).expect(401));
     eventually(() -> assertThat(get(4, READY).expect(503).toString()).contains("cannot write"));
@@ -160,6 +156,19 @@ class NodeReadinessTest {
     Files.delete(tokenLock);
     eventually(() -> get(4, IN_SYNC).expect(200));
     publish(4, shopToken, 0).expect(401);
+  }
+
+  @Test
+  void nodeThatCannotWriteViewDeletesCopyOfCancelledReassignment() throws Exception {
+    createTopic();
+    start(4);
+    eventually(() -> get(4, IN_SYNC).expect(200));
+    blockWrites("node-4/.nodes.json");
+    Path copy = Files.createDirectory(directory.resolve("node-4/main/broker-1.partial-1"));
+
+    revokeShopToken(); // any change of the view triggers the cleanup
+
+    eventually(() -> assertThat(copy).doesNotExist());
   }
 
   @Test
@@ -214,6 +223,18 @@ class NodeReadinessTest {
 
     eventually(() -> assertLeadsEverything(1));
     eventually(() -> publishToAllPartitions(1, 507));
+  }
+
+  /** Makes writes to a file fail, by replacing it with a directory. */
+  private Path blockWrites(String file) throws IOException {
+    Files.deleteIfExists(directory.resolve(file));
+    return Files.createDirectory(directory.resolve(file));
+  }
+
+  private void revokeShopToken() throws Exception {
+    try (Api api = api(1, adminToken)) {
+      assertThat(api.delete("/token/shop").status()).isBetween(200, 204);
+    }
   }
 
   private void assertLeadsEverything(int node) throws Exception {
