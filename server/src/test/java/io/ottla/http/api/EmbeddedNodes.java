@@ -11,6 +11,7 @@ import io.ottla.cluster.membership.Nodes;
 import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.http.server.HttpServer;
+import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.memory.MemoryBudget;
 import io.ottla.replication.api.ReplicationSettings;
@@ -42,6 +43,7 @@ final class EmbeddedNodes implements AutoCloseable {
   private final Map<Integer, Node> running = new ConcurrentSkipListMap<>();
   private final List<String> joinAddresses;
   private volatile Build build = Build.CURRENT;
+  private volatile Disk disk = new SystemDisk();
   private final Map<Integer, Callable<Node>> launchers = new TreeMap<>();
 
   private EmbeddedNodes(List<String> joinAddresses) {
@@ -56,7 +58,8 @@ final class EmbeddedNodes implements AutoCloseable {
         String address,
         InstantSource clock,
         MemoryBudget memory,
-        Build build)
+        Build build,
+        Disk disk)
         throws IOException {
       HttpServer server = HttpServer.start(new HttpServer.Config("127.0.0.1", 0));
       Deployment deployment =
@@ -65,7 +68,7 @@ final class EmbeddedNodes implements AutoCloseable {
                   List.of(directory),
                   new ServerAddress(
                       "127.0.0.1", server.port(), KafkaAddress.withoutDefaultPort("127.0.0.1")),
-                  new SystemDisk(),
+                  disk,
                   clock,
                   new BrokerSettings(
                           ReplicationSettings.production(),
@@ -155,7 +158,9 @@ final class EmbeddedNodes implements AutoCloseable {
         InstantSource clock = clocks[i];
         nodes.launchers.put(
             i + 1,
-            () -> Node.open(nodeDirectory, joinAddresses, address, clock, memory, nodes.build));
+            () ->
+                Node.open(
+                    nodeDirectory, joinAddresses, address, clock, memory, nodes.build, nodes.disk));
         futures.add(executor.submit(nodes.launchers.get(i + 1)));
       }
       for (int i = 0; i < clocks.length; i++) {
@@ -247,6 +252,11 @@ final class EmbeddedNodes implements AutoCloseable {
     build = newBuild;
   }
 
+  /** Sets the disk for the brokers of nodes that are started from now on. */
+  void setDisk(Disk newDisk) {
+    disk = newDisk;
+  }
+
   /** Restarts a stopped node. */
   void start(int node) throws Exception {
     running.put(node, launchers.get(node).call());
@@ -269,7 +279,8 @@ final class EmbeddedNodes implements AutoCloseable {
                 address,
                 InstantSource.system(),
                 memory,
-                build));
+                build,
+                disk));
     start(node);
     return node;
   }
