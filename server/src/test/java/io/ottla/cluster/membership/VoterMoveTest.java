@@ -31,8 +31,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -41,7 +39,6 @@ import org.junit.jupiter.params.provider.EnumSource;
  * the voter's move. The quorum must commit while that node stays away, and have three voters again
  * after its replacement.
  */
-@Execution(ExecutionMode.CONCURRENT)
 @Timeout(180)
 class VoterMoveTest {
   private static final int TARGET = 4;

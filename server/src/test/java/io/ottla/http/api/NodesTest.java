@@ -208,6 +208,7 @@ class NodesTest {
       assertThat(page.value("ottla_node_controller", "node", "" + peer)).isZero();
       if (peer != survivor) {
         assertThat(page.value("ottla_node_up", "node", "" + peer)).isZero();
+        assertThat(page.value("ottla_node_voter_in_sync", "node", "" + peer)).isZero();
         assertThat(page.find("ottla_node_clock_ahead_seconds", "node", "" + peer)).isEmpty();
       }
     }
