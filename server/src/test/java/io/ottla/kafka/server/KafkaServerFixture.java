@@ -1,13 +1,16 @@
 package io.ottla.kafka.server;
 
+import io.ottla.cluster.api.ServingCluster;
 import io.ottla.kafka.handler.cluster.AutoTopicCreation;
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Handler;
+import io.ottla.kafka.request.ListenerBroker;
 import io.ottla.kafka.request.Response;
 import io.ottla.platform.memory.MemoryPool;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.tls.TlsIdentity;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
@@ -87,9 +90,24 @@ final class KafkaServerFixture implements AutoCloseable {
     return server;
   }
 
+  /** Returns a broker whose cluster supports only the call that a connection itself makes. */
+  private static ListenerBroker stubBroker() {
+    Object cluster =
+        Proxy.newProxyInstance(
+            ServingCluster.class.getClassLoader(),
+            new Class<?>[] {ServingCluster.class},
+            (_, method, _) -> {
+              if (!method.getName().equals("kafkaEndpoints")) {
+                throw new UnsupportedOperationException(method.getName());
+              }
+              return Optional.empty();
+            });
+    return new ListenerBroker((ServingCluster) cluster, 1);
+  }
+
   /** Starts a listener on an ephemeral port. */
   KafkaListener listen() throws IOException {
-    return server.listen(null, 0);
+    return server.listen(stubBroker(), 0);
   }
 
   /**
@@ -98,7 +116,7 @@ final class KafkaServerFixture implements AutoCloseable {
    */
   byte[] exchange(byte[]... chunks) {
     InMemoryTransportLayer transport = new InMemoryTransportLayer(chunks);
-    new KafkaConnection(transport, null, server.context()).run();
+    new KafkaConnection(transport, stubBroker(), server.context()).run();
     return transport.writtenBytes();
   }
 
