@@ -222,9 +222,9 @@ public final class QuorumRecovery {
           "node %d has no copy of the quorum's state: stop it until the recovery has finished"
               .formatted(node));
     }
-    if (!inspection.reachableNodes().equals(survivors)) {
+    if (!survivors.containsAll(inspection.reachableNodes())) {
       throw new CommandRejectedException(
-          "node %d reaches nodes %s, but node %d reaches %s: check the network, and try again"
+          "node %d reaches nodes %s, but node %d only %s: check the network, and try again"
               .formatted(node, inspection.reachableNodes(), members.id(), survivors));
     }
     return inspection;

@@ -2900,7 +2900,7 @@ paths:
         '403': {$ref: '#/components/responses/Forbidden'}
         '409':
           description: >-
-            `recovery_rejected`: the quorum works, fewer than two nodes have survived, the survivors do not all reach the same nodes, or `lost` differs
+            `recovery_rejected`: the quorum works, fewer than two nodes have survived, another survivor still reaches a lost node, or `lost` differs
             from the unreachable nodes
           content:
             application/problem+json:
