@@ -33,7 +33,9 @@ record SplitProcedure(Deployment deployment, RandomGenerator random) implements 
   }
 
   private static JsonNode split(Api node) throws IOException, InterruptedException {
-    return node.patch("/cluster/" + Deployment.CLUSTER, Api.object().put("num_brokers", BROKERS))
+    return node.patch(
+            "/cluster/" + Deployment.CLUSTER,
+            Api.object().put("num_brokers", BROKERS).put("allow_shorter_id_window", true))
         .expect(200);
   }
 
