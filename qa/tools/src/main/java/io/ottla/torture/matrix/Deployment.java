@@ -36,8 +36,11 @@ final class Deployment implements AutoCloseable {
   private static final int DISK_USAGE_PERCENT = 75;
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(15);
 
+  /** Half of the default, because each case with an isolated node waits for it. */
+  private static final String MAX_VIEW_AGE = "15s";
+
   /** Short enough to observe each step of a reassignment. */
-  private static final Duration STEP_POLL_INTERVAL = Duration.ofMillis(25);
+  private static final Duration STEP_POLL_INTERVAL = Duration.ofMillis(50);
 
   private final MachineNetwork network;
   private final ServerTokens tokens;
@@ -76,7 +79,8 @@ final class Deployment implements AutoCloseable {
                   "-XX:+ExitOnOutOfMemoryError"));
       nodes.add(node);
       disks.add(NodeDisk.mount(node.dataDirectory(), tokens.file()));
-      node.addArguments("--tokens", disk(id).tokenFile().toString());
+      node.addArguments(
+          "--tokens", disk(id).tokenFile().toString(), "--max-view-age", MAX_VIEW_AGE);
       apis.add(newClient(id, tokens.user()));
     }
     for (int id : INITIAL_NODES) {
