@@ -90,8 +90,14 @@ class ReturningBrokerTest {
         .isBetween(missedBytes, missedBytes + METADATA_BYTES);
     assertThat(cluster.copies().reusedBytes()).isGreaterThanOrEqualTo(oldBytes);
     assertThat(returning.directory().resolve("topics/t-0/00000000000000000000.index")).exists();
+  }
+
+  @Test
+  void brokerSizeIncludesJournals() {
+    publish(1);
+
     Broker other = cluster.brokers().getFirst();
-    assertThat(other.sizeBytes()).as("size with journals").isGreaterThan(usedBytes(other));
+    await().atMost(TIMEOUT).until(() -> other.sizeBytes() > usedBytes(other));
   }
 
   @Test
