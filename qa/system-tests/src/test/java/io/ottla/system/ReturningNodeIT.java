@@ -20,9 +20,11 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -43,6 +45,7 @@ class ReturningNodeIT {
   private LocalNodes nodes;
 
   @Test
+  @Timeout(value = 20, unit = TimeUnit.MINUTES)
   void nodeOnWellFilledDiskFetchesOnlyWhatItMissed() throws Exception {
     Optional<TmpfsDisk> mounted = TmpfsDisk.mount(diskOf(3), (2L * STORED_MIB + 2_048) * MIB);
     assumeTrue(mounted.isPresent(), "cannot mount a tmpfs");
