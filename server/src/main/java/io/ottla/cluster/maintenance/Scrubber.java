@@ -173,7 +173,7 @@ public final class Scrubber implements AutoCloseable {
 
   private void retryRepair(LogRepair repair) {
     try {
-      if (!repair.knownCorruptRanges().isEmpty() && !task.isClosed()) {
+      if (!task.isClosed()) {
         addToStats(0, 0, repair.retryRepairs());
       }
     } catch (IOException e) {

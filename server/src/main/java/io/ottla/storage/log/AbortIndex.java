@@ -69,6 +69,8 @@ final class AbortIndex implements AutoCloseable {
   /** Limits the warnings about a file that cannot be repaired to one. */
   private volatile boolean corruptionLogged;
 
+  private volatile boolean needsRepair;
+
   /** Uses an existing file as it is. */
   AbortIndex(OpenFileCache.Handle handle, AbortIndexSummary summary) {
     this.handle = handle;
@@ -178,6 +180,7 @@ final class AbortIndex implements AutoCloseable {
     while (position < current.sizeBytes()) {
       int intactBytes = readIntact(position, CHUNK_BYTES).limit();
       if (intactBytes == 0) {
+        needsRepair = true;
         return Optional.of(
             new CorruptRange(
                 handle.path(),
@@ -190,6 +193,11 @@ final class AbortIndex implements AutoCloseable {
       position += intactBytes;
     }
     return Optional.empty();
+  }
+
+  /** Returns whether a check or a scrub has found corruption that no scrub has repaired yet. */
+  boolean needsRepair() {
+    return needsRepair;
   }
 
   /** Verifies all entries and repairs the corrupt ones. The file counts as one corrupt range. */
@@ -207,6 +215,7 @@ final class AbortIndex implements AutoCloseable {
       }
       position += intactBytes > 0 ? intactBytes : CHUNK_BYTES;
     }
+    needsRepair = !isIntact;
     return new ScrubResult(
         Optional.empty(), sizeBytes, wasCorrupt ? 1 : 0, wasCorrupt && isIntact ? 1 : 0);
   }

@@ -191,7 +191,10 @@ public final class LogRepair {
     return List.copyOf(corruptRanges.values());
   }
 
-  /** Retries the repair of all known corrupt ranges, and returns how many were fully repaired. */
+  /**
+   * Retries the repair of all known corrupt ranges and abort indexes, and returns how many were
+   * fully repaired.
+   */
   public int retryRepairs() throws IOException {
     int repairedCount = 0;
     for (CorruptRange range : knownCorruptRanges()) {
@@ -199,6 +202,11 @@ public final class LogRepair {
         if (range.position().isIn(segment.summary()) && repairRange(segment, range)) {
           repairedCount++;
         }
+      }
+    }
+    for (AbortIndex index : abortIndexes.get()) {
+      if (index.needsRepair()) {
+        repairedCount += index.scrub(source).repairedCount();
       }
     }
     return repairedCount;

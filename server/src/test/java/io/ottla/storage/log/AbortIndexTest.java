@@ -164,6 +164,21 @@ class AbortIndexTest {
   }
 
   @Test
+  void corruptEntryThatADigestFoundIsRepairedOnceACopyIsAvailable() throws IOException {
+    PartitionLog log = withOddOffsetsAborted(DIRECTORY);
+    var segment = checkpoint(log).segments().getFirst();
+    byte[] original = disk.readAll(INDEX);
+    corruptIndex();
+    assertThat(log.repair().digest(segment).orElseThrow().corruptRanges()).hasSize(1);
+    assertThat(log.repair().retryRepairs()).isZero();
+
+    log.repair().setSource(sourceOf(withOddOffsetsAborted(OTHER_DIRECTORY)));
+
+    assertThat(log.repair().retryRepairs()).isOne();
+    assertThat(disk.readAll(INDEX)).isEqualTo(original);
+  }
+
+  @Test
   void childOfASplitKeepsItsAbortsWhenTheParentRestarts() throws IOException {
     PartitionLog parent = withOddOffsetsAborted(DIRECTORY);
     write(parent, 1);
