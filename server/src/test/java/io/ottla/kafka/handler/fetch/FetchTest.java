@@ -18,6 +18,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
@@ -27,6 +31,7 @@ import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.ObjectSerializationCache;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -260,6 +265,32 @@ class FetchTest {
               ((Response.Ready) reply).onComplete().run();
               assertThat(baseOffsets.getFirst()).isGreaterThan(2);
             });
+  }
+
+  /** kafkajs advances only by records, so it would fetch an empty batch again without end. */
+  @Test
+  void abortedRecordsAtEndOfPartitionYieldControlRecord() throws Exception {
+    Topic topic = broker.createTopic("aborted", 1);
+    Map<String, Object> settings =
+        Map.of("bootstrap.servers", broker.listen(), "transactional.id", "aborted");
+    try (var producer =
+        new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
+      producer.initTransactions();
+      producer.beginTransaction();
+      producer.send(new ProducerRecord<>("aborted", "a")).get();
+      producer.send(new ProducerRecord<>("aborted", "b")).get();
+      producer.abortTransaction();
+    }
+    FetchRequestData request =
+        request(60_000, 1, topic, partition(0, 0))
+            .setIsolationLevel(IsolationLevel.READ_COMMITTED.id());
+
+    PartitionData data = firstPartition(fetchFromLeader(LATEST_VERSION, request, topic));
+
+    RecordBatch batch = RecordBatches.iterate(Records.of(data)).iterator().next();
+    assertThat(batch.recordCount()).as("records in the first batch").isOne();
+    assertThat(batch.isControl()).isTrue();
+    assertThat(baseOffsets(data)).containsExactly(1L);
   }
 
   @Test
