@@ -200,7 +200,7 @@ public final class Queues {
 
   /** Reveals an existing queue only to a principal that may use it, or could have created it. */
   private ServiceResult<Queue> alreadyExists(ServingCluster cluster, Queue queue) {
-    var authorization = new QueueAuthorization(resolver.authorization(), cluster);
+    QueueAuthorization authorization = access(cluster);
     return ServiceResult.rejected(
         authorization
             .checkVisible(queue)

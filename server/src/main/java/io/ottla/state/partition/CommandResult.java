@@ -155,7 +155,6 @@ public sealed interface CommandResult {
     NO_SUCH_PARTITION,
     /** The partition was selected with an outdated partition count. */
     STALE_PARTITION_COUNT,
-
     /** The bytes are not a valid record batch. */
     INVALID_BATCH,
     /** The partition does not meet the precondition of a control command. */

@@ -261,7 +261,8 @@ public final class QueueState {
 
   void writeTo(DataOutput out) throws IOException {
     cursor.writeTo(out);
-    for (long count : new long[] {owner, accepted, failed, expired, aborted, dropped}) {
+    out.writeLong(owner);
+    for (long count : new long[] {accepted, failed, expired, aborted, dropped}) {
       out.writeLong(count);
     }
     out.writeBoolean(lastTakeBeganWithRetry);

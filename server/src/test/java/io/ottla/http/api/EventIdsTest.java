@@ -184,7 +184,8 @@ class EventIdsTest {
       byte[] corrupt = tar.clone();
       corrupt[HexFormat.of().formatHex(tar).indexOf("e15538e7db96db66") / 2] ^= 1;
       assertThat(
-              api.post("/restore?as=rotten", corrupt, "Content-Type", "application/x-tar").status())
+              api.post("/restore?as=corrupt", corrupt, "Content-Type", "application/x-tar")
+                  .status())
           .isBetween(400, 422);
       topic += "-restored";
       api.post("/restore?as=" + topic, tar, "Content-Type", "application/x-tar").ok(201);
