@@ -14,6 +14,7 @@ import io.ottla.state.metadata.Topic;
 import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.partition.LeaderReplica;
 import io.ottla.state.partition.PartitionConfig;
+import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionReplica;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -72,8 +73,12 @@ final class MetadataRecovery implements AutoCloseable {
    */
   private long skipTo;
 
-  /** A partition as stored on the leader of its data group. */
-  private record StoredPartition(int group, PartitionReplica replica) {}
+  /**
+   * A partition as stored on the leader of its data group.
+   *
+   * @param minPartitions the partition count that its topic is known to have reached
+   */
+  private record StoredPartition(int group, PartitionReplica replica, int minPartitions) {}
 
   MetadataRecovery(
       ClusterMembers members,
@@ -189,9 +194,12 @@ final class MetadataRecovery implements AutoCloseable {
     Map<UUID, List<StoredPartition>> byTopic = new HashMap<>();
     for (int group = 1; group <= leaders.size(); group++) {
       for (PartitionReplica replica : leaders.get(group - 1).partitions()) {
+        var id = new PartitionId(replica.topicId(), replica.partition());
+        int minPartitions =
+            Math.max(replica.partition() + 1, leaders.get(group - 1).partitionCountFence(id));
         byTopic
             .computeIfAbsent(replica.topicId(), _ -> new ArrayList<>())
-            .add(new StoredPartition(group, replica));
+            .add(new StoredPartition(group, replica, minPartitions));
       }
     }
     return byTopic;
@@ -276,7 +284,7 @@ final class MetadataRecovery implements AutoCloseable {
   private List<Integer> groupAssignment(List<Integer> existing, List<StoredPartition> partitions) {
     List<Integer> groups = new ArrayList<>(existing);
     for (StoredPartition partition : partitions) {
-      while (groups.size() <= partition.replica().partition()) {
+      while (groups.size() < partition.minPartitions()) {
         groups.add(1 + groups.size() % members.dataGroups().size());
       }
       groups.set(partition.replica().partition(), partition.group());

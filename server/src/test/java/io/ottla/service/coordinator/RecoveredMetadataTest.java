@@ -33,6 +33,7 @@ import io.ottla.service.produce.RegisterProducer;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.CommandResult;
+import io.ottla.state.partition.DataCommand;
 import io.ottla.state.partition.KafkaBatches;
 import io.ottla.state.partition.PartitionConfig;
 import io.ottla.state.partition.PartitionId;
@@ -189,6 +190,24 @@ class RecoveredMetadataTest {
       assertThat(topic(fixture, "t").partitions()).isEqualTo(3);
       assertThat(topic(fixture, "t").config().retentionMs()).isEqualTo(-1);
       assertThat(texts(fixture.poll(Poll.subscribe("t")))).containsExactly("in a new partition");
+    }
+  }
+
+  /** With a lower count, the fenced partition would reject all new event ids. */
+  @Test
+  void restoresPartitionCountThatOnlyAFenceRecords() throws Exception {
+    try (ConsumerFixture fixture = open()) {
+      Topic topic = topic(fixture, "t");
+      var fence = new DataCommand.FencePartitionCount(topic.id(), 0, 5);
+      assertThat(cluster(fixture).dataGroup(topic, 0).accumulator().submitAndAwait(List.of(fence)))
+          .isEqualTo(CommandResult.DONE);
+      allocateProducerId(fixture);
+      crashAndCorruptEntry(fixture, "allocate_producer_ids");
+    }
+    value(recover(disk, dataDir));
+
+    try (ConsumerFixture fixture = open()) {
+      assertThat(topic(fixture, "t").partitions()).isEqualTo(5);
     }
   }
 
