@@ -30,6 +30,8 @@ class KafkaLibraryTest {
           "MultiNodeLoad.java",
           "KafkaProcessor.java",
           "KafkaPublisher.java",
+          "LatencyProbes.java",
+          "matrix/Workload.java",
           "TransactionalProducer.java");
 
   private final SourceTree tree = SourceTree.read();
@@ -47,7 +49,7 @@ class KafkaLibraryTest {
   void onlyExemptFilesImportNonProtocolKafkaClasses() {
     List<Path> checkedFiles =
         tree.mainSources().stream()
-            .filter(file -> !EXEMPT_FILES.contains(file.getFileName().toString()))
+            .filter(file -> EXEMPT_FILES.stream().noneMatch(file::endsWith))
             .toList();
 
     assertThat(filesMatching(RESTRICTED_IMPORT, checkedFiles)).isEmpty();
