@@ -83,14 +83,28 @@ public final class ControllerClient {
    * @throws CommandRejectedException if the cluster cannot be split at this time
    */
   public void split(ClusterIdentity newIdentity) throws IOException, InterruptedException {
-    var begin =
-        new TopologyCommand.BeginSplit(
-            newIdentity.clusterId(), newIdentity.parentCount(), newIdentity.dataGroupCount());
+    TopologyCommand.BeginSplit begin = beginSplit(newIdentity);
     Optional<String> error = placement.get().validateSplit(begin);
     if (error.isPresent()) {
       throw new CommandRejectedException(error.get());
     }
     quorum.submit(DeploymentCommand.split(newIdentity, begin));
+  }
+
+  /**
+   * Commits the start of a split that the cluster's metadata group has already applied. A {@link
+   * QuorumRecovery} may have discarded the original entry, without which the new brokers never
+   * start. Does nothing if the split is committed already.
+   *
+   * @throws CommandRejectedException while a broker of the cluster is being moved
+   */
+  public void resumeSplit(ClusterIdentity newIdentity) throws IOException, InterruptedException {
+    quorum.submit(DeploymentCommand.split(newIdentity, beginSplit(newIdentity)));
+  }
+
+  private static TopologyCommand.BeginSplit beginSplit(ClusterIdentity newIdentity) {
+    return new TopologyCommand.BeginSplit(
+        newIdentity.clusterId(), newIdentity.parentCount(), newIdentity.dataGroupCount());
   }
 
   /** Commits a topology change, and blocks until the local view includes it. */

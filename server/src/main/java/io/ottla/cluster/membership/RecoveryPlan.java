@@ -2,6 +2,7 @@ package io.ottla.cluster.membership;
 
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.membership.DeploymentView.ClusterEntry;
+import io.ottla.cluster.placement.BrokerAssignment;
 import io.ottla.cluster.placement.BrokerName;
 import io.ottla.cluster.placement.Reassignment;
 import io.ottla.cluster.placement.Rebuild;
@@ -18,7 +19,8 @@ import java.util.stream.Stream;
 /**
  * Derives the first view of a new epoch from the newest view that has survived. Immutable.
  *
- * <p>The lost nodes may have committed further entries, and acted on them. No survivor has.
+ * <p>The lost nodes may have committed further entries, and acted on them. No survivor has, except
+ * for a split (see {@link ControllerClient#resumeSplit}).
  *
  * <p>Invariant: whatever those entries were, a broker keeps its assignment only if no other
  * directory of it can have acknowledged an entry, or if the node that knows otherwise is fenced
@@ -121,6 +123,16 @@ public record RecoveryPlan(DeploymentView base, List<Integer> survivors, List<In
     Topology topology = endMoves(base.appliedIndex() + 1);
     for (ClusterEntry cluster : base.clusters()) {
       int brokerCount = cluster.identity().brokers().size();
+      for (int broker = 1; broker <= brokerCount; broker++) {
+        BrokerAssignment assignment =
+            topology.assignment(new BrokerName(cluster.identity().clusterId(), broker));
+        if (assignment.sinceIndex() > base.appliedIndex()) {
+          warnings.add(
+              ("broker %s of cluster %s was moving to a lost node, so neither of its directories is"
+                      + " used again, even if that node returns. If possible, start node %s first")
+                  .formatted(broker, cluster.identity().name(), assignment.node()));
+        }
+      }
       for (int first = 1; first <= brokerCount; first += ClusterLayout.CELL_BROKERS) {
         List<Integer> brokers =
             lostBrokersInCell(topology, new BrokerName(cluster.identity().clusterId(), first));

@@ -427,6 +427,10 @@ final class ClusterReconciler implements ClusterRegistry {
     cluster.initializeIfNew();
     modeOf(cluster).applySplit(entry.identity());
     modeOf(cluster).distributeSplitPartitions();
+    if (nodes.quorum().isController()
+        && cluster.identity().dataGroupCount() > entry.identity().dataGroupCount()) {
+      nodes.controllerClient().resumeSplit(cluster.identity());
+    }
   }
 
   /** Runs a step for one cluster. A failure is logged once and does not affect other clusters. */

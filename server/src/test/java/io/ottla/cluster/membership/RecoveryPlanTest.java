@@ -90,6 +90,14 @@ class RecoveryPlanTest {
   }
 
   @Test
+  void warnsOfABrokerWhoseDirectoriesAreInvalidated() {
+    commit(new RebuildBroker(broker, 4, base.topology().cellAssignments(broker), true));
+
+    assertThat(planWithout(2, 4).warnings()).anyMatch(text -> text.contains("start node 4 first"));
+    assertThat(planWithout(2, 5).warnings()).noneMatch(text -> text.contains("start node 4"));
+  }
+
+  @Test
   void warnsOfEachCellWithoutAMajority() {
     assertThat(planWithout(1, 4).warnings()).singleElement().asString().contains("revoked");
     assertThat(planWithout(1, 3).warnings().getLast()).contains("brokers [1, 3] of cluster main");

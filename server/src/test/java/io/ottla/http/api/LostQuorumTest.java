@@ -6,7 +6,10 @@ import static org.awaitility.Awaitility.await;
 import io.ottla.cluster.membership.DeploymentView;
 import io.ottla.cluster.placement.BrokerName;
 import io.ottla.cluster.placement.TopologyCommand.BeginReassignment;
+import io.ottla.cluster.runtime.Cluster;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.state.metadata.MetadataCommand;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.concurrent.FutureTask;
@@ -53,6 +56,41 @@ class LostQuorumTest {
               api.get("/events?topic=t&partition=0&offset=0").ok(200).findValuesAsString("value"))
           .containsExactly("1", "2", "3", "4");
       eventually(() -> assertThat(api.post("/topic", "{\"name\":\"v\"}").status()).isIn(201, 409));
+    }
+  }
+
+  /** A recovery leads to this state if the start of a split has reached only the lost nodes. */
+  @Test
+  void splitThatOnlyTheMetadataGroupKnowsIsCompleted() throws Exception {
+    InstantSource clock = InstantSource.system();
+    try (EmbeddedNodes nodes = EmbeddedNodes.bootstrap(directory, clock, clock, clock)) {
+      nodes.createCluster("c1");
+      Api api = nodes.api(1);
+      api.post("/topic", "{\"name\":\"t\",\"partitions\":6}").ok(201);
+      publishToSixPartitions(api, "before");
+      nodes.stop(3);
+      Cluster cluster = nodes.deployment(1).onlineClusters().getFirst();
+      var split = new MetadataCommand.SplitCells(cluster.identity().split(2, clock.millis()));
+
+      assertThat(cluster.submit(split, EmbeddedNodes.TIMEOUT)).isInstanceOf(ServiceResult.Ok.class);
+
+      eventually(
+          () ->
+              assertThat(nodes.nodes(1).quorum().view().clusters().getFirst().identity().brokers())
+                  .hasSize(6));
+      publishToSixPartitions(api, "after");
+      eventually(
+          () ->
+              assertThat(api.get("/search?topic=t").ok(200).findValuesAsString("value"))
+                  .hasSize(12));
+    }
+  }
+
+  private static void publishToSixPartitions(Api api, String idPrefix) {
+    for (int partition = 0; partition < 6; partition++) {
+      String event =
+          "{\"id\":\"%s\",\"partition\":%s,\"value\":1}".formatted(idPrefix + partition, partition);
+      eventually(() -> assertThat(api.post("/events?topic=t", event).status()).isIn(200, 201));
     }
   }
 
