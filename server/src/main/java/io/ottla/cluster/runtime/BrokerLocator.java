@@ -134,6 +134,11 @@ public abstract class BrokerLocator implements KafkaEndpoints {
     return status.running() && status.upToDate();
   }
 
+  /** Returns whether a broker can vote and acknowledge entries, based on local information. */
+  public boolean countsTowardsQuorum(Broker broker) {
+    return stateOf(broker) == BrokerState.RUNNING;
+  }
+
   /**
    * Returns a broker's current HTTP address. Falls back to its address at creation while its node
    * is unreachable.

@@ -53,7 +53,7 @@ final class BrokerRestarter {
    * Creates a restarter.
    *
    * @param brokers a live view of the local brokers
-   * @param isHealthy tests whether the broker with a given id is running and has free disk space
+   * @param isHealthy tests whether the broker with a given id can vote and has free disk space
    */
   BrokerRestarter(
       List<Broker> brokers,

@@ -256,9 +256,9 @@ public final class Cluster implements ServingCluster {
     return mode.isMultiNode();
   }
 
-  /** Returns whether a broker is running and has free disk space, based on local information. */
+  /** Returns whether a broker can vote and has free disk space, based on local information. */
   private boolean isHealthy(int brokerId) {
-    return locator.stateOf(brokers().get(brokerId - 1)) == BrokerState.RUNNING
+    return locator.countsTowardsQuorum(brokers().get(brokerId - 1))
         && spaceMonitor.reading(brokerId).level() != Level.BELOW_FLOOR;
   }
 

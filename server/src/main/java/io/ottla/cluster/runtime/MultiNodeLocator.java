@@ -165,6 +165,15 @@ final class MultiNodeLocator extends BrokerLocator {
     return isNodeUp ? BrokerState.STOPPED : BrokerState.UNREACHABLE;
   }
 
+  /** Excludes a broker that is on standby, or is still rebuilding a replica. */
+  @Override
+  public boolean countsTowardsQuorum(Broker broker) {
+    Topology topology = nodes.quorum().view().topology();
+    return super.countsTowardsQuorum(broker)
+        && topology.rebuildOf(new BrokerName(clusterId, broker.id())).isEmpty()
+        && statusOf(broker).filter(LocalBrokerStatus::hasAllReplicas).isPresent();
+  }
+
   @Override
   public NodeAddress addressOf(Broker broker) {
     return isLocal(broker)

@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.cluster.runtime.Broker;
+import io.ottla.cluster.runtime.BrokerState;
+import io.ottla.cluster.runtime.Cluster;
 import io.ottla.replication.HookedDisk;
 import io.ottla.replication.RaftBroker;
 import java.io.IOException;
@@ -67,6 +70,7 @@ class DrainTest {
     long standbyIndex = raft(4).status(1).appliedIndex();
     publishToAllPartitions();
     assertThat(nodeList().findValuesAsString("step")).containsExactly("rebuilding");
+    assertStandbyDoesNotCountTowardsQuorum();
 
     nodes.stop(2);
     eventually(
@@ -97,6 +101,16 @@ class DrainTest {
     nodes.stop(2);
     publishToAllPartitions();
     assertAllEventsAreStored();
+  }
+
+  /** Otherwise, broker 1 would suspend itself on a full disk although its cell needs it. */
+  private void assertStandbyDoesNotCountTowardsQuorum() {
+    Cluster cluster = nodes.deployment(1).onlineClusters().getFirst();
+    Broker standby = cluster.brokers().get(2);
+    eventually(() -> assertThat(cluster.locator().stateOf(standby)).isEqualTo(BrokerState.RUNNING));
+    assertThat(cluster.locator().countsTowardsQuorum(standby)).isFalse();
+    eventually(
+        () -> assertThat(cluster.locator().countsTowardsQuorum(cluster.brokers().get(1))).isTrue());
   }
 
   /** Returns the replication layer of broker 3 on a node. */
