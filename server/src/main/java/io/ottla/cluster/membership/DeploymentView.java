@@ -266,7 +266,7 @@ public record DeploymentView(
         deletedClusterIds,
         updated,
         tokens,
-        changedTopology,
+        changedTopology.map(topology -> topology.withReplacedNode(node)),
         history);
   }
 }

@@ -16,6 +16,8 @@ import io.ottla.cluster.placement.ReassignmentMonitor;
 import io.ottla.cluster.placement.Topology;
 import io.ottla.cluster.placement.TopologyCommand;
 import io.ottla.cluster.placement.TopologyCommand.AddNode;
+import io.ottla.cluster.placement.TopologyCommand.BeginReassignment;
+import io.ottla.cluster.placement.TopologyCommand.BeginVoterMove;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -104,9 +106,32 @@ final class PlacementController {
                 () ->
                     reassignmentMonitor.nextCommand(
                         observed.view().topology(), placement, nowNanos))
-            .or(placement::nextCommand);
+            .or(placement::nextCommand)
+            .filter(next -> canSubmit(next, observed));
     command.ifPresent(backoff::onCommand);
     return command;
+  }
+
+  /**
+   * Returns false for the start of a move until its target and the rest of its cell have applied
+   * the current view. A node that cannot persist views is only reported as stale after a delay.
+   */
+  private static boolean canSubmit(TopologyCommand command, Observation observed) {
+    return switch (command) {
+      case BeginVoterMove begin -> haveAppliedView(begin.name(), begin.to(), observed);
+      case BeginReassignment begin -> haveAppliedView(begin.name(), begin.to(), observed);
+      default -> true;
+    };
+  }
+
+  private static boolean haveAppliedView(BrokerName name, int target, Observation observed) {
+    DeploymentView view = observed.view();
+    int source = view.topology().hostOf(name);
+    return view.topology().cellAssignments(name).stream()
+        .map(assignment -> assignment.node() == source ? target : assignment.node())
+        .map(observed.statuses()::get)
+        .allMatch(
+            status -> status != null && status.quorum().appliedIndex() >= view.appliedIndex());
   }
 
   /** Returns what the controller is waiting for. Empty if this node is not the controller. */

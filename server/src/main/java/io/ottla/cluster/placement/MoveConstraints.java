@@ -34,7 +34,8 @@ final class MoveConstraints {
 
   /**
    * Returns whether a broker must be rebuilt from its cell, because its directory cannot be handed
-   * over: its node is lost, or is being drained and cannot bring the broker in sync.
+   * over: its node is lost, or is being drained and cannot bring the broker in sync. A voter is
+   * rebuilt only in the first case.
    */
   boolean requiresRebuild(BrokerName name) {
     int from = observed.nodeOf(name);
@@ -42,7 +43,10 @@ final class MoveConstraints {
         observed.health(name) == Health.FAILED
             || (!observed.isInSync(name) && observed.capacity(from).isShortOfSpace());
     return observed.isLost(from)
-        || (observed.isDraining(from) && observed.isReachable(from) && cannotCatchUp);
+        || (!name.isVoter()
+            && observed.isDraining(from)
+            && observed.isReachable(from)
+            && cannotCatchUp);
   }
 
   /** Checks the conditions that do not depend on the choice of the target. */
@@ -102,6 +106,16 @@ final class MoveConstraints {
                             remedy(observed.nodeOf(peer)))));
   }
 
+  /**
+   * Checks that the rest of the cell or quorum applies the controller's changes. A stale peer may
+   * be in sync, but would never connect to the target, so the move would reduce the redundancy.
+   */
+  Optional<Obstacle> checkPeersCurrent(BrokerName name) {
+    return observed.peers(name).stream()
+        .flatMap(peer -> checkCurrent(observed.nodeOf(peer)).stream())
+        .findFirst();
+  }
+
   private String remedy(int node) {
     return observed.isReachable(node)
         ? "if it does not catch up, see /health/ready?scope=node on that node"
@@ -119,7 +133,7 @@ final class MoveConstraints {
               .formatted(from, from));
     }
     if (name.isVoter()) {
-      return Optional.empty();
+      return checkPeersCurrent(name);
     }
     if (!observed.isInSync(name)) {
       return obstacle(
@@ -131,7 +145,7 @@ final class MoveConstraints {
               : "it is not in sync; if its disk is full, free space or run `ottla node drain %s`"
                   .formatted(from));
     }
-    return checkCurrent(from).or(() -> checkIdle(from));
+    return checkCurrent(from).or(() -> checkPeersCurrent(name)).or(() -> checkIdle(from));
   }
 
   /** Checks the conditions on one of the {@link #targets}. */
@@ -212,8 +226,12 @@ final class MoveConstraints {
         : Optional.empty();
   }
 
+  /** Ignores the brokers of cells without a majority, which may never be in sync again. */
   private Optional<Obstacle> checkBrokersInSync(int node) {
-    return observed.brokersOn(node).stream().allMatch(observed::isInSync)
+    return observed.brokersOn(node).stream()
+            .filter(name -> !observed.isInSync(name))
+            .flatMap(name -> observed.peers(name).stream())
+            .noneMatch(observed::isInSync)
         ? Optional.empty()
         : obstacle(
             WaitReason.BROKER_NOT_IN_SYNC,

@@ -179,8 +179,8 @@ public final class Placement {
       }
     }
     return observed.brokers().stream()
+        .filter(name -> constraints.checkSource(name).isEmpty())
         .flatMap(name -> candidates(name).stream())
-        .filter(candidate -> constraints.checkSource(candidate.move().name()).isEmpty())
         .filter(candidate -> constraints.checkTarget(candidate.move()).isEmpty())
         .max(Candidate.BY_BENEFIT)
         .map(candidate -> toCommand(candidate.move()));
@@ -210,6 +210,7 @@ public final class Placement {
     BrokerName name = reassignment.name();
     if (observed.isDown(reassignment.from())
         || observed.isStale(reassignment.from())
+        || constraints.checkPeersCurrent(name).isPresent()
         || cannotReceive(reassignment.to())) {
       return true;
     }
@@ -244,7 +245,7 @@ public final class Placement {
   private TopologyCommand toCommand(Move move) {
     BrokerName name = move.name();
     List<BrokerAssignment> cell = topology.cellAssignments(name);
-    if (name.isVoter() && !observed.isLost(observed.nodeOf(name))) {
+    if (name.isVoter() && !constraints.requiresRebuild(name)) {
       return new BeginVoterMove(name, move.to(), cell);
     }
     return constraints.requiresRebuild(name)
@@ -264,7 +265,7 @@ public final class Placement {
   private Optional<Obstacle> findObstacle(BrokerName name) {
     List<Move> inProgress = topology.movesInProgress();
     if (inProgress.stream().anyMatch(move -> move.name().equals(name))) {
-      return constraints.checkPeers(name);
+      return constraints.checkPeers(name).or(() -> constraints.checkPeersCurrent(name));
     }
     List<Move> moves = candidates(name).stream().map(Candidate::move).toList();
     // Which broker is moved next for balance is open until the ongoing moves have finished.

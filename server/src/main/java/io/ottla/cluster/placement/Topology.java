@@ -314,6 +314,16 @@ public record Topology(
     return next;
   }
 
+  /**
+   * Returns the topology after the replacement of a node. Its directories are gone, so the rebuilds
+   * of its brokers can no longer be cancelled, and continue without standby.
+   */
+  public Topology withReplacedNode(int node) {
+    Topology next = copy(featureLevel);
+    next.rebuilds.removeIf(ongoing -> ongoing.previous().node() == node);
+    return next;
+  }
+
   /** Returns the topology without a cluster that was deleted. */
   public Topology withoutCluster(UUID cluster) {
     Topology next = copy(featureLevel);

@@ -15,7 +15,7 @@ public enum WaitReason {
   NO_DISK_SPACE,
   /** The target does not have the memory for another broker. */
   NO_MEMORY,
-  /** The source or target responds, but does not apply the controller's changes. */
+  /** The source, the target or a peer responds, but does not apply the controller's changes. */
   NODE_STALE,
   /** The source or target does not respond. */
   NODE_UNREACHABLE,

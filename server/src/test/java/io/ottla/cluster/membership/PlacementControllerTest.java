@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
@@ -127,11 +128,37 @@ class PlacementControllerTest {
   @Test
   void nodeThatDoesNotApplyTheViewReceivesNoVoter() {
     view = view.withAppliedIndex(7);
+    List.of(1, 2, 3).forEach(node -> statuses.put(node, member(node, 7)));
     assertNoCommandFor(11);
 
     commit(new TopologyCommand.DrainNode(3, true));
 
     assertNoCommandFor(1);
+  }
+
+  @Test
+  void moveStartsOnlyOnceItsPeersAndTargetHaveAppliedTheView() {
+    commit(new TopologyCommand.DrainNode(3, true));
+    view = view.withAppliedIndex(7);
+    statuses.put(1, member(1, 7));
+    statuses.put(4, member(4, 7));
+    assertNoCommandFor(20);
+
+    statuses.put(2, member(2, 7));
+
+    assertThat(runOnceAfter(1)).containsInstanceOf(TopologyCommand.BeginVoterMove.class);
+  }
+
+  @Test
+  void replacementOfALostNodeDoesNotCancelItsRebuild() {
+    view = view.withCluster(NodesTest.cluster("main"), OptionalInt.empty());
+    BrokerName broker = view.brokers().getLast();
+    commit(new RebuildBroker(broker, 4, view.topology().cellAssignments(broker), true));
+
+    view = view.withReplacement(3, NEW_NODE);
+
+    assertNoCommandFor(1);
+    assertThat(view.topology().hostOf(broker)).isEqualTo(4);
   }
 
   @Test
@@ -175,10 +202,18 @@ class PlacementControllerTest {
   }
 
   private static NodeStatus member(int id) {
-    return status(new UUID(0, id), new UUID(1, 1), ADDRESS);
+    return member(id, 0);
+  }
+
+  private static NodeStatus member(int id, long appliedIndex) {
+    return status(new UUID(0, id), new UUID(1, 1), ADDRESS, appliedIndex);
   }
 
   private static NodeStatus status(UUID node, UUID deployment, String joinList) {
+    return status(node, deployment, joinList, 0);
+  }
+
+  private static NodeStatus status(UUID node, UUID deployment, String joinList, long appliedIndex) {
     return new NodeStatus(
         node,
         deployment,
@@ -189,7 +224,7 @@ class PlacementControllerTest {
         List.of(),
         "",
         Build.CURRENT,
-        new QuorumStatus(0, OptionalLong.of(0), true, 0, Set.of(), FeatureLevel.LATEST),
+        new QuorumStatus(appliedIndex, OptionalLong.of(0), true, 0, Set.of(), FeatureLevel.LATEST),
         MigrationStatus.NONE,
         0,
         new BrokersStatus(new NodeCapacity("", 1 << 30, 1 << 30, 0, 10, 10), Map.of(), Map.of()));

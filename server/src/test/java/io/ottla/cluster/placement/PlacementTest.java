@@ -283,6 +283,57 @@ class PlacementTest {
   }
 
   @Test
+  void nothingIsHandedOverWhileAPeerIsStale() {
+    drainThirdOfFourNodes();
+
+    putNode(2, Liveness.STALE, "", DISK_BYTES);
+
+    assertThat(placement().nextCommand()).isEmpty();
+    assertWaiting(VOTER, WaitReason.NODE_STALE, "node 2");
+    assertWaiting(BROKER, WaitReason.NODE_STALE, "node 2");
+  }
+
+  @Test
+  void cancelsCopyWhenAPeerBecomesStale() {
+    drainThirdOfFourNodes();
+    applyAll();
+
+    putNode(2, Liveness.STALE, "", DISK_BYTES);
+
+    assertThat(placement().nextCommand())
+        .containsInstanceOf(TopologyCommand.CancelReassignment.class);
+  }
+
+  @Test
+  void rebuildReportsAStalePeer() {
+    drainThirdOfFourNodes();
+    stopNode(3);
+    apply(new TopologyCommand.MarkLost(3, true));
+    applyAll();
+
+    putNode(2, Liveness.STALE, "", DISK_BYTES);
+
+    assertWaiting(BROKER, WaitReason.NODE_STALE, "node 2");
+  }
+
+  @Test
+  void cellWithoutAMajorityDoesNotBlockTheRebuildsOfOthers() {
+    bootstrap(2);
+    apply(new TopologyCommand.AssignCluster(CLUSTER, List.of(1, 2, 3, 3, 4, 5)));
+    putNode(3, Liveness.LOST, "", DISK_BYTES);
+    putNode(4, Liveness.UP, "", DISK_BYTES);
+    putNode(5, Liveness.LOST, "", DISK_BYTES);
+    for (int id : List.of(3, 4, 6)) {
+      brokers.put(new BrokerName(CLUSTER, id), new ObservedBroker(Health.UNAVAILABLE, 0));
+    }
+    brokers.put(new BrokerName(CLUSTER, 5), new ObservedBroker(Health.LAGGING, 0));
+
+    applyAll();
+
+    assertThat(topology.movesInProgress()).containsExactly(new Move(BROKER, 4));
+  }
+
+  @Test
   void cancelsCopyWhenItsTargetReachesTheReserve() {
     drainThirdOfFourNodes();
     applyAll();
