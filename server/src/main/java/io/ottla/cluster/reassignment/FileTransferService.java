@@ -17,7 +17,7 @@ import java.util.UUID;
  * kind       remaining fields                          response
  * FILES      i32 position                              manifest chunk; empty at the end
  * READ       i32 file | i64 position | i32 max bytes   file content
- * CHECKSUM   i32 file | i64 position | i32 length      i32 CRC-32C
+ * CHECKSUM   i32 file | i64 position | i32 length      i32 CRC-32
  * }</pre>
  */
 public record FileTransferService(TransferSource source) implements PeerService {

@@ -7,10 +7,13 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
 
 /**
  * Synchronizes a local directory with a manifest of a {@link TransferSource}, and fetches only what
@@ -39,6 +42,12 @@ public final class DirectoryCopy {
 
   /** The files that earlier passes have copied and fsynced, by relative path. */
   private final Map<Path, TransferFile> copied = new HashMap<>();
+
+  /** The links that any pass has appended to, including passes that failed. */
+  private final Set<Path> extended = new HashSet<>();
+
+  /** The files whose fsync has failed. Their basis may hold the same unwritten bytes. */
+  private final Set<Path> failedFsyncs = new HashSet<>();
 
   /** Called after each chunk. May block to throttle the copy, or throw to abort it. */
   @FunctionalInterface
@@ -158,18 +167,12 @@ public final class DirectoryCopy {
       Path target = directory.resolve(file.path());
       disk.createDirectories(target.getParent());
       TransferFile previous = copied.remove(file.path());
+      OptionalLong linkedBytes = linkBasis(fileIndex, file, target);
+      boolean isLinked = linkedBytes.isPresent();
       long expectedBytes = previous != null && file.appendsTo(previous) ? previous.sizeBytes() : 0;
-      boolean isLinked = linkBasis(fileIndex, target);
-      if (isLinked) {
-        expectedBytes = basis.orElseThrow().isIntact() ? file.sizeBytes() : 0;
-      }
-      long localBytes = disk.exists(target) ? disk.sizeBytes(target) : 0;
-      long commonBytes = Math.min(localBytes, file.sizeBytes());
-      long equalBytes = equalPrefixBytes(fileIndex, target, commonBytes, expectedBytes);
-      if (basis.isPresent() && equalBytes < (isLinked ? commonBytes : localBytes)) {
-        disk.delete(target);
-        equalBytes = 0;
-        isLinked = false;
+      long equalBytes = isLinked ? linkedBytes.getAsLong() : resume(fileIndex, file, expectedBytes);
+      if (isLinked && equalBytes < file.sizeBytes()) {
+        extended.add(target);
       }
       long fetchedBefore = fetchedBytes;
       if (!writeFrom(fileIndex, file, equalBytes)) {
@@ -177,7 +180,7 @@ public final class DirectoryCopy {
       }
       long fileFetchedBytes = fetchedBytes - fetchedBefore;
       if (basis.isPresent()) {
-        Reuse linkReuse = fileFetchedBytes == 0 ? Reuse.UNCHANGED : Reuse.EXTENDED;
+        Reuse linkReuse = extended.contains(target) ? Reuse.EXTENDED : Reuse.UNCHANGED;
         basis.get().onCopied(fileIndex, target, isLinked ? linkReuse : Reuse.NONE);
       }
       if (previous == null) {
@@ -187,14 +190,41 @@ public final class DirectoryCopy {
       return true;
     }
 
-    /** Replaces the target with a link to its local version. Returns false if there is none. */
-    private boolean linkBasis(int fileIndex, Path target) throws IOException {
+    /**
+     * Replaces the target with a link to its local version, if that matches the source.
+     *
+     * @return the number of matching bytes, or empty if the target was left as it is
+     */
+    private OptionalLong linkBasis(int fileIndex, TransferFile file, Path target)
+        throws IOException {
       Optional<Path> local = basis.isPresent() ? basis.get().find(fileIndex) : Optional.empty();
-      if (local.isPresent()) {
-        disk.delete(target);
-        disk.link(local.get(), target);
+      if (local.isEmpty() || failedFsyncs.contains(target)) {
+        return OptionalLong.empty();
       }
-      return local.isPresent();
+      long commonBytes = Math.min(disk.sizeBytes(local.get()), file.sizeBytes());
+      long expectedBytes = basis.orElseThrow().isIntact() ? commonBytes : 0;
+      if (equalPrefixBytes(fileIndex, local.get(), commonBytes, expectedBytes) < commonBytes) {
+        return OptionalLong.empty();
+      }
+      disk.delete(target);
+      disk.link(local.get(), target);
+      return OptionalLong.of(commonBytes);
+    }
+
+    /**
+     * Returns the position at which to continue an earlier copy of a file. Deletes a copy that
+     * differs from the source if it may be a link.
+     */
+    private long resume(int fileIndex, TransferFile file, long expectedBytes) throws IOException {
+      Path target = directory.resolve(file.path());
+      long localBytes = disk.exists(target) ? disk.sizeBytes(target) : 0;
+      long commonBytes = Math.min(localBytes, file.sizeBytes());
+      long equalBytes = equalPrefixBytes(fileIndex, target, commonBytes, expectedBytes);
+      if (basis.isPresent() && equalBytes < localBytes) {
+        disk.delete(target);
+        return 0;
+      }
+      return equalBytes;
     }
 
     /**
@@ -289,6 +319,7 @@ public final class DirectoryCopy {
     try {
       file.force();
     } catch (IOException e) {
+      failedFsyncs.add(path);
       disk.delete(path);
       throw e;
     }

@@ -3,7 +3,7 @@ package io.ottla.replication.copy;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
-import java.util.zip.CRC32C;
+import java.util.zip.CRC32;
 
 /**
  * Files that another node can copy. A source has one or more manifests (file lists), each
@@ -25,7 +25,7 @@ public interface TransferSource extends AutoCloseable {
    */
   int read(int manifestId, int fileIndex, ByteBuffer target, long positionBytes) throws IOException;
 
-  /** Returns the CRC-32C of a chunk of a file. */
+  /** Returns the CRC-32 of a chunk of a file. */
   default int checksum(int manifestId, int fileIndex, long positionBytes, int lengthBytes)
       throws IOException {
     ByteBuffer chunk = ByteBuffer.allocate(lengthBytes);
@@ -33,9 +33,13 @@ public interface TransferSource extends AutoCloseable {
     return checksum(chunk.flip());
   }
 
-  /** Consumes the remaining bytes of a buffer and returns their CRC-32C. */
+  /**
+   * Consumes the remaining bytes of a buffer and returns their CRC-32. The polynomial must differ
+   * from the CRC-32C that files contain: a record that ends in its own big-endian CRC-32C has only
+   * 65,536 possible values of that checksum.
+   */
   static int checksum(ByteBuffer bytes) {
-    CRC32C checksum = new CRC32C();
+    CRC32 checksum = new CRC32();
     checksum.update(bytes);
     return (int) checksum.getValue();
   }

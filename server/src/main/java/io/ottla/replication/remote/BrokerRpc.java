@@ -55,7 +55,7 @@ enum BrokerRpc {
   RELEASE(9),
   /** Sends a heartbeat independently of in-flight entries. Same format as {@link #APPEND}. */
   HEARTBEAT(10),
-  /** Like {@link #READ}, but the data in the response is the CRC-32C (i32) of the chunk. */
+  /** Like {@link #READ}, but the data in the response is the CRC-32 (i32) of the chunk. */
   CHECKSUM(11);
 
   private final int kind;

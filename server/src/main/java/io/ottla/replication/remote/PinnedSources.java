@@ -137,7 +137,7 @@ final class PinnedSources {
     return chunk;
   }
 
-  /** Like {@link #read}, but returns the CRC-32C (i32) of the chunk, and is not throttled. */
+  /** Like {@link #read}, but returns the CRC-32 (i32) of the chunk, and is not throttled. */
   Optional<ByteBuffer> checksum(long id, int fileNumber, long positionBytes, int maxBytes)
       throws IOException {
     return readUnthrottled(id, fileNumber, positionBytes, maxBytes)

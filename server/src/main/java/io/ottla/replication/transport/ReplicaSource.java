@@ -61,7 +61,7 @@ public interface ReplicaSource extends AutoCloseable {
   int read(PinnedFile file, ByteBuffer target, long positionBytes) throws IOException;
 
   /**
-   * Returns the CRC-32C of the bytes that {@link #read} would return, without transferring them.
+   * Returns the CRC-32 of the bytes that {@link #read} would return, without transferring them.
    *
    * @param lengthBytes at most {@link TransferSource#CHUNK_BYTES}
    */

@@ -37,6 +37,9 @@ final class CopiedFileVerifier implements FileCheck {
   private final Disk disk;
   private final List<DataGroupCheckpoint.PartitionCheckpoint> checkpoints;
   private final OtherReplicas otherReplicas;
+  private final int group;
+
+  /** The group's partition directories on this broker when the copy began. */
   private final List<OwnedDirectory> oldDirectories;
 
   /** The checkpoint's partitions, by each name that their directory may have on the source. */
@@ -48,19 +51,20 @@ final class CopiedFileVerifier implements FileCheck {
    * Creates a verifier for the files that a checkpoint references.
    *
    * @param stateMachine the state machine of the replica being rebuilt
-   * @param oldDirectories the group's existing partition directories on this broker
    */
   CopiedFileVerifier(
       DataGroupStateMachine stateMachine,
       Disk disk,
       List<DataGroupCheckpoint.PartitionCheckpoint> checkpoints,
       OtherReplicas otherReplicas,
-      List<OwnedDirectory> oldDirectories) {
+      int group)
+      throws IOException {
     this.stateMachine = stateMachine;
     this.disk = disk;
     this.checkpoints = checkpoints;
     this.otherReplicas = otherReplicas;
-    this.oldDirectories = oldDirectories;
+    this.group = group;
+    this.oldDirectories = stateMachine.directories().ownedBy(group);
     for (DataGroupCheckpoint.PartitionCheckpoint checkpoint : checkpoints) {
       for (String name : PartitionDirectories.possibleNames(checkpoint.metadata())) {
         partitionsByName.computeIfAbsent(name, _ -> new ArrayList<>()).add(checkpoint.metadata());
@@ -162,7 +166,8 @@ final class CopiedFileVerifier implements FileCheck {
           checkpoint.log().files().stream().map(LogFile::path).collect(Collectors.toSet()));
     }
     List<Path> obsolete = new ArrayList<>();
-    for (OwnedDirectory directory : oldDirectories) {
+    // Scan again, because another group may have taken a name that the replica has released.
+    for (OwnedDirectory directory : stateMachine.directories().ownedBy(group)) {
       Set<Path> retained = retainedNames.getOrDefault(directory.metadata(), Set.of());
       for (Path path : disk.list(stateMachine.directories().path(directory.name()))) {
         if (path.toString().endsWith(SegmentNames.LOG_SUFFIX)

@@ -629,8 +629,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
   public FileCheck fileCheck(byte[] checkpoint) throws IOException {
     List<DataGroupCheckpoint.PartitionCheckpoint> checkpoints =
         DataGroupCheckpoint.read(group, checkpoint).partitions();
-    return new CopiedFileVerifier(
-        this, disk, checkpoints, otherReplicas, directories.ownedBy(group));
+    return new CopiedFileVerifier(this, disk, checkpoints, otherReplicas, group);
   }
 
   @Override

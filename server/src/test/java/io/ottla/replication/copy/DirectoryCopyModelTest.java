@@ -1,15 +1,26 @@
 package io.ottla.replication.copy;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.platform.disk.Disk;
+import io.ottla.platform.disk.DiskFile;
 import io.ottla.platform.disk.SimulatedDisk;
+import io.ottla.replication.copy.DirectoryCopy.Reuse;
 import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 
 /** Copies random files over a random basis, with power failures and changing sources. */
@@ -17,6 +28,12 @@ class DirectoryCopyModelTest {
   private static final Path BASIS = Path.of("/basis");
   private static final Path COPY = Path.of("/copy");
   private static final int FILE_COUNT = 4;
+  private static final DirectoryCopy.ProgressListener ABORT_AFTER_FETCH =
+      (_, _, fetchedBytes) -> {
+        if (fetchedBytes > 0) {
+          throw new IOException("aborted");
+        }
+      };
 
   @Test
   void copyConvergesAndNeverModifiesExistingBytesOfTheBasis() throws IOException {
@@ -67,6 +84,85 @@ class DirectoryCopyModelTest {
     assertThat(source.readBytes).isEqualTo(64 * 1024);
   }
 
+  @Test
+  void replacementOfDamagedFileIsResumed() throws IOException {
+    DirectoryCopy copy = copyOver(new SimulatedDisk(), new byte[] {1});
+    ArraySource source = new ArraySource(List.of(new byte[TransferSource.CHUNK_BYTES + 10]));
+    FirstFiles basis = new FirstFiles(1, false);
+    assertThatThrownBy(() -> copy.runPass(source, 0, basis, ABORT_AFTER_FETCH))
+        .hasMessage("aborted");
+
+    assertThat(copy.runPass(source, 0, basis, (_, _, _) -> {})).isEqualTo(10);
+  }
+
+  @Test
+  void fileThatFailedPassExtendedIsReportedAsExtended() throws IOException {
+    DirectoryCopy copy = copyOver(new SimulatedDisk(), new byte[1]);
+    ArraySource source = new ArraySource(List.of(new byte[10]));
+    FirstFiles basis = new FirstFiles(1, true);
+    assertThatThrownBy(() -> copy.runPass(source, 0, basis, ABORT_AFTER_FETCH))
+        .hasMessage("aborted");
+
+    copy.runPass(source, 0, basis, (_, _, _) -> {});
+
+    assertThat(basis.reported()).containsExactly(Reuse.EXTENDED);
+  }
+
+  @Test
+  void basisIsNotReusedAfterItsFsyncFailed() throws IOException {
+    AtomicBoolean failsFsync = new AtomicBoolean(true);
+    DirectoryCopy copy =
+        copyOver(withFailingFsync(Disk.class, new SimulatedDisk(), failsFsync), new byte[1]);
+    ArraySource source = new ArraySource(List.of(new byte[10]));
+    FirstFiles basis = new FirstFiles(1, true);
+    assertThatThrownBy(() -> copy.runPass(source, 0, basis, (_, _, _) -> {}))
+        .hasMessage("fsync failed");
+    failsFsync.set(false);
+
+    assertThat(copy.runPass(source, 0, basis, (_, _, _) -> {})).isEqualTo(10);
+  }
+
+  /** Journal entries and ack watermarks have this layout. */
+  @Test
+  void checksumDistinguishesRecordsThatEndInTheirOwnCrc() {
+    Random random = new Random(1);
+    Set<Integer> checksums = new HashSet<>();
+    for (int i = 0; i < 2_000; i++) {
+      ByteBuffer record =
+          ByteBuffer.allocate(Long.BYTES + Integer.BYTES).putLong(random.nextLong());
+      CRC32C crc = new CRC32C();
+      crc.update(record.array(), 0, Long.BYTES);
+      checksums.add(TransferSource.checksum(record.putInt((int) crc.getValue()).flip()));
+    }
+
+    assertThat(checksums.size()).isEqualTo(2_000);
+  }
+
+  private static DirectoryCopy copyOver(Disk disk, byte[] basisContent) throws IOException {
+    disk.createDirectories(BASIS);
+    disk.writeDurably(BASIS.resolve("f0"), basisContent);
+    return new DirectoryCopy(disk, COPY, CopyContext.withoutReserve());
+  }
+
+  /** Wraps a disk or a file, so that the fsync of an opened file fails while the flag is set. */
+  private static <T> T withFailingFsync(Class<T> type, T delegate, AtomicBoolean fails) {
+    InvocationHandler handler =
+        (_, method, arguments) -> {
+          if (method.getName().equals("force") && fails.get()) {
+            throw new IOException("fsync failed");
+          }
+          try {
+            Object result = method.invoke(delegate, arguments);
+            return result instanceof DiskFile file
+                ? withFailingFsync(DiskFile.class, file, fails)
+                : result;
+          } catch (InvocationTargetException e) {
+            throw e.getCause();
+          }
+        };
+    return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
+  }
+
   /** Returns prefixes of one byte sequence, a quarter of them with a corrupt byte. */
   private static List<byte[]> randomFiles(Random random) {
     List<byte[]> files = new ArrayList<>();
@@ -87,14 +183,21 @@ class DirectoryCopyModelTest {
         .runPass(source, 0, new FirstFiles(basisCount, isIntact), (_, _, _) -> {});
   }
 
-  private record FirstFiles(int count, boolean isIntact) implements DirectoryCopy.Basis {
+  private record FirstFiles(int count, boolean isIntact, List<Reuse> reported)
+      implements DirectoryCopy.Basis {
+    FirstFiles(int count, boolean isIntact) {
+      this(count, isIntact, new ArrayList<>());
+    }
+
     @Override
     public Optional<Path> find(int fileIndex) {
       return fileIndex < count ? Optional.of(BASIS.resolve("f" + fileIndex)) : Optional.empty();
     }
 
     @Override
-    public void onCopied(int fileIndex, Path copy, DirectoryCopy.Reuse reuse) {}
+    public void onCopied(int fileIndex, Path copy, Reuse reuse) {
+      reported.add(reuse);
+    }
   }
 
   private static final class ArraySource implements TransferSource {

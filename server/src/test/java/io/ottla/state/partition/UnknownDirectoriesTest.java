@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.replication.api.Entry;
+import io.ottla.replication.api.FileCheck;
 import io.ottla.replication.api.ReplicatedState.Capture;
 import io.ottla.state.partition.DataCommand.Append;
 import io.ottla.state.partition.DataCommand.CreatePartition;
@@ -56,6 +57,23 @@ class UnknownDirectoriesTest {
 
     assertHasSegment(oldOwner, OLD_ID, segment);
     assertThat(newOwner.reader().offsets(NEW_ID, 0).orElseThrow().logEndOffset()).isEqualTo(1);
+    oldOwner.close();
+    newOwner.close();
+  }
+
+  @Test
+  void rebuildDoesNotDeleteSegmentsOfGroupThatReusedDirectoryName() throws IOException {
+    PartitionDirectories directories = directories();
+    DataGroupStateMachine oldOwner = open(1, directories, Optional.empty());
+    byte[] withoutPartition = checkpoint(oldOwner);
+    apply(oldOwner, create(OLD_ID), append(OLD_ID, "old"));
+    FileCheck check = oldOwner.fileCheck(withoutPartition);
+
+    apply(oldOwner, new DropPartition(OLD_ID, 0));
+    DataGroupStateMachine newOwner = open(2, directories, Optional.empty());
+    apply(newOwner, create(NEW_ID), append(NEW_ID, "new"));
+
+    assertThat(check.obsoleteFiles()).containsExactly(DELETED_DIR.resolve(SEGMENT));
     oldOwner.close();
     newOwner.close();
   }
