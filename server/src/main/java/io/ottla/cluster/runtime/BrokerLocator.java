@@ -82,7 +82,7 @@ public abstract class BrokerLocator implements KafkaEndpoints {
 
   /**
    * Returns the brokers that should be running in this process. Excludes those that are stopped for
-   * the handover of a reassignment.
+   * the handover of a reassignment, and those that are being rebuilt for an unreachable node.
    */
   public abstract List<Broker> expectedLocalBrokers();
 

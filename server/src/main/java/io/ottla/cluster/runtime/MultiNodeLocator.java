@@ -150,7 +150,15 @@ final class MultiNodeLocator extends BrokerLocator {
                     .reassignmentOf(new BrokerName(clusterId, broker.id()))
                     .filter(Reassignment::isHandingOver)
                     .isEmpty())
+        .filter(broker -> !isRebuildingForUnreachableNode(topology, broker))
         .toList();
+  }
+
+  private boolean isRebuildingForUnreachableNode(Topology topology, Broker broker) {
+    return topology
+        .rebuildOf(new BrokerName(clusterId, broker.id()))
+        .filter(rebuild -> nodes.members().addressOf(rebuild.previous().node()).isEmpty())
+        .isPresent();
   }
 
   @Override

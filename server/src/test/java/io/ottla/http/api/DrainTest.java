@@ -67,6 +67,8 @@ class DrainTest {
     eventually(
         () -> assertThat(List.of(0, 1, 2)).allMatch(group -> raft(4).status(group).running()));
     eventually(() -> assertThat(nodeList().at("/nodes/3/voter_in_sync").asBoolean()).isTrue());
+    // All survivors may be rebuilding at once, so this must not take a node out of service.
+    eventually(() -> nodes.api(4).get("/health/ready?scope=node").ok(200));
     long standbyIndex = raft(4).status(1).appliedIndex();
     publishToAllPartitions();
     assertThat(nodeList().findValuesAsString("step")).containsExactly("rebuilding");
