@@ -148,6 +148,14 @@ public interface DataGroup {
   Optional<PartitionReader> tryLeaderReader(long sinceNanos);
 
   /**
+   * Returns the error of the latest read barrier on the current remote leader, if it failed. That
+   * explains why {@link #leaderReader()} is empty although there is a leader. Never blocks.
+   */
+  default Optional<ServiceError> readBarrierError() {
+    return Optional.empty();
+  }
+
+  /**
    * Returns a reader of the most advanced running replica whose state is known to be valid. It
    * serves stateless reads while no leader is ready. Always empty in a multi-node deployment, where
    * another node may be the leader.

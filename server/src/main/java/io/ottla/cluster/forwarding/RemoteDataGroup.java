@@ -4,6 +4,7 @@ import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderCallException;
 import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionReader;
@@ -62,6 +63,13 @@ public final class RemoteDataGroup {
     return currentReader()
         .filter(remoteReader -> remoteReader.confirmFresh(sinceNanos, blocking))
         .map(PartitionReader.class::cast);
+  }
+
+  /** Implements {@link DataGroup#readBarrierError}. */
+  public Optional<ServiceError> readBarrierError() {
+    return currentReader()
+        .flatMap(RemotePartitionReader::readBarrierFailure)
+        .map(LeaderCallException::error);
   }
 
   /** Runs a query on the remote leader. See {@link DataGroup#queryLeader}. */

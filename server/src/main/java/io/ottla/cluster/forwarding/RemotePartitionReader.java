@@ -62,12 +62,14 @@ final class RemotePartitionReader implements PartitionReader {
   private final ForwardingReplicationGroup group;
   private final ServingCluster cluster;
   private final Supplier<Optional<PartitionReader>> localReplica;
-  private final ReadBarrier readBarrier = new ReadBarrier(() -> fetchChanges(false));
+  private final ReadBarrier readBarrier = new ReadBarrier(this::runReadBarrier);
   private final AtomicBoolean isPolling = new AtomicBoolean();
   private final Map<PartitionId, PartitionSummary> summaries = new ConcurrentHashMap<>();
 
   /** The version of the cached summaries. Both are written while synchronized on {@code this}. */
   private volatile long version = -1;
+
+  private volatile Optional<LeaderCallException> readBarrierFailure = Optional.empty();
 
   /**
    * Creates a reader with an empty cache.
@@ -137,7 +139,7 @@ final class RemotePartitionReader implements PartitionReader {
       LockSupport.parkNanos(BACKOFF_NANOS / 10);
 
       while (hasWaiters()) {
-        if (!fetchChanges(true)) {
+        if (fetchChanges(true).isPresent()) {
           LockSupport.parkNanos(10 * BACKOFF_NANOS);
         }
       }
@@ -147,7 +149,26 @@ final class RemotePartitionReader implements PartitionReader {
     ensurePolling();
   }
 
-  private boolean fetchChanges(boolean longPoll) {
+  private boolean runReadBarrier() {
+    readBarrierFailure = fetchChanges(false);
+    return readBarrierFailure.isEmpty();
+  }
+
+  /** Returns the cause if the latest read barrier failed. */
+  Optional<LeaderCallException> readBarrierFailure() {
+    return readBarrierFailure;
+  }
+
+  private void requireFreshCache() throws IOException {
+    if (!readBarrier.await(System.nanoTime())) {
+      throw readBarrierFailure
+          .map(IOException.class::cast)
+          .orElseGet(() -> new IOException("failed to fetch the end offsets from the leader"));
+    }
+  }
+
+  /** Updates the cache. Returns the failure, or empty on success. */
+  private Optional<LeaderCallException> fetchChanges(boolean longPoll) {
     try {
       PartitionChanges changes =
           client.sendUnthrottled(new PartitionChangesRequest(version, longPoll));
@@ -157,10 +178,10 @@ final class RemotePartitionReader implements PartitionReader {
       if (longPoll && !hadWaiters && !changed.isEmpty()) {
         LockSupport.parkNanos(BACKOFF_NANOS);
       }
-      return true;
-    } catch (IOException e) {
+      return Optional.empty();
+    } catch (LeaderCallException e) {
       LOG.debug("failed to fetch partition changes from the leader: group={}", group.number(), e);
-      return false;
+      return Optional.of(e);
     }
   }
 
@@ -235,8 +256,8 @@ final class RemotePartitionReader implements PartitionReader {
       }
     }
     // Compaction may have merged batches across the cached last stable offset.
-    if (nextOffset > lastStableOffset && !readBarrier.await(System.nanoTime())) {
-      throw new IOException("failed to fetch the partition's end offset from the leader");
+    if (nextOffset > lastStableOffset) {
+      requireFreshCache();
     }
     return new PartitionRead.Batches(
         target.allocate(lengthBytes).put(bytes.slice(bytes.position(), lengthBytes)).flip(),
@@ -287,9 +308,7 @@ final class RemotePartitionReader implements PartitionReader {
       throws IOException {
     OffsetLookup lookup =
         query(new OffsetForTimestamp(new PartitionId(topicId, partition), timestampMs));
-    if (!readBarrier.await(System.nanoTime())) {
-      throw new IOException("failed to fetch the partition's end offset from the leader");
-    }
+    requireFreshCache();
     return lookup;
   }
 

@@ -37,6 +37,7 @@ final class NodeRpc implements PeerService {
   private final NodeStatusPoller poller;
   private final Optional<PeerTls> tls;
   private final RpcDispatcher dispatcher = new RpcDispatcher();
+  private final CallFailureLog failureLog = new CallFailureLog();
   private final Map<Integer, PeerClient> pooledClients = new ConcurrentHashMap<>();
 
   /**
@@ -60,15 +61,16 @@ final class NodeRpc implements PeerService {
    *     status from it
    */
   <R> R call(int node, RpcRequest<R> request) throws IOException {
-    requireReachable(node);
+    return execute(node, request, () -> sendOnNewConnection(node, frame(request)));
+  }
+
+  private Frame sendOnNewConnection(int node, Frame frame) throws IOException {
     try (PeerConnection connection = poller.connect(node, SERVICE_NAME)) {
       long deadlineNanos = System.nanoTime() + CALL_TIMEOUT.toNanos();
-      Frame response =
-          connection.call(
-              frame(request),
-              LIVENESS_CHECK_DELAY,
-              () -> System.nanoTime() - deadlineNanos < 0 && poller.member(node).isPresent());
-      return RpcCodec.decodeResponse(request, response.body());
+      return connection.call(
+          frame,
+          LIVENESS_CHECK_DELAY,
+          () -> System.nanoTime() - deadlineNanos < 0 && poller.member(node).isPresent());
     }
   }
 
@@ -80,20 +82,36 @@ final class NodeRpc implements PeerService {
    * @throws IOException as for {@link #call}
    */
   <R> R callReadOnly(int node, RpcRequest<R> request, Duration timeout) throws IOException {
-    requireReachable(node);
+    return execute(node, request, () -> sendOnPooledConnection(node, frame(request), timeout));
+  }
+
+  private Frame sendOnPooledConnection(int node, Frame frame, Duration timeout) throws IOException {
     PeerClient client =
         pooledClients.computeIfAbsent(
             node, _ -> new PeerClient(() -> poller.addressOf(node), tls, SERVICE_NAME));
-    Frame frame = frame(request);
-    Frame response;
     try {
-      response = client.call(frame, timeout);
+      return client.call(frame, timeout);
     } catch (CallRejectedException | SocketTimeoutException e) {
       throw e;
     } catch (IOException e) {
-      response = client.call(frame, timeout);
+      return client.call(frame, timeout);
     }
-    return RpcCodec.decodeResponse(request, response.body());
+  }
+
+  private interface RequestSender {
+    Frame send() throws IOException;
+  }
+
+  private <R> R execute(int node, RpcRequest<R> request, RequestSender sender) throws IOException {
+    requireReachable(node);
+    try {
+      R response = RpcCodec.decodeResponse(request, sender.send().body());
+      failureLog.onSuccess(node, request);
+      return response;
+    } catch (IOException e) {
+      failureLog.onFailure(node, request, e);
+      throw e;
+    }
   }
 
   void requireReachable(int node) throws IOException {

@@ -53,7 +53,7 @@ final class NodeStatusPoller implements AutoCloseable {
   private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
   private static final long STATUS_TTL_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-  /** Time without a response from a join address after which a warning is logged. */
+  /** Time without a response after which a warning is logged. */
   private static final long WARN_AFTER_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /** Maximum number of addresses that are polled concurrently. */
@@ -202,10 +202,10 @@ final class NodeStatusPoller implements AutoCloseable {
           LOG.debug("status poll failed: address={}", address, e);
           if (isJoinAddress) {
             failures.put(address, e.toString());
-            if (!hasWarned && !closed && System.nanoTime() - lastResponseNanos > WARN_AFTER_NANOS) {
-              LOG.warn("node is unreachable: address={} reason={}", address, e.toString());
-              hasWarned = true;
-            }
+          }
+          if (!hasWarned && !closed && System.nanoTime() - lastResponseNanos > WARN_AFTER_NANOS) {
+            LOG.warn("node is unreachable: address={} reason={}", address, e.toString());
+            hasWarned = true;
           }
         }
         wakeupSignals.get(address).await(Duration.ofNanos(pollIntervalNanos()));

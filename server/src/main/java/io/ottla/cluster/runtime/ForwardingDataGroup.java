@@ -4,6 +4,7 @@ import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.append.Accumulator;
 import io.ottla.cluster.directory.space.DiskSpaceMonitor;
 import io.ottla.cluster.forwarding.RemoteDataGroup;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.replication.transport.BrokerLink;
@@ -77,6 +78,11 @@ final class ForwardingDataGroup extends ClusterDataGroup {
   @Override
   public Optional<PartitionReader> tryLeaderReader(long sinceNanos) {
     return reader(sinceNanos, false);
+  }
+
+  @Override
+  public Optional<ServiceError> readBarrierError() {
+    return remote.readBarrierError();
   }
 
   private Optional<PartitionReader> reader(long sinceNanos, boolean mayBlock) {

@@ -105,7 +105,8 @@ public final class TopicRoutes {
     return Reply.json(
         200,
         TopicJson.of(
-            topic, services.describeTransactions(request.permissions()).listOpen(topic.cluster())));
+            topic,
+            services.describeTransactions(request.permissions()).listAvailable(topic.cluster())));
   }
 
   record VolumeJson(String topic, long since, long until, long bucketMs, List<Long> counts) {}

@@ -213,8 +213,7 @@ public final class TransactionRoutes {
         clusterName.isEmpty()
             ? service.resolver().clusters()
             : List.of(orProblem(service.resolver().cluster(clusterName)))) {
-      service
-          .listOpen(cluster)
+      orProblem(service.list(cluster))
           .forEach(
               transaction ->
                   transactions.add(

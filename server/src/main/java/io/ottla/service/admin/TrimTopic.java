@@ -126,7 +126,7 @@ public final class TrimTopic {
     DataGroup group = cluster.dataGroup(topic, partition);
     Optional<LogOffsets> offsets = offsets(group, topic, partition);
     if (offsets.isEmpty()) {
-      return noLeader(topic, partition);
+      return unavailable(cluster, topic, partition);
     }
     long endOffset = offsets.get().logEndOffset();
     long newStartOffset = beforeOffset.orElse(endOffset);
@@ -152,7 +152,7 @@ public final class TrimTopic {
         Optional<LogOffsets> offsets =
             offsets(cluster.dataGroup(topic, partition), topic, partition);
         if (offsets.isEmpty()) {
-          return noLeader(topic, partition);
+          return unavailable(cluster, topic, partition);
         }
         if (offset <= offsets.get().lastStableOffset()) {
           return ServiceResult.ok(offsets.get());
@@ -217,8 +217,8 @@ public final class TrimTopic {
       case CommandResult.Done _ ->
           offsets(group, topic, partition)
               .map(ServiceResult::ok)
-              .orElseGet(() -> noLeader(topic, partition));
-      case CommandResult.NotAppended _ -> noLeader(topic, partition);
+              .orElseGet(() -> unavailable(cluster, topic, partition));
+      case CommandResult.NotAppended _ -> unavailable(cluster, topic, partition);
       case CommandResult.Unknown(String reason) ->
           ServiceResult.rejected(
               ServiceError.of(
@@ -236,12 +236,14 @@ public final class TrimTopic {
         .flatMap((PartitionReader reader) -> reader.offsets(topic.id(), partition));
   }
 
-  private static <T> ServiceResult<T> noLeader(Topic topic, int partition) {
-    return ServiceResult.rejected(
+  private static <T> ServiceResult<T> unavailable(Cluster cluster, Topic topic, int partition) {
+    ServiceError noLeader =
         ServiceError.of(
                 ErrorCode.NO_LEADER,
                 "partition %d of topic %s currently has no leader"
                     .formatted(partition, topic.name()))
-            .retrySoon());
+            .retrySoon();
+    return ServiceResult.rejected(
+        cluster.dataGroup(topic, partition).readBarrierError().orElse(noLeader));
   }
 }

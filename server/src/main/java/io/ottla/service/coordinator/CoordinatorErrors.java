@@ -2,6 +2,7 @@ package io.ottla.service.coordinator;
 
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.api.TopicsSnapshot;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
@@ -78,6 +79,13 @@ public final class CoordinatorErrors {
    */
   public static ServiceError noLeader(String resource) {
     return ServiceError.of(ErrorCode.NO_LEADER, resource + " currently has no leader").retrySoon();
+  }
+
+  /** Returns the retriable error for a partition whose leader is unknown or has failed a call. */
+  public static ServiceError unreadable(ServingCluster cluster, TopicPartition partition) {
+    return TopicsSnapshot.dataGroup(cluster, partition)
+        .flatMap(DataGroup::readBarrierError)
+        .orElseGet(() -> noLeader(describePartition(partition, cluster.view())));
   }
 
   /** Formats a partition for use in error messages. */

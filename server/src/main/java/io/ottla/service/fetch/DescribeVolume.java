@@ -1,5 +1,6 @@
 package io.ottla.service.fetch;
 
+import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderCallException;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.TopicResolver;
@@ -74,10 +75,10 @@ public final class DescribeVolume {
             ? new int[] {request.partition().getAsInt()}
             : IntStream.range(0, topic.partitions()).toArray();
     for (int partition : partitions) {
-      int group = topic.groupOfPartition().get(partition);
-      Optional<PartitionReader> reader = topicRef.cluster().dataGroup(group).anyReader();
+      DataGroup group = topicRef.cluster().dataGroup(topic.groupOfPartition().get(partition));
+      Optional<PartitionReader> reader = group.anyReader();
       if (reader.isEmpty()) {
-        return noLeader(topic, partition);
+        return ServiceResult.rejected(group.readBarrierError().orElse(noLeader(topic, partition)));
       }
       sources.add(new PartitionSource(partition, reader.get()));
     }
@@ -97,9 +98,8 @@ public final class DescribeVolume {
     return countEvents(topic, sources, new Buckets(sinceMs, untilMs, request.buckets()));
   }
 
-  private static <T> ServiceResult<T> noLeader(Topic topic, int partition) {
-    return ServiceResult.rejected(
-        CoordinatorErrors.noLeader("partition " + partition + " of topic " + topic.name()));
+  private static ServiceError noLeader(Topic topic, int partition) {
+    return CoordinatorErrors.noLeader("partition " + partition + " of topic " + topic.name());
   }
 
   /**
@@ -162,7 +162,7 @@ public final class DescribeVolume {
         histogram = Optional.empty();
       }
       if (histogram.isEmpty()) {
-        return noLeader(topic, source.partition);
+        return ServiceResult.rejected(noLeader(topic, source.partition));
       }
       for (int i = 0; i < counts.length; i++) {
         counts[i] += histogram.get().get(i);

@@ -147,9 +147,11 @@ public final class PartitionTailer implements AutoCloseable {
       } else if ((!cluster.isMultiNode() && selectSource().isEmpty())
           || waitedNanos >= RETRY_TIMEOUT_NANOS) {
         return ServiceResult.rejected(
-            callError.orElse(
-                CoordinatorErrors.noLeader(
-                    "partition " + request.partition() + " of topic " + topic.name())));
+            callError
+                .or(cluster.dataGroup(topic, request.partition())::readBarrierError)
+                .orElse(
+                    CoordinatorErrors.noLeader(
+                        "partition " + request.partition() + " of topic " + topic.name())));
       } else {
         waiter.await(RETRY_BACKOFF_NANOS);
       }

@@ -86,9 +86,7 @@ public final class StartOffsets {
               : resolve(leader.get(), partition.topicId(), partition.partition(), from);
       return offset.isPresent()
           ? ServiceResult.ok(offset.getAsLong())
-          : ServiceResult.rejected(
-              CoordinatorErrors.noLeader(
-                  CoordinatorErrors.describePartition(partition, leaders.cluster().view())));
+          : ServiceResult.rejected(CoordinatorErrors.unreadable(leaders.cluster(), partition));
     } catch (LeaderCallException e) {
       return ServiceResult.rejected(e.error());
     }

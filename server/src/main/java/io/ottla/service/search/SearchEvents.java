@@ -124,7 +124,8 @@ public final class SearchEvents {
       fromLeaders &= leader.isPresent();
       Optional<PartitionReader> reader = leader.or(group::mostRecentReader);
       if (reader.isEmpty()) {
-        return ServiceResult.rejected(unavailableError(topicRef));
+        return ServiceResult.rejected(
+            group.readBarrierError().orElseGet(() -> unavailableError(topicRef)));
       }
       partitions.add(new SearchChunk.PartitionSource(reader.get(), topic.id(), partition));
     }

@@ -1,10 +1,14 @@
 package io.ottla.service.transaction;
 
+import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderQuery.ReportTransactions;
 import io.ottla.cluster.api.LeaderQuery.TransactionReport;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.transaction.TransactionalId;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
@@ -38,13 +42,47 @@ public record DescribeTransactions(TopicResolver resolver) {
   /**
    * Returns the open transactions, oldest first. Includes a transaction if the principal may see
    * its id or at least one of its topics.
+   *
+   * @return the transactions, or the error if a data group has a leader that fails the call
    */
-  public List<TransactionDescription> listOpen(ServingCluster cluster) {
+  public ServiceResult<List<TransactionDescription>> list(ServingCluster cluster) {
+    List<TransactionReport> reports = new ArrayList<>();
+    for (DataGroup group : cluster.dataGroups()) {
+      switch (group.queryLeader(new ReportTransactions(false))) {
+        case ServiceResult.Ok<TransactionReport>(var report) -> reports.add(report);
+        case ServiceResult.Rejected<TransactionReport>(var error) -> {
+          if (error.code() != ErrorCode.NO_LEADER) {
+            return ServiceResult.rejected(error);
+          }
+        }
+      }
+    }
+    return ServiceResult.ok(describe(cluster, reports));
+  }
+
+  /** Like {@link #list}, but omits every data group that fails. For details of other responses. */
+  public List<TransactionDescription> listAvailable(ServingCluster cluster) {
     List<TransactionReport> reports =
         cluster.dataGroups().stream()
             .flatMap(
                 group -> group.queryLeader(new ReportTransactions(false)).toOptional().stream())
             .toList();
+    return describe(cluster, reports);
+  }
+
+  /**
+   * Returns the visible open transactions of the named cluster, or an empty list if there is no
+   * such cluster.
+   */
+  public List<TransactionDescription> listAvailable(String cluster) {
+    return resolver.clusters().stream()
+        .filter(candidate -> candidate.name().equals(cluster))
+        .flatMap(match -> listAvailable(match).stream())
+        .toList();
+  }
+
+  private List<TransactionDescription> describe(
+      ServingCluster cluster, List<TransactionReport> reports) {
     return reports.stream()
         .flatMap(report -> report.coordinatedIds().stream())
         .sorted(Comparator.comparingLong(TransactionalId::phaseStartMs))
@@ -56,17 +94,6 @@ public record DescribeTransactions(TopicResolver resolver) {
             description ->
                 !description.partitions().isEmpty()
                     || canDescribe(cluster, description.id().name()))
-        .toList();
-  }
-
-  /**
-   * Returns the visible open transactions of the named cluster, or an empty list if there is no
-   * such cluster.
-   */
-  public List<TransactionDescription> listOpen(String cluster) {
-    return resolver.clusters().stream()
-        .filter(candidate -> candidate.name().equals(cluster))
-        .flatMap(match -> listOpen(match).stream())
         .toList();
   }
 

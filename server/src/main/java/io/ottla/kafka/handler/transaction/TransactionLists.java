@@ -70,7 +70,7 @@ final class TransactionLists {
     DescribeTransactions service = call.services().describeTransactions(call.permissions());
     Map<String, List<BlockedPartition>> partitions = new HashMap<>();
     service
-        .listOpen(cluster)
+        .listAvailable(cluster)
         .forEach(transaction -> partitions.put(transaction.id().name(), transaction.partitions()));
     var response = new DescribeTransactionsResponseData();
     for (String name : new LinkedHashSet<>(call.body().transactionalIds())) {

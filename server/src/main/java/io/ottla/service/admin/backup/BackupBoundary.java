@@ -108,7 +108,7 @@ final class BackupBoundary {
     return offsets.isPresent()
             || (leader.isPresent() && cluster.confirmOwnership(group, topic, partition))
         ? ServiceResult.ok(offsets.orElse(new BackedUpRange(0, 0)))
-        : ServiceResult.rejected(noLeader(group));
+        : ServiceResult.rejected(group.readBarrierError().orElse(noLeader(group)));
   }
 
   private static BackupHeader.BackedUpTopic describe(Topic topic, List<BackedUpRange> ranges) {

@@ -188,10 +188,7 @@ public final class DescribeOffsets {
           reader(bounds, partition)
               .flatMap(reader -> reader.offsets(partition.topicId(), partition.partition()));
       if (offsets.isEmpty()) {
-        ServiceError error =
-            CoordinatorErrors.noLeader(
-                CoordinatorErrors.describePartition(partition, cluster.view()));
-        return ServiceResult.rejected(error);
+        return ServiceResult.rejected(CoordinatorErrors.unreadable(cluster, partition));
       }
       Optional<CommittedOffset> committed = positions.group().offset(partition);
       OptionalLong offset =

@@ -1,0 +1,21 @@
+package io.ottla.cluster.membership;
+
+import java.io.IOException;
+
+/** Injects faults into the services that a running node offers to its peers. */
+public final class PeerServices {
+  private PeerServices() {}
+
+  /** Makes a service reject every request with the given message. */
+  public static void fail(Nodes node, String service, String message) {
+    var transport = (SocketTransport) node.transport();
+    transport.server().unregisterAndDisconnect(service + "/" + node.members().deploymentId());
+    var _ =
+        transport.register(
+            service,
+            () ->
+                _ -> {
+                  throw new IOException(message);
+                });
+  }
+}

@@ -1,0 +1,130 @@
+package io.ottla.http.api;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import com.fasterxml.jackson.annotation.JsonTypeName;
+import io.ottla.cluster.api.PeerQueries.NodeCommand;
+import io.ottla.cluster.directory.layout.ClusterLayout;
+import io.ottla.cluster.membership.Nodes;
+import io.ottla.cluster.membership.PeerServices;
+import io.ottla.cluster.runtime.Cluster;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.awaitility.core.ThrowingRunnable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tests that the cause of a failed inter-node call reaches the client or the log. The leaders of
+ * all data groups are running, but reject every call. Node 4 has no brokers, so it must call them.
+ */
+@Isolated("captures the log of all nodes in the process")
+@Tag("slow")
+@Timeout(300)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+class FailedNodeCallsTest {
+  private static final String CAUSE = "injected failure";
+  private static final Logger LOGGER =
+      (Logger) LoggerFactory.getLogger(Nodes.class.getPackageName());
+  private static final ListAppender<ILoggingEvent> APPENDER = new ListAppender<>();
+
+  @TempDir private static Path directory;
+  private static EmbeddedNodes nodes;
+
+  @JsonTypeName("unknown_command")
+  private record UnknownCommand() implements NodeCommand {}
+
+  @BeforeAll
+  static void startNodes() throws Exception {
+    InstantSource clock = InstantSource.system();
+    nodes = EmbeddedNodes.bootstrap(directory, clock, clock, clock);
+    nodes.createCluster("c1");
+    nodes.addNode(directory);
+    String topic = "{\"name\":\"t\",\"partitions\":3}";
+    eventually(() -> assertThat(nodes.api(1).post("/topic", topic).status()).isIn(201, 409));
+    eventually(() -> nodes.api(4).get("/search?topic=t").ok(200));
+    Cluster cluster = nodes.deployment(1).onlineClusters().getFirst();
+    for (int node = 1; node <= 3; node++) {
+      for (var group : ClusterLayout.groups(cluster.identity()).subList(1, 4)) {
+        PeerServices.fail(nodes.nodes(node), "leader/" + group.id(), CAUSE);
+      }
+    }
+    APPENDER.list = new CopyOnWriteArrayList<>();
+    APPENDER.start();
+    LOGGER.setLevel(Level.WARN);
+    LOGGER.addAppender(APPENDER);
+  }
+
+  @AfterAll
+  static void stopNodes() throws IOException {
+    LOGGER.detachAppender(APPENDER);
+    LOGGER.setLevel(null);
+    if (nodes != null) {
+      nodes.close();
+    }
+  }
+
+  @Test
+  void failedReadBarrierIsNotReportedAsAMissingLeader() {
+    assertReportsCause("/search?topic=t");
+    assertReportsCause("/topic/t/volume");
+    assertReportsCause("/events?topic=t&partition=0");
+  }
+
+  @Test
+  void listOfTransactionsIsNotSilentlyIncomplete() {
+    assertReportsCause("/transaction");
+  }
+
+  @Test
+  void callThatKeepsFailingIsLoggedEvenIfTheCallerIgnoresIt() {
+    eventually(
+        () -> {
+          assertThat(nodes.nodes(4).peers().queryAll(new UnknownCommand())).isEmpty();
+          assertThat(warnings()).anyMatch(line -> line.contains("unknown_command"));
+        });
+  }
+
+  @Test
+  @Order(Integer.MAX_VALUE)
+  void unreachableNodeIsLoggedEvenIfItIsNotAJoinAddress() throws IOException {
+    APPENDER.list.clear();
+    nodes.stop(4);
+    eventually(() -> assertThat(warnings()).anyMatch(line -> line.contains("node is unreachable")));
+  }
+
+  private static void assertReportsCause(String path) {
+    eventually(
+        () ->
+            assertThat(nodes.api(4).get(path).text()).as(path).contains("node_call_failed", CAUSE));
+  }
+
+  private static List<String> warnings() {
+    return APPENDER.list.stream().map(ILoggingEvent::getFormattedMessage).toList();
+  }
+
+  private static void eventually(ThrowingRunnable assertion) {
+    await()
+        .atMost(EmbeddedNodes.TIMEOUT)
+        .pollInterval(Duration.ofMillis(500))
+        .untilAsserted(assertion);
+  }
+}
