@@ -38,7 +38,8 @@ final class BackupProcedure implements Procedure {
           if (archive.size() < faultPositionBytes) {
             throw new IOException(archive.size() + " bytes were received: " + download);
           }
-          return new FaultPoint((archive.size() >> 20) + " MiB are backed up", Deployment.NODES);
+          return new FaultPoint(
+              (archive.size() >> 20) + " MiB are backed up", Deployment.INITIAL_NODES);
         });
   }
 

@@ -6,6 +6,8 @@ import io.ottla.torture.history.Findings;
 import io.ottla.torture.run.Run;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.OptionalLong;
 import java.util.random.RandomGenerator;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.MissingNode;
@@ -25,6 +27,9 @@ final class CaseRun {
   private static final long MAX_CATCH_UP_BYTES =
       (long) Workload.PARTITIONS * Workload.SEGMENT_BYTES;
 
+  /** How long a node may accept a revoked token, including a margin for slow machines. */
+  private static final Duration MAX_REVOCATION_DELAY = Deployment.MAX_VIEW_AGE.plusSeconds(10);
+
   private final Operation operation;
   private final Fault fault;
   private final RandomGenerator random;
@@ -33,6 +38,7 @@ final class CaseRun {
   private final Workload workload;
   private final Backups backups;
   private final long startNanos = System.nanoTime();
+  private OptionalLong revokedNanos = OptionalLong.empty();
 
   CaseRun(MatrixCase matrixCase, long seed, Deployment deployment, Findings findings) {
     this.operation = matrixCase.operation();
@@ -97,10 +103,11 @@ final class CaseRun {
     log("new Kafka clients have written to all partitions");
     workload.createTopic(NEW_TOPIC, Workload.PARTITIONS);
     deployment.delete("/token/limited");
+    revokedNanos = OptionalLong.of(System.nanoTime());
     deployment.awaitNodes(
         "no broker is being reassigned to the victim", nodes -> !nodes.isReassigningTo(victim));
     for (int id : Deployment.NODES) {
-      if (deployment.healthyNodes().contains(id)) {
+      if (deployment.healthyNodes().contains(id) || (operation == Operation.JOIN && id != victim)) {
         Await.until("node " + id + " serves clients", () -> requireService(id));
       } else if (id != victim || fault.isVictimResponsive()) {
         Await.until(
@@ -117,7 +124,9 @@ final class CaseRun {
     deployment.api(id).get("/health/ready").expect(200);
     workload.writeWithHttp(id, Workload.LIVE_TOPIC);
     workload.writeWithHttp(id, NEW_TOPIC);
-    return useRevocableToken(id).expect(401);
+    JsonNode rejection = useRevocableToken(id).expect(401);
+    workload.requireKafkaRejects(id, deployment.tokens().limited());
+    return rejection;
   }
 
   /**
@@ -130,13 +139,23 @@ final class CaseRun {
     if (deployment.api(id).get("/health/ready").status() == 200) {
       return requireService(id);
     }
+    deployment.api(id).get("/health/ready?scope=node").expect(503);
     Api.Reply reply = useRevocableToken(id);
     return reply.status() == 401 ? reply.body() : reply.expect(503);
   }
 
   private Api.Reply useRevocableToken(int id) throws IOException, InterruptedException {
+    boolean isOverdue =
+        revokedNanos.isPresent()
+            && System.nanoTime() - revokedNanos.getAsLong() > MAX_REVOCATION_DELAY.toNanos();
     try (Api client = deployment.newClient(id, deployment.tokens().limited())) {
-      return client.get("/events?topic=" + Workload.LIVE_TOPIC + "&partition=0&max_events=1");
+      Api.Reply reply =
+          client.get("/events?topic=" + Workload.LIVE_TOPIC + "&partition=0&max_events=1");
+      if (isOverdue && reply.status() == 200) {
+        findings.add(
+            Anomaly.UNEXPECTED_RESPONSE, "node " + id + " still accepts the revoked token");
+      }
+      return reply;
     }
   }
 

@@ -37,7 +37,7 @@ final class Deployment implements AutoCloseable {
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(15);
 
   /** Half of the default, because each case with an isolated node waits for it. */
-  private static final String MAX_VIEW_AGE = "15s";
+  static final Duration MAX_VIEW_AGE = Duration.ofSeconds(15);
 
   /** Short enough to observe each step of a reassignment. */
   private static final Duration STEP_POLL_INTERVAL = Duration.ofMillis(50);
@@ -75,13 +75,18 @@ final class Deployment implements AutoCloseable {
               directory.resolve("node-" + id),
               List.of(
                   "-Xmx" + heapsMib.get(id - 1) + "m",
+                  "-Xms256m",
+                  "-XX:MetaspaceSize=128m",
                   "-XX:+UseSerialGC",
                   "-XX:+ExitOnOutOfMemoryError"));
       nodes.add(node);
       disks.add(NodeDisk.mount(node.dataDirectory(), tokens.file()));
       node.addArguments(
-          "--tokens", disk(id).tokenFile().toString(), "--max-view-age", MAX_VIEW_AGE);
-      apis.add(newClient(id, tokens.user()));
+          "--tokens",
+          disk(id).tokenFile().toString(),
+          "--max-view-age",
+          MAX_VIEW_AGE.toSeconds() + "s");
+      apis.add(new Api(url(id, tokens.user())));
     }
     for (int id : INITIAL_NODES) {
       node(id).launch();
@@ -126,14 +131,17 @@ final class Deployment implements AutoCloseable {
     return apis.get(id - 1);
   }
 
-  /** Returns a client that the caller must close. */
+  /** Returns a client with a short timeout, for a node that may hang. The caller must close it. */
   Api newClient(int id, String token) {
-    return new Api(
-        URI.create("http://user:" + token + "@" + node(id).url().getAuthority()), REQUEST_TIMEOUT);
+    return new Api(url(id, token), REQUEST_TIMEOUT);
   }
 
-  String bootstrapServers() {
-    return NODES.stream()
+  private URI url(int id, String token) {
+    return URI.create("http://user:" + token + "@" + node(id).url().getAuthority());
+  }
+
+  String bootstrapServers(List<Integer> ids) {
+    return ids.stream()
         .map(id -> network.address(id) + ":" + (KAFKA_PORT + id - 1))
         .collect(Collectors.joining(","));
   }
@@ -218,9 +226,9 @@ final class Deployment implements AutoCloseable {
       Run.print(
           "node %d: running=%s diskUsedMiB=%d",
           id, node(id).isRunning(), disk(id).usedBytes() >> 20);
-      try {
+      try (Api client = newClient(id, tokens.user())) {
         for (String path : List.of("/health/ready", "/health/ready?scope=node", "/node")) {
-          Run.print("  GET %s: %s", path, api(id).get(path).body());
+          Run.print("  GET %s: %s", path, client.get(path).body());
         }
       } catch (IOException e) {
         Run.print("  no response: %s", e);

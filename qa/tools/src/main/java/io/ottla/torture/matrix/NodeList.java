@@ -77,10 +77,11 @@ record NodeList(JsonNode json) {
     return moves().anyMatch(move -> move.required("to").asInt() == id);
   }
 
-  /** Returns whether all nodes are up, all brokers and voters are in sync, and none is moving. */
+  /** Returns whether all nodes are up, all brokers and voters are in sync, and none has to move. */
   boolean isStable() {
     List<JsonNode> voters = nodes().filter(node -> node.required("voter").asBoolean()).toList();
     return !isReassigning()
+        && json.required("waiting").isEmpty()
         && nodes().allMatch(node -> isUp(node.required("id").asInt()))
         && brokers().allMatch(broker -> broker.required("in_sync").asBoolean())
         && voters.size() == VOTERS

@@ -16,7 +16,7 @@ final class RollingRestartProcedure implements Procedure {
   private final Deployment deployment;
   private final RandomGenerator random;
   private final Stage stage;
-  private final List<Integer> remainingNodes = new ArrayList<>(Deployment.NODES);
+  private final List<Integer> remainingNodes = new ArrayList<>(Deployment.INITIAL_NODES);
 
   private enum Stage {
     STOPPING,
@@ -29,11 +29,12 @@ final class RollingRestartProcedure implements Procedure {
     this.random = random;
     this.stage = Procedure.choose(List.of(Stage.values()), random);
     Collections.shuffle(remainingNodes, random);
+    remainingNodes.add(Deployment.ADDED_NODE); // never the victim, because it may have no replicas
   }
 
   @Override
   public FaultPoint begin() throws IOException, InterruptedException {
-    restartNext(random.nextInt(remainingNodes.size()));
+    restartNext(random.nextInt(Deployment.INITIAL_NODES.size()));
     int id = remainingNodes.removeFirst();
     return switch (stage) {
       case STOPPING -> {
@@ -51,7 +52,7 @@ final class RollingRestartProcedure implements Procedure {
         deployment.awaitInSync(id);
         yield new FaultPoint(
             "node " + id + " has restarted",
-            Deployment.NODES.stream().filter(other -> other != id).toList());
+            Deployment.INITIAL_NODES.stream().filter(other -> other != id).toList());
       }
     };
   }

@@ -3,7 +3,9 @@ package io.ottla.torture.matrix;
 import io.ottla.testkit.Api;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
@@ -14,6 +16,8 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.SaslAuthenticationException;
 import org.apache.kafka.common.security.plain.PlainLoginModule;
 import org.apache.kafka.common.serialization.StringSerializer;
 import tools.jackson.databind.JsonNode;
@@ -51,11 +55,12 @@ final class Workload implements AutoCloseable {
   private static final int KAFKA_CLIENTS = 6;
 
   private static final int KAFKA_REQUEST_TIMEOUT_MILLIS = 5_000;
-  private static final Duration THINK_TIME = Duration.ofMillis(100);
+  private static final Duration THINK_TIME = Duration.ofMillis(200);
 
   private final Deployment deployment;
   private final Ledger ledger;
   private final AtomicInteger eventCount = new AtomicInteger();
+  private final List<Api> publisherClients = new ArrayList<>();
   private final FutureTask<Void> publisher = new FutureTask<>(this::publishUntilCancelled);
 
   Workload(Deployment deployment, Ledger ledger) {
@@ -87,6 +92,9 @@ final class Workload implements AutoCloseable {
       }
       deployment.await(
           "the initial ids are stored", node -> node.post("/events", batch).expect(201));
+    }
+    for (int id : Deployment.NODES) {
+      publisherClients.add(deployment.newClient(id, deployment.tokens().user()));
     }
     Thread.ofVirtual().name("publisher").start(publisher);
   }
@@ -127,7 +135,7 @@ final class Workload implements AutoCloseable {
     ObjectNode event = newEvent(LIVE_TOPIC, partition, "");
     while (true) {
       try {
-        publish(deployment.api(node), event);
+        publish(publisherClients.get(node - 1), event);
         partition = (partition + 1) % PARTITIONS;
         event = newEvent(LIVE_TOPIC, partition, "");
       } catch (IOException e) {
@@ -161,7 +169,7 @@ final class Workload implements AutoCloseable {
 
   private Void writeWithOneKafkaClient() throws ExecutionException, InterruptedException {
     KafkaProducer<String, String> producer =
-        new KafkaProducer<>(kafkaSettings(), new StringSerializer(), new StringSerializer());
+        newProducer(Deployment.NODES, deployment.tokens().user());
     try {
       for (int partition = 0; partition < PARTITIONS; partition++) {
         String value = "kafka-" + eventCount.incrementAndGet();
@@ -176,13 +184,30 @@ final class Workload implements AutoCloseable {
     return null;
   }
 
-  private Map<String, Object> kafkaSettings() {
+  /** Throws unless a node fails the SASL authentication of a token. */
+  void requireKafkaRejects(int node, String token) throws IOException {
+    try (KafkaProducer<String, String> producer = newProducer(List.of(node), token)) {
+      producer.partitionsFor(LIVE_TOPIC);
+      throw new IOException("node " + node + " accepts the token from a Kafka client");
+    } catch (SaslAuthenticationException expected) {
+      // The token was rejected.
+    } catch (KafkaException e) {
+      throw new IOException(e);
+    }
+  }
+
+  private KafkaProducer<String, String> newProducer(List<Integer> nodes, String token) {
+    return new KafkaProducer<>(
+        kafkaSettings(nodes, token), new StringSerializer(), new StringSerializer());
+  }
+
+  private Map<String, Object> kafkaSettings(List<Integer> nodes, String token) {
     String login =
         "%s required username=\"user\" password=\"%s\";"
-            .formatted(PlainLoginModule.class.getName(), deployment.tokens().user());
+            .formatted(PlainLoginModule.class.getName(), token);
     return Map.of(
         "bootstrap.servers",
-        deployment.bootstrapServers(),
+        deployment.bootstrapServers(nodes),
         "security.protocol",
         "SASL_PLAINTEXT",
         "sasl.mechanism",
@@ -208,5 +233,6 @@ final class Workload implements AutoCloseable {
   @Override
   public void close() {
     publisher.cancel(true);
+    publisherClients.forEach(Api::close);
   }
 }
