@@ -87,6 +87,9 @@ final class CaseRun {
     log("the nodes are running");
     int brokers = operation.chooseBrokerCount(random);
     workload.start(brokers);
+    if (operation == Operation.BACKUP || operation == Operation.SPLIT) {
+      workload.fillIdWindow(); // the other operations copy ids only as part of a file
+    }
     deployment.fillDisks();
     NodeList nodes = deployment.awaitStable();
     for (int id : deployment.healthyNodes()) {

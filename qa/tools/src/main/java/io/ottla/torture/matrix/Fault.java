@@ -3,6 +3,7 @@ package io.ottla.torture.matrix;
 import io.ottla.testkit.Api;
 import java.io.IOException;
 import java.util.random.RandomGenerator;
+import tools.jackson.databind.JsonNode;
 
 /** A fault of one node that lasts until it is repaired. */
 enum Fault {
@@ -47,9 +48,10 @@ enum Fault {
       case LOST_DISK -> {
         deployment.disk(victim).replace();
         deployment.node(victim).launch();
+        JsonNode replacement = Api.object().put("peer", deployment.node(victim).peerAddress());
         deployment.await(
             "node " + victim + " is replaced",
-            node -> node.post("/node/" + victim + "/replace", Api.object()).expect(200));
+            node -> node.post("/node/" + victim + "/replace", replacement).expect(200));
       }
     }
   }

@@ -41,7 +41,7 @@ final class Workload implements AutoCloseable {
   /** Gives reassignments and rebuilds data to copy. It does not change during the operation. */
   private static final String BULK_TOPIC = "bulk";
 
-  private static final int BULK_EVENT_BYTES = 256 << 10;
+  private static final int BULK_EVENT_BYTES = 512 << 10;
 
   /** Has one partition, whose event ids fill the limit of its data group. */
   private static final String IDS_TOPIC = "ids";
@@ -78,12 +78,20 @@ final class Workload implements AutoCloseable {
             .put("kafka_port", Deployment.KAFKA_PORT));
     createTopic(LIVE_TOPIC, PARTITIONS);
     createTopic(BULK_TOPIC, PARTITIONS);
-    createTopic(IDS_TOPIC, 1);
     String padding = " ".repeat(BULK_EVENT_BYTES);
     for (int i = 0; i < BULK_BYTES / BULK_EVENT_BYTES; i++) {
       ObjectNode event = newEvent(BULK_TOPIC, i % PARTITIONS, padding);
       deployment.await("the initial events are stored", node -> publish(node, event));
     }
+    for (int id : Deployment.NODES) {
+      publisherClients.add(deployment.newClient(id, deployment.tokens().user()));
+    }
+    Thread.ofVirtual().name("publisher").start(publisher);
+  }
+
+  /** Fills one data group with event ids. */
+  void fillIdWindow() throws IOException, InterruptedException {
+    createTopic(IDS_TOPIC, 1);
     for (int first = 0; first < IDS; first += IDS_PER_BATCH) {
       ObjectNode batch = Api.object().put("topic", IDS_TOPIC);
       ArrayNode events = batch.putArray("events");
@@ -93,10 +101,6 @@ final class Workload implements AutoCloseable {
       deployment.await(
           "the initial ids are stored", node -> node.post("/events", batch).expect(201));
     }
-    for (int id : Deployment.NODES) {
-      publisherClients.add(deployment.newClient(id, deployment.tokens().user()));
-    }
-    Thread.ofVirtual().name("publisher").start(publisher);
   }
 
   void createTopic(String name, int partitions) throws IOException, InterruptedException {

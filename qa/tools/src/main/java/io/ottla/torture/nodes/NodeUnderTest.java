@@ -91,6 +91,10 @@ public final class NodeUnderTest {
     return dataDirectory().resolve(cluster).resolve("broker-" + broker);
   }
 
+  public String peerAddress() {
+    return machine.peerAddress();
+  }
+
   public URI url() {
     return URI.create("http://" + machine.host() + ":" + machine.port());
   }
