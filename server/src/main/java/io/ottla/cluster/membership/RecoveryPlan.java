@@ -6,10 +6,8 @@ import io.ottla.cluster.placement.BrokerAssignment;
 import io.ottla.cluster.placement.BrokerName;
 import io.ottla.cluster.placement.Reassignment;
 import io.ottla.cluster.placement.Rebuild;
-import io.ottla.cluster.placement.Split;
 import io.ottla.cluster.placement.Topology;
 import io.ottla.cluster.placement.TopologyCommand.CancelReassignment;
-import io.ottla.cluster.placement.TopologyCommand.MarkBootstrapped;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -46,7 +44,7 @@ public record RecoveryPlan(DeploymentView base, List<Integer> survivors, List<In
   DeploymentView firstView(int epochNumber, UUID epochId) {
     var epoch = new QuorumHistory.Epoch(epochNumber, epochId, base.appliedIndex());
     long index = epoch.firstIndex();
-    Topology topology = markBootstrapped(endMoves(index), index).withNewVoters(voters(), index);
+    Topology topology = endMoves(index).withNewVoters(voters(), index);
     DeploymentView view = base.withTopology(topology);
     // A lost node may have run its brokers, so its replacement must not create them as new.
     for (ClusterEntry cluster : base.clusters()) {
@@ -76,24 +74,6 @@ public record RecoveryPlan(DeploymentView base, List<Integer> survivors, List<In
       if (lost.contains(ongoing.to())) {
         topology = topology.withNewDirectory(ongoing.name(), ongoing.to(), index);
       }
-    }
-    return topology;
-  }
-
-  /**
-   * Keeps the new brokers of a split from being bootstrapped twice. Those on lost nodes may have
-   * run already, and are rebuilt if the rest of their cell has survived.
-   */
-  private Topology markBootstrapped(Topology initial, long index) {
-    Topology topology = initial;
-    for (Split split : initial.splits()) {
-      List<Integer> brokers =
-          split.pendingBrokers().stream()
-              .map(broker -> new BrokerName(split.cluster(), broker))
-              .filter(name -> lost.contains(initial.assignment(name).node()) && !hasLostPeer(name))
-              .map(BrokerName::broker)
-              .toList();
-      topology = topology.apply(new MarkBootstrapped(split.id(), brokers), index);
     }
     return topology;
   }

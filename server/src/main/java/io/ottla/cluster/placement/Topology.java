@@ -317,11 +317,21 @@ public record Topology(
   /**
    * Returns the topology after the replacement of a node. Its directories are gone, so the rebuilds
    * of its brokers can no longer be cancelled, and continue without standby.
+   *
+   * <p>Its pending brokers of a split are rebuilt instead of bootstrapped. They may have
+   * acknowledged entries, if a quorum recovery has discarded their {@link MarkBootstrapped}.
    */
   public Topology withReplacedNode(int node) {
     Topology next = copy(featureLevel);
     next.rebuilds.removeIf(ongoing -> ongoing.previous().node() == node);
+    next.splits.replaceAll(split -> split.withBootstrapped(pendingBrokersOn(node, split)));
     return next;
+  }
+
+  private List<Integer> pendingBrokersOn(int node, Split split) {
+    return split.pendingBrokers().stream()
+        .filter(broker -> assignment(new BrokerName(split.cluster(), broker)).node() == node)
+        .toList();
   }
 
   /** Returns the topology without a cluster that was deleted. */

@@ -9,6 +9,7 @@ import io.ottla.cluster.placement.TopologyCommand.BeginHandover;
 import io.ottla.cluster.placement.TopologyCommand.BeginReassignment;
 import io.ottla.cluster.placement.TopologyCommand.BeginSplit;
 import io.ottla.cluster.placement.TopologyCommand.DrainNode;
+import io.ottla.cluster.placement.TopologyCommand.MarkBootstrapped;
 import io.ottla.cluster.placement.TopologyCommand.RebuildBroker;
 import java.util.List;
 import java.util.OptionalInt;
@@ -75,10 +76,32 @@ class RecoveryPlanTest {
   void replacementOfALostNodeCreatesNoBrokerAsNew() {
     commit(new BeginSplit(cluster, 3, 6));
 
-    DeploymentView view = recoverWithout(2, 5);
+    DeploymentView view = recoverWithout(2, 5).withReplacement(2, UUID.randomUUID());
 
     assertThat(view.clusters().getFirst().provisionedOn()).containsExactly(2, 5);
     assertThat(view.topology().splits().getFirst().pendingBrokers()).containsExactly(4, 6);
+  }
+
+  /** Broker 4 may have acknowledged entries that only broker 6 still has. */
+  @Test
+  void ofTwoLostNodesInASplittingCellOnlyOneThatReturnsBootstrapsItsBroker() {
+    commit(new BeginSplit(cluster, 3, 6));
+    commit(new MarkBootstrapped(base.appliedIndex(), List.of(6)));
+
+    DeploymentView view = recoverWithout(1, 2).withReplacement(1, UUID.randomUUID());
+
+    assertThat(view.topology().splits().getFirst().pendingBrokers()).containsExactly(5);
+  }
+
+  @Test
+  void lostNodeThatHasRunItsNewBrokerCannotReturn() {
+    commit(new BeginSplit(cluster, 3, 6));
+    DeploymentView recovered = recoverWithout(1, 2);
+    assertThat(base.history().canAdvanceTo(recovered.history())).isTrue();
+
+    commit(new MarkBootstrapped(base.appliedIndex(), List.of(4)));
+
+    assertThat(base.history().canAdvanceTo(recovered.history())).isFalse();
   }
 
   @Test
