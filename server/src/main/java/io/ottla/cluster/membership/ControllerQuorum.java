@@ -270,7 +270,7 @@ public final class ControllerQuorum {
     members.updateMembers(next);
     stopVoterUnlessAssigned(next);
     links.update(voters(next));
-    handover.update(next.topology().voterMove());
+    handover.update(next);
   }
 
   private void stopVoterUnlessAssigned(DeploymentView view) {

@@ -11,7 +11,8 @@ import java.util.regex.Pattern;
 /**
  * The directories of the voters that are or were assigned to this node. Each is named after the
  * index of its assignment, which is omitted if it is 0. Immutable; calls for the same assignment
- * must not overlap.
+ * must not overlap, except for {@link #release} and {@link #reclaim}, of which only one can rename
+ * the directory.
  *
  * <pre>{@code
  * .nodes-<index>/            the voter's journal, vote and checkpoints
@@ -91,6 +92,17 @@ final class VoterDirectories {
       disk.rename(path(sinceIndex), path(sinceIndex, RELEASED_SUFFIX));
     }
     disk.forceDirectory(dataDirectory);
+  }
+
+  /**
+   * Reuses the source's directory after an aborted move. Does nothing if it was released, because
+   * the target may then have voted. The caller must no longer confirm a release to the target.
+   */
+  void reclaim(long previousIndex, long sinceIndex) throws IOException {
+    if (disk.exists(path(previousIndex))) {
+      disk.rename(path(previousIndex), path(sinceIndex));
+      disk.forceDirectory(dataDirectory);
+    }
   }
 
   /** Deletes all directories of the assignments whose index matches the predicate. */

@@ -48,6 +48,7 @@ final class VoterHandover {
   private volatile Optional<VoterMove> currentMove = Optional.empty();
   private Runnable stopServing = () -> {};
   private @Nullable Takeover takeover;
+  private long lastViewIndex;
 
   /** The voter assignments for which obsolete directories were last deleted. */
   private List<BrokerAssignment> cleanedUpFor = List.of();
@@ -74,17 +75,39 @@ final class VoterHandover {
   /**
    * Starts or ends this node's part in a move.
    *
-   * @param next the move in the persisted view. The source must already have stopped the voter, and
+   * @param view the persisted view. The source of its move must already have stopped the voter, and
    *     that view keeps it from starting the voter again
    */
-  void update(Optional<VoterMove> next) {
-    if (next.equals(currentMove)) {
+  void update(DeploymentView view) {
+    long firstNewIndex = lastViewIndex + 1;
+    lastViewIndex = view.appliedIndex();
+    Optional<VoterMove> previous = currentMove;
+    Optional<VoterMove> next = view.topology().voterMove();
+    if (next.equals(previous)) {
       return;
     }
     stop();
+    previous
+        .filter(move -> move.from() == transport.id())
+        .ifPresent(move -> reclaimIfAborted(move, view, firstNewIndex));
     currentMove = next;
     next.filter(move -> move.from() == transport.id()).ifPresent(this::serve);
     next.filter(move -> move.to() == transport.id()).ifPresent(this::startTakeover);
+  }
+
+  /**
+   * Reuses the source's directory if the first new entry of a view has returned the voter to it.
+   * Before any later entry, the voter may have run on another node.
+   */
+  private void reclaimIfAborted(VoterMove move, DeploymentView view, long firstNewIndex) {
+    BrokerAssignment assignment = view.topology().assignment(move.name());
+    if (assignment.equals(new BrokerAssignment(move.from(), firstNewIndex))) {
+      try {
+        directories.reclaim(move.source().sinceIndex(), assignment.sinceIndex());
+      } catch (IOException e) {
+        LOG.warn("failed to reuse the voter directory after an aborted move", e);
+      }
+    }
   }
 
   /** Returns whether the local voter must not start yet, because it waits for its directory. */
@@ -110,6 +133,10 @@ final class VoterHandover {
             .filter(ongoing -> ongoing.id() == request.moveId() && ongoing.from() == transport.id())
             .orElseThrow(() -> new IOException("this node is not the source of that voter move"));
     directories.release(move.source().sinceIndex());
+    if (!currentMove.equals(Optional.of(move))) {
+      // The directory may have been reclaimed first, so the target must not use its copy.
+      throw new IOException("the voter move has ended");
+    }
     return true;
   }
 

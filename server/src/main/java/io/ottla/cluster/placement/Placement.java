@@ -191,7 +191,7 @@ public final class Placement {
     return !observed.isInSync(move.name()) && observed.arePeersInSync(move.name());
   }
 
-  /** Returns the command that rebuilds a voter on its target if possible, or else on its source. */
+  /** Returns the command that assigns a voter to its target if possible, or else to its source. */
   AbortVoterMove abort(VoterMove move) {
     boolean staysOnSource = !canRunVoter(move.to()) && observed.isReachable(move.from());
     return new AbortVoterMove(move.id(), staysOnSource ? move.from() : move.to());

@@ -96,9 +96,10 @@ public sealed interface TopologyCommand {
 
   /**
    * Ends a move that cannot complete. Since the target may already have voted, the voter gets a new
-   * assignment that fences both directories, and is rebuilt from the other two.
+   * assignment that fences both directories. It is rebuilt from the other two, unless it returns to
+   * a source that has not released its directory.
    *
-   * @param node the source or the target, on which the voter is rebuilt
+   * @param node the source or the target, to which the voter is assigned
    */
   @JsonTypeName("abort_voter_move")
   record AbortVoterMove(@JsonProperty("id") long id, @JsonProperty("node") int node)

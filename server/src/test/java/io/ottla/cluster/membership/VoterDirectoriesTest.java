@@ -48,6 +48,22 @@ class VoterDirectoriesTest {
   }
 
   @Test
+  void sourceReclaimsItsDirectoryOnlyIfTheTargetCannotHaveStarted() throws IOException {
+    for (int round = 0; round < 100; round++) {
+      sourceDisk = new SimulatedDisk();
+      targetDisk = new SimulatedDisk();
+      vote(sourceDisk, source().path(0), (byte) 1);
+      boolean mayHaveStarted = tryTakeOver();
+
+      source().reclaim(0, MOVE_ID + 1);
+
+      if (mayHaveStarted || !target().hasFiles(MOVE_ID)) {
+        assertThat(source().hasFiles(MOVE_ID + 1)).as("seed %d", seed).isEqualTo(!mayHaveStarted);
+      }
+    }
+  }
+
+  @Test
   void deletesOnlyTheDirectoriesOfObsoleteAssignments() throws IOException {
     for (String name :
         List.of(".nodes.released", ".nodes-3", ".nodes-5.partial", ".nodes-7", ".nodes.json")) {

@@ -13,6 +13,7 @@ import io.ottla.testkit.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -134,6 +135,28 @@ class VoterMoveTest {
     awaitThreeVoters();
     replace(TARGET);
     awaitDrained();
+  }
+
+  @Tag("slow")
+  @Test
+  void abortedMoveResumesWithTheDirectoryOfTheSource() throws Exception {
+    Object original = sourceDirectoryKey();
+    drainUntil(Step.COPY);
+
+    lose(TARGET);
+
+    eventually(() -> nodes.get(source).quorum().hasInSyncVoter(source));
+    assertThat(sourceDirectoryKey()).isEqualTo(original);
+    lose(source % 3 + 1);
+    commitTokens(TOKENS_BEFORE, "with the resumed voter");
+  }
+
+  /** Returns the identity of the source's voter directory, which a rename preserves. */
+  private Object sourceDirectoryKey() throws IOException {
+    BrokerName voter = new BrokerName(BrokerName.VOTERS, source);
+    long sinceIndex = nodes.get(source).quorum().view().topology().assignment(voter).sinceIndex();
+    Path path = new VoterDirectories(new SystemDisk(), dataDirectory(source)).path(sinceIndex);
+    return Files.readAttributes(path, BasicFileAttributes.class).fileKey();
   }
 
   @Tag("slow")
