@@ -19,7 +19,7 @@ import java.util.Set;
  * Synchronizes a local directory with a manifest of a {@link TransferSource}, and fetches only what
  * is missing locally. Not thread-safe.
  *
- * <p>The directory is the only persistent state. Bytes found in it are compared with the source by
+ * <p>No progress is recorded. Bytes found in the directory are compared with the source by
  * checksum, so a copy resumes after any failure, and from any source. Later passes of the same
  * instance skip unchanged files, and the part of an append-only file that is already copied.
  *
@@ -110,7 +110,8 @@ public final class DirectoryCopy {
   /**
    * Runs a final pass that hard-links and extends the files of a basis. Such a file is not
    * truncated if it is longer than the source's. All passes into the directory must use this
-   * method.
+   * method. A failed fsync is recorded in {@code <directory>.failed}, which the caller deletes when
+   * the copy is installed or no longer needed.
    *
    * @return the number of bytes fetched
    * @throws DiskReserveException if the rest does not fit; a later pass resumes the copy
@@ -198,7 +199,7 @@ public final class DirectoryCopy {
     private OptionalLong linkBasis(int fileIndex, TransferFile file, Path target)
         throws IOException {
       Optional<Path> local = basis.isPresent() ? basis.get().find(fileIndex) : Optional.empty();
-      if (local.isEmpty() || failedFsyncs.contains(target)) {
+      if (local.isEmpty() || hasFailedFsync(target)) {
         return OptionalLong.empty();
       }
       long commonBytes = Math.min(disk.sizeBytes(local.get()), file.sizeBytes());
@@ -273,7 +274,7 @@ public final class DirectoryCopy {
           }
           position += length;
         }
-        forceOrDelete(local, target);
+        forceOrDelete(local, target, basis.isPresent());
       }
       return true;
     }
@@ -315,14 +316,32 @@ public final class DirectoryCopy {
   }
 
   /** After a failed fsync, a later pass could match cached bytes that never reach the disk. */
-  private void forceOrDelete(DiskFile file, Path path) throws IOException {
+  private void forceOrDelete(DiskFile file, Path path, boolean hasBasis) throws IOException {
     try {
       file.force();
     } catch (IOException e) {
       failedFsyncs.add(path);
       disk.delete(path);
+      if (hasBasis) {
+        disk.createDirectories(failedFsyncMarker(path));
+      }
       throw e;
     }
+  }
+
+  /** Also consults {@code failedFsyncs}, because the disk may have rejected the marker. */
+  private boolean hasFailedFsync(Path path) throws IOException {
+    return failedFsyncs.contains(path) || disk.exists(failedFsyncMarker(path));
+  }
+
+  /**
+   * Returns the empty directory that reports a failed fsync to later instances and processes. It
+   * needs no fsync itself, because it only has to last as long as the page cache.
+   */
+  private Path failedFsyncMarker(Path path) {
+    return directory
+        .resolveSibling(directory.getFileName() + ".failed")
+        .resolve(directory.relativize(path));
   }
 
   private void retainOnly(List<TransferFile> files) throws IOException {

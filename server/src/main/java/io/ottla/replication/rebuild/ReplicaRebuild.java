@@ -44,6 +44,7 @@ import org.slf4j.LoggerFactory;
  * <pre>{@code
  * rebuild/<group>/files/…      the files that the checkpoint references; hard links to the
  *                              replica's own files where possible
+ * rebuild/<group>/files.failed marks the files whose fsync failed, which are not linked again
  * rebuild/<group>/required     empty marker: files of the replica were deleted to free space,
  *                              so it must not start before a copy is installed
  * rebuild/<group>/checkpoint   the source's checkpoint, with file paths mapped to this broker

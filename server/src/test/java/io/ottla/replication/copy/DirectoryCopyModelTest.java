@@ -22,6 +22,8 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Copies random files over a random basis, with power failures and changing sources. */
 class DirectoryCopyModelTest {
@@ -108,18 +110,21 @@ class DirectoryCopyModelTest {
     assertThat(basis.reported()).containsExactly(Reuse.EXTENDED);
   }
 
-  @Test
-  void basisIsNotReusedAfterItsFsyncFailed() throws IOException {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void basisIsNotReusedAfterItsFsyncFailed(boolean restarts) throws IOException {
     AtomicBoolean failsFsync = new AtomicBoolean(true);
-    DirectoryCopy copy =
-        copyOver(withFailingFsync(Disk.class, new SimulatedDisk(), failsFsync), new byte[1]);
+    Disk disk = withFailingFsync(Disk.class, new SimulatedDisk(), failsFsync);
+    DirectoryCopy copy = copyOver(disk, new byte[1]);
     ArraySource source = new ArraySource(List.of(new byte[10]));
     FirstFiles basis = new FirstFiles(1, true);
     assertThatThrownBy(() -> copy.runPass(source, 0, basis, (_, _, _) -> {}))
         .hasMessage("fsync failed");
     failsFsync.set(false);
+    DirectoryCopy next =
+        restarts ? new DirectoryCopy(disk, COPY, CopyContext.withoutReserve()) : copy;
 
-    assertThat(copy.runPass(source, 0, basis, (_, _, _) -> {})).isEqualTo(10);
+    assertThat(next.runPass(source, 0, basis, (_, _, _) -> {})).isEqualTo(10);
   }
 
   /** Journal entries and ack watermarks have this layout. */
