@@ -75,10 +75,12 @@ final class AssignmentReconciler {
    */
   boolean reconcile(TopologySnapshot snapshot) throws IOException, InterruptedException {
     Topology topology = snapshot.topology();
+    TopologySnapshot latest = context.latestSnapshot().orElse(snapshot);
+    List<BrokerName> departed = departedBrokers(snapshot, latest.topology());
     // Skip directories that reflect a later entry, until the local view has caught up.
     List<BrokerName> brokers =
         snapshot.brokers().stream()
-            .filter(name -> !topology.isPendingBootstrap(name))
+            .filter(name -> !topology.isPendingBootstrap(name) && !departed.contains(name))
             .filter(
                 name -> !isAheadOfSnapshot(directories.assignmentState(name.broker()), snapshot))
             .toList();
@@ -95,6 +97,7 @@ final class AssignmentReconciler {
     }
     context.stopAllExcept(toRun);
     try {
+      deleteDeparted(departed, latest.topology());
       for (BrokerName name : brokers) {
         if (topology.assignment(name).node() == context.localNode()
             && !toRun.contains(name.broker())
@@ -110,7 +113,7 @@ final class AssignmentReconciler {
           standbyBrokers(toRun, topology),
           topology.assignmentsOf(cluster.clusterId(), snapshot.cluster().brokers().size()));
     }
-    boolean isConverged = true;
+    boolean isConverged = departed.isEmpty();
     for (BrokerName name : brokers) {
       Optional<Reassignment> reassignment = topology.reassignmentOf(name);
       if (topology.assignment(name).node() != context.localNode()) {
@@ -122,6 +125,38 @@ final class AssignmentReconciler {
       }
     }
     return new SplitBootstrap(disk, directories, context).runOnce(snapshot) && isConverged;
+  }
+
+  /** Returns the brokers that have irreversibly left this node in a view that is not persisted. */
+  private List<BrokerName> departedBrokers(TopologySnapshot persisted, Topology latest) {
+    return persisted.brokers().stream()
+        .filter(name -> persisted.topology().hostOf(name) == context.localNode())
+        .filter(name -> latest.hostOf(name) != context.localNode())
+        .filter(
+            name ->
+                latest.authoritativeAssignment(name).sinceIndex()
+                    > directories.assignmentState(name.broker()).sinceIndex())
+        .toList();
+  }
+
+  /**
+   * Frees the space that this node may need to persist its view. A restart would return to the
+   * persisted view, so each directory is first renamed: no broker may start with a part of it.
+   */
+  private void deleteDeparted(List<BrokerName> departed, Topology latest) throws IOException {
+    for (BrokerName name : departed) {
+      BrokerAssignment assignment = latest.authoritativeAssignment(name);
+      Path directory = directories.directory(name.broker());
+      Path obsolete = ReassignmentTarget.stagingPath(directory, assignment.sinceIndex());
+      if (disk.exists(directory) && context.isInSyncAt(name, assignment)) {
+        disk.rename(directory, obsolete);
+      }
+      if (disk.exists(obsolete)) {
+        disk.forceDirectory(directory.getParent());
+        disk.deleteTree(obsolete);
+        logDeletion(name.broker(), assignment);
+      }
+    }
   }
 
   private void acceptAssignment(BrokerName name, Topology topology) throws IOException {
@@ -229,12 +264,16 @@ final class AssignmentReconciler {
     } else if ((context.isInSync(id) || isCancelledCopy(id, assignment))
         && disk.exists(directory)) {
       disk.deleteTree(directory);
-      LOG.info(
-          "deleted the directory of a reassigned broker: cluster={} broker={} node={}",
-          cluster.name(),
-          id,
-          assignment.node());
+      logDeletion(id, assignment);
     }
     return !disk.exists(directory);
+  }
+
+  private void logDeletion(int id, BrokerAssignment assignment) {
+    LOG.info(
+        "deleted the directory of a reassigned broker: cluster={} broker={} node={}",
+        cluster.name(),
+        id,
+        assignment.node());
   }
 }

@@ -60,6 +60,9 @@ public interface ReassignmentContext {
   /** Returns whether a broker is running on its assigned node with all replicas in sync. */
   boolean isInSync(int broker);
 
+  /** Like {@link #isInSync}, for an assignment to another node that may not be persisted yet. */
+  boolean isInSyncAt(BrokerName name, BrokerAssignment assignment);
+
   /**
    * Serves files to the target of a reassignment.
    *

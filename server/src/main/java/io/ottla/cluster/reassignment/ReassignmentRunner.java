@@ -17,7 +17,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -54,8 +53,8 @@ public final class ReassignmentRunner implements AutoCloseable {
     this.target = new ReassignmentTarget(cluster, disk, directories, context, () -> closed);
     this.loops =
         List.of(
-            new StepLoop(context::snapshot, reconciler::reconcile, _ -> List.of()),
-            new StepLoop(context::latestSnapshot, target::runOnce, target::incoming));
+            new StepLoop(this::reconcile, _ -> List.of()),
+            new StepLoop(target::runOnce, target::incoming));
   }
 
   /**
@@ -80,6 +79,14 @@ public final class ReassignmentRunner implements AutoCloseable {
     return target.progressPercents();
   }
 
+  /** Reconciles the persisted snapshot, which must be repeated until it is the latest one. */
+  private boolean reconcile(TopologySnapshot latest) throws IOException, InterruptedException {
+    Optional<TopologySnapshot> persisted = context.snapshot();
+    return persisted.isPresent()
+        && reconciler.reconcile(persisted.get())
+        && persisted.get().equals(latest);
+  }
+
   private interface Step {
 
     /** Runs the step. Returns true if nothing is left to do until the topology changes. */
@@ -88,7 +95,6 @@ public final class ReassignmentRunner implements AutoCloseable {
 
   private final class StepLoop {
     private final WakeupSignal wakeupSignal = new WakeupSignal(IdleTracker.ALWAYS_ACTIVE);
-    private final Supplier<Optional<TopologySnapshot>> snapshots;
     private final Step step;
     private final Function<TopologySnapshot, List<Reassignment>> cancelOnFailure;
 
@@ -103,25 +109,21 @@ public final class ReassignmentRunner implements AutoCloseable {
      *
      * @param cancelOnFailure returns the reassignments to cancel if the step keeps failing
      */
-    StepLoop(
-        Supplier<Optional<TopologySnapshot>> snapshots,
-        Step step,
-        Function<TopologySnapshot, List<Reassignment>> cancelOnFailure) {
-      this.snapshots = snapshots;
+    StepLoop(Step step, Function<TopologySnapshot, List<Reassignment>> cancelOnFailure) {
       this.step = step;
       this.cancelOnFailure = cancelOnFailure;
     }
 
     boolean runOnce() throws InterruptedException {
       wakeupSignal.await(
-          convergedSnapshot.equals(snapshots.get()) ? IDLE_INTERVAL : RETRY_INTERVAL);
+          convergedSnapshot.equals(context.latestSnapshot()) ? IDLE_INTERVAL : RETRY_INTERVAL);
       runStep();
       return !closed;
     }
 
     void runStep() {
       stepPermit.acquireUninterruptibly();
-      Optional<TopologySnapshot> snapshot = snapshots.get();
+      Optional<TopologySnapshot> snapshot = context.latestSnapshot();
       try {
         if (!closed && snapshot.isPresent() && !snapshot.equals(convergedSnapshot)) {
           if (failures >= MAX_FAILURES) {

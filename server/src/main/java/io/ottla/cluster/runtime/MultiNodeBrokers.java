@@ -10,6 +10,7 @@ import io.ottla.cluster.membership.NodeAddress;
 import io.ottla.cluster.membership.NodeLinks;
 import io.ottla.cluster.membership.Nodes;
 import io.ottla.cluster.placement.BrokerAssignment;
+import io.ottla.cluster.placement.BrokerName;
 import io.ottla.cluster.placement.Reassignment;
 import io.ottla.cluster.placement.TopologyCommand;
 import io.ottla.cluster.reassignment.FileTransferService;
@@ -202,6 +203,14 @@ final class MultiNodeBrokers implements ReassignmentContext {
   @Override
   public boolean isInSync(int broker) {
     return locator.isInSync(members.brokers().get(broker - 1));
+  }
+
+  @Override
+  public boolean isInSyncAt(BrokerName name, BrokerAssignment assignment) {
+    return Optional.ofNullable(nodes.members().brokerStatuses().get(assignment.node()))
+        .flatMap(status -> status.broker(name, assignment))
+        .filter(LocalBrokerStatus::isInSync)
+        .isPresent();
   }
 
   @Override

@@ -157,6 +157,33 @@ class ReassignmentModelTest {
     assertThat(nodes.get(1).directories.listQuarantined()).isEmpty();
   }
 
+  @Test
+  void nodeThatCannotPersistViewsDeletesDirectoryOnceRebuiltBrokerIsInSync() throws Exception {
+    injectsFaults = false;
+    ModelNode stale = new ModelNode(1);
+    nodes.put(1, stale);
+    nodes.put(4, new ModelNode(4));
+    reconcile(1);
+    apply(
+        new TopologyCommand.RebuildBroker(BROKER, 4, log.getLast().cellAssignments(BROKER), false));
+    reconcile(4);
+    stale.reconcileWithoutPersisting();
+    assertThat(hasDirectory(1)).as("while the rebuild can be cancelled").isTrue();
+
+    apply(new TopologyCommand.FinishRebuild(1));
+    nodes.get(4).writeAndAck();
+    nodes.get(4).restart();
+    stale.reconcileWithoutPersisting();
+    assertThat(hasDirectory(1)).as("while the rebuilt broker is not in sync").isTrue();
+    assertThat(stale.isRunning).isFalse();
+
+    reconcile(4);
+    stale.reconcileWithoutPersisting();
+    assertThat(stale.disk.list(stale.directories.directory(1).getParent()))
+        .noneMatch(path -> path.getFileName().toString().startsWith("broker-1"));
+    assertThat(stale.shouldStart).isFalse();
+  }
+
   private void beginRebuildOnNodeFour() throws Exception {
     injectsFaults = false;
     nodes.put(1, new ModelNode(1));
@@ -261,6 +288,7 @@ class ReassignmentModelTest {
     AssignmentReconciler reconciler;
     ReassignmentTarget target;
     int appliedIndex;
+    int receivedIndex;
     boolean isRunning;
     boolean shouldStart;
     boolean isStandby;
@@ -316,6 +344,11 @@ class ReassignmentModelTest {
       }
     }
 
+    void reconcileWithoutPersisting() throws IOException, InterruptedException {
+      receivedIndex = log.size() - 1;
+      reconciler.reconcile(snapshot().orElseThrow());
+    }
+
     void assertInvariants() throws IOException {
       Path vote = directories.directory(1).resolve("raft/vote");
       assertThat(nodes.values().stream().filter(node -> node.isRunning))
@@ -346,6 +379,12 @@ class ReassignmentModelTest {
     }
 
     @Override
+    public Optional<TopologySnapshot> latestSnapshot() {
+      int index = Math.max(appliedIndex, receivedIndex);
+      return Optional.of(new TopologySnapshot(index, CLUSTER, log.get(index)));
+    }
+
+    @Override
     public void submit(TopologyCommand command) {
       if (injectsFaults && random.nextInt(4) == 0) {
         delayedCommands.add(command);
@@ -371,6 +410,11 @@ class ReassignmentModelTest {
     @Override
     public boolean isInSync(int broker) {
       return broker != 1 || nodes.get(log.get(appliedIndex).assignment(BROKER).node()).isRunning;
+    }
+
+    @Override
+    public boolean isInSyncAt(BrokerName name, BrokerAssignment assignment) {
+      return nodes.get(assignment.node()).isRunning;
     }
 
     @Override

@@ -7,6 +7,7 @@ import io.ottla.cluster.directory.identity.BrokerDirectories;
 import io.ottla.cluster.directory.identity.ClusterFile;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.placement.BrokerAssignment;
+import io.ottla.cluster.placement.BrokerName;
 import io.ottla.cluster.placement.Reassignment;
 import io.ottla.cluster.placement.Topology;
 import io.ottla.cluster.placement.TopologyCommand;
@@ -373,6 +374,11 @@ class SplitModelTest {
 
     @Override
     public boolean isInSync(int broker) {
+      return true;
+    }
+
+    @Override
+    public boolean isInSyncAt(BrokerName name, BrokerAssignment assignment) {
       return true;
     }
 
