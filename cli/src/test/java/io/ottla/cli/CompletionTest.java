@@ -85,7 +85,8 @@ class CompletionTest {
             "--help --keep --nodes --url --version",
             "idle nodes producers read restart tail transact upload",
             "--connections",
-            "clients clock combined damage full heap idle kill nodes pause requests");
+            "clients clock combined damage full heap idle kill matrix nodes pause requests"
+                + " restart");
   }
 
   /** Returns the completion candidates for the last argument of each command line. */
