@@ -124,14 +124,9 @@ public final class MachineNetwork implements AutoCloseable {
     return addressPrefix + machine;
   }
 
-  /**
-   * Returns the command prefix that runs a program on the machine. The program gets its own
-   * session, so that Linux divides the CPU among the machines and not among their threads
-   * ("autogroup" in sched(7)). Busy nodes would otherwise starve the single thread of a starting
-   * one.
-   */
+  /** Returns the command prefix that runs a program on the machine. */
   public List<String> launcher(int machine) {
-    return List.of("setsid", "ip", "netns", "exec", namespace(machine));
+    return List.of("ip", "netns", "exec", namespace(machine));
   }
 
   /**

@@ -22,7 +22,11 @@ public record Machine(List<String> launcher, String host, int port, String peerA
     List<Machine> machines = new ArrayList<>();
     for (int id = 1; id <= count; id++) {
       String host = network.address(id);
-      machines.add(new Machine(network.launcher(id), host, PORT, host + ":" + PEER_PORT));
+      // With a session each, Linux divides the CPU among the nodes and not among their threads
+      // ("autogroup" in sched(7)). Busy nodes would otherwise starve a starting one.
+      List<String> launcher = new ArrayList<>(network.launcher(id));
+      launcher.add("setsid");
+      machines.add(new Machine(launcher, host, PORT, host + ":" + PEER_PORT));
     }
     return machines;
   }
