@@ -149,7 +149,7 @@ class NodeReadinessTest {
     revokeShopToken();
 
     eventually(() -> publish(4, shopToken, 0).expect(401));
-    eventually(() -> assertThat(get(4, READY).expect(503).toString()).contains("cannot write"));
+    eventually(() -> assertThat(get(4, READY).expect(503).toString()).contains("not yet written"));
     assertThatThrownBy(() -> kafkaMetadata(4)).isInstanceOf(EOFException.class);
 
     Files.delete(view);

@@ -103,8 +103,8 @@ public final class ViewFreshness {
     return isWithin(persistedConfirmedNanos, STALE_AFTER)
         ? Optional.empty()
         : Optional.of(
-            "this node's view of the deployment is stale, because it cannot write a newer one:"
-                + " check the disk of its first data directory");
+            "this node's view of the deployment is stale, because it has not yet written a newer"
+                + " one: if this lasts, check the disk of its first data directory");
   }
 
   /** Returns the time since the persisted view was confirmed, or since startup if it never was. */

@@ -59,7 +59,7 @@ class ViewFreshnessTest {
     freshness.update(List.of(new Report(6, false), CONTROLLER), nowNanos, 3, 7, 6);
 
     assertThat(freshness.isIsolated()).isFalse();
-    assertThat(freshness.staleReason().orElseThrow()).contains("cannot write");
+    assertThat(freshness.staleReason().orElseThrow()).contains("not yet written");
   }
 
   @Test
