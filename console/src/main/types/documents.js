@@ -27,7 +27,7 @@ var FeaturesDocument;
  */
 var NodeDocument;
 
-/** @typedef {{cluster: string, broker: number, from: number, to: number, percent: number}} */
+/** @typedef {{cluster: ?string, broker: ?number, from: number, to: number, percent: number}} */
 var ReassignmentDocument;
 
 /** @typedef {{node: number, cluster: ?string, broker: ?number, reason: string, detail: string}} */

@@ -13,7 +13,8 @@ class NodeDrainCommandTest {
       {"nodes":[{"id":4,"url":"http://h","state":"up","controller":false,"voter":false,
       "voter_in_sync":false,"version":"1","draining":false,"brokers":[],
       "unused":{"detail":"too few brokers","command":"ottla cluster alter main --brokers 6"}}],
-      "moves":[],"waiting":[
+      "moves":[{"cluster":null,"broker":null,"from":2,"to":4,"step":"handing","percent":0}],
+      "waiting":[
       {"node":3,"cluster":null,"broker":null,"reason":"node_stale","detail":"check its disk"},
       {"node":3,"cluster":"main","broker":2,"reason":"no_disk_space","detail":"free 9 MiB"}]}
       """;
@@ -31,6 +32,7 @@ class NodeDrainCommandTest {
   void drainAndListExplainWaitsAndUnusedNodes() {
     assertThat(shell.run("node", "drain", "3").out())
         .contains(
+            "moving the voter from node 2 to 4",
             "waiting to move the voter from node 3 (node_stale): check its disk",
             "waiting to move broker 2 of main from node 3 (no_disk_space): free 9 MiB",
             "node 4 is unused: too few brokers",

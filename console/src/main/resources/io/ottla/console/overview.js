@@ -127,7 +127,9 @@ function Nodes({ nodes, moves, waiting }) {
         h('li', { key: node.id }, h(Badge, { tone: node.state === 'up' ? 'good' : 'error', text: `Node ${node.id}` }), ` ${node.url} `, node.state === 'up' ? 'is up' : 'is unreachable', node.controller ? ' and is the controller' : '', node.asked ? ' (serving this page)' : '', ' · ', nodeSummary(node)),
       ),
       moves.map(({ cluster, broker, from, to, percent }) =>
-        h('li', { key: `${cluster}/${broker}` }, h('label', null, `Broker ${broker} of ${cluster} is being reassigned from node ${from} to node ${to} `, h('progress', { max: 100, value: percent }), ` ${percent} %`)),
+        cluster === null
+          ? h('li', { key: 'voter' }, `The voter is being moved from node ${from} to node ${to}`)
+          : h('li', { key: `${cluster}/${broker}` }, h('label', null, `Broker ${broker} of ${cluster} is being reassigned from node ${from} to node ${to} `, h('progress', { max: 100, value: percent }), ` ${percent} %`)),
       ),
     ),
     waiting.map(({ node, cluster, broker, reason, detail }) =>

@@ -52,8 +52,11 @@ public final class NodeCommands {
       int exitCode = printNodes(console, false, deployment.nodes());
       for (BrokerReassignment move : deployment.reassignments()) {
         console.printLine(
-            "reassigning broker %s of %s from node %s to %s: %s %%"
-                .formatted(move.broker(), move.cluster(), move.from(), move.to(), move.percent()));
+            move.cluster() == null
+                ? "moving the voter from node %s to %s".formatted(move.from(), move.to())
+                : "reassigning broker %s of %s from node %s to %s: %s %%"
+                    .formatted(
+                        move.broker(), move.cluster(), move.from(), move.to(), move.percent()));
       }
       for (WaitingMove move : deployment.waiting()) {
         String subject =

@@ -14,6 +14,7 @@ import io.ottla.cluster.placement.Reassignment;
 import io.ottla.cluster.placement.Rebuild;
 import io.ottla.cluster.placement.Topology;
 import io.ottla.cluster.placement.TopologyCommand;
+import io.ottla.cluster.placement.VoterMove;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceResult;
@@ -117,7 +118,7 @@ public final class AdministerNodes {
     return new NodeList(descriptions, describeMoves(view, statusByNode), report.waiting());
   }
 
-  private static List<ReassignmentDescription> describeMoves(
+  static List<ReassignmentDescription> describeMoves(
       DeploymentView view, Map<Integer, BrokersStatus> statusByNode) {
     List<ReassignmentDescription> moves = new ArrayList<>();
     for (Reassignment reassignment : view.topology().reassignments()) {
@@ -126,6 +127,11 @@ public final class AdministerNodes {
     }
     for (Rebuild rebuild : view.topology().rebuilds()) {
       moves.add(describe(view, rebuild, statusByNode));
+    }
+    for (VoterMove move : view.topology().voterMoves()) {
+      moves.add(
+          new ReassignmentDescription(
+              Optional.empty(), Optional.empty(), move.from(), move.to(), "handing", 0));
     }
     return moves;
   }
@@ -139,8 +145,8 @@ public final class AdministerNodes {
             .mapToLong(id -> sizeBytes(view, new BrokerName(name.cluster(), id), statusByNode))
             .reduce(1, Math::max);
     return new ReassignmentDescription(
-        clusterName(view, name),
-        name.broker(),
+        Optional.of(clusterName(view, name)),
+        Optional.of(name.broker()),
         rebuild.previous().node(),
         rebuild.to(),
         "rebuilding",
@@ -155,8 +161,8 @@ public final class AdministerNodes {
             .map(status -> status.copyProgress().get(reassignment.id()))
             .orElse(0);
     return new ReassignmentDescription(
-        clusterName(view, reassignment.name()),
-        reassignment.name().broker(),
+        Optional.of(clusterName(view, reassignment.name())),
+        Optional.of(reassignment.name().broker()),
         reassignment.from(),
         reassignment.to(),
         reassignment.isHandingOver() ? "handing" : "copying",

@@ -48,8 +48,10 @@ public record NodeDescription(
   public record HostedBroker(String cluster, int id, long sizeBytes, boolean inSync) {}
 
   /**
-   * A broker reassignment in progress.
+   * A move of a broker or a voter in progress. A voter is always {@code handing}, at 0 percent.
    *
+   * @param cluster the cluster name, or empty for a voter
+   * @param broker the broker id, or empty for a voter
    * @param from the id of the source node
    * @param to the id of the target node
    * @param step {@code copying} while the broker is still running, {@code handing} while it is
@@ -58,7 +60,12 @@ public record NodeDescription(
    * @param percent the progress of the copy
    */
   public record ReassignmentDescription(
-      String cluster, int broker, int from, int to, String step, int percent) {}
+      Optional<String> cluster,
+      Optional<Integer> broker,
+      int from,
+      int to,
+      String step,
+      int percent) {}
 
   /** All nodes, ordered by id, the reassignments in progress, and those that cannot proceed. */
   public record NodeList(

@@ -1,23 +1,31 @@
 package io.ottla.client.admin;
 
 import io.ottla.client.wire.Fields;
+import org.jspecify.annotations.Nullable;
 
 /**
- * An ongoing reassignment of a broker to another node. Immutable.
+ * An ongoing reassignment of a broker, or of a voter of the controller quorum, to another node.
+ * Immutable.
  *
- * @param cluster the cluster name
- * @param broker the broker id
+ * @param cluster the cluster name, or null for a voter
+ * @param broker the broker id, or null for a voter
  * @param from the id of the source node
  * @param to the id of the target node
- * @param percent the percentage of the data copied so far
+ * @param percent the percentage of the data copied so far; always 0 for a voter
  * @param json the JSON returned by the server
  */
 public record BrokerReassignment(
-    String cluster, int broker, int from, int to, int percent, String json) {
+    @Nullable String cluster,
+    @Nullable Integer broker,
+    int from,
+    int to,
+    int percent,
+    String json) {
   static BrokerReassignment of(Fields fields) {
+    String cluster = fields.optionalText("cluster");
     return new BrokerReassignment(
-        fields.text("cluster"),
-        fields.integer("broker"),
+        cluster,
+        cluster == null ? null : fields.integer("broker"),
         fields.integer("from"),
         fields.integer("to"),
         fields.integer("percent"),

@@ -27,8 +27,8 @@ record NodeList(JsonNode json) {
     return nodes().flatMap(node -> node.required("brokers").valueStream());
   }
 
-  private Stream<JsonNode> moves() {
-    return json.required("moves").valueStream();
+  private Stream<JsonNode> brokerMoves() {
+    return json.required("moves").valueStream().filter(move -> move.hasNonNull("broker"));
   }
 
   boolean isMember(int id) {
@@ -66,15 +66,15 @@ record NodeList(JsonNode json) {
   }
 
   boolean isReassigning() {
-    return moves().findAny().isPresent();
+    return brokerMoves().findAny().isPresent();
   }
 
   boolean isHandingOver() {
-    return moves().anyMatch(move -> move.required("step").asString().startsWith("hand"));
+    return brokerMoves().anyMatch(move -> move.required("step").asString().startsWith("hand"));
   }
 
   boolean isReassigningTo(int id) {
-    return moves().anyMatch(move -> move.required("to").asInt() == id);
+    return brokerMoves().anyMatch(move -> move.required("to").asInt() == id);
   }
 
   /** Returns whether all nodes are up, all brokers and voters are in sync, and none has to move. */

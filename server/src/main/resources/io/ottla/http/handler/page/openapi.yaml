@@ -3794,14 +3794,14 @@ components:
             type: object
             required: [cluster, broker, from, to, step, percent]
             properties:
-              cluster: {type: string}
-              broker: {type: integer}
+              cluster: {description: '`null` for a voter of the controller quorum', type: [string, 'null']}
+              broker: {description: '`null` for a voter of the controller quorum', type: [integer, 'null']}
               from: {type: integer}
               to: {type: integer}
               step:
                 description: |
                   The reassignment phase. The broker keeps running during `copying`, and is stopped during the final handover (`handing`).
-                  During `rebuilding`, a lost or failed broker is copied from the other replicas.
+                  During `rebuilding`, a lost or failed broker is copied from the other replicas. A voter is always `handing`, at 0 percent.
                 type: string
                 enum: [copying, handing, rebuilding]
               percent: {type: integer}
