@@ -26,6 +26,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.slf4j.Logger;
@@ -126,6 +127,11 @@ public final class ControllerQuorum {
    */
   public void setLowOnSpace(boolean isLow) {
     group.network().setLowDiskCheck(_ -> isLow);
+  }
+
+  /** Makes the local voter decline leadership transfers while a non-blocking condition is false. */
+  void setCanServe(BooleanSupplier condition) {
+    group.network().setCanServe(condition);
   }
 
   /** Transfers controller leadership to another node, if one is available. */

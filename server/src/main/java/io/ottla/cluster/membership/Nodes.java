@@ -60,7 +60,7 @@ public final class Nodes implements AutoCloseable {
   private final PeerTransport transport;
 
   private volatile Supplier<BrokersStatus> localBrokersStatus = () -> BrokersStatus.NONE;
-  private volatile boolean isServing = true;
+  private volatile boolean isServing;
   private volatile Runnable statusListener = () -> {};
 
   /** The local side of a single-node migration; empty once this node has joined a deployment. */
@@ -140,6 +140,7 @@ public final class Nodes implements AutoCloseable {
           .start();
       nodes.awaitPeerClocks();
       build.requireCompatibleWith(nodes.members.statuses().values());
+      nodes.setServing(true);
       return nodes;
     } catch (IOException | InterruptedException | RuntimeException e) {
       nodes.close();
@@ -178,6 +179,7 @@ public final class Nodes implements AutoCloseable {
     ControllerQuorum newQuorum =
         new ControllerQuorum(
             members, config, files, rpc, queries, transport, poller::announceStatusChange);
+    newQuorum.setCanServe(this::isServing);
     quorum = newQuorum;
     LOG.info("node {} of {}: deployment={}", members.id(), members.count(), members.deploymentId());
     newQuorum.start();
@@ -303,8 +305,8 @@ public final class Nodes implements AutoCloseable {
   }
 
   /**
-   * Sets whether this node serves clients, which is the default. While it does not, other nodes do
-   * not transfer leadership to its brokers.
+   * Sets whether this node serves clients, which is the default once it is open. While it does not,
+   * other nodes do not transfer leadership to its brokers or its voter.
    */
   public void setServing(boolean serving) {
     isServing = serving;

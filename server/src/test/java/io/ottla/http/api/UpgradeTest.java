@@ -62,6 +62,28 @@ class UpgradeTest {
 
   @Test
   @Order(2)
+  void controllerIsTransferredOnlyToANodeThatServes() {
+    nodes.nodes(2).setServing(false);
+    nodes.nodes(3).setServing(false);
+    // Node 1 learns of the change with the next report of each voter.
+    awaitCondition(() -> !transfersControllerFrom(1));
+    for (int round = 0; round < 3; round++) {
+      assertThat(transfersControllerFrom(1)).isFalse();
+    }
+
+    nodes.nodes(2).setServing(true);
+    nodes.nodes(3).setServing(true);
+    awaitCondition(() -> transfersControllerFrom(1));
+  }
+
+  private static boolean transfersControllerFrom(int node) {
+    nodes.moveControllerTo(node);
+    nodes.nodes(node).quorum().stepDown();
+    return !nodes.nodes(node).quorum().isController();
+  }
+
+  @Test
+  @Order(3)
   void leadershipReturnsOnlyToANodeThatServes() {
     awaitCondition(() -> isDataLeader(2));
     nodes.nodes(2).setServing(false);
@@ -84,7 +106,7 @@ class UpgradeTest {
   }
 
   @Test
-  @Order(3)
+  @Order(4)
   void stoppingNodeGivesUpLeadershipWhileItStillServes() {
     nodes.moveControllerTo(1);
     awaitCondition(() -> isDataLeader(1));
@@ -102,7 +124,7 @@ class UpgradeTest {
   }
 
   @Test
-  @Order(4)
+  @Order(5)
   void levelCannotBeRaisedWhileANodeIsUnreachable() throws IOException {
     nodes.stop(1);
 
@@ -110,7 +132,7 @@ class UpgradeTest {
   }
 
   @Test
-  @Order(5)
+  @Order(6)
   void neitherNewBuildsNorClientsRaiseTheLevel() throws Exception {
     nodes.setBuild(Build.CURRENT);
     for (int node = 1; node <= 3; node++) {
@@ -132,7 +154,7 @@ class UpgradeTest {
   }
 
   @Test
-  @Order(6)
+  @Order(7)
   void operatorRaisesTheLevelForGood() throws IOException {
     upgrade(FeatureLevel.LATEST).ok(200);
 
