@@ -162,7 +162,7 @@ public final class RaftBroker implements AutoCloseable {
               rebuild(hosted.replica().spec().number());
             } else {
               hosted.checkpoints().takeIfDue();
-              rebuilds.checkCatchUp(hosted.replica().spec());
+              rebuilds.checkCatchUp(hosted.replica().spec(), hosted.replica().isCaughtUp());
             }
           }
         },

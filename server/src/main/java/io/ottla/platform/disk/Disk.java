@@ -49,12 +49,22 @@ public interface Disk {
   void rename(Path from, Path to) throws IOException;
 
   /**
+   * Creates a hard link to a file, or returns false if the file system refuses.
+   *
+   * @param link the new path, which must not exist
+   */
+  boolean tryHardLink(Path existing, Path link) throws IOException;
+
+  /**
    * Creates a hard link, or a durable copy if hard links are not supported.
    *
    * @param existing a file. Later changes to it may or may not be visible through the new path
    * @param link the new path, which must not exist
    */
   default void link(Path existing, Path link) throws IOException {
+    if (tryHardLink(existing, link)) {
+      return;
+    }
     try (DiskFile from = open(existing, OpenMode.READ);
         DiskFile to = open(link, OpenMode.CREATE)) {
       ByteBuffer chunk = ByteBuffer.allocate(1 << 20);

@@ -64,11 +64,12 @@ public final class SystemDisk implements Disk {
   }
 
   @Override
-  public void link(Path existing, Path link) throws IOException {
+  public boolean tryHardLink(Path existing, Path link) throws IOException {
     try {
       Files.createLink(link, existing);
+      return true;
     } catch (UnsupportedOperationException | FileSystemException e) {
-      Disk.super.link(existing, link); // fall back to a copy, which may fail the same way
+      return false; // The caller falls back to a copy, which may fail the same way.
     }
   }
 

@@ -26,7 +26,7 @@ import java.util.Set;
  * <h2>Invariants</h2>
  *
  * <ul>
- *   <li>No fetched chunk is written into the disk reserve.
+ *   <li>Neither a fetched chunk nor a copy of a local file is written into the disk reserve.
  *   <li>A file that may be a hard link to a {@link Basis} is only appended to. If it differs from
  *       the source, it is unlinked and fetched again.
  *   <li>A request to the source covers at most one chunk, so timeouts do not depend on file sizes.
@@ -208,7 +208,10 @@ public final class DirectoryCopy {
         return OptionalLong.empty();
       }
       disk.delete(target);
-      disk.link(local.get(), target);
+      if (!disk.tryHardLink(local.get(), target)) {
+        requireSpace(disk.sizeBytes(local.get()), 0);
+        disk.link(local.get(), target); // copies the file
+      }
       return OptionalLong.of(commonBytes);
     }
 
@@ -281,9 +284,7 @@ public final class DirectoryCopy {
 
     /** Fetches and writes up to {@code length} bytes, and returns their number. */
     private int fetch(int fileIndex, DiskFile local, long position, int length) throws IOException {
-      if (context.availableBytes(disk.space(directory)) < length) {
-        throw new DiskReserveException(totalBytes - doneBytes - position);
-      }
+      requireSpace(length, position);
       int count = source.read(manifestId, fileIndex, chunk.clear().limit(length), position);
       if (count > 0) {
         fetchedBytes += count;
@@ -292,6 +293,13 @@ public final class DirectoryCopy {
         progress.onChunk(doneBytes + position + count, totalBytes, count);
       }
       return count;
+    }
+
+    /** Checks that a write at a position of the current file leaves the disk reserve free. */
+    private void requireSpace(long sizeBytes, long position) throws IOException {
+      if (context.availableBytes(disk.space(directory)) < sizeBytes) {
+        throw new DiskReserveException(totalBytes - doneBytes - position);
+      }
     }
 
     private boolean matchesSource(int fileIndex, DiskFile local, long position, int length)

@@ -53,12 +53,14 @@ final class ReplaySpaceGuard {
         && hasMajorityWithoutReplica();
   }
 
+  /** Counts only members that are ahead, so that two lagging replicas do not both stop. */
   private boolean hasMajorityWithoutReplica() {
     long upToDateCount =
         spec.memberBrokerIds().stream()
             .filter(member -> member != config.brokerId())
             .flatMap(member -> config.network().broker(member).stream())
-            .filter(broker -> broker.status(spec.number()).upToDate())
+            .map(broker -> broker.status(spec.number()))
+            .filter(status -> status.upToDate() && status.appliedIndex() > lastAppliedIndex)
             .count();
     return upToDateCount > spec.memberBrokerIds().size() / 2;
   }

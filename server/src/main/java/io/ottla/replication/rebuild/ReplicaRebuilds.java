@@ -66,7 +66,7 @@ public final class ReplicaRebuilds {
   private final AtomicLong startedCount = new AtomicLong();
   private final AtomicInteger inProgressCount = new AtomicInteger();
 
-  /** The running replicas that have not caught up yet, by group. */
+  /** The running replicas that are not caught up, by group. */
   private final Map<Integer, ReplaySpaceGuard> catchingUp = new ConcurrentHashMap<>();
 
   /** The error of each rebuild that is stopped at the disk reserve, by group. */
@@ -164,22 +164,27 @@ public final class ReplicaRebuilds {
   /**
    * Rebuilds a replica whose catch-up is filling the disk, and deletes the abandoned copy of one
    * that has caught up. Called by the maintenance thread.
+   *
+   * @param isCaughtUp whether the replica has recently been level with its leader
    */
-  public void checkCatchUp(GroupSpec spec) throws IOException {
+  public void checkCatchUp(GroupSpec spec, boolean isCaughtUp) throws IOException {
     int group = spec.number();
-    ReplaySpaceGuard guard = catchingUp.get(group);
-    if (guard == null || isInProgress(group)) {
+    if (isInProgress(group)) {
       return;
     }
-    ReplicaStatus status = owner.status(group);
-    if (status.upToDate()) {
+    ReplaySpaceGuard guard = catchingUp.get(group);
+    if (guard == null) {
+      if (!isCaughtUp) {
+        onCatchUpStarted(spec); // The replica fell behind while it was running.
+      }
+    } else if (isCaughtUp) {
       catchingUp.remove(group, guard);
       Path staging = new ReplicaFiles(config.directory(), spec).rebuild();
       if (config.disk().exists(staging)) {
         // The group's rebuild thread has exclusive access to the directory.
         threads.start(config.brokerId(), group, () -> discardCopy(spec));
       }
-    } else if (guard.shouldRebuild(status.appliedIndex())) {
+    } else if (guard.shouldRebuild(owner.status(group).appliedIndex())) {
       LOG.info(
           "journal replay may not fit on the disk, rebuilding instead: broker={} group={}",
           config.brokerId(),

@@ -63,9 +63,9 @@ public class FaultInjectingDisk implements Disk {
   }
 
   @Override
-  public void link(Path existing, Path link) throws IOException {
+  public boolean tryHardLink(Path existing, Path link) throws IOException {
     fault.before(Operation.CREATE, link);
-    delegate.link(existing, link);
+    return delegate.tryHardLink(existing, link);
   }
 
   @Override

@@ -37,9 +37,9 @@ public final class MirroredDisk implements Disk {
   }
 
   @Override
-  public synchronized void link(Path existing, Path link) throws IOException {
+  public synchronized boolean tryHardLink(Path existing, Path link) throws IOException {
     real.link(existing, link);
-    model.link(existing, link);
+    return model.tryHardLink(existing, link);
   }
 
   @Override

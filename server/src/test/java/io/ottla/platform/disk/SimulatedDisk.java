@@ -202,7 +202,7 @@ public final class SimulatedDisk implements Disk {
   }
 
   @Override
-  public synchronized void link(Path existing, Path name) throws IOException {
+  public synchronized boolean tryHardLink(Path existing, Path name) throws IOException {
     requirePower();
     if (!(directory(existing.toAbsolutePath().getParent())
             .live
@@ -213,6 +213,7 @@ public final class SimulatedDisk implements Disk {
     directory(name.toAbsolutePath().getParent())
         .addChange(new EntryChange(null, name.getFileName().toString(), file, NO_MOVE));
     completeOperation();
+    return true;
   }
 
   @Override

@@ -3,8 +3,10 @@ package io.ottla.replication.copy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.cluster.runtime.FaultInjectingDisk;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.DiskFile;
+import io.ottla.platform.disk.DiskSpace;
 import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.replication.copy.DirectoryCopy.Reuse;
 import java.io.IOException;
@@ -22,6 +24,7 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -127,6 +130,30 @@ class DirectoryCopyModelTest {
     assertThat(next.runPass(source, 0, basis, (_, _, _) -> {})).isEqualTo(10);
   }
 
+  @Test
+  void reuseWithoutHardLinksRespectsTheReserve(@TempDir Path directory) throws IOException {
+    FaultInjectingDisk disk =
+        new FaultInjectingDisk() {
+          @Override
+          public boolean tryHardLink(Path existing, Path link) {
+            return false;
+          }
+        };
+    disk.writeDurably(directory.resolve("f0"), new byte[10]);
+    var copy = new DirectoryCopy(disk, directory.resolve("copy"), new CopyContext(_ -> 100));
+    ArraySource source = new ArraySource(List.of(new byte[10]));
+    FirstFiles basis = new FirstFiles(directory, 1, true, new ArrayList<>());
+
+    disk.setSpace(_ -> new DiskSpace(109, 1_000));
+    assertThatThrownBy(() -> copy.runPass(source, 0, basis, (_, _, _) -> {}))
+        .isInstanceOf(DiskReserveException.class);
+    assertThat(directory.resolve("copy")).isEmptyDirectory();
+
+    disk.setSpace(_ -> new DiskSpace(110, 1_000));
+    assertThat(copy.runPass(source, 0, basis, (_, _, _) -> {})).isZero();
+    assertThat(directory.resolve("copy/f0")).hasSize(10);
+  }
+
   /** Journal entries and ack watermarks have this layout. */
   @Test
   void checksumDistinguishesRecordsThatEndInTheirOwnCrc() {
@@ -188,15 +215,15 @@ class DirectoryCopyModelTest {
         .runPass(source, 0, new FirstFiles(basisCount, isIntact), (_, _, _) -> {});
   }
 
-  private record FirstFiles(int count, boolean isIntact, List<Reuse> reported)
+  private record FirstFiles(Path directory, int count, boolean isIntact, List<Reuse> reported)
       implements DirectoryCopy.Basis {
     FirstFiles(int count, boolean isIntact) {
-      this(count, isIntact, new ArrayList<>());
+      this(BASIS, count, isIntact, new ArrayList<>());
     }
 
     @Override
     public Optional<Path> find(int fileIndex) {
-      return fileIndex < count ? Optional.of(BASIS.resolve("f" + fileIndex)) : Optional.empty();
+      return fileIndex < count ? Optional.of(directory.resolve("f" + fileIndex)) : Optional.empty();
     }
 
     @Override
