@@ -53,6 +53,11 @@ public interface ServingCluster {
    */
   boolean awaitCurrentView();
 
+  /** Returns why the latest {@link #awaitCurrentView} failed, if that is known. Never blocks. */
+  default Optional<ServiceError> readBarrierError() {
+    return Optional.empty();
+  }
+
   /**
    * Blocks until each local leader has either stepped down or confirmed its leadership as of at
    * most {@code maxAge} before this call. Subsequent reads see everything that any node had

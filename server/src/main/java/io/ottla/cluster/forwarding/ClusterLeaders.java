@@ -6,6 +6,7 @@ import io.ottla.cluster.membership.BrokersStatus.ClusterStatus;
 import io.ottla.cluster.membership.PeerTransport;
 import io.ottla.platform.concurrent.Loop;
 import io.ottla.platform.concurrent.ReadBarrier;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.replication.api.Entry;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.replica.LocalReplicationGroup;
@@ -173,6 +174,11 @@ public final class ClusterLeaders implements AutoCloseable {
    */
   public boolean awaitCurrentView() {
     return readBarrier.await(System.nanoTime());
+  }
+
+  /** Returns why the latest metadata read barrier failed, or empty if it succeeded. */
+  public Optional<ServiceError> readBarrierError() {
+    return metadataFeed.catchUpError();
   }
 
   private boolean catchUp() {

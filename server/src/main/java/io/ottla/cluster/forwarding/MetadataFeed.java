@@ -1,6 +1,9 @@
 package io.ottla.cluster.forwarding;
 
 import com.fasterxml.jackson.annotation.JsonTypeName;
+import io.ottla.cluster.api.LeaderCallException;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.replication.api.Entry;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.replication.rpc.RpcRequest;
@@ -38,6 +41,8 @@ final class MetadataFeed extends LeaderService {
 
   /** Recent entries, keyed by the applied index of the view that precedes each. */
   private final ConcurrentSkipListMap<Long, Entry> entries = new ConcurrentSkipListMap<>();
+
+  private volatile Optional<ServiceError> catchUpError = Optional.empty();
 
   /**
    * Requests the metadata entries that the caller lacks.
@@ -124,7 +129,14 @@ final class MetadataFeed extends LeaderService {
    * failure.
    */
   boolean catchUp() {
-    return group.confirmLeadership(System.nanoTime(), true) || fetch(false);
+    catchUpError =
+        group.confirmLeadership(System.nanoTime(), true) ? Optional.empty() : fetch(false);
+    return catchUpError.isEmpty();
+  }
+
+  /** Returns why the latest {@link #catchUp} failed, or empty if it succeeded. */
+  Optional<ServiceError> catchUpError() {
+    return catchUpError;
   }
 
   /**
@@ -132,13 +144,16 @@ final class MetadataFeed extends LeaderService {
    * batched.
    */
   void pollOnce() throws InterruptedException {
-    Thread.sleep(fetch(true) ? FETCH_INTERVAL : FETCH_INTERVAL.multipliedBy(10));
+    Thread.sleep(fetch(true).isEmpty() ? FETCH_INTERVAL : FETCH_INTERVAL.multipliedBy(10));
   }
 
-  private boolean fetch(boolean longPoll) {
+  /** Updates the view. Returns the error, or empty on success. */
+  private Optional<ServiceError> fetch(boolean longPoll) {
     LeaderClient client = group.leaderClient().orElse(null);
     if (client == null) {
-      return false;
+      return Optional.of(
+          ServiceError.of(ErrorCode.NO_LEADER, "the metadata group currently has no leader")
+              .retrySoon());
     }
     try {
       ClusterView next = view.get();
@@ -153,10 +168,14 @@ final class MetadataFeed extends LeaderService {
         next = MetadataStateMachine.applyToView(next, entry);
       }
       viewPublisher.accept(next);
-      return true;
+      return Optional.empty();
     } catch (IOException e) {
       LOG.debug("failed to fetch metadata from the leader", e);
-      return false;
+      LeaderCallException failure =
+          e instanceof LeaderCallException callFailure
+              ? callFailure
+              : new LeaderCallException(ErrorCode.NODE_CALL_FAILED, client.node(), e);
+      return Optional.of(failure.error());
     }
   }
 }

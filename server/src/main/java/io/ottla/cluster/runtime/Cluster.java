@@ -346,6 +346,11 @@ public final class Cluster implements ServingCluster {
   }
 
   @Override
+  public Optional<ServiceError> readBarrierError() {
+    return mode.readBarrierError();
+  }
+
+  @Override
   public boolean confirmLeaders(Duration maxAge) throws InterruptedException {
     return mode.confirmLeaders(maxAge);
   }

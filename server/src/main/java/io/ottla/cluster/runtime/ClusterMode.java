@@ -2,6 +2,7 @@ package io.ottla.cluster.runtime;
 
 import io.ottla.cluster.api.PartitionHolds;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicationGroup;
@@ -72,6 +73,9 @@ interface ClusterMode {
 
   /** Implements {@link ServingCluster#awaitCurrentView}. */
   boolean awaitCurrentView();
+
+  /** Implements {@link ServingCluster#readBarrierError}. */
+  Optional<ServiceError> readBarrierError();
 
   /** Implements {@link ServingCluster#confirmLeaders}. */
   boolean confirmLeaders(Duration maxAge) throws InterruptedException;

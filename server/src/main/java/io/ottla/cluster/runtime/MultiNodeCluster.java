@@ -15,6 +15,7 @@ import io.ottla.cluster.membership.DeploymentView;
 import io.ottla.cluster.membership.Nodes;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicationGroup;
@@ -228,6 +229,11 @@ final class MultiNodeCluster implements ClusterMode {
   @Override
   public boolean awaitCurrentView() {
     return leaders.awaitCurrentView() && hasView();
+  }
+
+  @Override
+  public Optional<ServiceError> readBarrierError() {
+    return leaders.readBarrierError();
   }
 
   @Override

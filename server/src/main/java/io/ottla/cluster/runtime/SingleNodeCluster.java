@@ -6,6 +6,7 @@ import io.ottla.cluster.append.Accumulator;
 import io.ottla.cluster.append.AccumulatorLimits;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.listener.ServerAddress;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicationGroup;
@@ -132,6 +133,11 @@ final class SingleNodeCluster implements ClusterMode {
   @Override
   public boolean awaitCurrentView() {
     return cluster.isViewCurrent();
+  }
+
+  @Override
+  public Optional<ServiceError> readBarrierError() {
+    return Optional.empty();
   }
 
   @Override

@@ -1,7 +1,9 @@
 package io.ottla.service.admin;
 
 import io.ottla.cluster.api.AuthorizationContext;
+import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderQuery;
+import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.QueueConstraints;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.Deployment;
@@ -295,14 +297,21 @@ public final class Topics {
     return error.isPresent() ? ServiceResult.rejected(error.get()) : ServiceResult.ok(change);
   }
 
-  /** Rejects new partitions that the topic's consumer groups would have no memory for. */
+  /**
+   * Rejects new partitions that the topic's consumer groups would have no memory for. Fails if a
+   * coordinator cannot be queried, because partitions cannot be removed again.
+   */
   private static ServiceResult<PlannedChange> checkGroups(PlannedChange change) {
     Cluster cluster = change.cluster();
     int added = change.partitions() - change.topic().partitions();
     var query = new LeaderQuery.CheckAddedPartitions(change.topic().name(), added);
     for (int group = 1; added > 0 && group <= cluster.coordinatorCount(); group++) {
-      Optional<LimitExceeded> exceeded =
-          cluster.dataGroup(group).queryLeader(query).toOptional().orElse(Optional.empty());
+      DataGroup coordinator = cluster.dataGroup(group);
+      var response = LeaderRetry.call(cluster, () -> coordinator.queryLeader(query));
+      if (response instanceof ServiceResult.Rejected<?>(ServiceError error)) {
+        return ServiceResult.rejected(error);
+      }
+      Optional<LimitExceeded> exceeded = response.toOptional().orElseThrow();
       if (exceeded.isPresent()) {
         return ServiceResult.rejected(cluster.reject(exceeded.get()));
       }

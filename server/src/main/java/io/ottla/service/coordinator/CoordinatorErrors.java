@@ -72,6 +72,11 @@ public final class CoordinatorErrors {
     };
   }
 
+  /** Returns the retriable error for a failure of {@link ServingCluster#awaitCurrentView}. */
+  public static ServiceError metadataUnavailable(ServingCluster cluster) {
+    return cluster.readBarrierError().orElseGet(() -> noLeader("the metadata group"));
+  }
+
   /**
    * Returns a retriable {@code NO_LEADER} error.
    *

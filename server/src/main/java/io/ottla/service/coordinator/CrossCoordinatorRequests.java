@@ -122,7 +122,7 @@ public final class CrossCoordinatorRequests {
                             .decide(
                                 context ->
                                     context.http().reset(reset, restoredBounds, context.nowMs()))
-                        : ServiceResult.rejected(CoordinatorErrors.noLeader("the metadata group")));
+                        : ServiceResult.rejected(CoordinatorErrors.metadataUnavailable(cluster)));
     return result instanceof ServiceResult.Rejected<?>(ServiceError error)
         ? new RestoreGroupResponse(Optional.of(error.code()), error.detail())
         : new RestoreGroupResponse(Optional.empty(), "");

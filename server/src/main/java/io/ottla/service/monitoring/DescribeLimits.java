@@ -52,7 +52,7 @@ public final class DescribeLimits {
             found ->
                 found.awaitCurrentView()
                     ? ServiceResult.ok(describe(found))
-                    : ServiceResult.rejected(CoordinatorErrors.noLeader("the metadata group")));
+                    : ServiceResult.rejected(CoordinatorErrors.metadataUnavailable(found)));
   }
 
   private static LimitsReport describe(ServingCluster cluster) {

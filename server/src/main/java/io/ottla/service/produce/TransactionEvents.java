@@ -177,7 +177,8 @@ public final class TransactionEvents {
   /**
    * Checks the limit on scheduled events in each data group. Concurrent requests can still exhaust
    * it. The events are then appended without being indexed, and each queue defers them when it
-   * reads them.
+   * reads them. A failed query is ignored for the same reason, so that a failover of a participant
+   * does not delay the commit.
    */
   private Optional<LimitExceeded> checkScheduledEvents(ClusterView view) {
     record TopicInGroup(UUID topicId, int group) {}

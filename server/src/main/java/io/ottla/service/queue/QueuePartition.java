@@ -30,7 +30,6 @@ import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.RecordScanner;
 import io.ottla.storage.segment.SegmentSummary;
 import java.io.IOException;
-import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -48,28 +47,35 @@ public record QueuePartition(
     return cluster.dataGroup(topic, key.partition());
   }
 
-  /**
-   * Queries the partition's queue state. Returns empty if there is no leader, or if the leader does
-   * not have the state yet.
-   */
+  /** Like {@link #queryOrError}, for callers that do not report the cause of a failure. */
   public <T> Optional<T> query(QueueQuery<T> query) {
+    return queryOrError(query).toOptional();
+  }
+
+  /**
+   * Queries the partition's queue state. Fails if the leader cannot be queried, or does not have
+   * the state yet.
+   */
+  <T> ServiceResult<T> queryOrError(QueueQuery<T> query) {
     LeaderReplica leader =
         query.isHint() || !cluster.isMultiNode() ? group().localLeader().orElse(null) : null;
     return leader != null
-        ? leader.queryQueue(key, rules, cluster.clock().millis(), query::execute)
-        : queryLeader(List.of(key), query).getFirst();
+        ? orUnavailable(leader.queryQueue(key, rules, cluster.clock().millis(), query::execute))
+        : queryLeader(List.of(key), query).then(results -> orUnavailable(results.getFirst()));
   }
 
   /**
    * Queries several partitions of this partition's data group in one call to the leader. Results
-   * are in the order of {@code keys}.
+   * are in the order of {@code keys}, and empty where the leader does not have the state yet.
    */
-  <T> List<Optional<T>> queryLeader(List<QueueKey> keys, QueueQuery<T> query) {
+  <T> ServiceResult<List<Optional<T>>> queryLeader(List<QueueKey> keys, QueueQuery<T> query) {
     return group()
         .queryLeader(
-            new LeaderQuery.QueuePartitionsQuery<>(keys, rules, cluster.clock().millis(), query))
-        .toOptional()
-        .orElseGet(() -> Collections.nCopies(keys.size(), Optional.empty()));
+            new LeaderQuery.QueuePartitionsQuery<>(keys, rules, cluster.clock().millis(), query));
+  }
+
+  <T> ServiceResult<T> orUnavailable(Optional<T> result) {
+    return result.map(ServiceResult::ok).orElseGet(() -> ServiceResult.rejected(unavailable()));
   }
 
   boolean isReady() {
@@ -140,7 +146,8 @@ public record QueuePartition(
 
   /**
    * Returns the acknowledgements, or {@code DELAY_EXCEEDS_RETENTION} if retention could delete a
-   * released event before its delay ends. May block to query the leader.
+   * released event before its delay ends. May block to query the leader, and fails if that is
+   * impossible for longer than an election.
    */
   public ServiceResult<List<Ack>> validate(List<Ack> acks) {
     List<Ack> delayed =
@@ -150,11 +157,12 @@ public record QueuePartition(
     if (delayed.isEmpty()) {
       return ServiceResult.ok(acks);
     }
-    List<SegmentSummary> segments =
-        group()
-            .leaderReader()
-            .map(reader -> reader.segments(key.topicId(), key.partition()))
-            .orElse(List.of());
+    return LeaderRetry.call(cluster, () -> group().queryLeader(new LeaderQuery.ListSegments(id())))
+        .then(segments -> checkDelays(delayed, segments))
+        .map(_ -> acks);
+  }
+
+  private ServiceResult<List<Ack>> checkDelays(List<Ack> delayed, List<SegmentSummary> segments) {
     for (Ack ack : delayed) {
       Optional<ServiceError> error =
           QueueConstraints.checkDelay(topic, retentionAgeMs(segments, ack.first()), ack.delayMs());
@@ -162,7 +170,7 @@ public record QueuePartition(
         return ServiceResult.rejected(error.get().inField("delay_ms"));
       }
     }
-    return ServiceResult.ok(acks);
+    return ServiceResult.ok(delayed);
   }
 
   /** Returns the time since the last append to an offset's segment, or 0 if that is unknown. */

@@ -66,11 +66,11 @@ public final class QueueReader {
       long firstOffset = i == firstPartitionIndex ? offset : 0;
       boolean hasMore = true;
       while (hasMore && reader.stopReason == null) {
-        List<DeliveryRange> ranges =
-            partition.query(new QueueQuery.DeadLettersFrom(firstOffset)).orElse(null);
-        if (ranges == null) {
-          return ServiceResult.rejected(partition.unavailable());
+        var page = partition.queryOrError(new QueueQuery.DeadLettersFrom(firstOffset));
+        if (page instanceof ServiceResult.Rejected<?>(ServiceError error)) {
+          return ServiceResult.rejected(error);
         }
+        List<DeliveryRange> ranges = page.toOptional().orElseThrow();
         for (DeliveryRange range : ranges) {
           reader.read(partition, range);
           firstOffset = range.end();
@@ -114,7 +114,7 @@ public final class QueueReader {
         } catch (LeaderCallException e) {
           stopReason = e.error();
         } catch (IOException e) {
-          stopReason = partition.unavailable();
+          stopReason = partition.group().readBarrierError().orElseGet(partition::unavailable);
         }
       }
       if (offset < range.end()) {

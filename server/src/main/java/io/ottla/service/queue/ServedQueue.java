@@ -15,7 +15,6 @@ import io.ottla.state.queue.QueueTable.QueueKey;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -128,14 +127,15 @@ public record ServedQueue(
   }
 
   private <T> ServiceResult<List<T>> queryAll(QueueQuery<T> query) {
-    Function<QueuePartition, Optional<T>> lookup = batchedQuery(query);
+    Function<QueuePartition, ServiceResult<T>> lookup = batchedQueryOrError(query);
     List<T> results = new ArrayList<>();
     for (QueuePartition partition : partitions) {
-      Optional<T> result = lookup.apply(partition);
-      if (result.isEmpty()) {
-        return ServiceResult.rejected(partition.unavailable());
+      switch (lookup.apply(partition)) {
+        case ServiceResult.Ok<T>(T result) -> results.add(result);
+        case ServiceResult.Rejected<T>(var error) -> {
+          return ServiceResult.rejected(error);
+        }
       }
-      results.add(result.get());
     }
     return ServiceResult.ok(results);
   }
@@ -146,10 +146,14 @@ public record ServedQueue(
    * results. The function is not thread-safe.
    */
   <T> Function<QueuePartition, Optional<T>> batchedQuery(QueueQuery<T> query) {
-    Map<QueueKey, Optional<T>> results = new HashMap<>();
+    return batchedQueryOrError(query).andThen(ServiceResult::toOptional);
+  }
+
+  private <T> Function<QueuePartition, ServiceResult<T>> batchedQueryOrError(QueueQuery<T> query) {
+    Map<QueueKey, ServiceResult<Optional<T>>> results = new HashMap<>();
     return partition -> {
       if (!cluster.isMultiNode() || (query.isHint() && !partition.group().hasRemoteLeader())) {
-        return partition.query(query);
+        return partition.queryOrError(query);
       }
       if (!results.containsKey(partition.key())) {
         List<QueueKey> keys =
@@ -157,10 +161,13 @@ public record ServedQueue(
                 .filter(other -> other.group().number() == partition.group().number())
                 .map(QueuePartition::key)
                 .toList();
-        Iterator<Optional<T>> iterator = partition.queryLeader(keys, query).iterator();
-        keys.forEach(key -> results.put(key, iterator.next()));
+        ServiceResult<List<Optional<T>>> response = partition.queryLeader(keys, query);
+        for (int i = 0; i < keys.size(); i++) {
+          int index = i;
+          results.put(keys.get(index), response.map(values -> values.get(index)));
+        }
       }
-      return results.get(partition.key());
+      return results.get(partition.key()).then(partition::orUnavailable);
     };
   }
 

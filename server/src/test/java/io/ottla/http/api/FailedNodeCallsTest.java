@@ -13,12 +13,17 @@ import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.membership.Nodes;
 import io.ottla.cluster.membership.PeerServices;
 import io.ottla.cluster.runtime.Cluster;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.queue.ServedQueue;
+import io.ottla.state.queue.QueueCommand.Ack;
+import io.ottla.state.queue.QueueCommand.AckType;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -61,6 +66,8 @@ class FailedNodeCallsTest {
     String topic = "{\"name\":\"t\",\"partitions\":3}";
     eventually(() -> assertThat(nodes.api(1).post("/topic", topic).status()).isIn(201, 409));
     eventually(() -> nodes.api(4).get("/search?topic=t").ok(200));
+    String queue = "{\"name\":\"q\",\"topics\":[\"t\"]}";
+    eventually(() -> assertThat(nodes.api(4).post("/queue", queue).status()).isIn(201, 409));
     Cluster cluster = nodes.deployment(1).onlineClusters().getFirst();
     for (int node = 1; node <= 3; node++) {
       for (var group : ClusterLayout.groups(cluster.identity()).subList(1, 4)) {
@@ -95,6 +102,38 @@ class FailedNodeCallsTest {
   }
 
   @Test
+  void failedQueueQueryIsNotReportedAsAMissingLeader() {
+    assertRejectedWithCause(() -> queue().counts());
+    assertReportsCause("/queue/q/dead");
+  }
+
+  @Test
+  void delayOfAReleaseIsNotAcceptedUnchecked() {
+    var release = new Ack(AckType.RELEASE, 1, 0, 1, 1_000, "");
+
+    assertRejectedWithCause(() -> queue().partitions().getFirst().validate(List.of(release)));
+  }
+
+  @Test
+  void partitionsAreNotAddedUnchecked() {
+    String response = nodes.api(4).send("PATCH", "/topic/t", "{\"partitions\":4}").text();
+
+    assertThat(cluster().view().topic("t").orElseThrow().partitions()).isEqualTo(3);
+    assertThat(response).contains("node_call_failed", CAUSE);
+  }
+
+  @Test
+  @Order(Integer.MAX_VALUE - 1)
+  void failedMetadataBarrierIsNotReportedAsAMissingLeader() {
+    var group = ClusterLayout.groups(cluster().identity()).getFirst();
+    for (int node = 1; node <= 3; node++) {
+      PeerServices.fail(nodes.nodes(node), "leader/" + group.id(), CAUSE);
+    }
+
+    assertReportsCause("/limits");
+  }
+
+  @Test
   void callThatKeepsFailingIsLoggedEvenIfTheCallerIgnoresIt() {
     eventually(
         () -> {
@@ -115,6 +154,19 @@ class FailedNodeCallsTest {
     eventually(
         () ->
             assertThat(nodes.api(4).get(path).text()).as(path).contains("node_call_failed", CAUSE));
+  }
+
+  private static void assertRejectedWithCause(Supplier<ServiceResult<?>> request) {
+    eventually(() -> assertThat(request.get().toString()).contains("NODE_CALL_FAILED", CAUSE));
+  }
+
+  private static Cluster cluster() {
+    return nodes.deployment(4).onlineClusters().getFirst();
+  }
+
+  private static ServedQueue queue() {
+    var queue = cluster().view().queue("q").orElseThrow();
+    return new ServedQueue(cluster(), queue, List.of(), _ -> true).unfiltered();
   }
 
   private static List<String> warnings() {
