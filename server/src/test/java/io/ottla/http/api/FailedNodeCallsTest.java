@@ -47,8 +47,7 @@ import org.slf4j.LoggerFactory;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class FailedNodeCallsTest {
   private static final String CAUSE = "injected failure";
-  private static final Logger LOGGER =
-      (Logger) LoggerFactory.getLogger(Nodes.class.getPackageName());
+  private static final Logger LOG = (Logger) LoggerFactory.getLogger(Nodes.class.getPackageName());
   private static final ListAppender<ILoggingEvent> APPENDER = new ListAppender<>();
 
   @TempDir private static Path directory;
@@ -76,14 +75,14 @@ class FailedNodeCallsTest {
     }
     APPENDER.list = new CopyOnWriteArrayList<>();
     APPENDER.start();
-    LOGGER.setLevel(Level.WARN);
-    LOGGER.addAppender(APPENDER);
+    LOG.setLevel(Level.WARN);
+    LOG.addAppender(APPENDER);
   }
 
   @AfterAll
   static void stopNodes() throws IOException {
-    LOGGER.detachAppender(APPENDER);
-    LOGGER.setLevel(null);
+    LOG.detachAppender(APPENDER);
+    LOG.setLevel(null);
     if (nodes != null) {
       nodes.close();
     }
