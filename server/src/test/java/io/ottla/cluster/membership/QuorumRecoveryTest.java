@@ -54,9 +54,11 @@ class QuorumRecoveryTest {
   @Test
   void twoSurvivorsRecoverAndTheOldVotersRejoin() throws Exception {
     assertThatThrownBy(() -> recovery(4).execute(Set.of())).hasMessageContaining("quorum works");
-    long oldIndex = view(4).appliedIndex();
     stop(1, 2);
     awaitMembership();
+    // Until now, the controller could commit entries of its own, such as the initial feature level.
+    eventually(() -> view(4).appliedIndex() == view(3).appliedIndex());
+    long oldIndex = view(4).appliedIndex();
     assertThat(recovery(4).plan(Set.of()).lost()).containsExactly(1, 2);
     assertThatThrownBy(() -> recovery(4).execute(Set.of(1))).hasMessageContaining("--lost 1,2");
     assertThat(view(4).appliedIndex()).isEqualTo(oldIndex);
