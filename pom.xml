@@ -33,6 +33,8 @@
     <helidon.version>4.5.0</helidon.version>
     <jackson.version>3.1.0</jackson.version>
     <re2j.version>1.8</re2j.version>
+    <cel.version>0.15.0</cel.version>
+    <guava.version>33.7.2-jre</guava.version>
     <sqlite-jdbc.version>3.53.2.0</sqlite-jdbc.version>
     <lz4-java.version>1.13.0</lz4-java.version>
     <zstd-jni.version>1.5.7-28</zstd-jni.version>
@@ -121,6 +123,10 @@
       <dependency><groupId>org.junit</groupId><artifactId>junit-bom</artifactId><version>${junit.version}</version><type>pom</type><scope>import</scope></dependency>
 
       <dependency><groupId>com.google.re2j</groupId><artifactId>re2j</artifactId><version>${re2j.version}</version></dependency>
+      <dependency><groupId>dev.cel</groupId><artifactId>common</artifactId><version>${cel.version}</version></dependency>
+      <dependency><groupId>dev.cel</groupId><artifactId>compiler</artifactId><version>${cel.version}</version></dependency>
+      <dependency><groupId>dev.cel</groupId><artifactId>runtime</artifactId><version>${cel.version}</version></dependency>
+      <dependency><groupId>com.google.guava</groupId><artifactId>guava</artifactId><version>${guava.version}</version></dependency>
       <dependency><groupId>org.xerial</groupId><artifactId>sqlite-jdbc</artifactId><version>${sqlite-jdbc.version}</version></dependency>
       <dependency><groupId>at.yawk.lz4</groupId><artifactId>lz4-java</artifactId><version>${lz4-java.version}</version></dependency>
       <dependency><groupId>com.github.luben</groupId><artifactId>zstd-jni</artifactId><version>${zstd-jni.version}</version></dependency>

@@ -35,6 +35,11 @@
     <dependency><groupId>org.pcollections</groupId><artifactId>pcollections</artifactId></dependency>
     <dependency><groupId>org.xerial</groupId><artifactId>sqlite-jdbc</artifactId></dependency>
     <dependency><groupId>com.google.re2j</groupId><artifactId>re2j</artifactId></dependency>
+    <dependency><groupId>dev.cel</groupId><artifactId>common</artifactId></dependency>
+    <dependency><groupId>dev.cel</groupId><artifactId>compiler</artifactId></dependency>
+    <dependency><groupId>dev.cel</groupId><artifactId>runtime</artifactId></dependency>
+    <!-- Declared only because cel-java's API returns Guava's collections. -->
+    <dependency><groupId>com.google.guava</groupId><artifactId>guava</artifactId></dependency>
     <dependency><groupId>io.helidon.webserver</groupId><artifactId>helidon-webserver</artifactId></dependency>
     <dependency><groupId>io.helidon.http</groupId><artifactId>helidon-http</artifactId></dependency>
     <dependency><groupId>io.helidon.common</groupId><artifactId>helidon-common-buffers</artifactId></dependency>

@@ -33,7 +33,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class PackageDependenciesTest {
   /** The server's top-level packages. Each may import only those before it. */
   private static final List<String> LAYERS =
-      names("platform security storage replication state cluster service http kafka server");
+      names(
+          "platform security storage replication state content cluster service http kafka server");
 
   /**
    * Packages with stricter limits than their layer, and the other modules. A package may import
@@ -58,6 +59,7 @@ class PackageDependenciesTest {
           allow("storage.catalog"),
           allow("replication", "platform.concurrent platform.disk platform.metrics"),
           allow("replication.rpc", "platform.json security"),
+          allow("content", "platform.result storage.record"),
           allow("state.limit", "platform.result"),
           allow("state.group", "security.authorization state.limit"),
           allow("state.queue", "state.limit storage.record"),
@@ -68,7 +70,7 @@ class PackageDependenciesTest {
           allow(
               "http",
               "platform.concurrent platform.memory platform.metrics platform.result platform.yaml",
-              "security storage.record replication.rpc state cluster service"),
+              "security storage.record replication.rpc state content cluster service"),
           allow(
               "kafka",
               "platform.concurrent platform.memory platform.metrics platform.result",
@@ -76,7 +78,7 @@ class PackageDependenciesTest {
           allow(
               "server",
               "platform.disk platform.memory platform.result platform.yaml",
-              "security storage.record replication cluster service http kafka"),
+              "security storage.record replication content cluster service http kafka"),
           allow("client"),
           allow("junit", "client"),
           allow("cli", "client platform.disk security storage.archive"),
@@ -272,10 +274,12 @@ class PackageDependenciesTest {
   @ParameterizedTest
   @CsvSource({
     "ch.qos.logback, server",
-    "com.github.benmanes, security state.partition state.producer state.transaction service",
+    "com.github.benmanes, security state.partition state.producer state.transaction content"
+        + " service",
     "com.github.luben, storage.record http",
     "com.google.re2j, service",
     "com.nimbusds, security",
+    "dev.cel, content",
     "io.github.bucket4j, security",
     "io.helidon, http",
     "io.prometheus, http",
@@ -291,7 +295,7 @@ class PackageDependenciesTest {
     "org.xerial.snappy, storage.record",
     "picocli, server cli demo benchmarks torture",
     "tools.jackson.core, platform.json security storage.archive state cluster service.webhook"
-        + " platform.yaml http client cli",
+        + " platform.yaml content http client cli",
     "tools.jackson.databind, platform.json security storage.archive replication.rpc state cluster"
         + " http testkit demo benchmarks torture",
     "tools.jackson.dataformat, platform.yaml http testkit"

@@ -80,6 +80,7 @@ public record Problem(
       case ErrorDetail.Field(String name) -> members.put("field", name);
       case ErrorDetail.Index(int index) -> members.put("index", index);
       case ErrorDetail.Line(int line) -> members.put("line", line);
+      case ErrorDetail.Column(int column) -> members.put("column", column);
       case ErrorDetail.Id(String id) -> members.put("id", id);
       case ErrorDetail.Candidates(List<String> clusters) -> members.put("candidates", clusters);
       case ErrorDetail.Partition(int partition) -> members.put("partition", partition);

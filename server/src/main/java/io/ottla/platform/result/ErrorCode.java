@@ -31,6 +31,8 @@ public enum ErrorCode {
   DATA_LOSS_NOT_ALLOWED(Category.CONFLICT, false),
   PARTITION_OUT_OF_RANGE(Category.UNPROCESSABLE, false),
   KEY_REQUIRED(Category.UNPROCESSABLE, false),
+  /** A filter is malformed, too long or outside the supported subset of CEL. */
+  INVALID_FILTER(Category.UNPROCESSABLE, false),
   ID_REUSED(Category.UNPROCESSABLE, false),
   RECORD_TOO_LARGE(Category.TOO_LARGE, false),
   BATCH_TOO_LARGE(Category.TOO_LARGE, false),
@@ -56,6 +58,8 @@ public enum ErrorCode {
   GROUP_NOT_FOUND(Category.NOT_FOUND, false),
   GROUP_ACTIVE(Category.CONFLICT, false),
   GROUP_PROTOCOL(Category.CONFLICT, false),
+  /** A consumer's filter differs from its stored one, or from that of its group's members. */
+  FILTER_DIFFERS(Category.CONFLICT, false),
   QUEUE_NOT_FOUND(Category.NOT_FOUND, false),
   QUEUE_EXISTS(Category.CONFLICT, false),
   TOO_MANY_QUEUES(Category.LIMIT_REACHED, false),

@@ -16,6 +16,9 @@ public sealed interface ErrorDetail {
   /** The one-based line of the document that caused the error. */
   record Line(int line) implements ErrorDetail {}
 
+  /** The one-based column, in code points, of the expression that caused the error. */
+  record Column(int column) implements ErrorDetail {}
+
   /** The id of the offending event. */
   record Id(String id) implements ErrorDetail {}
 

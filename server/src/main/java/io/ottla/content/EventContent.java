@@ -1,0 +1,106 @@
+package io.ottla.content;
+
+import io.ottla.storage.record.Header;
+import io.ottla.storage.record.StoredRecord;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An event as filters see it. Each part is decoded on first use, and then shared by all filters
+ * that are evaluated on this instance. A decoded value can be many times larger than the record, so
+ * do not retain instances. Not thread-safe.
+ */
+public final class EventContent {
+  private final String topic;
+  private final StoredRecord record;
+  private final long keyAndHeaderBytes;
+  private @Nullable Object key;
+  private @Nullable Map<String, Object> headers;
+  private boolean isValueParsed;
+  private Optional<SizedValue> entireValue = Optional.empty();
+
+  /** Creates the view of a record in the topic with the given name. */
+  public EventContent(String topic, StoredRecord record) {
+    this.topic = topic;
+    this.record = record;
+    long bytes = record.key() == null ? 0 : record.key().remaining();
+    for (Header header : record.headers()) {
+      bytes += header.name().length() + (header.value() == null ? 0 : header.value().length);
+    }
+    this.keyAndHeaderBytes = bytes;
+  }
+
+  /** Returns the total size of the key, value and headers. */
+  public long sizeBytes() {
+    return keyAndHeaderBytes + valueBytes();
+  }
+
+  private int valueBytes() {
+    return record.value() == null ? 0 : record.value().remaining();
+  }
+
+  long keyAndHeaderBytes() {
+    return keyAndHeaderBytes;
+  }
+
+  int headerCount() {
+    return record.headers().size();
+  }
+
+  /** Returns a variable other than the value, or empty if there is none with this name. */
+  Optional<Object> attribute(String name) {
+    return switch (name) {
+      case FieldPath.TOPIC -> Optional.of(topic);
+      case FieldPath.KEY -> Optional.of(key());
+      case FieldPath.HEADERS -> Optional.of(headers());
+      case FieldPath.TIMESTAMP -> Optional.of(record.timestampMs());
+      default -> Optional.empty();
+    };
+  }
+
+  private Object key() {
+    if (key == null) {
+      key = CelValues.ofBytes(record.key());
+    }
+    return key;
+  }
+
+  /** Returns the last header of each name, like Kafka's {@code Headers.lastHeader}. */
+  private Map<String, Object> headers() {
+    if (headers == null) {
+      headers = new HashMap<>();
+      for (Header header : record.headers()) {
+        headers.put(header.name(), CelValues.ofBytes(header.value()));
+      }
+    }
+    return headers;
+  }
+
+  /** Returns the entire value, or empty if it has too many elements. */
+  Optional<SizedValue> entireValue() {
+    if (!isValueParsed) {
+      entireValue = value(Projection.ENTIRE);
+      isValueParsed = true;
+    }
+    return entireValue;
+  }
+
+  /** Parses parts of the value, without caching. Returns empty if they have too many elements. */
+  Optional<SizedValue> value(Projection projection) {
+    Object decoded = CelValues.ofBytes(record.value());
+    return decoded instanceof String text
+        ? ValueParser.parse(text, projection)
+        : Optional.of(new SizedValue(decoded, 1, valueBytes()));
+  }
+
+  /** Returns what the path denotes, if it exists. A list or map may lack its content. */
+  Optional<Object> select(FieldPath path) {
+    Optional<Object> variable =
+        path.variable().equals(FieldPath.VALUE)
+            ? entireValue().or(() -> value(Projection.ofScalar(path))).map(SizedValue::value)
+            : attribute(path.variable());
+    return variable.flatMap(path::select);
+  }
+}

@@ -1,0 +1,135 @@
+package io.ottla.content;
+
+import dev.cel.runtime.CelEvaluationException;
+import dev.cel.runtime.CelRuntime;
+import io.ottla.platform.result.ServiceResult;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/**
+ * A compiled condition on events, in a subset of the <a href="https://cel.dev">Common Expression
+ * Language</a>. {@code docs/filters.md} describes the language. Immutable.
+ *
+ * <p>cel-java has no cost limit. The subset has no loops and cannot build values larger than its
+ * input, so the cost of an evaluation is at most proportional to the size of the filter times the
+ * size of the data that it uses. That product is checked before each evaluation. A verdict
+ * therefore depends only on the filter, its claims and the event, and never on the load.
+ */
+public final class Filter implements EventPredicate {
+  /** The maximum length of a filter, in UTF-16 code units. */
+  public static final int MAX_CHARS = 1_024;
+
+  /** The maximum cost of one evaluation. A unit takes about a nanosecond in the worst case. */
+  private static final long MAX_COST = 200_000_000;
+
+  private final String text;
+  private final CelRuntime.Program program;
+  private final FilterAnalysis analysis;
+  private final Map<String, Object> claims;
+
+  /** The result of evaluating a filter. */
+  public enum Verdict {
+    MATCH,
+    NO_MATCH,
+    /**
+     * The event does not match, because a field is missing, has the wrong type or is too large for
+     * this filter.
+     */
+    ERROR
+  }
+
+  Filter(
+      String text,
+      CelRuntime.Program program,
+      FilterAnalysis analysis,
+      Map<String, Object> claims) {
+    this.text = text;
+    this.program = program;
+    this.analysis = analysis;
+    this.claims = claims;
+  }
+
+  /**
+   * Compiles a client's filter. This takes about a millisecond unless the filter is cached.
+   *
+   * @return {@code INVALID_FILTER}, with the line and column, if the text is malformed or outside
+   *     the subset
+   */
+  public static ServiceResult<Filter> compile(String text) {
+    return FilterCompiler.compileCached(text);
+  }
+
+  /** Like {@link #compile}, but for the filter of a grant, which may also use {@code auth}. */
+  public static ServiceResult<Filter> compileForGrant(String text) {
+    return FilterCompiler.compile(text, true);
+  }
+
+  /**
+   * Returns this filter with {@code auth} bound to the given claims. They are never parsed as part
+   * of the expression.
+   *
+   * @param newClaims JSON values: strings, booleans, numbers, lists and maps. Null values are
+   *     treated as absent
+   */
+  public Filter withClaims(Map<String, ?> newClaims) {
+    return new Filter(text, program, analysis, CelValues.ofClaims(newClaims));
+  }
+
+  /** Returns the text from which this filter was compiled. */
+  public String text() {
+    return text;
+  }
+
+  @Override
+  public Verdict evaluate(EventContent event) {
+    Optional<SizedValue> value = affordableValue(event);
+    if (value.isEmpty()) {
+      return Verdict.ERROR;
+    }
+    try {
+      Object result = program.eval(name -> resolve(name, event, value.get()));
+      if (result instanceof Boolean matches) {
+        return matches ? Verdict.MATCH : Verdict.NO_MATCH;
+      }
+      return Verdict.ERROR;
+    } catch (CelEvaluationException e) {
+      return Verdict.ERROR;
+    }
+  }
+
+  /**
+   * Returns the value to evaluate, or empty if that would cost too much. Prefers the entire value,
+   * which is parsed once for all filters.
+   */
+  private Optional<SizedValue> affordableValue(EventContent event) {
+    long budget = MAX_COST - analysis.cost(event.headerCount(), event.keyAndHeaderBytes());
+    Predicate<SizedValue> isAffordable =
+        value -> analysis.cost(value.elements(), value.chars()) <= budget;
+    if (!analysis.usesValue()) {
+      return Optional.of(SizedValue.NULL).filter(isAffordable);
+    }
+    return event
+        .entireValue()
+        .filter(isAffordable)
+        .or(() -> event.value(analysis.projection()).filter(isAffordable));
+  }
+
+  private Optional<Object> resolve(String name, EventContent event, SizedValue value) {
+    return switch (name) {
+      case FieldPath.VALUE -> Optional.of(value.value());
+      case FieldPath.AUTH -> Optional.of(claims);
+      default -> event.attribute(name);
+    };
+  }
+
+  @Override
+  public RequiredEqualities requiredEqualities() {
+    return RequiredEqualities.of(analysis.root(), claims);
+  }
+
+  @Override
+  public String toString() {
+    return text;
+  }
+}

@@ -1,0 +1,180 @@
+package io.ottla.content;
+
+import dev.cel.common.Operator;
+import dev.cel.common.ast.CelExpr;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Checks that a syntax tree is in the supported subset of CEL, and determines its cost and the
+ * parts of a value that it uses. Immutable once {@link #of} has returned.
+ */
+final class FilterAnalysis {
+  private static final List<String> EVENT_VARIABLES =
+      List.of(
+          FieldPath.TOPIC, FieldPath.KEY, FieldPath.HEADERS, FieldPath.TIMESTAMP, FieldPath.VALUE);
+  private static final List<String> FUNCTIONS =
+      List.of("size", "int", "double", "startsWith", "endsWith", "contains");
+  private static final Set<String> OPERATORS =
+      Stream.of(
+              Operator.EQUALS,
+              Operator.NOT_EQUALS,
+              Operator.LESS,
+              Operator.LESS_EQUALS,
+              Operator.GREATER,
+              Operator.GREATER_EQUALS,
+              Operator.LOGICAL_AND,
+              Operator.LOGICAL_OR,
+              Operator.LOGICAL_NOT,
+              Operator.IN,
+              Operator.INDEX)
+          .map(Operator::getFunction)
+          .collect(Collectors.toUnmodifiableSet());
+
+  /** The cost of one operation per element of its operands. cel-java visits each one. */
+  private static final int COST_PER_ELEMENT = 100;
+
+  private static final int COST_PER_CHAR = 2;
+
+  private final CelExpr root;
+  private final boolean allowsAuth;
+  private Projection projection = Projection.SHALLOW;
+  private boolean usesValue;
+  private int operations;
+
+  /** The total length of the arguments of {@code contains}, whose worst case is quadratic. */
+  private int searchedChars;
+
+  /** Thrown for valid CEL that is outside the subset. */
+  static final class UnsupportedExpressionException extends Exception {
+    private static final long serialVersionUID = 1L;
+
+    private final long expressionId;
+
+    private UnsupportedExpressionException(CelExpr expression, String reason) {
+      super(reason);
+      this.expressionId = expression.id();
+    }
+
+    long expressionId() {
+      return expressionId;
+    }
+  }
+
+  private FilterAnalysis(CelExpr root, boolean allowsAuth) {
+    this.root = root;
+    this.allowsAuth = allowsAuth;
+  }
+
+  static FilterAnalysis of(CelExpr root, boolean allowsAuth) throws UnsupportedExpressionException {
+    var analysis = new FilterAnalysis(root, allowsAuth);
+    analysis.visit(root, Projection.ENTIRE);
+    return analysis;
+  }
+
+  CelExpr root() {
+    return root;
+  }
+
+  boolean usesValue() {
+    return usesValue;
+  }
+
+  Projection projection() {
+    return projection;
+  }
+
+  /** Returns an upper bound on the cost of evaluating the filter on data of the given size. */
+  long cost(long elements, long chars) {
+    return operations * (COST_PER_ELEMENT * elements + COST_PER_CHAR * chars)
+        + searchedChars * chars;
+  }
+
+  /**
+   * Visits an expression and its operands.
+   *
+   * @param used the parts of the expression's result that the enclosing expression uses
+   */
+  private void visit(CelExpr expression, Projection used) throws UnsupportedExpressionException {
+    switch (expression.getKind()) {
+      case CONSTANT -> {
+        return;
+      }
+      case IDENT -> visitVariable(expression, used);
+      case SELECT -> {
+        CelExpr.CelSelect selection = expression.select();
+        visitField(
+            selection.operand(),
+            selection.field(),
+            selection.testOnly() ? Projection.SHALLOW : used);
+      }
+      case CALL -> visitCall(expression, used);
+      case LIST -> visitAll(expression.list().elements());
+      default ->
+          throw new UnsupportedExpressionException(
+              expression, "map and message literals are not supported");
+    }
+    operations++;
+  }
+
+  private void visitAll(List<CelExpr> expressions) throws UnsupportedExpressionException {
+    for (CelExpr expression : expressions) {
+      visit(expression, Projection.ENTIRE);
+    }
+  }
+
+  private void visitField(CelExpr operand, String field, Projection used)
+      throws UnsupportedExpressionException {
+    visit(operand, new Projection(false, Map.of(field, used)));
+  }
+
+  private void visitVariable(CelExpr expression, Projection used)
+      throws UnsupportedExpressionException {
+    String name = expression.ident().name();
+    if (name.equals(FieldPath.VALUE)) {
+      usesValue = true;
+      projection = projection.union(used);
+    } else if (name.equals(FieldPath.AUTH)) {
+      if (!allowsAuth) {
+        throw new UnsupportedExpressionException(
+            expression, "auth is available only in the named filters of read grants");
+      }
+    } else if (!EVENT_VARIABLES.contains(name)) {
+      throw new UnsupportedExpressionException(
+          expression,
+          "unknown variable %s: quote a string, or use one of %s"
+              .formatted(name, String.join(", ", EVENT_VARIABLES)));
+    }
+  }
+
+  private void visitCall(CelExpr expression, Projection used)
+      throws UnsupportedExpressionException {
+    CelExpr.CelCall call = expression.call();
+    String function = call.function();
+    if (!OPERATORS.contains(function) && !FUNCTIONS.contains(function)) {
+      throw new UnsupportedExpressionException(
+          expression,
+          "%s is not supported: use comparisons, &&, ||, !, in, has, %s"
+              .formatted(function.replace("_", ""), String.join(", ", FUNCTIONS)));
+    }
+    Optional<String> literal =
+        call.args().isEmpty() ? Optional.empty() : FieldPath.stringLiteral(call.args().getLast());
+    if (function.equals(Operator.INDEX.getFunction()) && literal.isPresent()) {
+      visitField(call.args().getFirst(), literal.get(), used);
+      return;
+    }
+    if (function.equals("contains")) {
+      if (literal.isEmpty()) {
+        throw new UnsupportedExpressionException(
+            expression, "the argument of contains must be a string literal");
+      }
+      searchedChars += literal.get().length();
+    }
+    visitAll(call.target().stream().toList());
+    visitAll(call.args());
+  }
+}

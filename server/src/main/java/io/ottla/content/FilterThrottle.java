@@ -1,0 +1,62 @@
+package io.ottla.content;
+
+import java.time.Duration;
+import java.util.concurrent.Semaphore;
+
+/**
+ * Limits the evaluation of filters to half of the processors. Virtual threads are not preempted, so
+ * a few scans could otherwise occupy all carrier threads. This also bounds the number of large
+ * values that are parsed at once.
+ *
+ * <p>Scans hold one of the process's permits for about two milliseconds at a time, and get them in
+ * arrival order. The first few small events of a scan need no permit, so that live events do not
+ * wait behind long scans.
+ *
+ * <p>Each scan uses its own instance. Not thread-safe.
+ */
+public final class FilterThrottle {
+  private static final Semaphore PERMITS =
+      new Semaphore(Math.max(1, Runtime.getRuntime().availableProcessors() / 2), true);
+  private static final long TIME_SLICE_NANOS = Duration.ofMillis(2).toNanos();
+  private static final int UNTHROTTLED_BYTES = 16 * 1024;
+
+  /** Added to the size of each event, so that at most 32 evaluations need no permit. */
+  private static final int EVALUATION_OVERHEAD_BYTES = 512;
+
+  private long evaluatedBytes;
+  private boolean hasPermit;
+  private long acquiredNanos;
+
+  /** Blocks until the caller may evaluate a filter on the event. */
+  public void beforeEvaluating(EventContent event) {
+    evaluatedBytes += EVALUATION_OVERHEAD_BYTES + event.sizeBytes();
+    if (hasPermit && System.nanoTime() - acquiredNanos > TIME_SLICE_NANOS) {
+      release();
+      yieldIfVirtual();
+    }
+    if (!hasPermit && evaluatedBytes > UNTHROTTLED_BYTES) {
+      PERMITS.acquireUninterruptibly();
+      hasPermit = true;
+      acquiredNanos = System.nanoTime();
+    }
+  }
+
+  /**
+   * Releases the permit, if one is held. Must be called before blocking, and in a {@code finally}
+   * block. The scan can continue afterwards.
+   */
+  public void release() {
+    if (hasPermit) {
+      hasPermit = false;
+      PERMITS.release();
+    }
+  }
+
+  /** Lets other requests run even if there is only one carrier thread. */
+  @SuppressWarnings("ThreadPriorityCheck")
+  private static void yieldIfVirtual() {
+    if (Thread.currentThread().isVirtual()) {
+      Thread.yield();
+    }
+  }
+}
