@@ -144,6 +144,9 @@ public interface ServingCluster {
    */
   PartitionWaiters waiters();
 
+  /** Returns the notifications about the queues of the local replicas. */
+  QueueSignals queueSignals();
+
   /**
    * Called after Kafka listeners have opened, so that other nodes learn of them. Does not block.
    */

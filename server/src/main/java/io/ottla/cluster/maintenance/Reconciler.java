@@ -13,7 +13,6 @@ import io.ottla.state.limit.StateLimits;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataCommand;
-import io.ottla.state.metadata.Queue.QueueSource;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.DataCommand;
 import io.ottla.state.partition.DataCommand.OfPartition;
@@ -21,8 +20,6 @@ import io.ottla.state.partition.LeaderReplica;
 import io.ottla.state.partition.PartitionConfig;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.SplitCheckpoints;
-import io.ottla.state.queue.QueueCommand;
-import io.ottla.state.queue.QueueTable.QueueKey;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -30,7 +27,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -70,6 +66,7 @@ public final class Reconciler implements AutoCloseable {
   private final WakeupSignal wakeupSignal;
   private final IdleTracker idleTracker;
   private final QueueLossLog queueLosses;
+  private final QueueReconciler queues;
   private final Map<Integer, PendingTopics> pendingByGroup =
       new HashMap<>(); // reconciler thread only
   private final Object monitor = new Object();
@@ -91,6 +88,7 @@ public final class Reconciler implements AutoCloseable {
     this.idleTracker = idleTracker;
     this.cluster = cluster;
     this.queueLosses = new QueueLossLog(cluster.clock().millis());
+    this.queues = new QueueReconciler(cluster);
     this.updateLimits = updateLimits;
     this.loop = Loop.create(Thread.ofVirtual(), "reconciler-" + cluster.name(), this::runOnce);
   }
@@ -329,11 +327,8 @@ public final class Reconciler implements AutoCloseable {
     }
     pending.completePass(changes.stream().map(OfPartition::topicId).collect(Collectors.toSet()));
     List<DataCommand> commands = new ArrayList<>(changes);
-    commands.addAll(diffQueues(group.number(), leader.queues().owners()));
-    // Without a read barrier, no command closes an obsolete queue.
-    if (topicIds.isEmpty()
-        && commands.isEmpty()
-        && desiredQueues(group.number()).keySet().equals(leader.queues().keys())) {
+    commands.addAll(queues.diff(group.number(), term, leader.queues()));
+    if (topicIds.isEmpty() && commands.isEmpty() && queues.isConverged(group.number())) {
       convergedInputs.put(group.number(), inputs);
     }
     return Optional.of(commands);
@@ -377,51 +372,6 @@ public final class Reconciler implements AutoCloseable {
       }
     }
     return Optional.of(new DataCommand.SplitGroup(groupCount, children));
-  }
-
-  /**
-   * Returns the commands that open and close queues, or change their owners. Like a drop, a close
-   * requires a read barrier.
-   */
-  private List<DataCommand> diffQueues(int group, Map<QueueKey, Long> actualOwners)
-      throws InterruptedException {
-    boolean mayClose =
-        !desiredQueues(group).keySet().containsAll(actualOwners.keySet())
-            && cluster.awaitCurrentView();
-    Map<QueueKey, QueueCommand.Open> desired = desiredQueues(group);
-    List<DataCommand> commands = new ArrayList<>();
-    for (QueueKey key : actualOwners.keySet()) {
-      if (mayClose && !desired.containsKey(key)) {
-        commands.add(new DataCommand.OfQueue(key, new QueueCommand.Close()));
-      }
-    }
-    desired.forEach(
-        (key, open) -> {
-          if (!Objects.equals(actualOwners.get(key), open.owner())) {
-            commands.add(new DataCommand.OfQueue(key, open));
-          }
-        });
-    return commands;
-  }
-
-  private Map<QueueKey, QueueCommand.Open> desiredQueues(int group) {
-    ClusterView view = cluster.view();
-    Map<QueueKey, QueueCommand.Open> desired = new HashMap<>();
-    for (var queue : view.queues()) {
-      long owner = queue.owner().fingerprint();
-      for (QueueSource source : queue.sources()) {
-        Topic topic = view.topic(source.topic()).orElse(null);
-        for (int partition = 0; topic != null && partition < topic.partitions(); partition++) {
-          if (topic.groupOfPartition().get(partition) == group) {
-            desired.put(
-                new QueueKey(topic.id(), partition, source.id()),
-                new QueueCommand.Open(
-                    source.startOffset(topic, partition), false, source.scheduledAfterMs(), owner));
-          }
-        }
-      }
-    }
-    return desired;
   }
 
   /**

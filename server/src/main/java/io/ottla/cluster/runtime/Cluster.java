@@ -4,6 +4,7 @@ import io.ottla.cluster.api.KafkaEndpoints;
 import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.PartitionHolds;
 import io.ottla.cluster.api.PartitionWaiters;
+import io.ottla.cluster.api.QueueSignals;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.directory.identity.BrokerDirectories;
 import io.ottla.cluster.directory.identity.FeatureLevel;
@@ -72,6 +73,7 @@ public final class Cluster implements ServingCluster {
   private final MetadataRecovery recovery;
   private final ClusterNetwork network;
   private final PartitionWaiters waiters = new PartitionWaiters();
+  private final QueueSignals queueSignals = new QueueSignals();
   private final PartitionHolds holds = new PartitionHolds();
   private final LimitRejections rejections;
   private final ClusterClock clock;
@@ -269,6 +271,7 @@ public final class Cluster implements ServingCluster {
   private void notifyChange() {
     wakeTasks();
     waiters.wakeAll();
+    queueSignals.onClusterChange();
     mode.notifyChange();
   }
 
@@ -441,6 +444,11 @@ public final class Cluster implements ServingCluster {
   @Override
   public PartitionWaiters waiters() {
     return waiters;
+  }
+
+  @Override
+  public QueueSignals queueSignals() {
+    return queueSignals;
   }
 
   @Override
@@ -649,7 +657,11 @@ public final class Cluster implements ServingCluster {
           mode.partitionListener(
               group,
               new ReplicaApplyListener(
-                  waiters, identity().offsetsTopicId(), catalogWriter, maintenance.scrubber())),
+                  waiters,
+                  queueSignals,
+                  identity().offsetsTopicId(),
+                  catalogWriter,
+                  maintenance.scrubber())),
           requester -> locator.otherReplicas(group, requester));
     }
 

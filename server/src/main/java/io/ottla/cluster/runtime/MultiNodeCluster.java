@@ -27,6 +27,7 @@ import io.ottla.state.metadata.MetadataResult;
 import io.ottla.state.metadata.MetadataStateMachine;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionListener;
+import io.ottla.state.queue.QueueTable.QueueKey;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -328,10 +329,10 @@ final class MultiNodeCluster implements ClusterMode {
       PartitionListener local, PartitionWaiters waiters, RemoteDataGroup remote)
       implements PartitionListener {
     @Override
-    public void onQueueChange(UUID topicId, int partition) {
-      local.onQueueChange(topicId, partition);
-      waiters.wake(topicId, partition);
-      remote.onPartitionChanged(new PartitionId(topicId, partition));
+    public void onQueueChange(QueueKey key) {
+      local.onQueueChange(key);
+      waiters.wake(key.topicId(), key.partition());
+      remote.onPartitionChanged(new PartitionId(key.topicId(), key.partition()));
     }
 
     @Override

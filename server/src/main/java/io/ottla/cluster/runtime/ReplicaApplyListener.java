@@ -1,18 +1,26 @@
 package io.ottla.cluster.runtime;
 
 import io.ottla.cluster.api.PartitionWaiters;
+import io.ottla.cluster.api.QueueSignals;
 import io.ottla.cluster.maintenance.Scrubber;
+import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionListener;
+import io.ottla.state.queue.QueueTable.QueueKey;
 import java.util.UUID;
 
 /** Wakes waiting readers and background tasks after a replica has changed. */
 record ReplicaApplyListener(
-    PartitionWaiters waiters, UUID offsetsTopicId, CatalogWriter catalogWriter, Scrubber scrubber)
+    PartitionWaiters waiters,
+    QueueSignals queueSignals,
+    UUID offsetsTopicId,
+    CatalogWriter catalogWriter,
+    Scrubber scrubber)
     implements PartitionListener {
 
   @Override
   public void onAppend(UUID topicId, int partition, long endOffset) {
     waiters.wake(topicId, partition);
+    queueSignals.onAppend(new PartitionId(topicId, partition));
     if (topicId.equals(offsetsTopicId)) {
       catalogWriter.wakeUp();
     }
@@ -21,6 +29,13 @@ record ReplicaApplyListener(
   @Override
   public void onCorruption() {
     scrubber.onCorruption();
+  }
+
+  @Override
+  public void onQueueChange(QueueKey key) {
+    PartitionId waiterId = QueueSignals.waiterId(key);
+    waiters.wake(waiterId.topicId(), waiterId.partition());
+    queueSignals.onQueueChange(key);
   }
 
   @Override

@@ -22,6 +22,7 @@ import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckAndTake;
 import io.ottla.state.queue.QueueCommand.QueueRules;
 import io.ottla.state.queue.QueueCommand.TakeMode;
+import io.ottla.state.queue.QueueState;
 import io.ottla.state.queue.QueueState.AckAndTakeResult;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.storage.record.DueTime;
@@ -226,7 +227,13 @@ public record QueuePartition(
    * @return whether the reset is known to have been applied
    */
   public boolean reset(long offset) {
-    return submit(new QueueCommand.Open(offset, true, queue().owner().fingerprint()))
+    return submit(
+            new QueueCommand.Open(
+                offset,
+                true,
+                QueueState.NEVER,
+                queue.owner().fingerprint(),
+                queue.settings().scanRules()))
         instanceof CommandResult.Done;
   }
 

@@ -12,6 +12,7 @@ import io.ottla.service.fetch.reader.RecordCollector;
 import io.ottla.state.queue.DeliveryRange;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckType;
+import io.ottla.state.queue.QueueState;
 import io.ottla.state.queue.QueueView;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.DueTime;
@@ -23,7 +24,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads the events at the offsets tracked by a queue's state. Thread-safe. */
 public final class QueueReader {
-  private static final String CORRUPTION_REASON = "the event is corrupt on all reachable replicas";
 
   private final RecentBatches batchCache = new RecentBatches();
   private final TopicTraffic traffic;
@@ -109,7 +109,13 @@ public final class QueueReader {
           offset = readBatch(partition, range, offset);
         } catch (CorruptBatchException e) {
           unreadAcks.add(
-              new Ack(AckType.REJECT, range.lease(), offset, offset + 1, 0, CORRUPTION_REASON));
+              new Ack(
+                  AckType.REJECT,
+                  range.lease(),
+                  offset,
+                  offset + 1,
+                  0,
+                  QueueState.CORRUPTION_REASON));
           offset++;
         } catch (LeaderCallException e) {
           stopReason = e.error();

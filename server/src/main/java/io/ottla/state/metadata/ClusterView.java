@@ -33,7 +33,7 @@ public final class ClusterView {
               TopicChanges.startingAt(0)),
           TreePMap.empty(),
           TreePMap.empty(),
-          TreePMap.empty());
+          QueueIndex.EMPTY);
 
   private final long appliedIndex;
   private final Settings settings;
@@ -41,7 +41,7 @@ public final class ClusterView {
   private final TopicIndex topics;
   private final TreePMap<Long, Consumer> consumers;
   private final TreePMap<Long, Producer> producers;
-  private final TreePMap<String, Queue> queues;
+  private final QueueIndex queues;
 
   private ClusterView(
       long appliedIndex,
@@ -50,7 +50,7 @@ public final class ClusterView {
       TopicIndex topics,
       TreePMap<Long, Consumer> consumers,
       TreePMap<Long, Producer> producers,
-      TreePMap<String, Queue> queues) {
+      QueueIndex queues) {
     this.appliedIndex = appliedIndex;
     this.settings = settings;
     this.counters = counters;
@@ -286,12 +286,31 @@ public final class ClusterView {
 
   /** Returns the queue with this name, if there is one. */
   public Optional<Queue> queue(String name) {
-    return Optional.ofNullable(queues.get(name));
+    return Optional.ofNullable(queues.byName().get(name));
   }
 
   /** Returns all queues, sorted by name. */
   public Collection<Queue> queues() {
-    return queues.values();
+    return queues.byName().values();
+  }
+
+  /** Returns the queue that has a {@link Queue.QueueSource} with this id, if there is one. */
+  public Optional<Queue> queueOfSource(long sourceId) {
+    return Optional.ofNullable(queues.bySourceId().get(sourceId));
+  }
+
+  /** Returns the names of the topics that have a queue with a filter or with order by key. */
+  public Set<String> scannedTopics() {
+    return queues.scannedByTopic().keySet();
+  }
+
+  /** Returns the names of the queues that were created, altered or deleted since another view. */
+  public List<String> queuesChangedSince(ClusterView earlier) {
+    return queues.difference(earlier.queues);
+  }
+
+  QueueIndex queueIndex() {
+    return queues;
   }
 
   /**
@@ -299,7 +318,7 @@ public final class ClusterView {
    * deleted topic can have queues.
    */
   public List<Queue> queuesOf(String topic) {
-    return queues.values().stream().filter(queue -> queue.consumes(topic)).toList();
+    return queues().stream().filter(queue -> queue.consumes(topic)).toList();
   }
 
   /** Returns the conflict that would arise if the named topic had this configuration, if any. */
@@ -314,7 +333,7 @@ public final class ClusterView {
 
   /** Returns a copy in which the named queue is set, or removed if {@code queue} is empty. */
   ClusterView withQueue(String name, Optional<Queue> queue) {
-    var updated = queue.isPresent() ? queues.plus(name, queue.get()) : queues.minus(name);
+    QueueIndex updated = queues.with(name, queue);
     return new ClusterView(appliedIndex, settings, counters, topics, consumers, producers, updated);
   }
 

@@ -98,12 +98,8 @@ public final class MetadataUsage {
               Topic::partitionUsage);
       case PRODUCERS -> byOwner(view.producers(), Producer::owner, _ -> 1);
       case CONSUMERS -> byOwner(view.consumers(), Consumer::owner, _ -> 1);
-      case QUEUES -> byOwner(view.queues(), Queue::owner, _ -> 1);
-      case QUEUE_PARTITIONS -> {
-        Map<String, Long> restoring =
-            partitionsByTopic(view.restoringTopics().stream(), Topic::partitions);
-        yield byOwner(view.queues(), Queue::owner, queue -> partitionsOf(queue, view, restoring));
-      }
+      case QUEUES -> new TreeMap<>(view.queueIndex().usageByOwner());
+      case QUEUE_PARTITIONS -> queuePartitionsByOwner(view);
       default -> throw new IllegalArgumentException("not stored in the metadata: " + kind);
     };
   }
@@ -115,19 +111,20 @@ public final class MetadataUsage {
     return partitions;
   }
 
-  /**
-   * Counts a queue's partitions. Those of a deleted topic count while it has their start offsets.
-   */
-  private static long partitionsOf(
-      Queue queue, ClusterView view, Map<String, Long> restoringPartitions) {
-    long count = 0;
-    for (Queue.QueueSource source : queue.sources()) {
+  /** The partitions of a deleted topic count while a queue has their start offsets. */
+  private static SortedMap<String, Long> queuePartitionsByOwner(ClusterView view) {
+    Map<String, Long> restoring =
+        partitionsByTopic(view.restoringTopics().stream(), Topic::partitions);
+    SortedMap<String, Long> usage = new TreeMap<>();
+    for (var sources : view.queueIndex().sourceCounts().entrySet()) {
+      QueueIndex.SourceGroup group = sources.getKey();
       long partitions =
-          view.topic(source.topic()).map(Topic::partitions).orElse(0)
-              + restoringPartitions.getOrDefault(source.topic(), 0L);
-      count += Math.max(source.startOffsets().size(), partitions);
+          view.topic(group.topic()).map(Topic::partitions).orElse(0)
+              + restoring.getOrDefault(group.topic(), 0L);
+      long count = sources.getValue() * Math.max(group.startOffsetCount(), partitions);
+      usage.merge(group.ownerId(), count, Long::sum);
     }
-    return count;
+    return usage;
   }
 
   private static <T> SortedMap<String, Long> byOwner(

@@ -1,8 +1,12 @@
 package io.ottla.state.metadata;
 
+import com.fasterxml.jackson.annotation.JacksonInject;
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.OptBoolean;
 import io.ottla.security.authorization.Owner;
 import io.ottla.state.queue.RetryPolicy;
+import io.ottla.state.queue.ScanRules;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -23,6 +27,9 @@ public record Queue(
     @JsonProperty("settings") QueueSettings settings,
     @JsonProperty("webhook") Optional<Webhook> webhook,
     @JsonProperty("owner") Owner owner) {
+  /** A filter counts as one more queue for this many characters. */
+  private static final int FILTER_CHARS_PER_QUEUE = 128;
+
   public Queue {
     sources = List.copyOf(sources);
   }
@@ -67,17 +74,58 @@ public record Queue(
    * @param retry how often and when a failed event is redelivered
    * @param ordered whether each partition's events are delivered in offset order
    * @param paused whether delivery is suspended
+   * @param filter the CEL expression that selects the events to deliver
+   * @param orderedByKey whether the events of each key are delivered one at a time, in offset
+   *     order. It excludes {@code ordered}, and never changes
    */
   public record QueueSettings(
       @JsonProperty("from_ms") long fromMs,
       @JsonProperty("lease_ms") int leaseMs,
       @JsonProperty("retry") RetryPolicy retry,
       @JsonProperty("ordered") boolean ordered,
-      @JsonProperty("paused") boolean paused) {
+      @JsonProperty("paused") boolean paused,
+      @JsonProperty("filter")
+          @JacksonInject(value = "empty_optional", useInput = OptBoolean.TRUE)
+          @JsonInclude(JsonInclude.Include.NON_ABSENT)
+          Optional<String> filter,
+      @JsonProperty("ordered_by_key")
+          @JacksonInject(value = "false", useInput = OptBoolean.TRUE)
+          @JsonInclude(JsonInclude.Include.NON_DEFAULT)
+          boolean orderedByKey) {
     public static final long EARLIEST = -2;
     public static final long LATEST = -1;
     public static final int MIN_LEASE_MS = 1000;
     public static final int MAX_LEASE_MS = 43_200_000;
+
+    /** The value of the {@code ordered} field that selects order by key. */
+    public static final String ORDERED_BY_KEY = "key";
+
+    public QueueSettings {
+      // The replicas of the metadata and of the delivery state share one copy.
+      filter = filter.map(String::intern);
+    }
+
+    /** Creates settings without a filter, and without order by key. */
+    public QueueSettings(
+        long fromMs, int leaseMs, RetryPolicy retry, boolean ordered, boolean paused) {
+      this(fromMs, leaseMs, retry, ordered, paused, Optional.empty(), false);
+    }
+
+    /** Returns whether the leader must read events before the queue can deliver them. */
+    public boolean isScanned() {
+      return orderedByKey || filter.isPresent();
+    }
+
+    public ScanRules scanRules() {
+      return new ScanRules(filter.orElse(""), orderedByKey);
+    }
+
+    /**
+     * Returns the {@code ordered} field as clients see it: a boolean or {@link #ORDERED_BY_KEY}.
+     */
+    public Object orderedValue() {
+      return orderedByKey ? ORDERED_BY_KEY : ordered;
+    }
 
     /**
      * Returns the default settings: a 30-second lease, retries for about a day, unordered and not
@@ -93,16 +141,21 @@ public record Queue(
     }
 
     public QueueSettings withRetry(RetryPolicy newRetry) {
-      return new QueueSettings(fromMs, leaseMs, newRetry, ordered, paused);
+      return new QueueSettings(fromMs, leaseMs, newRetry, ordered, paused, filter, orderedByKey);
     }
 
     public QueueSettings withPaused(boolean isPaused) {
-      return new QueueSettings(fromMs, leaseMs, retry, ordered, isPaused);
+      return new QueueSettings(fromMs, leaseMs, retry, ordered, isPaused, filter, orderedByKey);
     }
   }
 
   public List<String> topics() {
     return sources.stream().map(QueueSource::topic).toList();
+  }
+
+  /** Returns how much this definition counts against the limit on queues, which is at least 1. */
+  long usage() {
+    return 1L + settings.filter().orElse("").length() / FILTER_CHARS_PER_QUEUE;
   }
 
   boolean consumes(String topic) {

@@ -31,6 +31,7 @@ import io.ottla.state.producer.IdWindow;
 import io.ottla.state.queue.QueueCommand;
 import io.ottla.state.queue.QueueTable;
 import io.ottla.state.queue.QueueTable.QueueKey;
+import io.ottla.state.queue.Scan;
 import io.ottla.state.transaction.TransactionCommand.EndTransaction;
 import io.ottla.storage.log.PartitionLog;
 import io.ottla.storage.segment.OpenFileCache;
@@ -395,6 +396,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
       results.add(apply(command, entry, results.size()));
     }
     changes().afterEntry();
+    queues.table().scans().takeChanged().forEach(listener::onQueueChange);
     return Collections.unmodifiableList(results);
   }
 
@@ -481,7 +483,9 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     if (queueCommand instanceof QueueCommand.Open || queueCommand instanceof QueueCommand.Close) {
       changes().afterDefinitionChange();
     }
-    listener.onQueueChange(key.topicId(), key.partition());
+    if (!(queueCommand instanceof Scan)) {
+      listener.onQueueChange(key);
+    }
     return result.<CommandResult>map(CommandResult.QueueOutcome::new).orElse(CommandResult.DONE);
   }
 

@@ -1,5 +1,6 @@
 package io.ottla.state.partition;
 
+import io.ottla.state.queue.QueueTable.QueueKey;
 import java.util.UUID;
 
 /**
@@ -17,8 +18,8 @@ public interface PartitionListener {
   /** Called after a partition is dropped or transferred to a child group. */
   void onDrop(UUID topicId, int partition);
 
-  /** Called after the state of a queue in the partition has changed. */
-  default void onQueueChange(UUID topicId, int partition) {}
+  /** Called after the state of a queue in a partition has changed. */
+  default void onQueueChange(QueueKey key) {}
 
   /** Called, on any thread, when corruption is found in a partition. */
   default void onCorruption() {}

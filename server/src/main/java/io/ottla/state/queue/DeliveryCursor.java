@@ -117,6 +117,27 @@ final class DeliveryCursor {
     return ranges;
   }
 
+  /** Takes all skipped events, and returns them in offset order, without due times. */
+  List<DeliveryRange> takeAllSkipped(DueIndex index) {
+    List<DeliveryRange> ranges = new ArrayList<>();
+    if (skippedFrom < nextOffset) {
+      index.forEach(
+          entry -> {
+            if (isSkipped(entry)) {
+              DeliveryRange.unleased(entry.offset(), entry.offset() + 1, 0, 0).appendTo(ranges);
+            }
+          });
+    }
+    skippedFrom = nextOffset;
+    return ranges;
+  }
+
+  /** Advances the cursor of a scanned queue, which never has skipped events. */
+  void moveTo(long offset) {
+    skippedFrom = offset;
+    nextOffset = offset;
+  }
+
   private @Nullable DeliveryRange unscheduledRange(DueIndex index, long endOffset) {
     if (nextOffset >= endOffset) {
       return null;

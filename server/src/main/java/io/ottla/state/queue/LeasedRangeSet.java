@@ -4,9 +4,12 @@ import java.io.DataInput;
 import java.io.DataOutput;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -20,15 +23,21 @@ final class LeasedRangeSet {
   /** The heap usage of one range, including its nodes in all three collections. */
   static final int RANGE_BYTES = 220;
 
-  private final TreeMap<Long, DeliveryRange> byOffset = new TreeMap<>();
-  private final TreeSet<DeliveryRange> byDue = new TreeSet<>(DeliveryRange.BY_DUE);
-  private final Map<Long, Integer> rangeCountByLease = new HashMap<>();
+  // Most sets are empty, so the collections exist only while there are ranges.
+  private NavigableMap<Long, DeliveryRange> byOffset = Collections.emptyNavigableMap();
+  private NavigableSet<DeliveryRange> byDue = Collections.emptyNavigableSet();
+  private Map<Long, Integer> rangeCountByLease = Map.of();
   private long eventCount;
 
   void add(DeliveryRange range) {
     DeliveryRange next = ceiling(range.first());
     if (range.count() <= 0 || (next != null && next.first() < range.end())) {
       throw new IllegalStateException("range is empty or overlaps another: first=" + range.first());
+    }
+    if (byOffset.isEmpty()) {
+      byOffset = new TreeMap<>();
+      byDue = new TreeSet<>(DeliveryRange.BY_DUE);
+      rangeCountByLease = new HashMap<>();
     }
     byOffset.put(range.first(), range);
     byDue.add(range);
@@ -49,6 +58,11 @@ final class LeasedRangeSet {
     }
     if (range.end() < enclosing.end()) {
       add(enclosing.slice(range.end(), enclosing.end()));
+    }
+    if (byOffset.isEmpty()) {
+      byOffset = Collections.emptyNavigableMap();
+      byDue = Collections.emptyNavigableSet();
+      rangeCountByLease = Map.of();
     }
   }
 

@@ -13,6 +13,7 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -41,7 +42,7 @@ final class PackedRangeSet {
   private static final int MIN_PAGE_RANGES = 48;
 
   /** The heap usage of a page without its encoded ranges, including its nodes in both trees. */
-  private static final int PAGE_BYTES = 230;
+  static final int PAGE_BYTES = 230;
 
   private static final int MAX_RANGE_BYTES_WITHOUT_REASON = 40;
   private static final int TYPICAL_RANGE_BYTES = 8;
@@ -50,10 +51,11 @@ final class PackedRangeSet {
   private static final int FLAG_BITS = 2;
   private static final DeliveryRange PAGE_START = DeliveryRange.unleased(0, 0, 0, 0);
 
-  private final TreeMap<Long, Page> byOffset = new TreeMap<>();
+  // Most sets are empty, so the trees exist only while there are pages.
+  private NavigableMap<Long, Page> byOffset = Collections.emptyNavigableMap();
 
   /** The pages, keyed by their range that is due first. */
-  private final TreeMap<DeliveryRange, Page> byDue = new TreeMap<>(DeliveryRange.BY_DUE);
+  private NavigableMap<DeliveryRange, Page> byDue = Collections.emptyNavigableMap();
 
   private long eventCount;
   private long heapBytes;
@@ -98,6 +100,55 @@ final class PackedRangeSet {
     }
     store(kept);
     return countBefore - eventCount;
+  }
+
+  /**
+   * Removes the events at the given offsets, rewriting each page only once.
+   *
+   * @param offsets distinct and ascending
+   * @return one range for each event that was present, in offset order
+   */
+  List<DeliveryRange> extract(long[] offsets) {
+    List<DeliveryRange> removed = new ArrayList<>();
+    int next = 0;
+    while (next < offsets.length) {
+      Page page = pageNear(offsets[next]);
+      if (page == null || offsets[next] < page.first || offsets[next] >= page.end) {
+        next++;
+        continue;
+      }
+      List<DeliveryRange> kept = new ArrayList<>();
+      for (DeliveryRange range : unlink(page).ranges()) {
+        DeliveryRange rest = range;
+        for (; next < offsets.length && offsets[next] < range.end(); next++) {
+          if (offsets[next] >= range.first()) {
+            kept.add(rest.slice(0, offsets[next]));
+            removed.add(rest.slice(offsets[next], offsets[next] + 1));
+            rest = rest.slice(offsets[next] + 1, range.end());
+          }
+        }
+        kept.add(rest);
+      }
+      kept.removeIf(range -> range.count() == 0);
+      store(kept);
+    }
+    return removed;
+  }
+
+  /** Counts how many of the given distinct, ascending offsets are in the set. */
+  long countAmong(long[] offsets) {
+    long count = 0;
+    int next = 0;
+    for (Page page : byOffset.values()) {
+      if (next < offsets.length && offsets[next] < page.end) {
+        for (DeliveryRange range : page.ranges()) {
+          for (; next < offsets.length && offsets[next] < range.end(); next++) {
+            count += offsets[next] >= range.first() ? 1 : 0;
+          }
+        }
+      }
+    }
+    return count;
   }
 
   /** Returns the lowest ranges that overlap {@code [first, end)}, clipped to that interval. */
@@ -219,6 +270,10 @@ final class PackedRangeSet {
   }
 
   private void link(Page page) {
+    if (byOffset.isEmpty()) {
+      byOffset = new TreeMap<>();
+      byDue = new TreeMap<>(DeliveryRange.BY_DUE);
+    }
     byOffset.put(page.first, page);
     byDue.put(page.firstDue, page);
     eventCount += page.eventCount;
@@ -228,6 +283,10 @@ final class PackedRangeSet {
   private Page unlink(Page page) {
     byOffset.remove(page.first);
     byDue.remove(page.firstDue);
+    if (byOffset.isEmpty()) {
+      byOffset = Collections.emptyNavigableMap();
+      byDue = Collections.emptyNavigableMap();
+    }
     eventCount -= page.eventCount;
     heapBytes -= PAGE_BYTES + page.bytes.length;
     return page;

@@ -15,17 +15,28 @@ import java.util.List;
  * <p>Serialized as a kind byte followed by the record components in order, in the encoding of
  * {@link DataOutputStream}.
  */
-public sealed interface QueueCommand {
+public sealed interface QueueCommand
+    permits QueueCommand.Open,
+        QueueCommand.Close,
+        QueueCommand.AckAndTake,
+        QueueCommand.ClearKey,
+        Scan {
   /**
    * Initializes the queue state to start at an offset. Existing state is kept unless {@code
-   * isReset} is true. Kind 1.
+   * isReset} is true. Kind 4 if the queue needs scans, and otherwise kind 1, without the rules.
    *
    * @param scheduledAfterMs scheduled events below the offset are also delivered if they are due
    *     after this time, in epoch milliseconds; {@link QueueState#NEVER} for none
    * @param owner the fingerprint of the queue's owner, which is also set on existing state
+   * @param scanRules also set on existing state, except by a reset. Order by key must not change
    */
-  record Open(long offset, boolean isReset, long scheduledAfterMs, long owner)
+  record Open(long offset, boolean isReset, long scheduledAfterMs, long owner, ScanRules scanRules)
       implements QueueCommand {
+    /** Creates a command for a queue that needs no scans. */
+    public Open(long offset, boolean isReset, long scheduledAfterMs, long owner) {
+      this(offset, isReset, scheduledAfterMs, owner, ScanRules.NONE);
+    }
+
     /** Returns whether scheduled events below the start offset are delivered too. */
     public boolean includesEarlierScheduled() {
       return scheduledAfterMs != QueueState.NEVER;
@@ -39,6 +50,17 @@ public sealed interface QueueCommand {
 
   /** Deletes the queue state. Kind 2. */
   record Close() implements QueueCommand {}
+
+  /**
+   * Dead-letters the unfinished events of a key, except one that is leased. Those that are in the
+   * log but unscanned follow when they are scanned. Kind 6.
+   *
+   * <p>The result has two settled counts: the new dead letters, and 1 if the command must be
+   * repeated to cover the unscanned events, or else 0.
+   *
+   * @param keyHash the result of {@link Scan#hashKey}
+   */
+  record ClearKey(long keyHash) implements QueueCommand {}
 
   /**
    * Applies acknowledgements, and then assigns up to {@code maxEvents} events to a lease. Kind 3.
@@ -153,13 +175,24 @@ public sealed interface QueueCommand {
         out -> {
           switch (this) {
             case Open open -> {
-              out.writeByte(1);
+              out.writeByte(open.scanRules().needsScan() ? 4 : 1);
               out.writeLong(open.offset());
               out.writeBoolean(open.isReset());
               out.writeLong(open.scheduledAfterMs());
               out.writeLong(open.owner());
+              if (open.scanRules().needsScan()) {
+                open.scanRules().writeTo(out);
+              }
             }
             case Close _ -> out.writeByte(2);
+            case Scan scan -> {
+              out.writeByte(5);
+              scan.writeTo(out);
+            }
+            case ClearKey clear -> {
+              out.writeByte(6);
+              out.writeLong(clear.keyHash());
+            }
             case AckAndTake command -> write(command, out);
           }
         });
@@ -202,6 +235,15 @@ public sealed interface QueueCommand {
         yield new AckAndTake(
             rules, in.readLong(), in.readInt(), readMode(in), in.readBoolean(), readAcks(in));
       }
+      case 4 ->
+          new Open(
+              in.readLong(),
+              in.readBoolean(),
+              in.readLong(),
+              in.readLong(),
+              ScanRules.readFrom(in));
+      case 5 -> Scan.readFrom(in);
+      case 6 -> new ClearKey(in.readLong());
       default -> throw new IOException("unknown queue command kind: kind=" + copy[0]);
     };
   }

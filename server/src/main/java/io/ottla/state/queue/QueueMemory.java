@@ -21,9 +21,10 @@ import java.util.function.LongSupplier;
  *
  * <p>A failure cannot be rejected, and must not stop other deliveries. So state is evicted at the
  * limit: first the failure reasons of all queues, and then other state of the largest queue of the
- * largest owner. An owner that uses no more than an equal share of what leases leave therefore
- * loses no event, however many queues the others create. Only leases are limited in advance, since
- * they end without help.
+ * largest owner. An owner that uses no more than an equal share of what leases and scans leave
+ * therefore loses no event, however many queues the others create. Leases are limited in advance,
+ * since they end without help. So are the events that scans admit, since the others can wait in the
+ * log.
  */
 final class QueueMemory {
   /** The limit divided by this value is shared out for leases. */
@@ -31,6 +32,20 @@ final class QueueMemory {
 
   /** The limit divided by this value may be used before retry times are rounded. */
   private static final int EXACT_DIVISOR = 4;
+
+  /** The percentage of the limit that scanned queues share by dynamic thresholds. */
+  private static final int SHARED_SCAN_PERCENT = 40;
+
+  /** The percentage of the limit of which each scanned queue is guaranteed an equal share. */
+  private static final int GUARANTEED_SCAN_PERCENT = 10;
+
+  /** The bounds on the admitted events of a queue that already has one ready for its workers. */
+  private static final int MIN_READ_AHEAD = 32;
+
+  private static final int MAX_READ_AHEAD = 10_000;
+
+  /** Each eviction affects one more queue for this many scanned states, to amortize its search. */
+  private static final int STATES_PER_EVICTION = 200;
 
   private static final EnumSet<Eviction> REASONS =
       EnumSet.of(Eviction.DEAD_LETTER_REASONS, Eviction.RECENT_FAILURES);
@@ -40,6 +55,9 @@ final class QueueMemory {
   private final LongSupplier clockMs;
   private final Map<Long, Integer> stateCountByOwner = new HashMap<>();
   private long leasedRanges;
+  private long scannedStates;
+  private long reservedScanBytes;
+  private long unevictableScanBytes;
 
   /** The limit in effect. It is checkpointed. */
   long limitBytes;
@@ -80,12 +98,53 @@ final class QueueMemory {
   void charge(QueueKey key, QueueState state) {
     usage.add(holder(key), state.heapBytes());
     leasedRanges += state.leased.size();
+    countScan(state, 1);
   }
 
   /** Stops counting a state that is about to be modified or removed. */
   void release(QueueKey key, QueueState state) {
     usage.add(holder(key), -state.heapBytes());
     leasedRanges -= state.leased.size();
+    countScan(state, -1);
+  }
+
+  private void countScan(QueueState state, int sign) {
+    if (state.scan != null) {
+      scannedStates += sign;
+      reservedScanBytes += sign * state.scan.reservedBytes();
+      unevictableScanBytes += sign * state.scan.unevictableBytes();
+    }
+  }
+
+  /**
+   * Returns how many events a scan may add to a queue, which is at least 1 if it has none. Queues
+   * that only read ahead of their workers leave half of the shared space to those that must look
+   * past undeliverable events.
+   */
+  long admissibleEvents(QueueScan queue) {
+    long pending = queue.pendingEvents();
+    long events = eventsWithin(queue, percentOfLimit(SHARED_SCAN_PERCENT));
+    if (queue.hasReadyEvent(clockMs.getAsLong())) {
+      long readAhead = pending + eventsWithin(queue, percentOfLimit(SHARED_SCAN_PERCENT / 2));
+      events = Math.min(events, Math.clamp(readAhead, MIN_READ_AHEAD, MAX_READ_AHEAD) - pending);
+    }
+    return Math.max(events, pending == 0 ? 1 : 0);
+  }
+
+  private long eventsWithin(QueueScan queue, long sharedBytes) {
+    long held = queue.reservedBytes();
+    long guaranteed = equalShare(queue.state, percentOfLimit(GUARANTEED_SCAN_PERCENT)) - held;
+    long shared = FairShare.available(held, reservedScanBytes, sharedBytes);
+    return Math.max(guaranteed, shared) / queue.maxEventBytes();
+  }
+
+  /** Returns the part of the scanned queues' shared space that is not reserved. May be negative. */
+  long freeScanBytes() {
+    return percentOfLimit(SHARED_SCAN_PERCENT) - reservedScanBytes;
+  }
+
+  private long percentOfLimit(int percent) {
+    return limitBytes / 100 * percent;
   }
 
   private static String holder(QueueKey key) {
@@ -123,7 +182,10 @@ final class QueueMemory {
   /** Evicts state until the limit is met, or only guaranteed leases are left. */
   void enforceLimit() {
     boolean hasEvicted = true;
-    while (hasEvicted && usage.used() > limitBytes) {
+    // The one event that each scanned queue may always admit must not displace other state.
+    long scanShareBytes = percentOfLimit(SHARED_SCAN_PERCENT + GUARANTEED_SCAN_PERCENT);
+    long excessBytes = Math.max(0, unevictableScanBytes - scanShareBytes);
+    while (hasEvicted && usage.used() - excessBytes > limitBytes) {
       hasEvicted = evictLeastValuable();
     }
   }
@@ -143,12 +205,13 @@ final class QueueMemory {
         Comparator.<List<QueueKey>>comparingLong(queue -> bytesByOwner.get(ownerOf(queue)))
             .thenComparingLong(this::evictableBytes)
             .reversed());
+    long evictions = 0;
     for (List<QueueKey> queue : queues) {
-      if (evictFrom(queue, REASONS)) {
-        return true;
+      if (evictFrom(queue, REASONS) && ++evictions > scannedStates / STATES_PER_EVICTION) {
+        break;
       }
     }
-    return evictFrom(queues.getFirst(), EnumSet.complementOf(REASONS));
+    return evictions > 0 || evictFrom(queues.getFirst(), EnumSet.complementOf(REASONS));
   }
 
   /**
@@ -170,6 +233,7 @@ final class QueueMemory {
       QueueState state = states.get(key);
       long irrevocable = Math.min(state.leased.size(), irrevocableRanges(state));
       bytes += state.heapBytes() - irrevocable * LeasedRangeSet.RANGE_BYTES;
+      bytes -= state.scan == null ? 0 : state.scan.unevictableBytes();
     }
     return bytes;
   }

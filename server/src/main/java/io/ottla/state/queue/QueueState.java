@@ -2,14 +2,19 @@ package io.ottla.state.queue;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.fasterxml.jackson.annotation.JacksonInject;
+import com.fasterxml.jackson.annotation.OptBoolean;
 import io.ottla.state.queue.QueueCommand.Ack;
+import io.ottla.state.queue.ScanView.ScanCounts;
 import java.io.DataInput;
 import java.io.DataOutput;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The delivery state of one queue in one partition. {@link QueueUpdate} applies commands to it, and
@@ -23,7 +28,8 @@ import java.util.stream.Stream;
  *    └─────────────────────────────── redrive ────────────────────────────┘
  * }</pre>
  *
- * <p>There are no timers: the next take finds that a lease has expired.
+ * <p>There are no timers: the next take finds that a lease has expired. A queue with a filter or
+ * with order by key has the further states of {@link QueueScan}.
  *
  * <h2>Invariants</h2>
  *
@@ -54,6 +60,9 @@ public final class QueueState {
   /** The maximum number of distinct failure reasons that are remembered. */
   public static final int MAX_RECENT_FAILURES = 5;
 
+  /** Why an event that cannot be read is dead-lettered. */
+  public static final String CORRUPTION_REASON = "the event is corrupt on all reachable replicas";
+
   /** The heap usage of a {@link Failure} without the characters of its reason. */
   private static final int FAILURE_BYTES = 90;
 
@@ -71,6 +80,9 @@ public final class QueueState {
 
   final PackedRangeSet retrying = new PackedRangeSet();
   final PackedRangeSet dead = new PackedRangeSet();
+
+  /** Null unless the queue needs scans. {@link ScanTable} checkpoints it. */
+  @Nullable QueueScan scan;
 
   /** The latest failure for each of the latest reasons, oldest first. */
   final List<Failure> recentFailures = new ArrayList<>();
@@ -116,6 +128,7 @@ public final class QueueState {
    * @param expired the unfinished events and dead letters that were removed from the log
    * @param aborted the records of aborted transactions that were skipped or removed from the log
    * @param dropped the unfinished events and dead letters evicted at the limit on queue state
+   * @param scan empty unless the queue has a filter or is ordered by key
    */
   public record QueueCounts(
       long ready,
@@ -127,12 +140,25 @@ public final class QueueState {
       long failed,
       long expired,
       long aborted,
-      long dropped) {
-    public static final QueueCounts NONE = new QueueCounts(0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
+      long dropped,
+      @JacksonInject(value = "empty_optional", useInput = OptBoolean.TRUE)
+          Optional<ScanCounts> scan) {
+    public static final QueueCounts NONE =
+        new QueueCounts(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, Optional.empty());
+
+    /** Returns {@link #scan}, or zeros. */
+    public ScanCounts scanOrNone() {
+      return scan.orElse(ScanCounts.NONE);
+    }
 
     /** Returns the number of events that are neither finished nor dead-lettered. */
     public long unfinished() {
-      return ready + inFlight + scheduled + retrying;
+      return ready
+          + inFlight
+          + scheduled
+          + retrying
+          + scanOrNone().blocked()
+          + scanOrNone().unscanned();
     }
 
     public QueueCounts plus(QueueCounts other) {
@@ -146,7 +172,8 @@ public final class QueueState {
           failed + other.failed,
           expired + other.expired,
           aborted + other.aborted,
-          dropped + other.dropped);
+          dropped + other.dropped,
+          scan.map(other.scanOrNone()::plus).or(other::scan));
     }
   }
 
@@ -171,6 +198,36 @@ public final class QueueState {
     return deliveries == 0 ? untried : retrying;
   }
 
+  ScanRules scanRules() {
+    return scan == null ? ScanRules.NONE : scan.rules;
+  }
+
+  /** Returns the first offset that the queue has neither taken nor scanned. */
+  long nextOffset() {
+    return scan == null ? cursor.nextOffset() : scan.nextOffset();
+  }
+
+  /** Returns the set through which finished events and dead letters return to the queue. */
+  PackedRangeSet redriven() {
+    return scan == null ? untried : scan.rescan;
+  }
+
+  /**
+   * Records that events no longer block their keys. The command must then call {@link #unblock}.
+   */
+  void onFinished(DeliveryRange range) {
+    if (scan != null && scan.keys != null) {
+      scan.keys.finish(range.first(), range.end());
+    }
+  }
+
+  /** Makes the next event deliverable for each key whose previous event has finished. */
+  void unblock() {
+    if (scan != null && scan.keys != null) {
+      scan.keys.advance(scan.blocked, untried);
+    }
+  }
+
   void recordFailure(DeliveryRange range, String reason, long nowMs) {
     failed += range.count();
     recentFailures.removeIf(failure -> failure.reason().equals(reason));
@@ -184,6 +241,7 @@ public final class QueueState {
     // Replace unpaired surrogates now, so that reasons compare the same way after a restore.
     String storable = new String(reason.getBytes(UTF_8), UTF_8);
     dead.add(new DeliveryRange(range.first(), range.end(), range.deliveries(), 0, 0, storable));
+    onFinished(range);
   }
 
   /** Drops the events below the new log start offset, and counts them as expired. */
@@ -202,31 +260,40 @@ public final class QueueState {
   }
 
   private long removeBelow(DueIndex index, long offset) {
-    long count = cursor.removeBelow(index, offset) + leased.removeBelow(offset);
+    long count = scan == null ? 0 : scan.removeBelow(offset);
+    count += cursor.removeBelow(index, offset) + leased.removeBelow(offset);
     for (PackedRangeSet ranges : List.of(untried, retrying, dead)) {
       count += ranges.remove(0, offset);
     }
     recentFailures.removeIf(failure -> failure.offset() < offset);
+    unblock();
     return count;
   }
 
   /** Returns the lowest unfinished offset, ignoring skipped scheduled events and dead letters. */
   long lowestPendingOffset() {
-    return Stream.of(leased.ceiling(0), untried.lowest(), retrying.lowest())
+    return Stream.of(
+            leased.ceiling(0),
+            untried.lowest(),
+            retrying.lowest(),
+            scan == null ? null : scan.blocked.lowest(),
+            scan == null ? null : scan.rescan.lowest())
         .filter(Objects::nonNull)
         .mapToLong(DeliveryRange::first)
-        .reduce(cursor.nextOffset(), Math::min);
+        .reduce(nextOffset(), Math::min);
   }
 
   /** Evicts some state of the given type, and returns whether there was any. */
   boolean evict(Eviction type, long maxLeasedRanges, long nowMs) {
+    boolean mayDropPending = scan == null || scan.hasUnadmittedEvents;
     return switch (type) {
       case DEAD_LETTER_REASONS -> dead.evictReasons();
       case RECENT_FAILURES -> recentFailures.removeIf(_ -> true);
       case EXCESS_LEASES -> revokeLeasesBeyond(maxLeasedRanges);
       case DEAD_LETTERS -> dropFrom(dead, nowMs);
-      case RETRYING_EVENTS -> dropFrom(retrying, nowMs);
-      case UNTRIED_EVENTS -> dropFrom(untried, nowMs);
+      case RETRYING_EVENTS -> mayDropPending && dropFrom(retrying, nowMs);
+      case UNTRIED_EVENTS ->
+          dropFrom(redriven(), nowMs) || (mayDropPending && dropFrom(untried, nowMs));
     };
   }
 
@@ -256,7 +323,7 @@ public final class QueueState {
     for (Failure failure : recentFailures) {
       bytes += FAILURE_BYTES + 2L * failure.reason().length();
     }
-    return bytes;
+    return scan == null ? bytes : bytes + scan.heapBytes();
   }
 
   void writeTo(DataOutput out) throws IOException {

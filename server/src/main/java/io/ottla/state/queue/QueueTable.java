@@ -46,7 +46,7 @@ import java.util.stream.LongStream;
  *
  * <pre>{@code
  * long clockMs | long limitBytes
- * | int count | count × (key | QueueState) | int count | count × (key | DueIndex)
+ * | int count | count × (key | QueueState) | int count | count × (key | DueIndex) | ScanTable
  * key   long topicId msb, lsb | int partition | long sourceId (0 for an index)
  * }</pre>
  */
@@ -75,6 +75,7 @@ public final class QueueTable {
   private final IntSupplier partitionCount;
   private final NavigableMap<QueueKey, QueueState> states = new TreeMap<>(ORDER);
   private final QueueMemory memory = new QueueMemory(states, () -> this.nowMs);
+  private final ScanTable scans = new ScanTable(this, states, memory);
 
   /** The indexes that have entries. */
   private final SortedMap<QueueKey, DueIndex> indexes = new TreeMap<>(ORDER);
@@ -82,13 +83,19 @@ public final class QueueTable {
   private final UsageCounter indexUsage = new UsageCounter(StateKind.SCHEDULED_EVENTS);
   private long nowMs;
 
+  /** Not checkpointed. */
+  private long appliedOpens;
+
   /**
    * Identifies the state of one queue in one partition.
    *
    * @param sourceId the id of the queue's subscription to the topic
    */
   public record QueueKey(UUID topicId, int partition, long sourceId) {
-    private QueueKey withSource(long id) {
+    /**
+     * Returns the key of another queue in the same partition, or for 0, of the partition itself.
+     */
+    public QueueKey withSource(long id) {
       return new QueueKey(topicId, partition, id);
     }
   }
@@ -123,6 +130,11 @@ public final class QueueTable {
     this.partitionCount = partitionCount;
   }
 
+  /** Returns the scan positions of the queues that have a filter or are ordered by key. */
+  public ScanTable scans() {
+    return scans;
+  }
+
   /** Advances the clock to an entry's append time, and sweeps the indexes if that is due. */
   public synchronized void advanceTo(long appendTimeMs) {
     boolean isSweepDue = sweepTimeMs(appendTimeMs) > nowMs;
@@ -131,6 +143,7 @@ public final class QueueTable {
     memory.setLimit(limits.get().of(StateKind.QUEUE_STATE));
     if (isSweepDue) {
       List.copyOf(indexes.keySet()).forEach(this::sweep);
+      scans.recheckFull();
     }
   }
 
@@ -226,14 +239,18 @@ public final class QueueTable {
    * @param startOffset the partition's log start offset
    * @param endOffset the exclusive end of the deliverable offsets or, when opening, the highest
    *     valid start offset
-   * @return the result of an {@link AckAndTake}; empty for other commands, or if the queue is not
-   *     open
+   * @return the result of an {@link AckAndTake} or a {@link QueueCommand.ClearKey}; empty for other
+   *     commands, or if the queue is not open
    */
   public synchronized Optional<AckAndTakeResult> apply(
       QueueKey key, QueueCommand command, long startOffset, long endOffset) {
     switch (command) {
       case QueueCommand.Open open -> open(key, open, startOffset, endOffset);
-      case QueueCommand.Close _ -> memory.remove(key);
+      case QueueCommand.Close _ -> close(key);
+      case Scan scan -> scans.apply(key, scan, nowMs);
+      case QueueCommand.ClearKey(long keyHash) -> {
+        return scans.clearKey(key, keyHash, endOffset);
+      }
       case AckAndTake ackAndTake -> {
         return query(
             key, ackAndTake.rules(), nowMs, endOffset, view -> update(key, view, ackAndTake));
@@ -243,24 +260,38 @@ public final class QueueTable {
   }
 
   private void open(QueueKey key, QueueCommand.Open open, long startOffset, long endOffset) {
+    appliedOpens++;
     QueueState existing = states.get(key);
-    memory.remove(key);
     if (existing != null && !open.isReset()) {
+      memory.remove(key);
       existing.owner = open.owner();
-      memory.add(key, existing);
+      add(key, existing, open.scanRules());
       return;
     }
+    close(key);
     long offset = Math.clamp(open.offset(), startOffset, endOffset);
     DeliveryCursor cursor =
         open.scheduledAfterMs() == NEVER
             ? new DeliveryCursor(offset, offset, Position.START)
             : new DeliveryCursor(
                 startOffset, offset, Position.endOf(Math.min(open.scheduledAfterMs(), nowMs)));
-    memory.add(key, new QueueState(cursor, open.owner()));
+    ScanRules scanRules = existing == null ? open.scanRules() : existing.scanRules();
+    add(key, new QueueState(cursor, open.owner()), scanRules);
     // The partition's other queues may be opened by the following entries.
     updateIndex(
         key,
         index -> index.retainedUntilMs = Math.min(index.retainedUntilMs, nowMs + RESTORE_GRACE_MS));
+  }
+
+  private void add(QueueKey key, QueueState state, ScanRules scanRules) {
+    scans.setRules(key, state, scanRules, indexOf(key));
+    memory.add(key, state);
+    scans.onChange(state);
+  }
+
+  private void close(QueueKey key) {
+    scans.remove(key);
+    memory.remove(key);
   }
 
   private AckAndTakeResult update(QueueKey key, QueueView view, AckAndTake command) {
@@ -269,6 +300,7 @@ public final class QueueTable {
     AckAndTakeResult result = update.apply();
     memory.charge(key, view.state);
     memory.enforceLimit();
+    scans.onChange(view.state);
     return result;
   }
 
@@ -387,6 +419,9 @@ public final class QueueTable {
     for (QueueState state : statesOf(key).values()) {
       state.untried.forEach(range -> visitor.visit(range.first(), range.dueMs()));
       state.retrying.forEach(range -> visitor.visit(range.first(), range.dueMs()));
+      if (state.scan != null) {
+        state.scan.blocked.forEach(range -> visitor.visit(range.first(), range.dueMs()));
+      }
     }
   }
 
@@ -445,13 +480,19 @@ public final class QueueTable {
               memory.release(key, state);
               state.trim(indexOf(key), startOffset, nowMs);
               memory.charge(key, state);
+              if (state.scan != null
+                  && (state.scan.needsOwnScan() || state.scan.pendingEvents() > 0)) {
+                scans.onChange(state);
+              }
             });
+    scans.trim(partitionKey, startOffset);
     updateIndex(partitionKey, index -> index.removeBelow(startOffset));
   }
 
   /** Removes the queue states and the index of a deleted partition. */
   public synchronized void drop(UUID topicId, int partition) {
     List.copyOf(statesOf(new QueueKey(topicId, partition, 0)).keySet()).forEach(memory::remove);
+    scans.drop(new QueueKey(topicId, partition, 0));
     trim(topicId, partition, NEVER);
   }
 
@@ -471,6 +512,7 @@ public final class QueueTable {
       indexUsage.add(key.topicId().toString(), -indexOf(key).heapBytes());
       child.indexes.put(key, indexes.remove(key));
     }
+    scans.transferTo(child.scans, isTransferred);
     return child.toBytes();
   }
 
@@ -478,11 +520,25 @@ public final class QueueTable {
     return Set.copyOf(states.keySet());
   }
 
-  /** Returns the fingerprint of each queue state's owner. */
-  public synchronized Map<QueueKey, Long> owners() {
-    Map<QueueKey, Long> owners = new HashMap<>();
-    states.forEach((key, state) -> owners.put(key, state.owner));
-    return owners;
+  /** Returns whether a queue is open in a partition. */
+  public synchronized boolean contains(QueueKey key) {
+    return states.containsKey(key);
+  }
+
+  /** Returns whether a state has the command's owner and rules or, without a command, is absent. */
+  public synchronized boolean matches(QueueKey key, Optional<QueueCommand.Open> open) {
+    QueueState state = states.get(key);
+    if (state == null || open.isEmpty()) {
+      return state == null && open.isEmpty();
+    }
+    return state.owner == open.get().owner() && state.scanRules().equals(open.get().scanRules());
+  }
+
+  /**
+   * Returns the number of {@link QueueCommand.Open} commands applied since this replica started.
+   */
+  public synchronized long appliedOpens() {
+    return appliedOpens;
   }
 
   /** Returns the losses of the subscriptions that have any, summed over their partitions. */
@@ -512,7 +568,7 @@ public final class QueueTable {
   }
 
   private boolean isEmpty() {
-    return states.isEmpty() && indexes.isEmpty();
+    return states.isEmpty() && indexes.isEmpty() && scans.isEmpty();
   }
 
   /**
@@ -534,6 +590,7 @@ public final class QueueTable {
     for (var entry : indexes.entrySet()) {
       entry.getValue().writeTo(writeKey(entry.getKey(), out));
     }
+    scans.writeTo(out);
   }
 
   /** Loads the output of {@link #toBytes} into this table, which must be empty. */
@@ -551,9 +608,10 @@ public final class QueueTable {
       indexes.put(readKey(in), DueIndex.readFrom(in));
     }
     indexes.forEach((key, index) -> indexUsage.add(key.topicId().toString(), index.heapBytes()));
+    scans.readFrom(in);
   }
 
-  private static DataOutputStream writeKey(QueueKey key, DataOutputStream out) throws IOException {
+  static DataOutputStream writeKey(QueueKey key, DataOutputStream out) throws IOException {
     out.writeLong(key.topicId().getMostSignificantBits());
     out.writeLong(key.topicId().getLeastSignificantBits());
     out.writeInt(key.partition());
@@ -561,7 +619,7 @@ public final class QueueTable {
     return out;
   }
 
-  private static QueueKey readKey(DataInputStream in) throws IOException {
+  static QueueKey readKey(DataInputStream in) throws IOException {
     return new QueueKey(new UUID(in.readLong(), in.readLong()), in.readInt(), in.readLong());
   }
 

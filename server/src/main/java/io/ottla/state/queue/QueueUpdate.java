@@ -60,6 +60,7 @@ final class QueueUpdate {
     List<Ack> staleAcks = command.acks().stream().filter(view::isStale).toList();
     List<Long> settledCounts = new ArrayList<>();
     command.acks().forEach(ack -> settledCounts.add(settle(ack)));
+    state.unblock();
     if (command.mode() != TakeMode.NEW && view.hasLease(command.lease())) {
       repeatTake();
     }
@@ -68,13 +69,14 @@ final class QueueUpdate {
     }
     delivered.sort(DeliveryRange.BY_OFFSET);
     delivered.forEach(state.leased::add);
+    state.unblock();
     return new AckAndTakeResult(settledCounts, staleAcks, delivered);
   }
 
   /** Applies an acknowledgement, and returns the number of events that it affected. */
   private long settle(Ack ack) {
     return switch (ack.type()) {
-      case ACCEPT -> endLease(ack, range -> state.accepted += range.count());
+      case ACCEPT -> finish(ack, range -> state.accepted += range.count());
       case RELEASE -> endLease(ack, range -> release(range, ack));
       case REJECT -> endLease(ack, range -> reject(range, ack.reason()));
       case RENEW ->
@@ -82,10 +84,14 @@ final class QueueUpdate {
       case RETURN -> endLease(ack, range -> requeue(range, range.deliveries() - 1, 0));
       case DEFER ->
           endLease(ack, range -> requeue(range, range.deliveries() - 1, nowMs + ack.delayMs()));
-      case SKIP -> endLease(ack, range -> state.aborted += range.count());
+      case SKIP -> finish(ack, range -> state.aborted += range.count());
       case REDRIVE -> redrive(ack.first(), ack.end());
       case DISCARD -> discard(ack.first(), ack.end());
     };
+  }
+
+  private long finish(Ack ack, Consumer<DeliveryRange> outcome) {
+    return endLease(ack, outcome.andThen(state::onFinished));
   }
 
   private long endLease(Ack ack, Consumer<DeliveryRange> outcome) {
@@ -141,7 +147,7 @@ final class QueueUpdate {
     while (!ranges.isEmpty()) {
       count += state.dead.remove(first, ranges.getLast().end());
       ranges.replaceAll(range -> DeliveryRange.unleased(range.first(), range.end(), 0, 0));
-      state.untried.addAll(ranges);
+      state.redriven().addAll(ranges);
       ranges = state.dead.within(first, end, MAX_STEPS);
     }
     return count;

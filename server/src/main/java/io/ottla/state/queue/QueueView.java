@@ -27,7 +27,12 @@ public final class QueueView {
   final QueueRules rules;
   final long nowMs;
 
-  /** The exclusive end of the deliverable offsets, which is the last stable offset. */
+  /** The partition's last stable offset. */
+  final long stableOffset;
+
+  /**
+   * The exclusive end of the offsets that a take may get from the cursor: none if scans move it.
+   */
   final long endOffset;
 
   /** The number of leased ranges at which takes stop. At least 1. */
@@ -38,14 +43,20 @@ public final class QueueView {
       DueIndex index,
       QueueRules rules,
       long nowMs,
-      long endOffset,
+      long stableOffset,
       long maxLeasedRanges) {
     this.state = state;
     this.index = index;
     this.rules = rules;
     this.nowMs = nowMs;
-    this.endOffset = endOffset;
+    this.stableOffset = stableOffset;
+    this.endOffset = state.scan == null ? stableOffset : state.cursor.nextOffset();
     this.maxLeasedRanges = maxLeasedRanges;
+  }
+
+  /** Returns the state of the queue's scans, or empty if it needs none. */
+  public Optional<ScanView> scan() {
+    return Optional.ofNullable(state.scan).map(scan -> new ScanView(scan, nowMs, stableOffset));
   }
 
   /** Returns whether the lease holds any event. */
@@ -151,6 +162,9 @@ public final class QueueView {
 
   /** Returns the offset below which all events are finished or dead-lettered. */
   public long firstUnfinished() {
+    if (state.scan != null) {
+      return state.lowestPendingOffset();
+    }
     DeliveryRange range = lowestUnfinished();
     return range == null ? state.cursor.nextOffset() : range.first();
   }
@@ -187,9 +201,9 @@ public final class QueueView {
     if (skipped != null && skipped.dueMs() <= nowMs) {
       offsets.add(skipped.offset());
     }
-    long next =
-        index.skipWhile(entry -> entry.dueMs() > nowMs, state.cursor.nextOffset(), endOffset);
-    if (next < endOffset) {
+    long untaken = state.scan == null ? state.cursor.nextOffset() : state.scan.examinedOffset();
+    long next = index.skipWhile(entry -> entry.dueMs() > nowMs, untaken, stableOffset);
+    if (next < stableOffset) {
       offsets.add(next);
     }
     return offsets;
@@ -218,7 +232,8 @@ public final class QueueView {
         state.failed,
         state.expired,
         state.aborted,
-        state.dropped);
+        state.dropped,
+        scan().map(ScanView::counts));
   }
 
   @Nullable DeliveryRange ifDue(@Nullable DeliveryRange range) {

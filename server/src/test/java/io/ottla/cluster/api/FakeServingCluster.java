@@ -10,6 +10,11 @@ import java.util.function.Predicate;
 /** A base for {@link ServingCluster} test doubles, with single-node defaults. */
 public interface FakeServingCluster extends ServingCluster {
   @Override
+  default QueueSignals queueSignals() {
+    return new QueueSignals();
+  }
+
+  @Override
   default int featureLevel() {
     return FeatureLevel.LATEST;
   }

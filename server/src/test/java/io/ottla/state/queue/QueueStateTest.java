@@ -15,6 +15,7 @@ import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.storage.record.Delay;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Function;
 import java.util.stream.LongStream;
@@ -49,7 +50,8 @@ class QueueStateTest {
       worker.process(1, range -> range.first() < 20 ? AckType.RELEASE : AckType.ACCEPT);
     }
 
-    assertThat(worker.counts()).isEqualTo(new QueueCounts(0, 0, 0, 0, 20, 30, 100, 0, 0, 0));
+    assertThat(worker.counts())
+        .isEqualTo(new QueueCounts(0, 0, 0, 0, 20, 30, 100, 0, 0, 0, Optional.empty()));
   }
 
   @ParameterizedTest
@@ -103,7 +105,8 @@ class QueueStateTest {
     var retry = new AckAndTake(rules, lastLease, 3, TakeMode.SERVER_RETRY, false, List.of());
 
     assertThat(worker.apply(retry).delivered()).isEqualTo(first);
-    assertThat(worker.counts()).isEqualTo(new QueueCounts(7, 3, 0, 0, 0, 0, 0, 0, 0, 0));
+    assertThat(worker.counts())
+        .isEqualTo(new QueueCounts(7, 3, 0, 0, 0, 0, 0, 0, 0, 0, Optional.empty()));
   }
 
   @Test
@@ -165,7 +168,8 @@ class QueueStateTest {
 
     assertThat(table.checkSchedule(TOPIC, 100)).isEmpty();
     worker.process(10, _ -> AckType.ACCEPT);
-    assertThat(worker.counts()).isEqualTo(new QueueCounts(0, 0, 1, 0, 0, 100, 0, 0, 0, 0));
+    assertThat(worker.counts())
+        .isEqualTo(new QueueCounts(0, 0, 1, 0, 0, 100, 0, 0, 0, 0, Optional.empty()));
   }
 
   @Test
@@ -212,7 +216,8 @@ class QueueStateTest {
 
     table.trim(TOPIC, 0, endOffset);
 
-    assertThat(worker.counts()).isEqualTo(new QueueCounts(0, 0, 0, 0, 0, 0, 0, 2, 3, 0));
+    assertThat(worker.counts())
+        .isEqualTo(new QueueCounts(0, 0, 0, 0, 0, 0, 0, 2, 3, 0, Optional.empty()));
     assertThat(table.heapBytes()).isZero();
   }
 
@@ -246,7 +251,8 @@ class QueueStateTest {
     QueueCounts counts = worker.counts();
     assertThat(counts.accepted()).isEqualTo(3000);
     assertThat(counts.dropped()).isPositive().isEqualTo(3000 - counts.retrying());
-    assertThat(small.counts()).isEqualTo(new QueueCounts(0, 0, 0, 100, 0, 5900, 100, 0, 0, 0));
+    assertThat(small.counts())
+        .isEqualTo(new QueueCounts(0, 0, 0, 100, 0, 5900, 100, 0, 0, 0, Optional.empty()));
     assertThat(table.heapBytes()).isLessThanOrEqualTo(8000);
   }
 
@@ -289,7 +295,8 @@ class QueueStateTest {
       worker.processConcurrently(300);
     }
 
-    assertThat(worker.counts()).isEqualTo(new QueueCounts(0, 0, 0, 0, 0, 1000, 0, 0, 0, 0));
+    assertThat(worker.counts())
+        .isEqualTo(new QueueCounts(0, 0, 0, 0, 0, 1000, 0, 0, 0, 0, Optional.empty()));
   }
 
   @Test

@@ -29,6 +29,9 @@ public final class FeatureLevel {
   /** All nodes select the partitions of a transaction's events by its idempotency key. */
   public static final int IDEMPOTENCY_KEY_PARTITIONING = 2;
 
+  /** Queues with a filter or with order by key. */
+  public static final int QUEUE_SCANS = 2;
+
   /** The highest level that this build supports. */
   public static final int LATEST = TOPIC_SETTINGS;
 

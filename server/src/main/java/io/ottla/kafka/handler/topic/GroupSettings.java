@@ -133,7 +133,14 @@ final class GroupSettings {
       }
     }
     var retry = new RetryPolicy(maxDeliveries, backoffMs, backoffMaxMs);
-    return new QueueSettings(fromMs, leaseMs, retry, current.ordered(), current.paused());
+    return new QueueSettings(
+        fromMs,
+        leaseMs,
+        retry,
+        current.ordered(),
+        current.paused(),
+        current.filter(),
+        current.orderedByKey());
   }
 
   private static long parseOffsetReset(String value) {

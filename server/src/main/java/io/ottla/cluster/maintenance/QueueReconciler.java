@@ -1,0 +1,130 @@
+package io.ottla.cluster.maintenance;
+
+import io.ottla.cluster.api.ServingCluster;
+import io.ottla.state.metadata.ClusterView;
+import io.ottla.state.metadata.Queue;
+import io.ottla.state.metadata.Queue.QueueSource;
+import io.ottla.state.metadata.Topic;
+import io.ottla.state.partition.DataCommand;
+import io.ottla.state.queue.QueueCommand;
+import io.ottla.state.queue.QueueTable;
+import io.ottla.state.queue.QueueTable.QueueKey;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Computes the commands that make the queue states of the data groups match the metadata. Used only
+ * by the {@link Reconciler}'s thread.
+ *
+ * <p>A pass compares only the states whose queue has changed, or that differed in the previous
+ * pass. It compares all of them after a change that can affect any: a new term, a changed topic, or
+ * an open command that this class did not expect, such as a client's reset or a delayed proposal.
+ */
+final class QueueReconciler {
+  private final ServingCluster cluster;
+  private final Map<Integer, Pass> previousByGroup = new HashMap<>();
+
+  /**
+   * What a pass has seen.
+   *
+   * @param expectedOpens the table's count of open commands once those of the pass are applied
+   * @param differing the states that did not match the view
+   */
+  private record Pass(ClusterView view, long term, long expectedOpens, Set<QueueKey> differing) {}
+
+  QueueReconciler(ServingCluster cluster) {
+    this.cluster = cluster;
+  }
+
+  /**
+   * Returns the commands that open and close queues, or change their owners or filters. Like the
+   * drop of a partition, a close or a change requires a read barrier, and so may block.
+   */
+  List<DataCommand> diff(int group, long term, QueueTable table) {
+    ClusterView view = cluster.view();
+    long opens = table.appliedOpens();
+    Set<QueueKey> differing = keysToCompare(group, term, view, table);
+    differing.removeIf(key -> table.matches(key, desired(view, group, key)));
+    boolean mayChange = differing.stream().anyMatch(table::contains) && cluster.awaitCurrentView();
+    ClusterView latestView = cluster.view();
+    List<DataCommand> commands = new ArrayList<>();
+    for (QueueKey key : differing) {
+      Optional<QueueCommand.Open> open = desired(latestView, group, key);
+      if (!table.matches(key, open) && (mayChange || !table.contains(key))) {
+        commands.add(
+            new DataCommand.OfQueue(key, open.isEmpty() ? new QueueCommand.Close() : open.get()));
+        opens += open.isPresent() ? 1 : 0;
+      }
+    }
+    previousByGroup.put(group, new Pass(view, term, opens, differing));
+    return commands;
+  }
+
+  /**
+   * Returns whether all states of the group matched the metadata in its last pass. An empty diff
+   * does not imply that, because its read barrier may have failed.
+   */
+  boolean isConverged(int group) {
+    Pass previous = previousByGroup.get(group);
+    return previous != null && previous.differing().isEmpty();
+  }
+
+  private Set<QueueKey> keysToCompare(int group, long term, ClusterView view, QueueTable table) {
+    Pass previous = previousByGroup.get(group);
+    Set<QueueKey> keys = new HashSet<>();
+    if (previous == null
+        || previous.term() != term
+        || previous.expectedOpens() != table.appliedOpens()
+        || view.topicsChangedSince(previous.view().appliedIndex()).filter(Set::isEmpty).isEmpty()) {
+      keys.addAll(table.keys());
+      view.queues().forEach(queue -> addKeys(view, group, queue, keys));
+      return keys;
+    }
+    keys.addAll(previous.differing());
+    for (String name : view.queuesChangedSince(previous.view())) {
+      previous.view().queue(name).ifPresent(queue -> addKeys(view, group, queue, keys));
+      view.queue(name).ifPresent(queue -> addKeys(view, group, queue, keys));
+    }
+    return keys;
+  }
+
+  private static void addKeys(ClusterView view, int group, Queue queue, Collection<QueueKey> keys) {
+    for (QueueSource source : queue.sources()) {
+      Topic topic = view.topic(source.topic()).orElse(null);
+      for (int partition = 0; topic != null && partition < topic.partitions(); partition++) {
+        if (topic.groupOfPartition().get(partition) == group) {
+          keys.add(new QueueKey(topic.id(), partition, source.id()));
+        }
+      }
+    }
+  }
+
+  /** Returns the command that opens a state, or empty if the group should not have it. */
+  private static Optional<QueueCommand.Open> desired(ClusterView view, int group, QueueKey key) {
+    Topic topic = view.topic(key.topicId()).orElse(null);
+    Queue queue = view.queueOfSource(key.sourceId()).orElse(null);
+    if (topic == null
+        || queue == null
+        || key.partition() >= topic.partitions()
+        || topic.groupOfPartition().get(key.partition()) != group) {
+      return Optional.empty();
+    }
+    return queue.sources().stream()
+        .filter(source -> source.id() == key.sourceId())
+        .findFirst()
+        .map(
+            source ->
+                new QueueCommand.Open(
+                    source.startOffset(topic, key.partition()),
+                    false,
+                    source.scheduledAfterMs(),
+                    queue.owner().fingerprint(),
+                    queue.settings().scanRules()));
+  }
+}

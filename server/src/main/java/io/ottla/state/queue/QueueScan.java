@@ -1,0 +1,330 @@
+package io.ottla.state.queue;
+
+import io.ottla.state.queue.QueueTable.QueueKey;
+import io.ottla.state.queue.Scan.Match;
+import io.ottla.state.queue.Scan.QueueMatches;
+import java.io.DataInput;
+import java.io.DataOutput;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The additional state of a queue that has a filter or is ordered by key. Only scans move its
+ * cursor, and takes find all their events in the ranges of the {@link QueueState}. Not thread-safe.
+ *
+ * <pre>{@code
+ * unscanned ─┐            ┌─ no match ─▶ filtered (not stored)
+ *            ├─── scan ───┼─ its key has an unfinished event ─▶ blocked ─┐
+ * redriven ──┘            └─ otherwise ─▶ untried ◀── that one finishes ─┘
+ * }</pre>
+ *
+ * <h2>Invariants</h2>
+ *
+ * <ul>
+ *   <li>At most one event of a key is untried, leased or retrying, and exactly one if any is
+ *       blocked.
+ *   <li>The events of a key become deliverable in the order in which scans admitted them.
+ *   <li>An admitted event is never evicted. Instead, scans admit only what fits.
+ * </ul>
+ *
+ * <h2>Checkpoint format</h2>
+ *
+ * <pre>{@code
+ * ScanRules | long revision, filtered | boolean isAttached, hasUnadmittedEvents | blocked | rescan
+ * | int count | count × (long keyHash, endOffset) | KeyChains, if ordered by key
+ * }</pre>
+ */
+final class QueueScan {
+  /** The space reserved for an admitted event, which may end up in a range of its own. */
+  private static final int EVENT_BYTES = 8;
+
+  /**
+   * An event without a delay is due from its admission, so that a backlog cannot starve delayed
+   * events. That time is rounded down to this unit, so that adjacent events coalesce.
+   */
+  private static final long ADMISSION_TIME_UNIT_MS = 4096;
+
+  private static final int MAX_CLEARED_KEYS = 100;
+  private static final int CLEARED_KEY_BYTES = 90;
+  private static final String KEY_CLEARED = "its key was cleared";
+
+  final QueueState state;
+  final PartitionScan partition;
+  final long sourceId;
+  ScanRules rules;
+
+  /** Whether the queue's position is the partition's, so that its cursor may be out of date. */
+  boolean isAttached;
+
+  /** The partition's revision when this queue last attached, detached or got new rules. */
+  long revision;
+
+  /** Whether events from before the queue had a filter may be pending. They remain evictable. */
+  boolean hasUnadmittedEvents;
+
+  /** The events that wait for an earlier event of their key. */
+  final PackedRangeSet blocked = new PackedRangeSet();
+
+  /** Events behind the cursor that must be scanned before any other, such as redriven ones. */
+  final PackedRangeSet rescan = new PackedRangeSet();
+
+  /** Null unless the queue is ordered by key. */
+  final @Nullable KeyChains keys;
+
+  /** For each cleared key, the offset below which its unscanned events become dead letters. */
+  private SortedMap<Long, Long> clearedKeys = Collections.emptySortedMap();
+
+  /** The events that did not match, up to the cursor. */
+  private long filtered;
+
+  QueueScan(QueueState state, PartitionScan partition, long sourceId, ScanRules rules) {
+    this.state = state;
+    this.partition = partition;
+    this.sourceId = sourceId;
+    this.rules = rules;
+    this.keys = rules.orderedByKey() ? new KeyChains() : null;
+  }
+
+  QueueKey key() {
+    return new QueueKey(partition.topicId, partition.partition, sourceId);
+  }
+
+  /** Returns the first offset that no applied scan has covered. */
+  long nextOffset() {
+    return Math.max(state.cursor.nextOffset(), isAttached ? partition.nextOffset : 0);
+  }
+
+  /** Like {@link #nextOffset}, but with the leader's unreplicated progress. For queries only. */
+  long examinedOffset() {
+    return Math.max(nextOffset(), isAttached ? partition.resumeOffset() : 0);
+  }
+
+  /** Counts the events that scans have passed over. For queries only. */
+  long passedOver() {
+    return filtered + examinedOffset() - state.cursor.nextOffset();
+  }
+
+  boolean needsOwnScan() {
+    return !isAttached || rescan.eventCount() > 0;
+  }
+
+  /** Moves the cursor past events that do not match. */
+  void passTo(long offset) {
+    if (offset > state.cursor.nextOffset()) {
+      filtered += offset - state.cursor.nextOffset();
+      state.cursor.moveTo(offset);
+    }
+  }
+
+  /**
+   * Admits the matches from the queue's position on, and stops before the first that does not fit.
+   *
+   * @return whether all of them were admitted
+   */
+  boolean applyScan(QueueMatches found, long maxEvents, long nowMs) {
+    passTo(nextOffset());
+    long endOffset = found.endOffset();
+    List<Match> admitted = new ArrayList<>();
+    List<DeliveryRange> cleared = new ArrayList<>();
+    for (Match match : found.matches()) {
+      if (match.offset() < state.cursor.nextOffset()) {
+        continue;
+      }
+      if (match.offset() < clearedKeys.getOrDefault(match.keyHash(), 0L)) {
+        cleared.add(DeliveryRange.unleased(match.offset(), match.offset() + 1, 0, 0));
+      } else if (admitted.size() < maxEvents && rescan.eventCount() == 0) {
+        admitted.add(match);
+      } else {
+        endOffset = match.offset();
+        break;
+      }
+    }
+    admit(admitted, nowMs);
+    deadLetterCleared(cleared);
+    passTo(endOffset);
+    filtered -= admitted.size() + cleared.size();
+    if (!clearedKeys.isEmpty()) {
+      clearedKeys.values().removeIf(clearedBelow -> clearedBelow <= nextOffset());
+    }
+    return endOffset == found.endOffset();
+  }
+
+  /** Like {@link #applyScan}, for the events in {@link #rescan} from an offset on. */
+  void applyRescan(long fromOffset, QueueMatches found, long maxEvents, long nowMs) {
+    if (rescan.overlaps(0, fromOffset)) {
+      return; // Lower offsets were redriven in the meantime, and must be admitted first.
+    }
+    long endOffset = found.endOffset();
+    List<Match> admitted = new ArrayList<>();
+    for (Match match : found.matches()) {
+      if (rescan.overlaps(match.offset(), match.offset() + 1)) {
+        if (admitted.size() == maxEvents) {
+          endOffset = match.offset();
+          break;
+        }
+        admitted.add(match);
+      }
+    }
+    filtered += rescan.remove(fromOffset, endOffset) - admitted.size();
+    admit(admitted, nowMs);
+  }
+
+  /** Adds matches, which are in offset order, to the queue's unfinished events. */
+  private void admit(List<Match> matches, long nowMs) {
+    hasUnadmittedEvents &= pendingEvents() > 0;
+    List<DeliveryRange> deliverable = new ArrayList<>();
+    List<DeliveryRange> waiting = new ArrayList<>();
+    for (Match match : matches) {
+      long dueMs = Math.max(match.dueMs(), nowMs - nowMs % ADMISSION_TIME_UNIT_MS);
+      DeliveryRange event = DeliveryRange.unleased(match.offset(), match.offset() + 1, 0, dueMs);
+      if (match.dueMs() == Scan.CORRUPT) {
+        state.deadLetter(event, QueueState.CORRUPTION_REASON);
+      } else if (keys == null || keys.add(match.offset(), match.keyHash())) {
+        event.appendTo(deliverable);
+      } else {
+        event.appendTo(waiting);
+      }
+    }
+    state.untried.addAll(deliverable);
+    blocked.addAll(waiting);
+  }
+
+  /**
+   * Dead-letters the events of a key below an offset, except one that is leased.
+   *
+   * @return the number of scanned events that this affected
+   */
+  long clearKey(long keyHash, long endOffset) {
+    if (keys == null) {
+      return 0;
+    }
+    List<DeliveryRange> events = new ArrayList<>(blocked.extract(keys.sortedChain(keyHash)));
+    keys.removeChain(keyHash);
+    long[] head = {keys.headOf(keyHash)};
+    for (PackedRangeSet waiting : List.of(state.untried, state.retrying)) {
+      for (DeliveryRange event : waiting.extract(head)) {
+        events.add(event);
+        state.onFinished(event);
+      }
+    }
+    events.sort(DeliveryRange.BY_OFFSET);
+    deadLetterCleared(events);
+    state.unblock();
+    boolean hasSpace = clearedKeys.size() < MAX_CLEARED_KEYS || clearedKeys.containsKey(keyHash);
+    if (hasSpace && nextOffset() < endOffset) {
+      rememberCleared(keyHash, endOffset);
+    }
+    return events.size();
+  }
+
+  /** Returns whether no unscanned event of a key below an offset can still be admitted. */
+  boolean isCleared(long keyHash, long endOffset) {
+    return rescan.eventCount() == 0
+        && Math.max(nextOffset(), clearedKeys.getOrDefault(keyHash, 0L)) >= endOffset;
+  }
+
+  private void rememberCleared(long keyHash, long endOffset) {
+    if (clearedKeys.isEmpty()) {
+      clearedKeys = new TreeMap<>();
+    }
+    clearedKeys.put(keyHash, endOffset);
+  }
+
+  private void deadLetterCleared(List<DeliveryRange> events) {
+    List<DeliveryRange> dead = new ArrayList<>();
+    for (DeliveryRange event : events) {
+      new DeliveryRange(event.first(), event.end(), event.deliveries(), 0, 0, KEY_CLEARED)
+          .appendTo(dead);
+    }
+    state.dead.addAll(dead);
+  }
+
+  /** Removes the blocked and redriven events below an offset, and returns their number. */
+  long removeBelow(long offset) {
+    passTo(nextOffset());
+    if (keys != null) {
+      keys.finish(0, offset);
+    }
+    return blocked.remove(0, offset) + rescan.remove(0, offset);
+  }
+
+  /** Counts the events that are admitted and unfinished. */
+  long pendingEvents() {
+    return state.untried.eventCount()
+        + state.leased.eventCount()
+        + state.retrying.eventCount()
+        + blocked.eventCount();
+  }
+
+  boolean hasReadyEvent(long nowMs) {
+    DeliveryRange first = state.untried.firstDue();
+    return first != null && first.dueMs() <= nowMs;
+  }
+
+  /** Returns the space reserved for the admitted events, whatever becomes of them. */
+  long reservedBytes() {
+    long events = pendingEvents();
+    return events == 0 ? 0 : PackedRangeSet.PAGE_BYTES + events * EVENT_BYTES + keyBytes();
+  }
+
+  /** Returns the most that one more event adds to {@link #reservedBytes}. */
+  int maxEventBytes() {
+    return keys == null ? EVENT_BYTES : EVENT_BYTES + KeyChains.MAX_EVENT_BYTES;
+  }
+
+  /** Returns the part of {@link QueueState#heapBytes} that holds admitted, unleased events. */
+  long unevictableBytes() {
+    return hasUnadmittedEvents
+        ? 0
+        : state.untried.heapBytes() + state.retrying.heapBytes() + blocked.heapBytes() + keyBytes();
+  }
+
+  long heapBytes() {
+    return blocked.heapBytes() + rescan.heapBytes() + keyBytes();
+  }
+
+  private long keyBytes() {
+    return keys == null ? 0 : keys.heapBytes() + (long) clearedKeys.size() * CLEARED_KEY_BYTES;
+  }
+
+  void writeTo(DataOutput out) throws IOException {
+    rules.writeTo(out);
+    out.writeLong(revision);
+    out.writeLong(filtered);
+    out.writeBoolean(isAttached);
+    out.writeBoolean(hasUnadmittedEvents);
+    blocked.writeTo(out);
+    rescan.writeTo(out);
+    out.writeInt(clearedKeys.size());
+    for (var cleared : clearedKeys.entrySet()) {
+      out.writeLong(cleared.getKey());
+      out.writeLong(cleared.getValue());
+    }
+    if (keys != null) {
+      keys.writeTo(out);
+    }
+  }
+
+  static QueueScan readFrom(DataInput in, QueueState state, PartitionScan partition, long sourceId)
+      throws IOException {
+    QueueScan scan = new QueueScan(state, partition, sourceId, ScanRules.readFrom(in));
+    scan.revision = in.readLong();
+    scan.filtered = in.readLong();
+    scan.isAttached = in.readBoolean();
+    scan.hasUnadmittedEvents = in.readBoolean();
+    scan.blocked.readFrom(in);
+    scan.rescan.readFrom(in);
+    for (int remaining = in.readInt(); remaining > 0; remaining--) {
+      scan.rememberCleared(in.readLong(), in.readLong());
+    }
+    if (scan.keys != null) {
+      scan.keys.readFrom(in);
+    }
+    return scan;
+  }
+}

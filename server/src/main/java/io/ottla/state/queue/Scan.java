@@ -1,0 +1,116 @@
+package io.ottla.state.queue;
+
+import java.io.DataInput;
+import java.io.DataOutput;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the leader found in the offsets {@code [fromOffset, endOffset)} of a partition, for any
+ * number of its queues. Apply must not read the log, so this command carries the result. Applying
+ * it late or twice is harmless; see {@link ScanTable}. Kind 5. Immutable.
+ *
+ * @param revision the {@link ScanTable.Plan#revision} on which the scan is based
+ * @param queues each detached queue that took part, and each attached queue that has a match
+ */
+public record Scan(
+    long revision, Scope scope, long fromOffset, long endOffset, List<QueueMatches> queues)
+    implements QueueCommand {
+  /** The hash of an event that is not ordered relative to any other. */
+  public static final long NO_KEY = 0;
+
+  /** The due time of an event that is corrupt on all reachable replicas. */
+  public static final long CORRUPT = Long.MIN_VALUE;
+
+  /** The positions that a scan advances. Ordinals are persisted in the journal. */
+  public enum Scope {
+    /** Those of the listed detached queues. */
+    DETACHED,
+
+    /** Also the position that the attached queues share. */
+    SHARED,
+
+    /** None: the scan resolves redriven events of the listed queue. */
+    RESCAN;
+
+    private static final List<Scope> BY_CODE = List.of(values());
+  }
+
+  /**
+   * An event that a queue must deliver.
+   *
+   * @param keyHash the result of {@link #hashKey}, or {@link #NO_KEY} unless ordered by key
+   * @param dueMs the due time in epoch milliseconds, 0 if it has none, or {@link #CORRUPT}
+   */
+  public record Match(long offset, long keyHash, long dueMs) {}
+
+  /**
+   * The matches of one queue, in offset order.
+   *
+   * @param endOffset the offset below which the matches are complete
+   */
+  public record QueueMatches(long sourceId, long endOffset, List<Match> matches) {}
+
+  /**
+   * Returns 63 bits of a key's SHA-256 hash, or {@link #NO_KEY} for null. Colliding keys would be
+   * ordered as one, so a publisher must be unable to construct a collision with a given key.
+   */
+  public static long hashKey(@Nullable ByteBuffer key) {
+    if (key == null) {
+      return NO_KEY;
+    }
+    try {
+      MessageDigest digest = MessageDigest.getInstance("SHA-256");
+      digest.update(key.duplicate());
+      return ByteBuffer.wrap(digest.digest()).getLong() | 1;
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every JDK has SHA-256", e);
+    }
+  }
+
+  void writeTo(DataOutput out) throws IOException {
+    out.writeLong(revision);
+    out.writeByte(Scope.BY_CODE.indexOf(scope));
+    out.writeLong(fromOffset);
+    out.writeLong(endOffset);
+    out.writeInt(queues.size());
+    for (QueueMatches queue : queues) {
+      out.writeLong(queue.sourceId());
+      out.writeLong(queue.endOffset());
+      out.writeInt(queue.matches().size());
+      for (Match match : queue.matches()) {
+        out.writeLong(match.offset());
+        out.writeLong(match.keyHash());
+        out.writeLong(match.dueMs());
+      }
+    }
+  }
+
+  static Scan readFrom(DataInput in) throws IOException {
+    long revision = in.readLong();
+    int code = in.readUnsignedByte();
+    if (code >= Scope.BY_CODE.size()) {
+      throw new IOException("unknown scan scope: scope=" + code);
+    }
+    long fromOffset = in.readLong();
+    long endOffset = in.readLong();
+    List<QueueMatches> queues = new ArrayList<>();
+    for (int remaining = in.readInt(); remaining > 0; remaining--) {
+      queues.add(new QueueMatches(in.readLong(), in.readLong(), readMatches(in)));
+    }
+    return new Scan(revision, Scope.BY_CODE.get(code), fromOffset, endOffset, queues);
+  }
+
+  private static List<Match> readMatches(DataInput in) throws IOException {
+    List<Match> matches = new ArrayList<>();
+    for (int remaining = in.readInt(); remaining > 0; remaining--) {
+      matches.add(new Match(in.readLong(), in.readLong(), in.readLong()));
+    }
+    return matches;
+  }
+}

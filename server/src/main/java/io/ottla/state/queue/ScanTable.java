@@ -1,0 +1,434 @@
+package io.ottla.state.queue;
+
+import static io.ottla.state.queue.QueueState.NEVER;
+
+import io.ottla.state.queue.QueueState.AckAndTakeResult;
+import io.ottla.state.queue.QueueTable.QueueKey;
+import io.ottla.state.queue.Scan.QueueMatches;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The scan positions of a {@link QueueTable}. It applies {@link Scan} commands, and tells the
+ * leader what to scan next. The public methods are thread-safe; the others require the table's
+ * lock.
+ *
+ * <p>Queues that keep up with a partition are <em>attached</em>: they share one position, so an
+ * event costs nothing for a queue that it does not match. A queue that is new, has a new filter or
+ * has no space for a match is <em>detached</em>. It has its own position until it has caught up.
+ *
+ * <h2>Invariant</h2>
+ *
+ * A position passes an event only by a scan that evaluated the current filter of each queue at that
+ * position. A scan therefore names the revision that the leader saw. It does not affect a queue
+ * that has detached or got new rules since, nor the shared position if a queue has attached since.
+ * Otherwise positions only advance, so a late or repeated scan has no gap before it.
+ *
+ * <h2>Checkpoint format</h2>
+ *
+ * Nothing if no queue has needed scans, so that older builds can read the checkpoint. Otherwise:
+ *
+ * <pre>{@code
+ * int count | count × (key | long nextOffset, revision, lastAttachRevision)
+ * | int count | count × (key | QueueScan)
+ * }</pre>
+ */
+public final class ScanTable {
+  /** The maximum number of queues in a {@link Plan} that need a scan of their own. */
+  private static final int MAX_REQUESTS = 1000;
+
+  /** Redriven events that are further apart than this many offsets are scanned separately. */
+  private static final int MAX_RESCAN_GAP = 1000;
+
+  private static final int MAX_RESCAN_RANGES = 1000;
+
+  /** A full queue resumes once it has space for this many events, or for a quarter more. */
+  private static final int RESUME_EVENTS = 128;
+
+  /** Full queues are checked again when the limit divided by this value has been freed. */
+  private static final int RECHECK_DIVISOR = 64;
+
+  private final Object lock;
+  private final NavigableMap<QueueKey, QueueState> states;
+  private final QueueMemory memory;
+
+  /** An entry lasts as long as its partition, so that no revision is reused. */
+  private final SortedMap<QueueKey, PartitionScan> partitions;
+
+  /** The scanned queues that have changed since {@link #takeChanged}. */
+  private Set<QueueKey> changed = new LinkedHashSet<>();
+
+  /** The least space that scans have had since the full queues were last checked. */
+  private long lowestFreeBytes;
+
+  /**
+   * A queue's need for a scan of its own.
+   *
+   * @param endOffset the exclusive end of the offsets to scan
+   * @param maxMatches the number of matches for which the queue has space
+   */
+  public record Request(
+      long sourceId, ScanRules rules, long fromOffset, long endOffset, long maxMatches) {}
+
+  /**
+   * What the leader is to scan in a partition.
+   *
+   * @param newlyAttached the rules of the attached queues that the caller does not know, by source
+   *     id
+   * @param sharedOffset the replicated position of the attached queues
+   * @param resumeOffset where the scan for the attached queues continues
+   * @param detached detached queues, beginning with the one whose turn it is
+   * @param rescan a queue that has redriven events
+   */
+  public record Plan(
+      long revision,
+      int attachedCount,
+      Map<Long, ScanRules> newlyAttached,
+      long sharedOffset,
+      long resumeOffset,
+      List<Request> detached,
+      Optional<Request> rescan) {}
+
+  ScanTable(Object lock, NavigableMap<QueueKey, QueueState> states, QueueMemory memory) {
+    this.lock = lock;
+    this.states = states;
+    this.memory = memory;
+    this.partitions = new TreeMap<>(states.comparator());
+  }
+
+  /** Returns the partitions that have had scanned queues, as keys with the source id 0. */
+  public List<QueueKey> partitions() {
+    synchronized (lock) {
+      return List.copyOf(partitions.keySet());
+    }
+  }
+
+  /**
+   * Plans the next scans of a partition. Successive calls give the detached queues turns.
+   *
+   * @param partitionKey a key with the source id 0
+   * @param knownRevision the revision of the caller's previous plan, or 0
+   * @param endOffset the last stable offset
+   * @return empty if the partition has never had a scanned queue
+   */
+  public Optional<Plan> plan(QueueKey partitionKey, long knownRevision, long endOffset) {
+    synchronized (lock) {
+      return Optional.ofNullable(partitions.get(partitionKey))
+          .map(partition -> plan(partition, knownRevision, endOffset));
+    }
+  }
+
+  private Plan plan(PartitionScan partition, long knownRevision, long endOffset) {
+    Map<Long, ScanRules> newlyAttached = new HashMap<>();
+    for (QueueScan queue : partition.attached.tailMap(knownRevision, false).values()) {
+      newlyAttached.put(queue.sourceId, queue.rules);
+    }
+    List<Request> detached = new ArrayList<>();
+    Request rescan = null;
+    for (QueueScan queue : selectRunnable(partition, endOffset)) {
+      if (queue.rescan.eventCount() == 0) {
+        if (detached.isEmpty()) {
+          partition.runnable.addLast(queue);
+        }
+        long space = memory.admissibleEvents(queue);
+        detached.add(
+            new Request(queue.sourceId, queue.rules, queue.nextOffset(), endOffset, space));
+      } else if (rescan == null) {
+        partition.runnable.addLast(queue);
+        rescan = rescanRequest(queue);
+      }
+    }
+    return new Plan(
+        partition.revision,
+        partition.attached.size(),
+        newlyAttached,
+        partition.nextOffset,
+        partition.resumeOffset(),
+        detached,
+        Optional.ofNullable(rescan));
+  }
+
+  /** Returns the first queues for which a scan would have an effect. */
+  private List<QueueScan> selectRunnable(PartitionScan partition, long endOffset) {
+    List<QueueScan> selected = new ArrayList<>();
+    var candidates = partition.runnable.iterator();
+    while (candidates.hasNext() && selected.size() < MAX_REQUESTS) {
+      QueueScan queue = candidates.next();
+      if (!queue.needsOwnScan()) {
+        candidates.remove();
+      } else if (!hasSpace(queue)) {
+        candidates.remove();
+        partition.full.add(queue);
+      } else if (queue.rescan.eventCount() > 0
+          || queue.nextOffset() < endOffset
+          || (queue.nextOffset() == endOffset && partition.canAttach())) {
+        selected.add(queue);
+      }
+    }
+    return selected;
+  }
+
+  private boolean hasSpace(QueueScan queue) {
+    return memory.admissibleEvents(queue)
+        >= Math.clamp(queue.pendingEvents() / 4, 1, RESUME_EVENTS);
+  }
+
+  private static Request rescanRequest(QueueScan queue) {
+    List<DeliveryRange> ranges = queue.rescan.within(0, NEVER, MAX_RESCAN_RANGES);
+    long endOffset = ranges.getFirst().end();
+    for (DeliveryRange range : ranges) {
+      if (range.first() - endOffset <= MAX_RESCAN_GAP) {
+        endOffset = range.end();
+      }
+    }
+    // The matches include events between the ranges, which need no space.
+    return new Request(queue.sourceId, queue.rules, ranges.getFirst().first(), endOffset, NEVER);
+  }
+
+  /** Returns whether a queue is open in a partition and shares its position. */
+  public boolean isAttached(QueueKey key) {
+    synchronized (lock) {
+      QueueScan queue = find(key);
+      return queue != null && queue.isAttached;
+    }
+  }
+
+  /**
+   * Records, only on this replica, that a shared scan has reached an offset without any match.
+   *
+   * @param revision the revision of the scan's plan
+   */
+  public void markExamined(QueueKey partitionKey, long revision, long endOffset) {
+    synchronized (lock) {
+      PartitionScan partition = partitions.get(partitionKey);
+      if (partition != null && partition.lastAttachRevision <= revision) {
+        partition.examinedOffset = endOffset;
+      }
+    }
+  }
+
+  /**
+   * Returns the scanned queues that may have gained events to deliver or space to scan since the
+   * previous call. The apply thread calls this after each entry.
+   */
+  public Set<QueueKey> takeChanged() {
+    synchronized (lock) {
+      lowestFreeBytes = Math.min(lowestFreeBytes, memory.freeScanBytes());
+      if (memory.freeScanBytes() - lowestFreeBytes > memory.limitBytes / RECHECK_DIVISOR) {
+        recheckFull();
+      }
+      if (changed.isEmpty()) {
+        return Set.of();
+      }
+      Set<QueueKey> keys = changed;
+      changed = new LinkedHashSet<>();
+      return keys;
+    }
+  }
+
+  /** Resumes the full queues for which other queues, or a higher limit, have made space. */
+  void recheckFull() {
+    lowestFreeBytes = memory.freeScanBytes();
+    for (PartitionScan partition : partitions.values()) {
+      for (QueueScan queue : partition.full.stream().filter(this::hasSpace).toList()) {
+        onChange(queue.state);
+      }
+    }
+  }
+
+  /** Reschedules a queue after its state has changed. */
+  void onChange(QueueState state) {
+    QueueScan queue = state.scan;
+    if (queue == null) {
+      return;
+    }
+    changed.add(queue.key());
+    if (!queue.needsOwnScan()) {
+      queue.partition.unschedule(queue);
+    } else if (hasSpace(queue)) {
+      queue.partition.full.remove(queue);
+      queue.partition.runnable.add(queue);
+    } else {
+      queue.partition.runnable.remove(queue);
+      queue.partition.full.add(queue);
+    }
+  }
+
+  private @Nullable QueueScan find(QueueKey key) {
+    QueueState state = states.get(key);
+    return state == null ? null : state.scan;
+  }
+
+  /** Sets the rules of a state that {@link QueueMemory} does not count at the moment. */
+  void setRules(QueueKey key, QueueState state, ScanRules rules, DueIndex index) {
+    if (rules.equals(state.scanRules())) {
+      return;
+    }
+    QueueScan queue = state.scan;
+    if (queue == null) {
+      PartitionScan partition =
+          partitions.computeIfAbsent(
+              key.withSource(0), _ -> new PartitionScan(key.topicId(), key.partition()));
+      queue = new QueueScan(state, partition, key.sourceId(), rules);
+      queue.hasUnadmittedEvents = queue.pendingEvents() > 0;
+      queue.rescan.addAll(state.cursor.takeAllSkipped(index));
+      state.scan = queue;
+    }
+    queue.rules = rules;
+    queue.partition.detach(queue);
+    if (!rules.needsScan()) {
+      queue.partition.unschedule(queue);
+      state.untried.addAll(queue.rescan.within(0, NEVER, Integer.MAX_VALUE));
+      state.scan = null;
+    }
+  }
+
+  /** Forgets a queue whose state is about to be deleted. */
+  void remove(QueueKey key) {
+    QueueScan queue = find(key);
+    if (queue != null) {
+      queue.partition.detach(queue);
+      queue.partition.unschedule(queue);
+    }
+  }
+
+  void apply(QueueKey partitionKey, Scan scan, long nowMs) {
+    PartitionScan partition = partitions.get(partitionKey);
+    if (partition == null) {
+      return;
+    }
+    boolean isShared =
+        scan.scope() == Scan.Scope.SHARED && partition.lastAttachRevision <= scan.revision();
+    List<QueueScan> updated = new ArrayList<>();
+    for (QueueMatches found : scan.queues()) {
+      QueueScan queue = find(partitionKey.withSource(found.sourceId()));
+      if (queue != null
+          && queue.revision <= scan.revision()
+          && (isShared || !queue.isAttached || scan.scope() == Scan.Scope.RESCAN)) {
+        applyTo(queue, scan, found, nowMs);
+        updated.add(queue);
+      }
+    }
+    if (isShared && (partition.attached.isEmpty() || partition.nextOffset < scan.endOffset())) {
+      partition.nextOffset = scan.endOffset();
+    }
+    for (QueueScan queue : updated) {
+      if (isShared && !queue.isAttached && queue.nextOffset() == partition.nextOffset) {
+        partition.attach(queue);
+      }
+      onChange(queue.state);
+    }
+    memory.enforceLimit();
+  }
+
+  private void applyTo(QueueScan queue, Scan scan, QueueMatches found, long nowMs) {
+    long maxEvents = memory.admissibleEvents(queue);
+    memory.release(queue.key(), queue.state);
+    if (scan.scope() == Scan.Scope.RESCAN) {
+      queue.applyRescan(scan.fromOffset(), found, maxEvents, nowMs);
+    } else if (!queue.applyScan(found, maxEvents, nowMs) && queue.isAttached) {
+      queue.partition.detach(queue);
+    }
+    memory.charge(queue.key(), queue.state);
+  }
+
+  /** Applies a {@link QueueCommand.ClearKey}. Returns empty if the queue is not open. */
+  Optional<AckAndTakeResult> clearKey(QueueKey key, long keyHash, long endOffset) {
+    QueueScan queue = find(key);
+    if (queue == null) {
+      return Optional.empty();
+    }
+    memory.release(key, queue.state);
+    long count = queue.clearKey(keyHash, endOffset);
+    memory.charge(key, queue.state);
+    memory.enforceLimit();
+    onChange(queue.state);
+    long unexamined = queue.isCleared(keyHash, endOffset) ? 0 : 1;
+    return Optional.of(new AckAndTakeResult(List.of(count, unexamined), List.of(), List.of()));
+  }
+
+  /** Advances the shared position, after the partition's queues have been trimmed. */
+  void trim(QueueKey partitionKey, long startOffset) {
+    PartitionScan partition = partitions.get(partitionKey);
+    if (partition != null) {
+      partition.nextOffset = Math.max(partition.nextOffset, startOffset);
+    }
+  }
+
+  void drop(QueueKey partitionKey) {
+    partitions.remove(partitionKey);
+  }
+
+  void transferTo(ScanTable child, Predicate<QueueKey> isTransferred) {
+    for (QueueKey key : partitions.keySet().stream().filter(isTransferred).toList()) {
+      child.partitions.put(key, partitions.remove(key));
+    }
+  }
+
+  boolean isEmpty() {
+    return partitions.isEmpty();
+  }
+
+  void writeTo(DataOutputStream out) throws IOException {
+    if (isEmpty()) {
+      return;
+    }
+    out.writeInt(partitions.size());
+    for (var entry : partitions.entrySet()) {
+      QueueTable.writeKey(entry.getKey(), out);
+      out.writeLong(entry.getValue().nextOffset);
+      out.writeLong(entry.getValue().revision);
+      out.writeLong(entry.getValue().lastAttachRevision);
+    }
+    List<QueueScan> queues =
+        states.values().stream().map(state -> state.scan).filter(Objects::nonNull).toList();
+    out.writeInt(queues.size());
+    for (QueueScan queue : queues) {
+      queue.writeTo(QueueTable.writeKey(queue.key(), out));
+    }
+  }
+
+  /** Reads the rest of a checkpoint whose queue states have been loaded. */
+  void readFrom(DataInputStream in) throws IOException {
+    if (in.available() == 0) {
+      return;
+    }
+    for (int remaining = in.readInt(); remaining > 0; remaining--) {
+      QueueKey key = QueueTable.readKey(in);
+      PartitionScan partition = new PartitionScan(key.topicId(), key.partition());
+      partition.nextOffset = in.readLong();
+      partition.revision = in.readLong();
+      partition.lastAttachRevision = in.readLong();
+      partitions.put(key, partition);
+    }
+    for (int remaining = in.readInt(); remaining > 0; remaining--) {
+      QueueKey key = QueueTable.readKey(in);
+      QueueState state = Objects.requireNonNull(states.get(key));
+      PartitionScan partition = Objects.requireNonNull(partitions.get(key.withSource(0)));
+      QueueScan queue = QueueScan.readFrom(in, state, partition, key.sourceId());
+      memory.release(key, state);
+      state.scan = queue;
+      memory.charge(key, state);
+      if (queue.isAttached) {
+        partition.attached.put(queue.revision, queue);
+      }
+      if (queue.needsOwnScan()) {
+        partition.runnable.add(queue);
+      }
+    }
+  }
+}
