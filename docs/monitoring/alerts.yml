@@ -262,7 +262,16 @@ groups:
           severity: warning
         annotations:
           summary: Webhook {{ $labels.queue }} is {{ $labels.state }}.
-          description: GET /webhook/{{ $labels.queue }} shows the recent attempts. Once the endpoint works, POST /webhook/{{ $labels.queue }}/test resumes delivery.
+          description: GET /webhook/{{ $labels.queue }}/attempts shows why. Once the endpoint works, POST /webhook/{{ $labels.queue }}/test resumes delivery.
+
+      - alert: OttlaWebhookPoolFull
+        expr: ottla_webhooks_waiting > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: Webhooks wait for the {{ $labels.pool }} request pool of {{ $labels.instance }}.
+          description: Pause the webhooks whose endpoints hang, which GET /webhook?state=down lists, or add nodes.
 
       - alert: OttlaLongRunningTransaction
         expr: ottla_transaction_oldest_seconds > 300
@@ -275,7 +284,7 @@ groups:
 
       - alert: OttlaStateNearLimit
         # A single holder is rejected at 89%. The excluded kinds evict old state, and are often full.
-        expr: ottla_state_used{kind!~"event_ids|transactional_ids|transaction_fences|idempotency_keys"} / ottla_state_limit > 0.75
+        expr: ottla_state_used{kind!~"event_ids|transactional_ids|transaction_fences|idempotency_keys|webhook_attempts"} / ottla_state_limit > 0.75
         for: 5m
         labels:
           severity: warning

@@ -253,7 +253,8 @@ final class Wiring {
     var endpointPolicy =
         new EndpointPolicy(
             HostNames.isLoopback(configuration.get(Settings.HOST)),
-            configuration.find(Settings.WEBHOOK_HOSTS).orElse(List.of()));
+            configuration.find(Settings.WEBHOOK_HOSTS).orElse(List.of()),
+            configuration.find(Settings.RESTRICTED_WEBHOOK_HOSTS).orElse(List.of()));
     Services services = Services.of(deployment, clock, new WebhookClient(endpointPolicy));
     services
         .nodes()

@@ -133,7 +133,7 @@ public final class Services implements AutoCloseable {
     poll = new PollEvents(deployment, coordinators, batchReader);
     stream = new StreamEvents(deployment, coordinators, batchReader);
     commit = new CommitOffsets(deployment, coordinators);
-    webhooks = new Webhooks(deployment, takeEvents, webhookClient);
+    webhooks = new Webhooks(deployment, takeEvents, webhookClient, deployment::featureLevel);
     transactions = new TransactionCoordinators(deployment, producerIds);
     clusters = new Clusters(deployment);
     topics = new Topics(deployment);

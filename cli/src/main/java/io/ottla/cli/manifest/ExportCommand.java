@@ -16,7 +16,7 @@ import picocli.CommandLine.Option;
     name = "export",
     description = {
       "Prints the topics, queues and webhooks as a YAML file for apply.",
-      "It contains no events, offsets or secrets."
+      "It contains no events or offsets, and no secrets by default."
     })
 public final class ExportCommand extends AdminCommand {
   @Option(
@@ -25,6 +25,11 @@ public final class ExportCommand extends AdminCommand {
           "Include the URLs of webhooks, which may contain credentials. They are needed to create"
               + " the webhooks elsewhere.")
   private boolean withUrls;
+
+  @Option(
+      names = "--with-secrets",
+      description = "Include the URLs, signing secrets and custom headers of webhooks.")
+  private boolean withSecrets;
 
   @Mixin private ClusterOption cluster;
 
@@ -35,7 +40,10 @@ public final class ExportCommand extends AdminCommand {
 
   @Override
   protected int run(OttlaAdmin admin) {
-    String yaml = admin.manifests().export(cluster.name(), withUrls);
+    String yaml =
+        withSecrets
+            ? admin.manifests().exportWithSecrets(cluster.name())
+            : admin.manifests().export(cluster.name(), withUrls);
     if (json()) {
       console().printLine(new Fields(Map.of("yaml", yaml)).json());
     } else {

@@ -91,7 +91,13 @@ class PackageDependenciesTest {
   private static final Map<String, List<String>> SUBPACKAGE_ORDER =
       Map.of(
           "state",
-              List.of("limit", "group queue", "metadata", "producer", "transaction", "partition"),
+              List.of(
+                  "limit",
+                  "group queue",
+                  "metadata webhook",
+                  "producer",
+                  "transaction",
+                  "partition"),
           "cluster",
               List.of(
                   "listener",

@@ -6,7 +6,9 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.List;
 
 /** A server process started for a benchmark, in a dedicated directory. Not thread-safe. */
 final class BenchServer {
@@ -20,6 +22,17 @@ final class BenchServer {
 
   static BenchServer start() throws IOException, InterruptedException {
     var command = ServerProcess.Command.inNewDirectory("bench-");
+    return new BenchServer(command, start(command, Duration.ofSeconds(30)));
+  }
+
+  /** Starts a server with the given maximum heap, such as {@code 1g}. */
+  static BenchServer startWithHeap(String heap) throws IOException, InterruptedException {
+    var base = ServerProcess.Command.inNewDirectory("bench-");
+    List<String> jvmOptions = new ArrayList<>(base.jvmOptions());
+    jvmOptions.add("-Xmx" + heap);
+    var command =
+        new ServerProcess.Command(
+            base.classPath(), jvmOptions, base.arguments(), base.workingDirectory(), base.log());
     return new BenchServer(command, start(command, Duration.ofSeconds(30)));
   }
 

@@ -40,6 +40,7 @@ import picocli.CommandLine.ScopeType;
       ProducersBench.class,
       TransactBench.class,
       RestartBench.class,
+      WebhooksBench.class,
       NodesBench.class,
       KafkaComparisonBench.class
     },

@@ -27,6 +27,7 @@ import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.state.transaction.OpenTransactions.FirstWrite;
 import io.ottla.state.transaction.OpenTransactions.OpenTransaction;
 import io.ottla.state.transaction.TransactionalId;
+import io.ottla.state.webhook.AttemptQuery;
 import io.ottla.storage.log.LogTransactions.TransactionRange;
 import io.ottla.storage.segment.SegmentSummary;
 import java.io.IOException;
@@ -223,6 +224,16 @@ public sealed interface LeaderQuery<T> extends RpcRequest<T> {
     @Override
     public Optional<LimitExceeded> execute(LeaderReplica leader) {
       return leader.groups().checkAddedPartitions(addedByTopic, leader.limits());
+    }
+  }
+
+  /** Searches a webhook's attempt logs in some partitions. Requires feature level 2. */
+  @JsonTypeName("webhook_attempts")
+  record WebhookAttempts(List<QueueKey> keys, AttemptQuery query)
+      implements LeaderQuery<AttemptQuery.AttemptPage> {
+    @Override
+    public AttemptQuery.AttemptPage execute(LeaderReplica leader) {
+      return leader.webhookAttempts().query(keys, query);
     }
   }
 

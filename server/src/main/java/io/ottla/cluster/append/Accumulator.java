@@ -205,8 +205,8 @@ public final class Accumulator implements AutoCloseable {
 
   /**
    * Enqueues control commands to be applied in the same entry. If the state machine rejects some of
-   * them, the result is the first error, and the others still take effect. A queue or transaction
-   * command is submitted by itself and yields its own result.
+   * them, the result is the first error, and the others still take effect. At most one may be a
+   * queue or transaction command, which yields its own result.
    *
    * @throws IllegalStateException if the commands together exceed the maximum append size
    */

@@ -513,7 +513,10 @@ public final class Cluster implements ServingCluster {
 
   /** Returns the limits that this process has memory for. */
   StateLimits proposedLimits() {
-    return context.stateBudget().limitsFor(identity().dataGroupCount());
+    return context
+        .stateBudget()
+        .limitsFor(identity().dataGroupCount())
+        .atFeatureLevel(featureLevel());
   }
 
   StateBudget stateBudget() {

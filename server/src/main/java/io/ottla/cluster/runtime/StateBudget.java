@@ -92,17 +92,18 @@ final class StateBudget {
             case QUEUE_PARTITIONS -> queuePartitions;
             // With the outbox, the percentages add up to 100.
             case HTTP_PRODUCER_STATE -> 17 * percentBytes;
-            case KAFKA_PRODUCER_STATE -> 10 * percentBytes;
+            case KAFKA_PRODUCER_STATE -> 8 * percentBytes;
             case EVENT_IDS -> 12 * percentBytes;
             case CONSUMER_GROUPS -> 12 * percentBytes;
             case QUEUE_STATE -> 8 * percentBytes;
             case SCHEDULED_EVENTS -> 19 * percentBytes;
-            case TRANSACTIONAL_IDS -> 7 * percentBytes;
+            case TRANSACTIONAL_IDS -> 5 * percentBytes;
             case TRANSACTION_FENCES -> percentBytes;
             case OPEN_TRANSACTIONS -> 2 * percentBytes;
             case PENDING_OFFSETS -> 3 * percentBytes;
             case TRANSACTION_OUTBOX -> outboxBytes;
             case IDEMPOTENCY_KEYS -> 2 * percentBytes;
+            case WEBHOOK_ATTEMPTS -> 4 * percentBytes;
           };
       limits.put(
           kind, kind.unit() == StateKind.Unit.BYTES ? Math.min(limit, MAX_KIND_BYTES) : limit);
@@ -138,7 +139,8 @@ final class StateBudget {
       if (cluster.localDataGroupCount() > 0) {
         limits.put(
             cluster.id(),
-            limitsFor(cluster.dataGroups().size() * growth.applyAsInt(cluster), load));
+            limitsFor(cluster.dataGroups().size() * growth.applyAsInt(cluster), load)
+                .atFeatureLevel(cluster.featureLevel()));
       }
     }
     return limits;

@@ -1,7 +1,5 @@
 package io.ottla.http.server;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.ottla.http.handler.audit.AuditEntries;
 import io.ottla.http.handler.audit.AuditEntry;
 import io.ottla.http.handler.audit.AuditEntry.AuditOutcome;
@@ -23,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * Logs every mutating request that manages a queue or requires operator or administrator
  * permissions, and every request that fails authentication or authorization.
  *
- * <p>Bodies are logged only for such mutations, and only if they cannot contain secrets. Other
+ * <p>Bodies are logged only for such mutations, and without secrets; see {@link AuditFields}. Other
  * bodies, which may contain events, and response bodies are never logged. Recent entries are also
  * kept in memory, even if the logger is disabled. Thread-safe.
  */
@@ -37,7 +35,7 @@ public final class AuditLog {
   private static final Set<Integer> DENIED_STATUSES = Set.of(401, 403);
 
   private static final Set<Action> AUDITED_ACTIONS =
-      Set.of(Action.MANAGE_QUEUE, Action.OPERATE, Action.ADMINISTER);
+      Set.of(Action.MANAGE_QUEUE, Action.MANAGE_WEBHOOK, Action.OPERATE, Action.ADMINISTER);
 
   private final AuditEntries entries = new AuditEntries();
 
@@ -72,8 +70,8 @@ public final class AuditLog {
               AccessLog.remoteAddress(client),
               AccessLog.sanitize(head.method()),
               AccessLog.sanitize(head.target().path()),
-              request != null && isChange(route) && !mayContainWebhookUrl(route)
-                  ? sanitizedBody(request)
+              request != null && route != null && isChange(route)
+                  ? AuditFields.of(route, request)
                   : "",
               status);
       entries.add(entry);
@@ -110,20 +108,10 @@ public final class AuditLog {
         .log(entry.outcome().text());
   }
 
-  /** Returns whether the body may contain a webhook URL, which is often a secret. */
-  private static boolean mayContainWebhookUrl(@Nullable Route route) {
-    return route != null && Set.of("webhook", "manifest").contains(route.segments().getFirst());
-  }
-
   private static boolean isChange(@Nullable Route route) {
     return route != null
         && !route.isSafe()
         && route.permission().orElse(null) instanceof Permission.AnyResource(Action action)
         && AUDITED_ACTIONS.contains(action);
-  }
-
-  /** Returns the request body for logging. Empty for streamed bodies, which are not buffered. */
-  private static String sanitizedBody(Request request) {
-    return AccessLog.sanitize(new String(request.body(), 0, request.bodyLengthBytes(), UTF_8));
   }
 }

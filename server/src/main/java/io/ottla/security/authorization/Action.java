@@ -10,6 +10,11 @@ public enum Action {
   DESCRIBE,
   /** Reading a topic's events, with or without a consumer group, and committing offsets. */
   CONSUME,
+  /**
+   * Creating, changing and deleting webhooks. It reveals events, so the queue service also requires
+   * {@link #CONSUME} on each of a webhook's topics.
+   */
+  MANAGE_WEBHOOK,
   /** Appending events to a topic. */
   PRODUCE,
   /**
@@ -34,6 +39,10 @@ public enum Action {
 
   /** Returns the lowercase name of the required permission, as used in grants and messages. */
   public String text() {
-    return (this == MANAGE_QUEUE ? CONSUME : this).name().toLowerCase(Locale.ROOT);
+    return switch (this) {
+      case MANAGE_QUEUE -> CONSUME.text();
+      case MANAGE_WEBHOOK -> "webhook";
+      default -> name().toLowerCase(Locale.ROOT);
+    };
   }
 }

@@ -150,6 +150,13 @@ public final class Settings {
           ValueType.listOf(ValueType.text()),
           "The hosts that webhooks may call without TLS or at a private address.");
 
+  public static final Setting<List<String>> RESTRICTED_WEBHOOK_HOSTS =
+      defineOptional(
+          "restricted_webhook_hosts",
+          ValueType.listOf(ValueType.text()),
+          "The hosts, as HOST or HOST:PORT, that even restricted webhooks may call without TLS or"
+              + " at a private address.");
+
   public static final Setting<String> PEER =
       defineOptional(
           "peer",

@@ -6,6 +6,7 @@ import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.security.authorization.Action;
 import io.ottla.state.metadata.Queue;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -35,7 +36,8 @@ record QueueAuthorization(AuthorizationContext context, ServingCluster cluster) 
 
   private boolean mayKnowExistence(String name) {
     return context.permissions().allowsEverywhere(Action.DESCRIBE)
-        || context.permissions().allowsNewQueue(cluster.name(), name);
+        || context.permissions().allowsNewQueue(cluster.name(), name)
+        || allowsWebhook(name, Optional.empty());
   }
 
   /**
@@ -43,7 +45,9 @@ record QueueAuthorization(AuthorizationContext context, ServingCluster cluster) 
    * for at least one of its topics.
    */
   Optional<ServiceError> checkAccess(Queue queue) {
-    return context.action() == Action.MANAGE_QUEUE ? checkManage(queue) : checkVisible(queue);
+    return context.action() == Action.MANAGE_QUEUE || context.action() == Action.MANAGE_WEBHOOK
+        ? checkManage(queue)
+        : checkVisible(queue);
   }
 
   /** Checks that the context's action is allowed on at least one topic of the queue. */
@@ -61,6 +65,9 @@ record QueueAuthorization(AuthorizationContext context, ServingCluster cluster) 
 
   /** Checks that a queue with this name may be created. Its topics are authorized separately. */
   Optional<ServiceError> checkCreate(String name) {
+    if (context.action() == Action.MANAGE_WEBHOOK) {
+      return checkManageWebhook(name, List.of());
+    }
     return context.permissions().allowsNewQueue(cluster.name(), name)
         ? Optional.empty()
         : forbidden(
@@ -75,7 +82,8 @@ record QueueAuthorization(AuthorizationContext context, ServingCluster cluster) 
     }
     Optional<ServiceError> error =
         before.isEmpty() ? checkCreate(after.name()) : checkManage(before.get());
-    if (error.isEmpty() && !context.permissions().actsFor(after.owner())) {
+    boolean changesOwner = !before.map(Queue::owner).orElse(context.owner()).equals(after.owner());
+    if (error.isEmpty() && changesOwner && !context.permissions().allows(Action.OPERATE)) {
       return forbidden("changing the owner of a queue requires the operator role");
     }
     return error.or(() -> checkManage(after));
@@ -86,14 +94,41 @@ record QueueAuthorization(AuthorizationContext context, ServingCluster cluster) 
     if (context.permissions().allows(Action.OPERATE)) {
       return Optional.empty();
     }
-    if (queue.webhook().isPresent() || !context.owner().equals(queue.owner())) {
+    if (queue.webhook().isPresent()) {
+      return checkManageWebhook(queue.name(), queue.topics());
+    }
+    if (!context.owner().equals(queue.owner())) {
       return forbidden(
-          "changing queue %s or its topics requires the operator role or, unless it is a webhook, ownership"
+          "changing queue %s or its topics requires the operator role or ownership"
               .formatted(queue.name()));
     }
     return queue.topics().stream().allMatch(topic -> allowsTopic(queue, topic))
         ? Optional.empty()
         : forbidden("missing permission: consume all topics of queue " + queue.name());
+  }
+
+  /** A webhook is managed by all principals whose grants cover it, regardless of its owner. */
+  private Optional<ServiceError> checkManageWebhook(String name, List<String> topics) {
+    var consumer = new AuthorizationContext(context.permissions(), Action.CONSUME);
+    boolean isAllowed =
+        allowsWebhook(name, Optional.empty())
+            && topics.stream()
+                .allMatch(
+                    topic ->
+                        allowsWebhook(name, Optional.of(topic))
+                            && consumer.allowsTopic(cluster.name(), topic));
+    return isAllowed
+        ? Optional.empty()
+        : forbidden(
+            ("managing webhook %1$s requires the operator role, or the grants webhook:TOPIC@%1$s"
+                    + " and consume:TOPIC for each of its topics")
+                .formatted(ServiceError.abbreviate(name)));
+  }
+
+  private boolean allowsWebhook(String name, Optional<String> topic) {
+    return context
+        .permissions()
+        .allows(Action.MANAGE_WEBHOOK, Optional.of(cluster.name()), topic, Optional.of(name));
   }
 
   private boolean allowsTopic(Queue queue, String topic) {

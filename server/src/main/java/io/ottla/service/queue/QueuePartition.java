@@ -36,6 +36,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 
 /** A handle to one partition of a queue, whose leader may be local or remote. Immutable. */
 public record QueuePartition(
@@ -207,10 +208,19 @@ public record QueuePartition(
             isLeaseExclusive ? TakeMode.SERVER_RETRY : TakeMode.NEW,
             command.prefersUntried(),
             command.acks());
+    return submitWithRetries(() -> attempt.getAndSet(retry));
+  }
+
+  /** Submits a command that has a result and may be applied twice, retrying across elections. */
+  public ServiceResult<AckAndTakeResult> submitIdempotent(QueueCommand command) {
+    return submitWithRetries(() -> command);
+  }
+
+  private ServiceResult<AckAndTakeResult> submitWithRetries(Supplier<QueueCommand> nextAttempt) {
     return LeaderRetry.callAcrossCoordinators(
         cluster,
         () ->
-            switch (submit(attempt.getAndSet(retry))) {
+            switch (submit(nextAttempt.get())) {
               case CommandResult.QueueOutcome(AckAndTakeResult result) -> ServiceResult.ok(result);
               case CommandResult failure ->
                   ServiceResult.rejected(
@@ -249,7 +259,8 @@ public record QueuePartition(
     WorkerWaitQueues.wake(this);
   }
 
-  ServiceError unavailable() {
+  /** Returns the retriable error for a partition whose leader or queue state is missing. */
+  public ServiceError unavailable() {
     return ServiceError.of(
             ErrorCode.NO_LEADER,
             "partition %d of topic %s is temporarily unavailable for this queue"

@@ -161,6 +161,11 @@ public final class Queues {
                     : access(cluster).checkManage(queue.get()));
   }
 
+  /** Returns whether the principal may change a queue with this definition. */
+  public boolean mayManage(ServedQueue served) {
+    return access(served.cluster()).checkManage(served.queue()).isEmpty();
+  }
+
   /** Returns the queue with only those partitions that the principal may access. */
   public ServedQueue authorizedView(ServingCluster cluster, Queue queue) {
     AuthorizationContext authorization = resolver.authorization();

@@ -3,6 +3,7 @@ package io.ottla.service.webhook;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URISyntaxException;
+import java.util.List;
 
 /** The host and port in the URL of a webhook. Immutable. */
 record EndpointAddress(boolean isTls, String host, int port) {
@@ -38,5 +39,12 @@ record EndpointAddress(boolean isTls, String host, int port) {
     }
     int defaultPort = isTls ? 443 : 80;
     return new EndpointAddress(isTls, host, url.getPort() >= 0 ? url.getPort() : defaultPort);
+  }
+
+  /** Returns whether a list has this host, either with this port or without one. */
+  boolean isIn(List<String> hosts) {
+    return hosts.stream()
+        .anyMatch(
+            entry -> entry.equalsIgnoreCase(host) || entry.equalsIgnoreCase(host + ":" + port));
   }
 }

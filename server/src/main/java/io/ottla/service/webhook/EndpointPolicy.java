@@ -3,6 +3,7 @@ package io.ottla.service.webhook;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.net.InetAddress;
+import java.net.UnknownHostException;
 import java.util.List;
 
 /**
@@ -12,8 +13,14 @@ import java.util.List;
  * @param allowsLoopback whether loopback endpoints are allowed, which is the case if the server
  *     itself listens only on loopback
  * @param allowedHosts hosts that may resolve to any address and do not require TLS
+ * @param restrictedHosts the same for restricted webhooks, which have no other exemption. In both
+ *     lists, an entry is {@code HOST} or {@code HOST:PORT}
  */
-public record EndpointPolicy(boolean allowsLoopback, List<String> allowedHosts, Resolver resolver) {
+public record EndpointPolicy(
+    boolean allowsLoopback,
+    List<String> allowedHosts,
+    List<String> restrictedHosts,
+    Resolver resolver) {
   /**
    * The networks in the IANA special-purpose address registries, plus Azure's platform address.
    * IPv6 addresses outside 2000::/3 are not public.
@@ -30,8 +37,19 @@ public record EndpointPolicy(boolean allowsLoopback, List<String> allowedHosts, 
     InetAddress[] resolve(String host) throws IOException;
   }
 
+  /** Creates a policy that uses the system's resolver. */
+  public EndpointPolicy(
+      boolean allowsLoopback, List<String> allowedHosts, List<String> restrictedHosts) {
+    this(
+        allowsLoopback,
+        allowedHosts,
+        restrictedHosts,
+        new PlatformThreadResolver(InetAddress::getAllByName));
+  }
+
+  /** Creates a policy without exemptions for restricted webhooks. */
   public EndpointPolicy(boolean allowsLoopback, List<String> allowedHosts) {
-    this(allowsLoopback, allowedHosts, InetAddress::getAllByName);
+    this(allowsLoopback, allowedHosts, List.of());
   }
 
   /**
@@ -40,17 +58,31 @@ public record EndpointPolicy(boolean allowsLoopback, List<String> allowedHosts, 
    *
    * @throws IOException if the URL is malformed, cannot be resolved or is not allowed
    */
-  public List<InetAddress> resolveAndValidate(String endpointUrl) throws IOException {
+  public List<InetAddress> resolveAndValidate(String endpointUrl, boolean isRestricted)
+      throws IOException {
     EndpointAddress endpoint = EndpointAddress.parse(endpointUrl);
-    List<InetAddress> addresses = List.of(resolver.resolve(endpoint.host()));
-    if (allowedHosts.stream().anyMatch(endpoint.host()::equalsIgnoreCase)
-        || (allowsLoopback && addresses.stream().allMatch(InetAddress::isLoopbackAddress))
+    if (endpoint.isIn(restrictedHosts) || (!isRestricted && endpoint.isIn(allowedHosts))) {
+      return List.of(resolver.resolve(endpoint.host()));
+    }
+    List<InetAddress> addresses;
+    try {
+      addresses = List.of(resolver.resolve(endpoint.host()));
+    } catch (UnknownHostException e) {
+      // A different error would reveal which internal names exist.
+      throw isRestricted ? notAllowed(true) : e;
+    }
+    boolean isLoopback = addresses.stream().allMatch(InetAddress::isLoopbackAddress);
+    if ((isLoopback && allowsLoopback && !isRestricted)
         || (endpoint.isTls() && addresses.stream().allMatch(EndpointPolicy::isPublic))) {
       return addresses;
     }
-    throw new IOException(
-        "an endpoint must use https and have a public address, unless its host is listed in the"
-            + " webhook_hosts setting");
+    throw notAllowed(isRestricted);
+  }
+
+  private static IOException notAllowed(boolean isRestricted) {
+    return new IOException(
+        "an endpoint must use https and resolve to a public address, unless its host is listed in the %s setting"
+            .formatted(isRestricted ? "restricted_webhook_hosts" : "webhook_hosts"));
   }
 
   private static boolean isPublic(InetAddress address) {

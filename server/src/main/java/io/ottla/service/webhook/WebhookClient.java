@@ -13,33 +13,26 @@ import java.net.Proxy;
 import java.net.Socket;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.format.DateTimeFormatter;
-import java.time.format.DateTimeParseException;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import javax.net.SocketFactory;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.SSLSocketFactory;
 
 /**
  * A minimal HTTP client that sends each webhook request on a new connection and reads only the
- * status line and headers of the response. The JDK's client is unsuitable because it would resolve
- * the host again after {@link EndpointPolicy} has validated it. Thread-safe.
+ * start of the response. The JDK's client is unsuitable because it would resolve the host again
+ * after {@link EndpointPolicy} has validated it. Thread-safe.
  *
- * @param timeout the maximum time from the first connection attempt to the end of the response
- *     headers
+ * @param timeout the maximum duration of a request
  */
-public record WebhookClient(
-    EndpointPolicy policy, Duration timeout, Supplier<SocketFactory> tlsSocketFactory) {
-  private static final int MAX_HEADER_BYTES = 32 * 1024;
+public record WebhookClient(EndpointPolicy policy, Duration timeout) {
   private static final int CONNECT_TIMEOUT_MS = 5000;
-  private static final Pattern STATUS_LINE = Pattern.compile("HTTP/1\\.[01] ([1-5]\\d\\d)");
-  private static final Pattern RETRY_AFTER = Pattern.compile("(?im)^retry-after:(.*)$");
+
+  /** How long to wait for the body of a successful response, or for one without a known end. */
+  private static final long OPTIONAL_BODY_TIMEOUT_MS = 250;
 
   /**
    * The outcome of one webhook request.
@@ -53,53 +46,65 @@ public record WebhookClient(
   public record DeliveryAttempt(Instant at, int status, String detail, long retryAfterMs) {}
 
   public WebhookClient(EndpointPolicy policy) {
-    this(policy, Duration.ofSeconds(20), SSLSocketFactory::getDefault);
-  }
-
-  /** Sends the message and blocks for the response. I/O failures are returned as status 0. */
-  DeliveryAttempt post(Webhook webhook, WebhookMessage message) {
-    try {
-      List<InetAddress> addresses = policy.resolveAndValidate(webhook.url());
-      EndpointAddress endpoint = EndpointAddress.parse(webhook.url());
-      var finished =
-          new CompletableFuture<Boolean>()
-              .completeOnTimeout(true, timeout.toMillis(), TimeUnit.MILLISECONDS);
-      try {
-        Socket plainSocket = connect(addresses, endpoint.port(), finished);
-        Socket socket =
-            endpoint.isTls()
-                ? wrapWithTls(plainSocket, endpoint.host(), endpoint.port())
-                : plainSocket;
-        return exchange(socket, message.requestHeader(webhook, Instant.now()), message.body());
-      } catch (IOException e) {
-        throw finished.isDone()
-            ? new IOException("no response within " + timeout.toSeconds() + " s", e)
-            : e;
-      } finally {
-        finished.complete(true);
-      }
-    } catch (IOException e) {
-      return new DeliveryAttempt(
-          Instant.now(), 0, ServiceError.abbreviate(String.valueOf(e.getMessage())), 0);
-    }
+    this(policy, Duration.ofSeconds(20));
   }
 
   /**
-   * Reads the response while another thread writes the request, because an endpoint may respond and
-   * disconnect without reading the body (RFC 9112, section 9.5).
+   * A request's outcome, with the details that are only recorded in the attempt log.
+   *
+   * @param response the start of the response body
    */
-  private static DeliveryAttempt exchange(Socket socket, String header, byte[] body)
-      throws IOException {
-    InputStream in = new BufferedInputStream(socket.getInputStream());
-    var written =
-        CompletableFuture.runAsync(
-            () -> writeRequest(socket, header, body), Thread::startVirtualThread);
-    DeliveryAttempt attempt = readResponse(in);
-    if (DeliveryOutcome.of(attempt) == DeliveryOutcome.ACCEPTED) {
-      // The endpoint may still be reading. The timeout ends this wait by closing the socket.
-      written.join();
+  record Exchange(DeliveryAttempt attempt, Duration duration, String response) {}
+
+  /** Sends the message and blocks for the response. I/O failures are returned as status 0. */
+  Exchange post(Webhook webhook, WebhookMessage message) {
+    long startNanos = System.nanoTime();
+    var finished =
+        new CompletableFuture<Boolean>()
+            .completeOnTimeout(true, timeout.toMillis(), TimeUnit.MILLISECONDS);
+    try {
+      Socket socket = open(webhook, finished);
+      InputStream in = new BufferedInputStream(socket.getInputStream());
+      // An endpoint may respond and disconnect without reading the body (RFC 9112, section 9.5).
+      String header = message.requestHeader(webhook, Instant.now());
+      var written =
+          CompletableFuture.runAsync(
+              () -> writeRequest(socket, header, message.body()), Thread::startVirtualThread);
+      ResponseHead head = ResponseHead.read(in);
+      var attempt =
+          new DeliveryAttempt(
+              Instant.now(), head.status(), "status " + head.status(), head.retryAfterMs());
+      boolean isAccepted = DeliveryOutcome.of(attempt) == DeliveryOutcome.ACCEPTED;
+      if (isAccepted) {
+        // The endpoint may still be reading. The timeout ends this wait by closing the socket.
+        written.join();
+      }
+      if (isAccepted || !head.isBodyDelimited()) {
+        var _ = finished.completeOnTimeout(true, OPTIONAL_BODY_TIMEOUT_MS, TimeUnit.MILLISECONDS);
+      }
+      String response = head.readStartOfBody(in);
+      return new Exchange(attempt, Duration.ofNanos(System.nanoTime() - startNanos), response);
+    } catch (IOException e) {
+      String detail =
+          finished.isDone()
+              ? "no response within " + timeout.toSeconds() + " s"
+              : ServiceError.abbreviate(String.valueOf(e.getMessage()));
+      return new Exchange(
+          new DeliveryAttempt(Instant.now(), 0, detail, 0),
+          Duration.ofNanos(System.nanoTime() - startNanos),
+          "");
+    } finally {
+      finished.complete(true);
     }
-    return attempt;
+  }
+
+  private Socket open(Webhook webhook, CompletableFuture<?> finished) throws IOException {
+    List<InetAddress> addresses = policy.resolveAndValidate(webhook.url(), webhook.restricted());
+    EndpointAddress endpoint = EndpointAddress.parse(webhook.url());
+    Socket plainSocket = connect(addresses, endpoint.port(), finished);
+    return endpoint.isTls()
+        ? wrapWithTls(plainSocket, endpoint, webhook.caCertificate())
+        : plainSocket;
   }
 
   private static void writeRequest(Socket socket, String header, byte[] body) {
@@ -139,51 +144,19 @@ public record WebhookClient(
     }
   }
 
-  private Socket wrapWithTls(Socket plainSocket, String host, int port) throws IOException {
+  private static Socket wrapWithTls(
+      Socket plainSocket, EndpointAddress endpoint, Optional<String> caCertificate)
+      throws IOException {
+    SSLSocketFactory factory =
+        caCertificate.isPresent()
+            ? PrivateAuthorities.socketFactory(caCertificate.get())
+            : (SSLSocketFactory) SSLSocketFactory.getDefault();
     var socket =
-        (SSLSocket)
-            ((SSLSocketFactory) tlsSocketFactory.get()).createSocket(plainSocket, host, port, true);
+        (SSLSocket) factory.createSocket(plainSocket, endpoint.host(), endpoint.port(), true);
     SSLParameters parameters = socket.getSSLParameters();
     parameters.setEndpointIdentificationAlgorithm("HTTPS");
     socket.setSSLParameters(parameters);
     socket.startHandshake();
     return socket;
-  }
-
-  private static DeliveryAttempt readResponse(InputStream in) throws IOException {
-    StringBuilder headers = new StringBuilder();
-    int next = in.read();
-    for (int bytesRead = 0;
-        next >= 0 && bytesRead < MAX_HEADER_BYTES;
-        bytesRead++, next = in.read()) {
-      if (next != '\r' && headers.append((char) next).indexOf("\n\n", headers.length() - 2) >= 0) {
-        Matcher statusLine = STATUS_LINE.matcher(headers);
-        if (!statusLine.lookingAt()) {
-          break;
-        }
-        int status = Integer.parseInt(statusLine.group(1));
-        if (status >= 200) {
-          return new DeliveryAttempt(
-              Instant.now(), status, "status " + status, retryAfterMs(headers));
-        }
-        headers.setLength(0);
-      }
-    }
-    throw new IOException("the endpoint did not send a valid HTTP response");
-  }
-
-  private static long retryAfterMs(CharSequence headers) {
-    Matcher header = RETRY_AFTER.matcher(headers);
-    String text = header.find() ? header.group(1).strip() : "0";
-    try {
-      Duration delay =
-          text.matches("\\d{1,12}")
-              ? Duration.ofSeconds(Long.parseLong(text))
-              : Duration.between(
-                  Instant.now(), DateTimeFormatter.RFC_1123_DATE_TIME.parse(text, Instant::from));
-      return Math.clamp(delay.toMillis(), 0, Duration.ofDays(1).toMillis());
-    } catch (DateTimeParseException e) {
-      return 0;
-    }
   }
 }

@@ -5,13 +5,20 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.ottla.service.queue.QueueEvent;
 import io.ottla.state.metadata.Webhook;
+import io.ottla.storage.record.Header;
+import io.ottla.storage.record.StoredRecord;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.Base64;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.stream.Collectors;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
@@ -20,31 +27,52 @@ import javax.crypto.spec.SecretKeySpec;
  *
  * @param id the message id, which is stable across redeliveries so that the endpoint can
  *     deduplicate
- * @param headers additional header lines, each terminated by CRLF
+ * @param headers the request headers that depend on the event
  */
 @SuppressWarnings("ArrayRecordComponent") // instances are never compared
-record WebhookMessage(String id, String headers, byte[] body) {
-  static final String SECRET_PREFIX = "whsec_";
-  private static final Duration ROTATION_GRACE_PERIOD = Duration.ofHours(24);
+record WebhookMessage(String id, Map<String, String> headers, byte[] body) {
+  /** The size above which a key or an event id is not sent. */
   private static final int MAX_KEY_BYTES = 1024;
 
   static WebhookMessage of(QueueEvent event) {
-    String id = "msg_" + event.uid();
-    String headers =
-        "ottla-topic: "
-            + event.partition().topic().name()
-            + "\r\nottla-delivery: "
-            + event.range().deliveries()
-            + "\r\n";
-    ByteBuffer key = event.record().key();
+    StoredRecord record = event.record();
+    Webhook webhook = event.partition().queue().webhook().orElseThrow();
+    Map<String, String> headers =
+        new HashMap<>(RequestHeaders.ofEvent(record.headers(), webhook.forwardHeaders()));
+    headers.put("ottla-topic", event.partition().topic().name());
+    headers.put("ottla-partition", Integer.toString(event.partition().key().partition()));
+    headers.put("ottla-offset", Long.toString(event.offset()));
+    headers.put("ottla-delivery", Integer.toString(event.range().deliveries()));
+    ByteBuffer key = record.key();
     if (key != null && key.remaining() <= MAX_KEY_BYTES) {
-      String encoded = URLEncoder.encode(new String(toArray(key), ISO_8859_1), ISO_8859_1);
-      headers += "ottla-key: " + encoded.replace("+", "%20") + "\r\n";
+      headers.put("ottla-key", percentEncode(toArray(key)));
     }
-    ByteBuffer value = event.record().value();
+    eventIdOf(record).ifPresent(eventId -> headers.put("ottla-id", percentEncode(eventId)));
+    ByteBuffer value = record.value();
     byte[] body = value == null ? new byte[0] : toArray(value);
-    headers += "Content-Type: " + ContentTypes.of(event.record().headers(), body) + "\r\n";
-    return new WebhookMessage(id, headers, body);
+    headers.put("Content-Type", ContentTypes.of(record.headers(), body));
+    return new WebhookMessage("msg_" + event.uid(), headers, body);
+  }
+
+  /** Returns a new test message. */
+  static WebhookMessage test() {
+    return new WebhookMessage(
+        "msg_test_" + UUID.randomUUID(),
+        Map.of("Content-Type", "application/json"),
+        "{\"type\":\"ottla.test\"}".getBytes(UTF_8));
+  }
+
+  /** Returns the id with which an event was published. */
+  static Optional<byte[]> eventIdOf(StoredRecord record) {
+    return record.headers().reversed().stream()
+        .filter(header -> header.name().equals("ottla-id"))
+        .findFirst()
+        .map(Header::value)
+        .filter(eventId -> eventId.length <= MAX_KEY_BYTES);
+  }
+
+  private static String percentEncode(byte[] bytes) {
+    return URLEncoder.encode(new String(bytes, ISO_8859_1), ISO_8859_1).replace("+", "%20");
   }
 
   private static byte[] toArray(ByteBuffer buffer) {
@@ -57,27 +85,33 @@ record WebhookMessage(String id, String headers, byte[] body) {
   String requestHeader(Webhook webhook, Instant now) {
     URI url = URI.create(webhook.url());
     String query = url.getRawQuery() == null ? "" : "?" + url.getRawQuery();
-    boolean inGracePeriod =
-        now.toEpochMilli() - webhook.rotatedAtMs() < ROTATION_GRACE_PERIOD.toMillis();
-    var signatures =
-        webhook.secrets().stream().limit(inGracePeriod ? 2 : 1).map(secret -> sign(secret, now));
-    return String.join(
-        "\r\n",
-        "POST " + (url.getRawPath().isEmpty() ? "/" : url.getRawPath()) + query + " HTTP/1.1",
-        "Host: " + url.getRawAuthority(),
-        "User-Agent: Ottla",
-        "Connection: close",
-        "Content-Length: " + body.length,
-        "webhook-id: " + id,
-        "webhook-timestamp: " + now.getEpochSecond(),
-        "webhook-signature: " + String.join(" ", signatures.toList()),
-        headers + "\r\n");
+    String path = url.getRawPath().isEmpty() ? "/" : url.getRawPath();
+    String signatures =
+        SigningSecrets.activeAt(webhook, now.toEpochMilli()).stream()
+            .map(secret -> sign(secret, now))
+            .collect(Collectors.joining(" "));
+
+    // A configured header replaces an event's header of the same name.
+    Map<String, String> fields = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+    fields.put("User-Agent", "Ottla");
+    fields.putAll(headers);
+    fields.putAll(webhook.headers());
+    fields.put("Connection", "close");
+    fields.put("Content-Length", Integer.toString(body.length));
+    fields.put("webhook-id", id);
+    fields.put("webhook-timestamp", Long.toString(now.getEpochSecond()));
+    fields.put("webhook-signature", signatures);
+
+    StringBuilder text = new StringBuilder("POST " + path + query + " HTTP/1.1\r\n");
+    text.append("Host: ").append(url.getRawAuthority()).append("\r\n");
+    fields.forEach((name, value) -> text.append(name).append(": ").append(value).append("\r\n"));
+    return text.append("\r\n").toString();
   }
 
   private String sign(String secret, Instant now) {
     try {
       Mac mac = Mac.getInstance("HmacSHA256");
-      byte[] key = Base64.getDecoder().decode(secret.substring(SECRET_PREFIX.length()));
+      byte[] key = SigningSecrets.keyOf(secret);
       mac.init(new SecretKeySpec(key, mac.getAlgorithm()));
       mac.update((id + "." + now.getEpochSecond() + ".").getBytes(UTF_8));
       return "v1," + Base64.getEncoder().encodeToString(mac.doFinal(body));

@@ -1,9 +1,8 @@
 package io.ottla.service.webhook;
 
+import io.ottla.cluster.api.QueueQuery;
+import io.ottla.cluster.api.ServingCluster;
 import io.ottla.platform.memory.MemoryReservation;
-import io.ottla.platform.result.Done;
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.service.consumer.poll.WaitingClient;
 import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.service.queue.Lease;
 import io.ottla.service.queue.QueueEvent;
@@ -13,64 +12,63 @@ import io.ottla.service.queue.TakeEvents.LeaseScope;
 import io.ottla.service.queue.TakeEvents.TakeRequest;
 import io.ottla.service.queue.TakeEvents.TakeResult;
 import io.ottla.service.webhook.WebhookClient.DeliveryAttempt;
+import io.ottla.service.webhook.WebhookClient.Exchange;
 import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Webhook;
-import io.ottla.state.queue.DeliveryRange;
-import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckType;
+import io.ottla.state.queue.QueueState;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Delivers one webhook's events from the partitions whose leader is on this node. Thread-safe,
- * except that only one thread may call {@link #runOnce} and {@link #drain}. All mutable fields are
- * guarded by {@code this}.
+ * Delivers one webhook's events from the partitions whose leader is on this node. It runs only when
+ * it is woken or an event becomes due. Thread-safe; all mutable fields are guarded by {@code this}.
  */
 final class WebhookSender {
-  static final int MAX_RECENT_ATTEMPTS = 20;
-
-  /** How long a stopping sender waits for the responses to its running requests. */
-  static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(10);
-
   private static final Logger LOG = LoggerFactory.getLogger(WebhookSender.class);
   private static final int MAX_IN_FLIGHT_REQUESTS = 10;
   private static final int MAX_IN_FLIGHT_BYTES = 256 * 1024;
   private static final Duration PAUSE_AFTER_DOWNTIME = Duration.ofDays(5);
-  private static final Duration MAX_TAKE_WAIT = Duration.ofSeconds(30);
 
-  /** How often a sender that cannot send checks whether its webhook was changed or deleted. */
-  private static final long RECHECK_INTERVAL_MS = 1000;
+  /** After a request that took this long, the next one uses the pool for slow endpoints. */
+  private static final Duration SLOW_REQUEST = Duration.ofSeconds(5);
+
+  /** Caps the wait for a due time, because timers do not follow steps of the wall clock. */
+  private static final long MAX_WAIT_MS = 60_000;
 
   /**
    * All but one in this many takes prefer untried events, so that neither they nor retries starve.
    */
   private static final int RETRIES_FIRST_ONE_IN = 4;
 
-  /** Completes when {@link #drain} has ended. */
-  final CompletableFuture<Done> drained = new CompletableFuture<>();
-
   private final Webhooks webhooks;
-  private final ServedQueue initialQueue;
-  private final Deque<DeliveryAttempt> recentAttempts = new ArrayDeque<>();
+  private final ServingCluster cluster;
+  private final UUID id;
+  private final String name;
+  private final OnDemandTask task;
   private final List<Delivery> inFlight = new ArrayList<>();
+
+  /** Whether the other nodes have been queried for a wait that the endpoint asked of them. */
+  private final AtomicBoolean hasAdoptedThrottle = new AtomicBoolean();
+
   private CircuitBreaker breaker = newBreaker();
+  private @Nullable DeliveryAttempt lastResponse;
   private String url;
   private long takeCount;
-  private boolean isStopped;
-  private CompletableFuture<Done> takeCancelled = new CompletableFuture<>();
-
-  /** An event without its record, which would keep the whole batch in memory during the request. */
-  private record LeasedEvent(QueuePartition partition, DeliveryRange range, long offset) {}
+  private boolean isTaking;
+  private boolean isSlow;
 
   /**
    * A running request.
@@ -81,99 +79,163 @@ final class WebhookSender {
   private record Delivery(
       WebhookMessage message, LeasedEvent event, CircuitBreaker breaker, boolean isProbe) {}
 
-  WebhookSender(Webhooks webhooks, ServedQueue queue) {
+  WebhookSender(Webhooks webhooks, ServingCluster cluster, Queue queue) {
     this.webhooks = webhooks;
-    this.initialQueue = queue;
-    this.url = urlOf(queue.queue());
+    this.cluster = cluster;
+    this.id = queue.id();
+    this.name = queue.name();
+    this.url = urlOf(queue);
+    this.task = new OnDemandTask("webhook-" + name, this::runOnce);
   }
 
-  /**
-   * Takes a batch of events and starts a request for each. Returns false when this sender should
-   * stop.
-   */
-  boolean runOnce() throws InterruptedException {
-    int freeSlots = awaitCapacity();
-    ServedQueue queue =
-        initialQueue
-            .refresh()
-            .filter(current -> webhooks.isActiveFor(current.cluster()))
-            .orElse(null);
-    if (queue == null || freeSlots == 0) {
-      return queue != null;
+  UUID id() {
+    return id;
+  }
+
+  /** Makes the sender check for due events. Does not block. */
+  void wake() {
+    task.wake();
+  }
+
+  /** Returns whether the sender has no thread, timer or request. */
+  synchronized boolean isIdle() {
+    return inFlight.isEmpty() && task.isIdle();
+  }
+
+  /** Starts requests for a batch of events, and returns the milliseconds until the next run. */
+  private long runOnce() {
+    ServedQueue queue = localQueue().orElse(null);
+    if (queue == null || queue.queue().settings().paused() || !webhooks.isActiveFor(cluster)) {
+      return OnDemandTask.IDLE;
     }
     if (queue.partitions().isEmpty()) {
       // Other nodes lead all partitions, so this one would never notice a recovery.
       breaker().forgetFailures();
     }
-    TakeRequest request = nextTake(queue.queue().settings().ordered() ? 1 : freeSlots);
-    List<CompletableFuture<?>> deliveries = new ArrayList<>();
+    long untilDueMs =
+        queue.partitions().stream()
+            .mapToLong(WebhookSender::untilDueMs)
+            .min()
+            .orElse(OnDemandTask.IDLE);
+    if (untilDueMs > 0) {
+      return untilDueMs;
+    }
+    if (!hasAdoptedThrottle.getAndSet(true)) {
+      breaker().throttle(webhooks.throttledForMs(id));
+    }
+    long waitMs = breaker().waitMs();
+    if (waitMs > 0) {
+      return waitMs;
+    }
+    int freeSlots = inFlightBytes() < MAX_IN_FLIGHT_BYTES ? freeSlots() : 0;
+    if (freeSlots == 0) {
+      return OnDemandTask.IDLE; // The end of a request wakes the sender.
+    }
+    return send(queue.queue().settings().ordered() ? 1 : freeSlots);
+  }
+
+  /** Returns the partitions that no other node leads, or empty if the webhook was deleted. */
+  private Optional<ServedQueue> localQueue() {
+    return cluster
+        .view()
+        .queue(name)
+        .filter(queue -> queue.id().equals(id))
+        .map(queue -> webhooks.queues.authorizedView(cluster, queue))
+        .map(queue -> queue.filtered(partition -> !partition.group().hasRemoteLeader()));
+  }
+
+  private static long untilDueMs(QueuePartition partition) {
+    long delayMs =
+        partition
+            .group()
+            .localLeader()
+            .flatMap(_ -> partition.query(new QueueQuery.UntilDueMs()))
+            .orElse(OnDemandTask.RETRY_MS);
+    // Without pending events, the delay is the time from now until NEVER.
+    return delayMs > QueueState.NEVER / 2 ? OnDemandTask.IDLE : Math.min(delayMs, MAX_WAIT_MS);
+  }
+
+  /** Waits for capacity, starts requests, and returns the milliseconds until the next run. */
+  private long send(int maxEvents) {
+    RequestPool pool = pool();
+    int permits = pool.acquire(maxEvents, hasRunningRequests());
+    var memory = new MemoryReservation(pool.bodyMemory);
+    List<CompletableFuture<?>> requests = new ArrayList<>();
+    boolean hasFailed = false;
+    setTaking(true);
     try {
-      TakeResult result = webhooks.takeEvents.take(queue, request);
-      for (QueueEvent event : result.events()) {
-        var leased = new LeasedEvent(event.partition(), event.range(), event.offset());
-        admit(leased, WebhookMessage.of(event))
-            .ifPresentOrElse(
-                delivery -> deliveries.add(deliverAsync(delivery)),
-                () -> acknowledge(leased, AckType.RETURN, ""));
+      // The webhook may have changed during the wait for capacity.
+      ServedQueue queue = localQueue().orElse(null);
+      if (queue != null && permits > 0 && webhooks.isActiveFor(cluster)) {
+        TakeResult result = webhooks.takeEvents.take(queue, nextTake(permits, memory));
+        hasFailed = result.error().isPresent();
+        for (QueueEvent event : result.events()) {
+          LeasedEvent leased = LeasedEvent.of(event);
+          admit(leased, WebhookMessage.of(event))
+              .ifPresentOrElse(
+                  delivery -> requests.add(deliverAsync(delivery, pool)), leased::returnToQueue);
+        }
       }
-      Thread.sleep(result.error().isPresent() ? RECHECK_INTERVAL_MS : 0);
-      return true;
     } catch (InterruptedException e) {
-      return false; // the server is shutting down
+      return OnDemandTask.IDLE; // The server is shutting down.
     } finally {
+      setTaking(false);
+      pool.release(permits - requests.size());
       var _ =
-          CompletableFuture.allOf(deliveries.toArray(CompletableFuture<?>[]::new))
-              .whenComplete((_, _) -> request.limits().memory().close());
+          CompletableFuture.allOf(requests.toArray(CompletableFuture<?>[]::new))
+              .whenComplete((_, _) -> memory.close());
+    }
+    if (hasFailed) {
+      backOff();
+    }
+    return requests.isEmpty() && !hasFailed ? OnDemandTask.RETRY_MS : 0;
+  }
+
+  /** Waits without reacting to wakeups, because a take that returns its events causes one. */
+  private static void backOff() {
+    try {
+      Thread.sleep(OnDemandTask.RETRY_MS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
     }
   }
 
-  /**
-   * Returns the number of requests that may start now. If there is none, first waits for up to
-   * {@link #RECHECK_INTERVAL_MS}.
-   */
-  private synchronized int awaitCapacity() throws InterruptedException {
-    long inFlightBytes =
-        inFlight.stream().mapToLong(delivery -> delivery.message().body().length).sum();
-    int freeSlots = inFlightBytes < MAX_IN_FLIGHT_BYTES ? freeSlots() : 0;
-    if (freeSlots == 0 && !isStopped) {
-      long waitMs = inFlight.isEmpty() ? breaker.waitMs() : RECHECK_INTERVAL_MS;
-      TimeUnit.MILLISECONDS.timedWait(this, Math.min(waitMs, RECHECK_INTERVAL_MS));
-    }
-    return freeSlots;
+  private synchronized RequestPool pool() {
+    return isSlow ? webhooks.slowPool : webhooks.responsivePool;
+  }
+
+  private synchronized void setTaking(boolean value) {
+    isTaking = value;
+    notifyAll();
+  }
+
+  private synchronized boolean hasRunningRequests() {
+    return !inFlight.isEmpty();
+  }
+
+  private synchronized long inFlightBytes() {
+    return inFlight.stream().mapToLong(delivery -> delivery.message().body().length).sum();
   }
 
   private synchronized int freeSlots() {
-    if (isStopped || breaker().waitMs() > 0) {
-      return 0;
-    }
-    return Math.max(0, (breaker.isOpen() ? 1 : MAX_IN_FLIGHT_REQUESTS) - inFlight.size());
+    return Math.max(0, (breaker().isOpen() ? 1 : MAX_IN_FLIGHT_REQUESTS) - inFlight.size());
   }
 
-  private synchronized TakeRequest nextTake(int maxEvents) {
-    if (!isStopped) {
-      takeCancelled = new CompletableFuture<>();
-    }
-    CompletableFuture<Done> cancelled = takeCancelled;
-    WaitingClient client =
-        callback -> {
-          var _ = cancelled.thenRun(callback);
-        };
+  private synchronized TakeRequest nextTake(int maxEvents, MemoryReservation memory) {
     takeCount++;
     // An event that has failed before may fail again, which would say nothing about the endpoint.
     boolean prefersUntried = breaker.isOpen() || takeCount % RETRIES_FIRST_ONE_IN != 0;
-    var limits =
-        new ReadLimits(
-            maxEvents,
-            MAX_IN_FLIGHT_BYTES,
-            MAX_TAKE_WAIT,
-            new MemoryReservation(webhooks.bodyMemory));
+    var limits = new ReadLimits(maxEvents, MAX_IN_FLIGHT_BYTES, Duration.ZERO, memory);
     return new TakeRequest(
-        Lease.randomId(), LeaseScope.ATTEMPT, Map.of(), limits, client, prefersUntried);
+        Lease.randomId(), LeaseScope.ATTEMPT, Map.of(), limits, _ -> {}, prefersUntried);
   }
 
   /** Registers a request for the event, unless a change during the take no longer allows it. */
   private synchronized Optional<Delivery> admit(LeasedEvent event, WebhookMessage message) {
-    if (freeSlots() == 0 || !url.equals(urlOf(event.partition().queue()))) {
+    if (webhooks.isStopped()
+        || breaker().waitMs() > 0
+        || freeSlots() == 0
+        || !url.equals(urlOf(event.partition().queue()))) {
       return Optional.empty();
     }
     var delivery = new Delivery(message, event, breaker, breaker.isOpen());
@@ -181,14 +243,15 @@ final class WebhookSender {
     return Optional.of(delivery);
   }
 
-  private CompletableFuture<?> deliverAsync(Delivery delivery) {
+  private CompletableFuture<?> deliverAsync(Delivery delivery, RequestPool pool) {
     return CompletableFuture.runAsync(
         () -> {
           try {
             deliver(delivery);
           } catch (RuntimeException | Error e) {
-            LOG.error("webhook delivery failed unexpectedly: name={}", name(), e);
+            LOG.error("webhook delivery failed unexpectedly: name={}", name, e);
           } finally {
+            pool.release(1);
             finish(delivery);
           }
         },
@@ -198,13 +261,15 @@ final class WebhookSender {
   private synchronized void finish(Delivery delivery) {
     inFlight.remove(delivery);
     notifyAll();
+    wake();
   }
 
   private void deliver(Delivery delivery) {
     LeasedEvent event = delivery.event();
-    DeliveryAttempt attempt =
+    Exchange exchange =
         webhooks.client.post(event.partition().queue().webhook().orElseThrow(), delivery.message());
-    record(attempt, delivery.breaker(), delivery.isProbe());
+    record(exchange, delivery.breaker(), delivery.isProbe());
+    DeliveryAttempt attempt = exchange.attempt();
     DeliveryOutcome outcome = DeliveryOutcome.of(attempt);
     boolean isReturned =
         switch (outcome) {
@@ -215,69 +280,59 @@ final class WebhookSender {
           case GONE -> !isCurrent(delivery.breaker()) || pause(attempt);
         };
     AckType onFailure = isReturned ? AckType.RETURN : AckType.RELEASE;
-    acknowledge(
-        event, outcome == DeliveryOutcome.ACCEPTED ? AckType.ACCEPT : onFailure, attempt.detail());
+    event.acknowledge(outcome == DeliveryOutcome.ACCEPTED ? AckType.ACCEPT : onFailure, exchange);
   }
 
   /** Returns whether no node has reached the endpoint for {@link #PAUSE_AFTER_DOWNTIME}. */
   private boolean isDownForAllNodes(CircuitBreaker local) {
     return local.downtime().compareTo(PAUSE_AFTER_DOWNTIME) > 0
-        && !webhooks.hasRespondedSince(initialQueue, Instant.now().minus(PAUSE_AFTER_DOWNTIME));
-  }
-
-  /** If the acknowledgement fails, the event is redelivered after its lease has expired. */
-  private static void acknowledge(LeasedEvent event, AckType type, String reason) {
-    long delayMs = type == AckType.RELEASE ? Ack.BACK_OFF : 0;
-    var ack =
-        new Ack(type, event.range().lease(), event.offset(), event.offset() + 1, delayMs, reason);
-    var _ = event.partition().ack(List.of(ack));
+        && !webhooks.hasRespondedSince(id, Instant.now().minus(PAUSE_AFTER_DOWNTIME));
   }
 
   /** Pauses the webhook, and returns whether that succeeded. */
   private boolean pause(DeliveryAttempt attempt) {
-    var result =
-        webhooks.queues.alter(initialQueue, queue -> queue.with(queue.settings().withPaused(true)));
-    if (result instanceof ServiceResult.Ok) {
-      LOG.warn("webhook paused: name={} reason={}", name(), attempt.detail());
-      webhooks.resetOnAllNodes(initialQueue);
-      return true;
+    UnaryOperator<Queue> update = queue -> queue.with(queue.settings().withPaused(true));
+    boolean isPaused =
+        localQueue()
+            .flatMap(queue -> webhooks.queues.alter(queue, update).toOptional())
+            .isPresent();
+    if (isPaused) {
+      LOG.warn("webhook paused: name={} reason={}", name, attempt.detail());
+      webhooks.resetOnAllNodes(id);
     }
-    return false;
+    return isPaused;
   }
 
-  /** Records the result of a request. If it was throttled, blocks to tell the other nodes. */
-  void record(DeliveryAttempt attempt, CircuitBreaker admittedBy, boolean isProbe) {
+  /** Records the result of a request. If it was throttled, blocks to notify the other nodes. */
+  void record(Exchange exchange, CircuitBreaker admittedBy, boolean isProbe) {
+    DeliveryAttempt attempt = exchange.attempt();
+    DeliveryOutcome outcome = DeliveryOutcome.of(attempt);
+    webhooks.countRequest(outcome);
     boolean wasDown;
     boolean isDown;
     synchronized (this) {
-      recentAttempts.addFirst(attempt);
-      if (recentAttempts.size() > MAX_RECENT_ATTEMPTS) {
-        recentAttempts.removeLast();
+      isSlow = exchange.duration().compareTo(SLOW_REQUEST) >= 0;
+      if (outcome != DeliveryOutcome.UNAVAILABLE) {
+        lastResponse = attempt;
       }
       wasDown = admittedBy.isDown();
       admittedBy.record(attempt, isProbe);
       isDown = admittedBy.isDown();
     }
     if (isDown && !wasDown) {
-      LOG.warn("webhook endpoint is down: name={} reason={}", name(), attempt.detail());
+      LOG.warn("webhook endpoint is down: name={} reason={}", name, attempt.detail());
     } else if (wasDown && !isDown) {
-      LOG.info("webhook endpoint responds again: name={}", name());
+      LOG.info("webhook endpoint responds again: name={}", name);
     }
-    if (DeliveryOutcome.of(attempt) == DeliveryOutcome.THROTTLED && isCurrent(admittedBy)) {
-      webhooks.throttleOtherNodes(initialQueue, admittedBy.throttledForMs());
+    if (outcome == DeliveryOutcome.THROTTLED && isCurrent(admittedBy)) {
+      webhooks.throttleOtherNodes(id, admittedBy.throttledForMs());
     }
   }
 
   /** Returns the breaker of the webhook's current URL. A new URL starts with a new breaker. */
   synchronized CircuitBreaker breaker() {
     String currentUrl =
-        initialQueue
-            .cluster()
-            .view()
-            .queue(name())
-            .flatMap(Queue::webhook)
-            .map(Webhook::url)
-            .orElse(url);
+        cluster.view().queue(name).flatMap(Queue::webhook).map(Webhook::url).orElse(url);
     if (!currentUrl.equals(url)) {
       url = currentUrl;
       resetBreaker();
@@ -289,50 +344,38 @@ final class WebhookSender {
     return candidate.equals(breaker());
   }
 
-  /** Forgets that the endpoint was down or asked for a wait. */
+  /** Forgets that the endpoint was slow or down, or asked for a wait. */
   synchronized void resetBreaker() {
     breaker = newBreaker();
-    notifyAll();
+    isSlow = false;
+    wake();
   }
 
   private static CircuitBreaker newBreaker() {
     return new CircuitBreaker(() -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
   }
 
-  synchronized List<DeliveryAttempt> recentAttempts() {
-    return List.copyOf(recentAttempts);
+  /** Returns the latest attempt of this node that reached the endpoint. */
+  synchronized Optional<DeliveryAttempt> lastResponse() {
+    return Optional.ofNullable(lastResponse);
   }
 
-  /** Prevents new requests, and ends any wait in {@link #runOnce}. Does not block. */
-  void stop() {
-    CompletableFuture<Done> cancelled;
-    synchronized (this) {
-      isStopped = true;
-      cancelled = takeCancelled;
-      notifyAll();
-    }
-    cancelled.complete(Done.DONE);
+  /** Returns the state according to this node's breaker, which is never {@code PAUSED}. */
+  WebhookState state() {
+    CircuitBreaker current = breaker();
+    return WebhookState.of(current.isDown(), current.throttledForMs());
   }
 
   /**
-   * Waits for up to {@link #DRAIN_TIMEOUT} for the running requests. The events of those that
-   * remain are returned to the queue without using an attempt.
+   * Waits for the running take and requests, and returns the events of the requests that remain.
+   *
+   * @param deadlineNanos on the {@link System#nanoTime} scale
    */
-  void drain() throws InterruptedException {
-    awaitResponses().forEach(delivery -> acknowledge(delivery.event(), AckType.RETURN, ""));
-    drained.complete(Done.DONE);
-  }
-
-  private synchronized List<Delivery> awaitResponses() throws InterruptedException {
-    long deadlineNanos = System.nanoTime() + DRAIN_TIMEOUT.toNanos();
-    while (!inFlight.isEmpty() && deadlineNanos - System.nanoTime() > 0) {
+  synchronized List<LeasedEvent> awaitResponses(long deadlineNanos) throws InterruptedException {
+    while ((isTaking || !inFlight.isEmpty()) && deadlineNanos - System.nanoTime() > 0) {
       TimeUnit.NANOSECONDS.timedWait(this, deadlineNanos - System.nanoTime());
     }
-    return List.copyOf(inFlight);
-  }
-
-  private String name() {
-    return initialQueue.queue().name();
+    return inFlight.stream().map(Delivery::event).toList();
   }
 
   private static String urlOf(Queue queue) {

@@ -1,7 +1,5 @@
 package io.ottla.service.webhook;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.cluster.api.PeerQueries;
 import io.ottla.cluster.api.PeerQueries.EmptyResponse;
@@ -9,31 +7,35 @@ import io.ottla.cluster.api.PeerQueries.NodeCommand;
 import io.ottla.cluster.api.PeerQueries.NodeQuery;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
-import io.ottla.platform.concurrent.Loop;
 import io.ottla.platform.concurrent.RecurringTask;
-import io.ottla.platform.memory.MemoryPool;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.queue.Queues;
 import io.ottla.service.queue.ServedQueue;
 import io.ottla.service.queue.TakeEvents;
 import io.ottla.service.webhook.WebhookClient.DeliveryAttempt;
+import io.ottla.service.webhook.WebhookClient.Exchange;
+import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Queue.QueueSettings;
 import io.ottla.state.metadata.Webhook;
 import io.ottla.state.queue.RetryPolicy;
+import io.ottla.state.webhook.LoggedAttempt;
 import java.io.IOException;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Base64;
-import java.util.Comparator;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.IntSupplier;
 import java.util.stream.Stream;
 
 /**
@@ -44,18 +46,33 @@ public final class Webhooks implements AutoCloseable {
   public static final QueueSettings DEFAULT_SETTINGS =
       new QueueSettings(QueueSettings.LATEST, 40_000, RetryPolicy.DEFAULT, false, false);
 
-  /** Leaves the senders time to return the events of the requests that they abandon. */
-  private static final Duration CLOSE_TIMEOUT = WebhookSender.DRAIN_TIMEOUT.plusSeconds(2);
+  /** How long a stopping server waits for the responses to its running requests. */
+  private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(10);
 
-  final MemoryPool bodyMemory = new MemoryPool(32 << 20);
+  /** How long it then waits while the events of the abandoned requests are returned. */
+  private static final Duration RETURN_TIMEOUT = Duration.ofSeconds(2);
+
+  private static final int REQUESTS_PER_POOL = 512;
+
+  /** Endpoints that were slow to respond have their own pool, so they delay only each other. */
+  final RequestPool slowPool = new RequestPool(REQUESTS_PER_POOL);
+
+  final RequestPool responsivePool = new RequestPool(REQUESTS_PER_POOL);
   final Queues queues;
   final TakeEvents takeEvents;
   final WebhookClient client;
   private final TopicResolver resolver;
-  private final Map<UUID, WebhookSender> senders = new ConcurrentHashMap<>();
+  private final IntSupplier featureLevel;
+  private final Map<ServingCluster, ClusterSenders> clusters = new ConcurrentHashMap<>();
+  private final Map<DeliveryOutcome, Long> requestCounts = new ConcurrentHashMap<>();
   private final RecurringTask reconciler;
 
-  public Webhooks(TopicResolver resolver, TakeEvents takeEvents, WebhookClient client) {
+  public Webhooks(
+      TopicResolver resolver,
+      TakeEvents takeEvents,
+      WebhookClient client,
+      IntSupplier featureLevel) {
+    this.featureLevel = featureLevel;
     this.resolver = resolver;
     this.queues = new Queues(resolver);
     this.takeEvents = takeEvents;
@@ -68,6 +85,11 @@ public final class Webhooks implements AutoCloseable {
   @JsonTypeName("webhook_sender_state")
   private record SenderStateQuery(UUID webhookId) implements NodeQuery<SenderState> {}
 
+  /**
+   * The state of one node's sender.
+   *
+   * @param recentAttempts includes the latest attempt that reached the endpoint
+   */
   private record SenderState(
       boolean isDown, long throttledForMs, List<DeliveryAttempt> recentAttempts) {}
 
@@ -78,46 +100,20 @@ public final class Webhooks implements AutoCloseable {
   @JsonTypeName("reset_webhook_breaker")
   private record ResetBreakerCommand(UUID webhookId) implements NodeCommand {}
 
-  void throttleOtherNodes(ServedQueue queue, long delayMs) {
-    var _ = resolver.peerQueries().queryAll(new ThrottleCommand(queue.queue().id(), delayMs));
-  }
+  /** Finds all webhooks that a node considers down or throttled. Requires feature level 2. */
+  @JsonTypeName("webhooks_not_sending")
+  private record NotSendingQuery() implements NodeQuery<NotSending> {}
 
-  void resetOnAllNodes(ServedQueue queue) {
-    UUID id = queue.queue().id();
-    var _ = withSender(id, WebhookSender::resetBreaker);
-    var _ = resolver.peerQueries().queryAll(new ResetBreakerCommand(id));
-  }
-
-  private EmptyResponse withSender(UUID webhookId, Consumer<WebhookSender> action) {
-    WebhookSender sender = senders.get(webhookId);
-    if (sender != null) {
-      action.accept(sender);
-    }
-    return new EmptyResponse();
-  }
-
-  private SenderState localState(UUID webhookId) {
-    WebhookSender sender = senders.get(webhookId);
-    return sender == null
-        ? new SenderState(false, 0, List.of())
-        : new SenderState(
-            sender.breaker().isDown(), sender.breaker().throttledForMs(), sender.recentAttempts());
-  }
-
-  private Stream<SenderState> statesOnAllNodes(ServedQueue queue) {
-    UUID id = queue.queue().id();
-    return Stream.concat(
-        Stream.of(localState(id)),
-        resolver.peerQueries().queryAll(new SenderStateQuery(id)).values().stream());
-  }
+  private record NotSending(Map<UUID, WebhookState> byId) {}
 
   /**
    * Registers the handlers for requests from other nodes, and starts the task that creates senders
-   * for new webhooks.
+   * for new clusters.
    */
   public void start() {
     PeerQueries peers = resolver.peerQueries();
     peers.registerHandler(SenderStateQuery.class, query -> localState(query.webhookId()));
+    peers.registerHandler(NotSendingQuery.class, _ -> notSendingOnThisNode());
     peers.registerHandler(
         ThrottleCommand.class,
         command ->
@@ -129,165 +125,261 @@ public final class Webhooks implements AutoCloseable {
     reconciler.start(Thread.ofVirtual());
   }
 
+  boolean isStopped() {
+    return reconciler.isClosed();
+  }
+
   boolean isActiveFor(ServingCluster cluster) {
-    return !reconciler.isClosed() && resolver.serves(cluster);
+    return !isStopped() && resolver.serves(cluster);
   }
 
   private void startSenders() {
-    resolver.clusters().stream()
-        .filter(this::isActiveFor)
-        .flatMap(cluster -> queues.listCached(cluster).stream())
-        .filter(queue -> queue.queue().webhook().isPresent())
-        .forEach(this::ensureSender);
-  }
-
-  private WebhookSender ensureSender(ServedQueue queue) {
-    UUID id = queue.queue().id();
-    WebhookSender existing = senders.get(id);
-    if (existing != null) {
-      return existing;
-    }
-    var sender =
-        new WebhookSender(
-            this, queue.unfiltered().filtered(partition -> !partition.group().hasRemoteLeader()));
-    existing = senders.putIfAbsent(id, sender);
-    if (existing != null) {
-      return existing;
-    }
-    Thread.startVirtualThread(() -> startSender(queue, sender));
-    return sender;
-  }
-
-  /**
-   * Adopts a wait that the endpoint asked of other nodes, and starts the sender's loop. The sender
-   * is already registered, so it does not miss a concurrent {@link ThrottleCommand}.
-   */
-  private void startSender(ServedQueue queue, WebhookSender sender) {
-    UUID id = queue.queue().id();
-    CircuitBreaker breaker = sender.breaker();
-    try {
-      statesOnAllNodes(queue).forEach(state -> breaker.throttle(state.throttledForMs()));
-    } finally {
-      Loop.create(Thread.ofVirtual(), "webhook-" + id, () -> runSenderOnce(id, sender)).start();
+    clusters.forEach(
+        (cluster, senders) -> {
+          if (!resolver.serves(cluster)) {
+            cluster.queueSignals().remove(senders);
+            clusters.remove(cluster);
+          }
+        });
+    for (ServingCluster cluster : resolver.clusters()) {
+      if (isActiveFor(cluster) && !clusters.containsKey(cluster)) {
+        var senders = new ClusterSenders(this, cluster);
+        clusters.put(cluster, senders);
+        cluster.queueSignals().add(senders);
+        senders.onClusterChange();
+      }
     }
   }
 
-  private boolean runSenderOnce(UUID id, WebhookSender sender) throws InterruptedException {
-    boolean keepRunning = sender.runOnce();
-    if (!keepRunning) {
-      sender.drain();
-      senders.remove(id);
-    }
-    return keepRunning;
+  private Stream<WebhookSender> senders() {
+    return clusters.values().stream().flatMap(senders -> senders.all().stream());
   }
 
-  /**
-   * Returns the URL if the endpoint policy currently allows it, or else an error. Blocks on DNS.
-   * The URL is validated again before every request.
-   */
-  public ServiceResult<String> validateUrl(String url) {
-    try {
-      client.policy().resolveAndValidate(url);
-      return ServiceResult.ok(url);
-    } catch (IOException e) {
-      return ServiceResult.rejected(
-          ServiceError.invalid("url", "url cannot be used: " + e.getMessage()));
-    }
+  private Optional<WebhookSender> findSender(UUID webhookId) {
+    return clusters.values().stream()
+        .flatMap(senders -> senders.find(webhookId).stream())
+        .findAny();
   }
 
-  /**
-   * Returns a copy of the webhook with a new signing secret. For 24 hours, requests are also signed
-   * with the previous secret.
-   */
-  public static Webhook rotateSecret(Webhook webhook) {
-    byte[] key = new byte[32];
-    new SecureRandom().nextBytes(key);
-    String secret = WebhookMessage.SECRET_PREFIX + Base64.getEncoder().encodeToString(key);
-    var secrets = Stream.concat(Stream.of(secret), webhook.secrets().stream().limit(1)).toList();
-    return new Webhook(webhook.url(), secrets, System.currentTimeMillis());
+  private EmptyResponse withSender(UUID webhookId, Consumer<WebhookSender> action) {
+    findSender(webhookId).ifPresent(action);
+    return new EmptyResponse();
   }
 
-  /**
-   * Sends a synthetic test message and blocks for the response. If it succeeds, normal delivery
-   * resumes on all nodes, even if the webhook was down or throttled.
-   */
-  public DeliveryAttempt sendTestMessage(ServedQueue queue) {
-    byte[] body = "{\"type\":\"ottla.test\"}".getBytes(UTF_8);
-    var message =
-        new WebhookMessage(
-            "msg_test_" + UUID.randomUUID(), "Content-Type: application/json\r\n", body);
-    WebhookSender sender = ensureSender(queue);
-    CircuitBreaker breaker = sender.breaker();
-    DeliveryAttempt attempt = client.post(queue.queue().webhook().orElseThrow(), message);
-    sender.record(attempt, breaker, false);
-    if (DeliveryOutcome.of(attempt) == DeliveryOutcome.ACCEPTED) {
-      resetOnAllNodes(queue);
-    }
-    return attempt;
+  void throttleOtherNodes(UUID webhookId, long delayMs) {
+    var _ = resolver.peerQueries().queryAll(new ThrottleCommand(webhookId, delayMs));
   }
 
-  /**
-   * Returns the webhook's state: {@code paused}, {@code down} if any node considers the endpoint
-   * down, {@code throttled} while it waits as the endpoint asked, or else {@code sending}. May
-   * block to query the other nodes.
-   */
-  public String state(ServedQueue queue) {
-    return queue.queue().settings().paused() ? "paused" : stateOf(statesOnAllNodes(queue).toList());
+  void resetOnAllNodes(UUID webhookId) {
+    findSender(webhookId).ifPresent(WebhookSender::resetBreaker);
+    var _ = resolver.peerQueries().queryAll(new ResetBreakerCommand(webhookId));
   }
 
-  /** Returns the {@link #state} as this node alone sees it. Does not block. */
-  public String stateOnThisNode(ServedQueue queue) {
-    return queue.queue().settings().paused()
-        ? "paused"
-        : stateOf(List.of(localState(queue.queue().id())));
+  private SenderState localState(UUID webhookId) {
+    return findSender(webhookId)
+        .map(
+            sender ->
+                new SenderState(
+                    sender.breaker().isDown(),
+                    sender.breaker().throttledForMs(),
+                    sender.lastResponse().stream().toList()))
+        .orElseGet(() -> new SenderState(false, 0, List.of()));
   }
 
-  private static String stateOf(List<SenderState> states) {
-    if (states.stream().anyMatch(SenderState::isDown)) {
-      return "down";
-    }
-    return states.stream().anyMatch(state -> state.throttledForMs() > 0) ? "throttled" : "sending";
+  private Stream<SenderState> statesOnAllNodes(UUID webhookId) {
+    return Stream.concat(
+        Stream.of(localState(webhookId)),
+        resolver.peerQueries().queryAll(new SenderStateQuery(webhookId)).values().stream());
   }
 
-  /**
-   * Returns the most recent delivery attempts across all nodes, newest first. Blocks to query the
-   * other nodes. The history is kept in memory only.
-   */
-  public List<DeliveryAttempt> recentAttempts(ServedQueue queue) {
-    return statesOnAllNodes(queue)
-        .flatMap(state -> state.recentAttempts().stream())
-        .sorted(Comparator.comparing(DeliveryAttempt::at).reversed())
-        .limit(WebhookSender.MAX_RECENT_ATTEMPTS)
-        .toList();
+  /** Returns the longest remaining wait that the endpoint asked of any node. Blocks. */
+  long throttledForMs(UUID webhookId) {
+    return statesOnAllNodes(webhookId).mapToLong(SenderState::throttledForMs).max().orElse(0);
   }
 
-  /** Returns whether a recent attempt of any node reached the endpoint after the given time. */
-  boolean hasRespondedSince(ServedQueue queue, Instant time) {
-    return statesOnAllNodes(queue)
+  /** Returns whether any node has reached the endpoint after the given time. Blocks. */
+  boolean hasRespondedSince(UUID webhookId, Instant time) {
+    return statesOnAllNodes(webhookId)
         .flatMap(state -> state.recentAttempts().stream())
         .filter(attempt -> DeliveryOutcome.of(attempt) != DeliveryOutcome.UNAVAILABLE)
         .anyMatch(attempt -> attempt.at().isAfter(time));
   }
 
+  /** Returns a webhook's state across all nodes. May block to query them. */
+  public WebhookState state(ServedQueue queue) {
+    if (queue.queue().settings().paused()) {
+      return WebhookState.PAUSED;
+    }
+    return statesOnAllNodes(queue.queue().id())
+        .map(state -> WebhookState.of(state.isDown(), state.throttledForMs()))
+        .reduce(WebhookState.SENDING, WebhookState::max);
+  }
+
+  /**
+   * Returns the {@link #state} of many webhooks, in the same order. From feature level 2, this
+   * queries each node only once.
+   */
+  public List<WebhookState> states(List<ServedQueue> webhooks) {
+    if (webhooks.isEmpty() || !isUpgraded(webhooks.getFirst().cluster())) {
+      return webhooks.stream().map(this::state).toList();
+    }
+    Map<UUID, WebhookState> remote = new HashMap<>();
+    for (NotSending response : resolver.peerQueries().queryAll(new NotSendingQuery()).values()) {
+      response.byId().forEach((id, state) -> remote.merge(id, state, WebhookState::max));
+    }
+    return webhooks.stream()
+        .map(ServedQueue::queue)
+        .map(
+            queue ->
+                stateOnThisNode(queue).max(remote.getOrDefault(queue.id(), WebhookState.SENDING)))
+        .toList();
+  }
+
+  /** Returns the {@link #state} according to this node alone. Does not block. */
+  public WebhookState stateOnThisNode(Queue queue) {
+    return queue.settings().paused()
+        ? WebhookState.PAUSED
+        : findSender(queue.id()).map(WebhookSender::state).orElse(WebhookState.SENDING);
+  }
+
+  private NotSending notSendingOnThisNode() {
+    Map<UUID, WebhookState> states = new HashMap<>();
+    senders().forEach(sender -> states.put(sender.id(), sender.state()));
+    states.values().removeIf(state -> state == WebhookState.SENDING);
+    return new NotSending(states);
+  }
+
+  static boolean isUpgraded(ServingCluster cluster) {
+    return cluster.featureLevel() >= Webhook.FEATURE_LEVEL;
+  }
+
+  static ServiceError upgradeRequired(String field, String feature) {
+    return ServiceError.invalid(
+        field,
+        "%s requires feature level %s: run 'ottla feature upgrade'"
+            .formatted(feature, Webhook.FEATURE_LEVEL));
+  }
+
+  /**
+   * Returns the result of an update, or an error that names the invalid field. May block on DNS.
+   * The URL is validated again before every request.
+   *
+   * @param existing empty for a new webhook, for which the update must have a URL
+   */
+  public ServiceResult<Webhook> validate(WebhookUpdate update, Optional<Webhook> existing) {
+    Webhook webhook = update.applyTo(existing);
+    Optional<ServiceError> error =
+        update
+            .validateSyntax()
+            .or(() -> checkFeatureLevel(webhook))
+            .or(() -> update.affectsRequests() ? checkEndpoint(webhook) : Optional.empty());
+    return error.isPresent() ? ServiceResult.rejected(error.get()) : ServiceResult.ok(webhook);
+  }
+
+  private Optional<ServiceError> checkFeatureLevel(Webhook webhook) {
+    return featureLevel.getAsInt() >= Webhook.FEATURE_LEVEL
+        ? Optional.empty()
+        : webhook.settingThatNeedsUpgrade().map(field -> upgradeRequired(field, field));
+  }
+
+  private Optional<ServiceError> checkEndpoint(Webhook webhook) {
+    if (webhook.caCertificate().isPresent() && webhook.url().startsWith("http:")) {
+      return Optional.of(
+          ServiceError.invalid("ca_certificate", "ca_certificate requires an https URL"));
+    }
+    try {
+      client.policy().resolveAndValidate(webhook.url(), webhook.restricted());
+      return Optional.empty();
+    } catch (IOException e) {
+      return Optional.of(ServiceError.invalid("url", "url cannot be used: " + e.getMessage()));
+    }
+  }
+
+  /**
+   * Sends a synthetic test message and blocks for the response. If it succeeds, normal delivery
+   * resumes on all nodes, even if the webhook was down or throttled. The attempt is logged in the
+   * webhook's first partition.
+   */
+  public LoggedAttempt sendTestMessage(ServedQueue queue) {
+    UUID id = queue.queue().id();
+    Optional<WebhookSender> sender = findSender(id);
+    Optional<CircuitBreaker> breaker = sender.map(WebhookSender::breaker);
+    Exchange exchange = client.post(queue.queue().webhook().orElseThrow(), WebhookMessage.test());
+    sender.ifPresent(found -> found.record(exchange, breaker.orElseThrow(), false));
+    LoggedAttempt attempt = AttemptLogs.entryOf(exchange, LoggedAttempt.TEST_OFFSET, 1, 0, "");
+    if (attempt.succeeded()) {
+      resetOnAllNodes(id);
+    }
+    if (!queue.partitions().isEmpty()) {
+      AttemptLogs.append(queue.partitions().getFirst(), attempt, List.of());
+    }
+    return attempt;
+  }
+
+  void countRequest(DeliveryOutcome outcome) {
+    requestCounts.merge(outcome, 1L, Long::sum);
+  }
+
+  /**
+   * The activity of this node's senders.
+   *
+   * @param requestsByOutcome the requests since the node started, by their outcome in lowercase
+   * @param activeSenders the number of webhooks that have a thread, a timer or a running request
+   */
+  public record SenderStatistics(
+      Map<String, Long> requestsByOutcome, long activeSenders, List<PoolUsage> pools) {}
+
+  /** The running requests of a pool, and the number of webhooks that wait for its capacity. */
+  public record PoolUsage(String name, int requests, int waitingWebhooks) {}
+
+  /** Returns the current activity, or empty if there are no webhooks. Does not block. */
+  public Optional<SenderStatistics> statistics() {
+    if (senders().findAny().isEmpty()) {
+      return Optional.empty();
+    }
+    Map<String, Long> requests = new LinkedHashMap<>();
+    for (DeliveryOutcome outcome : DeliveryOutcome.values()) {
+      requests.put(
+          outcome.name().toLowerCase(Locale.ROOT), requestCounts.getOrDefault(outcome, 0L));
+    }
+    return Optional.of(
+        new SenderStatistics(
+            requests,
+            senders().filter(sender -> !sender.isIdle()).count(),
+            List.of(
+                new PoolUsage(
+                    "responsive", responsivePool.used(), responsivePool.waitingWebhooks()),
+                new PoolUsage("slow", slowPool.used(), slowPool.waitingWebhooks()))));
+  }
+
   /** Starts no further requests. Does not block. */
   public void stop() {
     reconciler.close();
-    senders.values().forEach(WebhookSender::stop);
+    // A stopped sender cancels its timer when it is woken.
+    senders().filter(sender -> !sender.isIdle()).forEach(WebhookSender::wake);
   }
 
   /**
    * Stops, and blocks for up to 12 seconds until the results of the running requests are
-   * acknowledged, so that a restart does not repeat them.
+   * acknowledged, so that a restart does not repeat them. The events of requests without a response
+   * are returned to their queues without using an attempt.
    */
   @Override
   public void close() {
     stop();
-    var drained =
-        senders.values().stream()
-            .map(sender -> sender.drained)
-            .toArray(CompletableFuture<?>[]::new);
-    CompletableFuture.allOf(drained)
-        .completeOnTimeout(null, CLOSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+    long deadlineNanos = System.nanoTime() + DRAIN_TIMEOUT.toNanos();
+    List<CompletableFuture<?>> returns = new ArrayList<>();
+    try {
+      for (WebhookSender sender : senders().toList()) {
+        for (LeasedEvent event : sender.awaitResponses(deadlineNanos)) {
+          returns.add(CompletableFuture.runAsync(event::returnToQueue, Thread::startVirtualThread));
+        }
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    CompletableFuture.allOf(returns.toArray(CompletableFuture<?>[]::new))
+        .completeOnTimeout(null, RETURN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
         .join();
   }
 }

@@ -164,7 +164,16 @@ public enum StateKind {
       Unit.BYTES,
       HolderType.OWNER,
       ErrorCode.TOO_MANY_TRANSACTIONS,
-      "commit fewer transactions with idempotency keys");
+      "commit fewer transactions with idempotency keys"),
+
+  /** The attempt logs of webhooks. The oldest attempts are evicted at the limit. */
+  WEBHOOK_ATTEMPTS(
+      "webhook_attempts",
+      Scope.DATA_GROUP,
+      Unit.BYTES,
+      HolderType.QUEUE,
+      ErrorCode.TOO_MANY_QUEUES,
+      "delete unused webhooks");
 
   /** The type of Raft group that stores a kind. */
   public enum Scope {
@@ -250,9 +259,15 @@ public enum StateKind {
   /** Returns whether old state is evicted to make space, so that reaching the limit is normal. */
   public boolean evicts() {
     return switch (this) {
-      case EVENT_IDS, TRANSACTIONAL_IDS, TRANSACTION_FENCES, IDEMPOTENCY_KEYS -> true;
+      case EVENT_IDS, TRANSACTIONAL_IDS, TRANSACTION_FENCES, IDEMPOTENCY_KEYS, WEBHOOK_ATTEMPTS ->
+          true;
       default -> false;
     };
+  }
+
+  /** Returns the lowest feature level at which this kind may be named on disk or to other nodes. */
+  public int featureLevel() {
+    return this == WEBHOOK_ATTEMPTS ? 2 : 1;
   }
 
   /** Returns how to free space, as an imperative clause. */

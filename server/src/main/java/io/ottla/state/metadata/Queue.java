@@ -155,7 +155,9 @@ public record Queue(
 
   /** Returns how much this definition counts against the limit on queues, which is at least 1. */
   long usage() {
-    return 1L + settings.filter().orElse("").length() / FILTER_CHARS_PER_QUEUE;
+    return 1L
+        + settings.filter().orElse("").length() / FILTER_CHARS_PER_QUEUE
+        + webhook.map(Webhook::additionalUsage).orElse(0);
   }
 
   boolean consumes(String topic) {

@@ -9,6 +9,7 @@ import io.ottla.state.queue.QueueCommand;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.state.transaction.TransactionCodec;
 import io.ottla.state.transaction.TransactionCommand;
+import io.ottla.state.webhook.LoggedAttempt;
 import io.ottla.storage.log.Compaction;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.Delay;
@@ -63,6 +64,10 @@ public sealed interface DataCommand {
       this(key.topicId(), key.partition(), key.sourceId(), ByteBuffer.wrap(command.toBytes()));
     }
   }
+
+  /** Adds an attempt to a webhook's log in the partition. Idempotent. Requires feature level 2. */
+  record LogAttempt(UUID topicId, int partition, long sourceId, LoggedAttempt attempt)
+      implements OfPartition {}
 
   /** Creates an empty partition. Has no effect if the partition exists. */
   record CreatePartition(UUID topicId, String topicName, int partition, PartitionConfig config)

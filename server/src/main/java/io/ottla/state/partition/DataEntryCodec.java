@@ -17,6 +17,7 @@ import io.ottla.state.partition.DataCommand.EvictSequences;
 import io.ottla.state.partition.DataCommand.ExpireKafkaProducers;
 import io.ottla.state.partition.DataCommand.ExpireProducers;
 import io.ottla.state.partition.DataCommand.FencePartitionCount;
+import io.ottla.state.partition.DataCommand.LogAttempt;
 import io.ottla.state.partition.DataCommand.OfPartition;
 import io.ottla.state.partition.DataCommand.OfQueue;
 import io.ottla.state.partition.DataCommand.OfTransaction;
@@ -35,6 +36,7 @@ import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.state.producer.SequenceDedupToken.Mark;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.queue.AbortedRange;
+import io.ottla.state.webhook.LoggedAttempt;
 import io.ottla.storage.log.Compaction;
 import io.ottla.storage.log.RetainedOffsets;
 import io.ottla.storage.record.Compression;
@@ -78,6 +80,7 @@ import java.util.UUID;
  * 22 prepare erasure  long offset
  * 23 erase prefix     long offset | byte Kafka compression id
  * 25 complete compaction  long endOffset | long timeMs | long firstTombstoneOffset
+ * 30 log attempt      long sourceId | LoggedAttempt
  *
  * Group commands: the body is
  *  7 expire producers         int count | count × long producerId
@@ -156,6 +159,7 @@ public final class DataEntryCodec {
   private static final byte ERASE_PREFIX = 23;
   private static final byte PADDING = 24;
   private static final byte COMPLETE_COMPACTION = 25;
+  private static final byte LOG_ATTEMPT = 30;
 
   private DataEntryCodec() {}
 
@@ -210,6 +214,7 @@ public final class DataEntryCodec {
       case AlterPartition alter -> CONFIG_BYTES;
       case DropPartition drop -> 0;
       case CompleteCompaction _ -> 3 * Long.BYTES;
+      case LogAttempt log -> Long.BYTES + log.attempt().toBytes().length;
       case RollSegment _, PrepareErasure _ -> Long.BYTES;
       case ErasePrefix _ -> Long.BYTES + 1;
       case FencePartitionCount _ -> Integer.BYTES;
@@ -257,6 +262,7 @@ public final class DataEntryCodec {
           case AdvanceLogStartOffset trim -> TRIM;
           case Compact compact -> COMPACT;
           case CompleteCompaction _ -> COMPLETE_COMPACTION;
+          case LogAttempt _ -> LOG_ATTEMPT;
           case RollSegment _ -> ROLL_SEGMENT;
           case PrepareErasure _ -> PREPARE_ERASURE;
           case ErasePrefix _ -> ERASE_PREFIX;
@@ -311,6 +317,7 @@ public final class DataEntryCodec {
   private static void writeBody(OfPartition command, ByteBuffer out) {
     writePartitionId(command.topicId(), command.partition(), out);
     switch (command) {
+      case LogAttempt log -> out.putLong(log.sourceId()).put(log.attempt().toBytes());
       case OfQueue queue -> out.putLong(queue.sourceId()).put(queue.payload().duplicate());
       case Append append -> {
         if (!append.delays().isEmpty()) {
@@ -494,6 +501,8 @@ public final class DataEntryCodec {
         Optional<DedupToken> token = readToken(body);
         yield new Append(topicId, partition, readRemaining(body), token, delays);
       }
+      case LOG_ATTEMPT ->
+          new LogAttempt(topicId, partition, body.getLong(), LoggedAttempt.readFrom(body));
       case QUEUE -> new OfQueue(topicId, partition, body.getLong(), readRemaining(body));
       case CREATE -> {
         PartitionConfig config = readConfig(body);

@@ -44,6 +44,7 @@ import java.util.UUID;
  * 10 receipts        see DataGroupReceipts; omitted if there have never been any
  * 11 fences          PartitionCountFences; omitted if empty
  * 12 compactions     CompactionHistories; omitted if empty
+ * 20 webhook attempts  AttemptTable; omitted if empty
  *
  * topicId            long msb | long lsb
  * }</pre>

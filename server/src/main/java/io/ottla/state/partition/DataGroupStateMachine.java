@@ -33,6 +33,7 @@ import io.ottla.state.queue.QueueTable;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.state.queue.Scan;
 import io.ottla.state.transaction.TransactionCommand.EndTransaction;
+import io.ottla.state.webhook.AttemptTable;
 import io.ottla.storage.log.PartitionLog;
 import io.ottla.storage.segment.OpenFileCache;
 import java.io.IOException;
@@ -111,6 +112,8 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
       new DataGroupQueues(new QueueTable(limits::get, partitions::size));
   private final CompactionHistories compactions = new CompactionHistories();
   private final PartitionCountFences fences = new PartitionCountFences();
+  private final DataGroupAttempts attempts =
+      new DataGroupAttempts(new AttemptTable(() -> limits.get().of(StateKind.WEBHOOK_ATTEMPTS)));
   private final StateDigests stateDigests = new StateDigests();
   private final List<StateComponent> components;
 
@@ -152,7 +155,15 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     this.producers = new DataGroupProducers(partitions.values(), limits);
     this.transactions = new DataGroupTransactions(group, this, producers);
     this.components =
-        List.of(limits, groups, queues, transactions, transactions.receipts(), fences, compactions);
+        List.of(
+            limits,
+            groups,
+            queues,
+            transactions,
+            transactions.receipts(),
+            fences,
+            compactions,
+            attempts);
     this.appender = new PartitionAppender(this, producers, eventIds, listener);
     this.opener =
         new PartitionOpener(this, group, disk, directories, openFiles, producers, otherReplicas);
@@ -255,6 +266,11 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
   @Override
   public QueueTable queues() {
     return queues.table();
+  }
+
+  @Override
+  public AttemptTable webhookAttempts() {
+    return attempts.table();
   }
 
   @Override
@@ -426,6 +442,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
       case DataCommand.OfSegments change ->
           SegmentCommands.apply(change, findForUpdate(change.topicId(), change.partition()));
       case DataCommand.CompleteCompaction complete -> completeCompaction(complete);
+      case DataCommand.LogAttempt log -> attempts.apply(log, this);
       case DataCommand.Padding _ -> CommandResult.DONE;
       case ExpireProducers expire -> producers.expire(expire);
       case EvictSequences evict -> producers.evictSequences(evict);
@@ -477,6 +494,9 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
             ? replica.endOffset()
             : replica.lastStableOffset();
     var result = queues.table().apply(key, queueCommand, replica.startOffset(), endOffset);
+    if (queueCommand instanceof QueueCommand.Close) {
+      attempts.table().remove(key);
+    }
     if (queueCommand instanceof QueueCommand.Open) {
       listener.onAppend(key.topicId(), key.partition(), replica.endOffset());
     }
@@ -502,6 +522,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
   private CommandResult setLimits(StateLimits newLimits) {
     limits.set(newLimits);
     eventIds.enforceLimit();
+    attempts.table().enforceLimit();
     transactions.enforceLimits();
     return CommandResult.DONE;
   }
@@ -619,6 +640,8 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
       log.advanceLogStartOffset(Math.min(trim.newStartOffset(), log.lastStableOffset()));
       queues.table().trimAborted(trim.topicId(), trim.partition(), trim.aborted());
       components.forEach(component -> component.trim(replica.metadata().id(), log.startOffset()));
+      // A deleted event may have blocked an ordered queue.
+      listener.onAppend(trim.topicId(), trim.partition(), replica.endOffset());
     }
     return CommandResult.DONE;
   }

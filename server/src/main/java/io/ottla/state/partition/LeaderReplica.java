@@ -12,6 +12,7 @@ import io.ottla.state.queue.QueueCommand.QueueRules;
 import io.ottla.state.queue.QueueTable;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.state.queue.QueueView;
+import io.ottla.state.webhook.AttemptTable;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -71,6 +72,9 @@ public interface LeaderReplica {
 
   /** Returns the delivery state of the queues in the group's partitions. */
   QueueTable queues();
+
+  /** Returns the attempt logs of the webhooks in the group's partitions. */
+  AttemptTable webhookAttempts();
 
   /**
    * Runs a query against a queue's state as an entry appended at {@code clockMs} would see it.

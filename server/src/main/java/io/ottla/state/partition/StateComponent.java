@@ -13,7 +13,8 @@ import java.util.function.Supplier;
  * decision 61.
  */
 sealed interface StateComponent
-    permits DataGroupConsumers,
+    permits DataGroupAttempts,
+        DataGroupConsumers,
         DataGroupLimits,
         DataGroupQueues,
         DataGroupReceipts,
@@ -30,7 +31,8 @@ sealed interface StateComponent
     LIMITS(9),
     RECEIPTS(10),
     PARTITION_COUNT_FENCES(11),
-    COMPACTION_HISTORIES(12);
+    COMPACTION_HISTORIES(12),
+    WEBHOOK_ATTEMPTS(20);
 
     final byte id;
 

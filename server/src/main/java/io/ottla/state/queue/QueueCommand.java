@@ -20,6 +20,7 @@ public sealed interface QueueCommand
         QueueCommand.Close,
         QueueCommand.AckAndTake,
         QueueCommand.ClearKey,
+        Resend,
         Scan {
   /**
    * Initializes the queue state to start at an offset. Existing state is kept unless {@code
@@ -185,6 +186,10 @@ public sealed interface QueueCommand
               }
             }
             case Close _ -> out.writeByte(2);
+            case Resend resend -> {
+              out.writeByte(20);
+              resend.writeTo(out);
+            }
             case Scan scan -> {
               out.writeByte(5);
               scan.writeTo(out);
@@ -244,6 +249,7 @@ public sealed interface QueueCommand
               ScanRules.readFrom(in));
       case 5 -> Scan.readFrom(in);
       case 6 -> new ClearKey(in.readLong());
+      case 20 -> Resend.readFrom(in);
       default -> throw new IOException("unknown queue command kind: kind=" + copy[0]);
     };
   }

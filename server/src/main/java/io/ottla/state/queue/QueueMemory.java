@@ -179,6 +179,14 @@ final class QueueMemory {
     return limitBytes / EXACT_DIVISOR - usage.used();
   }
 
+  /**
+   * Returns whether a {@link Resend} may be applied. Above half of the limit, a state must first
+   * deliver the events of the previous one, so that resent events do not pile up and get evicted.
+   */
+  boolean hasSpaceToResend(QueueState state) {
+    return usage.used() < limitBytes / 2 || state.redriven().eventCount() == 0;
+  }
+
   /** Evicts state until the limit is met, or only guaranteed leases are left. */
   void enforceLimit() {
     boolean hasEvicted = true;

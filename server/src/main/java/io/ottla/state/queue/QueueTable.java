@@ -247,6 +247,10 @@ public final class QueueTable {
     switch (command) {
       case QueueCommand.Open open -> open(key, open, startOffset, endOffset);
       case QueueCommand.Close _ -> close(key);
+      case Resend resend -> {
+        return Optional.ofNullable(states.get(key))
+            .map(state -> resend(key, state, resend, startOffset));
+      }
       case Scan scan -> scans.apply(key, scan, nowMs);
       case QueueCommand.ClearKey(long keyHash) -> {
         return scans.clearKey(key, keyHash, endOffset);
@@ -292,6 +296,18 @@ public final class QueueTable {
   private void close(QueueKey key) {
     scans.remove(key);
     memory.remove(key);
+  }
+
+  private AckAndTakeResult resend(QueueKey key, QueueState state, Resend resend, long startOffset) {
+    if (!memory.hasSpaceToResend(state)) {
+      return new AckAndTakeResult(List.of(), List.of(), List.of());
+    }
+    memory.release(key, state);
+    AckAndTakeResult result = resend.applyTo(state, indexOf(key), startOffset);
+    memory.charge(key, state);
+    memory.enforceLimit();
+    scans.onChange(state);
+    return result;
   }
 
   private AckAndTakeResult update(QueueKey key, QueueView view, AckAndTake command) {
@@ -539,6 +555,11 @@ public final class QueueTable {
    */
   public synchronized long appliedOpens() {
     return appliedOpens;
+  }
+
+  /** Returns the fingerprint of a queue state's owner, or empty if the queue is not open. */
+  public synchronized Optional<Long> ownerOf(QueueKey key) {
+    return Optional.ofNullable(states.get(key)).map(state -> state.owner);
   }
 
   /** Returns the losses of the subscriptions that have any, summed over their partitions. */

@@ -75,6 +75,8 @@ class LargestMessagesTest {
     add(MessageShape.of(IdWindow.Snapshot.IDS_PER_CHUNK), "event_ids");
     add(MessageShape.of(EVENTS_WITH_IDS), "find_event_ids");
     add(MessageShape.of(Topic.MAX_PARTITIONS), "topic_configs");
+    add(MessageShape.of(LIMITS.of(StateKind.QUEUE_PARTITIONS) / 3), "webhook_attempts");
+    add(MessageShape.of(LIMITS.of(StateKind.QUEUES)), "webhooks_not_sending");
     // Buckets, corrupt ranges, aborted ranges and recent attempts each have a fixed limit.
     add(MessageShape.of(10_000), "histogram segment_digest plan_trim webhook_sender_state");
     add(MessageShape.of(StateKind.values().length, StateUsage.MAX_HOLDERS), "state_usage");

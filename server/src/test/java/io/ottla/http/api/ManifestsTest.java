@@ -178,6 +178,23 @@ class ManifestsTest {
   }
 
   @Test
+  void exportWithSecretsRecreatesADeletedWebhook() {
+    String yaml =
+        "webhooks: [{name: restored, topics: [2026], url: 'http://127.0.0.1:1',"
+            + " headers: {X-Key: password}, forward_headers: [type]}]";
+    JsonNode created = changes(send("", yaml));
+    String secret = API.get("/webhook/restored").ok(200).get("secret").asString();
+    String exported = export("with_secrets=true");
+    API.delete("/webhook/restored");
+
+    JsonNode recreated = changes(send("", exported));
+
+    assertThat(API.get("/webhook/restored").text()).contains(secret, "password", "[\"type\"]");
+    assertThat(changes(send("", exported))).isEmpty();
+    assertThat(export("") + created + recreated).doesNotContain("password", secret);
+  }
+
+  @Test
   void exportRecreatesEqualResourcesInAnotherCluster() {
     send("", "queues: [{name: 'null', topics: []}, {name: '*a: \"é\" #\\', topics: [orders]}]")
         .ok(200);

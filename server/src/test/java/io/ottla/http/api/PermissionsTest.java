@@ -123,6 +123,8 @@ class PermissionsTest {
       PATCH /webhook/billing | o
       DELETE /webhook/billing | o
       POST /webhook/billing/test | o
+      POST /webhook/billing/resend | o
+      GET /webhook/billing/attempts | or
       POST /token {} |
       GET /token |
       DELETE /token/none |

@@ -166,6 +166,20 @@ class UpgradeTest {
     assertThatThrownBy(() -> nodes.start(1)).hasMessageContaining("upgrade this node");
   }
 
+  @Test
+  @Order(1)
+  void webhookUsesNoNewFormatBeforeTheUpgrade() {
+    awaitLevel(OLD_LEVEL);
+    String webhook = "{\"name\":\"hook\",\"topics\":[\"t\"],\"url\":\"http://127.0.0.1:1\"%s}";
+
+    post("/webhook", webhook.formatted(",\"headers\":{\"a\":\"b\"}")).invalid("headers");
+    assertThat(post("/webhook", webhook.formatted("")).status()).isIn(201, 409);
+    post("/webhook/hook/test", "{}").ok(200);
+
+    assertThat(post("/webhook/hook/resend", "{\"since\":0}").text()).contains("feature upgrade");
+    assertThat(nodes.api(1).get("/limits").text()).doesNotContain("webhook_attempts");
+  }
+
   private static RaftBroker raftBroker(int node) {
     return nodes
         .deployment(node)

@@ -41,6 +41,8 @@ import tools.jackson.databind.JsonNode;
 class WebhooksTest {
   @RegisterExtension static final SharedDeployment deployment = new SharedDeployment();
 
+  private static final String SECRET = "whsec_" + "A".repeat(32);
+
   private Api api = deployment.api();
   private final String name = "w-" + UUID.randomUUID();
   private final BlockingQueue<HttpExchange> requests = new LinkedBlockingQueue<>();
@@ -79,7 +81,7 @@ class WebhooksTest {
     String body = new String(request.getRequestBody().readAllBytes(), UTF_8);
     var headers = request.getRequestHeaders();
     assertThat(body).isEqualTo("{\"a\": \"ä\"}");
-    assertThat(request.getRequestURI()).hasToString("/hook?token=hidden");
+    assertThat(request.getRequestURI()).hasToString("/hook?token=t0ken");
     assertThat(headers.getFirst("ottla-key")).isEqualTo("%C3%BC%0D%0Ax%3A%20y");
     assertThat(secret).isNotEqualTo(oldSecret);
     new Webhook(secret).verify(body, headers);
@@ -88,10 +90,8 @@ class WebhooksTest {
         .isInstanceOf(WebhookVerificationException.class);
     respond(request, 204);
     awaitField("accepted", "1");
-    assertThat(api.get("/audit").text()).contains("/webhook").doesNotContain("hidden");
-    assertThat(api.get("/cluster/c1/backup").text())
-        .contains(name)
-        .doesNotContain("hidden", secret);
+    assertThat(api.get("/audit").text()).contains("/webhook").doesNotContain("t0ken");
+    assertThat(api.get("/cluster/c1/backup").text()).contains(name).doesNotContain("t0ken", secret);
     send("POST", "/queue/$/take", "{}").problem(409, "group_protocol");
   }
 
@@ -299,6 +299,10 @@ class WebhooksTest {
           .atMost(EmbeddedNodes.TIMEOUT)
           .until(() -> api.get("/webhook/" + name).status() == 200);
       assertThat(field("accepted")).isEqualTo("1");
+      assertThat(attempts("offset=0").findValuesAsString("status")).containsExactly("200");
+      await()
+          .atMost(EmbeddedNodes.TIMEOUT)
+          .until(() -> api.get("/metrics").text().contains("\nottla_webhooks_active 0"));
     }
   }
 
@@ -341,6 +345,261 @@ class WebhooksTest {
         .containsExactly(40, 5, 7);
   }
 
+  @Test
+  void givenSecretAndHeadersAreSentButNeverLogged() throws Exception {
+    createWebhook(",'secret':'%s','headers':{'Authorization':'Bearer s3cr3t'}".formatted(SECRET));
+    send("PATCH", "/queue/$", "{'secrte':'s3cr3t'}").invalid("secrte");
+
+    publish(1);
+
+    var headers = nextRequest().getRequestHeaders();
+    new Webhook(SECRET).verify("0", headers);
+    assertThat(headers.get("Authorization")).containsExactly("Bearer s3cr3t");
+    assertThat(api.get("/audit").text()).doesNotContain("s3cr3t", SECRET);
+    assertThat(send("PATCH", "/webhook/$", "{'headers':{}}").ok(200).get("headers")).isEmpty();
+  }
+
+  @Test
+  void auditEntryNamesTheWebhookAndKeepsSpaces() {
+    send("POST", "/webhook", "{'name': '$ a', 'topics': ['$'], 'url': 'http://127.0.0.1:1'}")
+        .ok(201);
+
+    assertThat(api.get("/audit").ok(200).findValuesAsString("fields"))
+        .contains(
+            "{'name':'$\\u0020a','topics':['$'],'url':'(hidden)'}"
+                .replace('\'', '"')
+                .replace("$", name));
+  }
+
+  @Test
+  void repeatedRotationKeepsTheSecretOfTheEndpoint() throws Exception {
+    String installed = createWebhook("").get("secret").asString();
+
+    for (int i = 0; i < 6; i++) {
+      send("PATCH", "/webhook/$", "{'new_secret':true}").ok(200);
+    }
+
+    publish(1);
+    var headers = nextRequest().getRequestHeaders();
+    new Webhook(installed).verify("0", headers);
+    new Webhook(field("secret")).verify("0", headers);
+  }
+
+  @Test
+  void invalidSettingsAreRejected() {
+    createWebhook("");
+
+    for (String setting :
+        List.of(
+            "'secret':'whsec_c2hvcnQ='",
+            "'new_secret':true,'secret':'" + SECRET + "'",
+            "'headers':{'Host':'internal'}",
+            "'headers':{'a':'b\\r\\nc: d'}",
+            "'headers':{'a':'1','A':'2'}",
+            "'headers':{'a':null}",
+            "'forward_headers':['webhook-id']",
+            "'ca_certificate':'text'")) {
+      send("PATCH", "/webhook/$", "{" + setting + "}").invalid(setting.split("'", -1)[1]);
+    }
+    send("PATCH", "/webhook/$", "{'restricted':true}").invalid("url");
+  }
+
+  @Test
+  void requestHasTheIdTraceContextAndCloudEventAttributesOfItsEvent() throws Exception {
+    createWebhook("");
+    String traceparent = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
+
+    send(
+            "POST",
+            "/events",
+            """
+            {'topic':'$','id':'order 1','value':1,'headers':{'traceparent':'%s',
+             'tracestate':'a=1, b=2','ce_source':'/shop:1','ce_subject':'Euro €','internal':'x'}}
+            """
+                .formatted(traceparent))
+        .ok(201);
+
+    var headers = nextRequest().getRequestHeaders();
+    assertThat(
+            Stream.of("ottla-id", "traceparent", "tracestate", "ce-source", "ce-subject")
+                .map(headers::getFirst))
+        .containsExactly("order%201", traceparent, "a=1, b=2", "/shop:1", "Euro%20%E2%82%AC");
+    assertThat(headers.get("internal")).isNull();
+  }
+
+  @Test
+  void forwardedHeaderNeitherInjectsLinesNorReplacesAConfiguredOne() throws Exception {
+    createWebhook(",'forward_headers':['Type','key'],'headers':{'Key':'configured'}");
+
+    send("POST", "/events", "{'topic':'$','value':1,'headers':{'type':'a\\r\\nb: c','key':'x'}}")
+        .ok(201);
+
+    var headers = nextRequest().getRequestHeaders();
+    assertThat(headers.get("type")).containsExactly("a%0D%0Ab: c");
+    assertThat(headers.get("key")).containsExactly("configured");
+  }
+
+  @Test
+  void attemptLogHasTheEventAndTheStartOfTheResponse() throws Exception {
+    createWebhook(",'retry_backoff_ms':0");
+    send("POST", "/events", "{'topic':'$','id':'order-1','value':1}").ok(201);
+    HttpExchange request = nextRequest();
+
+    request.sendResponseHeaders(400, 0);
+    request.getResponseBody().write("unknown customer".getBytes(UTF_8));
+    request.close();
+    respond(nextRequest(), 204);
+
+    awaitField("accepted", "1");
+    assertThat(field("success_rate")).isEqualTo("0.5");
+    JsonNode firstPage = attempts("limit=1&id=order-1");
+    assertThat(firstPage.findValuesAsString("status")).containsExactly("204");
+    JsonNode secondPage = attempts("limit=1&after=" + firstPage.get("next").asString());
+    assertThat(secondPage).isEqualTo(attempts("outcome=failed&partition=0&offset=0"));
+    assertThat(secondPage.findValuesAsString("response")).containsExactly("unknown customer");
+    assertThat("msg_" + secondPage.findValue("uid").asString())
+        .isEqualTo(request.getRequestHeaders().getFirst("webhook-id"));
+    assertThat(attempts("id=order-2").get("attempts")).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"false", "true", "'key'"})
+  void finishedEventIsResentOnceWithTheSameId(String ordered) throws Exception {
+    createWebhook(",'max_deliveries':1,'ordered':" + ordered);
+    publish(1);
+    HttpExchange first = nextRequest();
+    assertThat(resend("'offset':0")).containsExactly(0, 1);
+    respond(first, 500);
+    awaitField("dead", "1");
+
+    for (String accepted : List.of("1", "2")) {
+      assertThat(resend("'offset':0")).containsExactly(1, 0);
+      assertThat(resend("'offset':0")).containsExactly(0, 1);
+      HttpExchange repeated = nextRequest();
+      assertThat(repeated.getRequestHeaders().get("webhook-id"))
+          .isEqualTo(first.getRequestHeaders().get("webhook-id"));
+      respond(repeated, 200);
+      awaitField("accepted", accepted);
+    }
+
+    assertThat(field("dead")).isEqualTo("0");
+    send("POST", "/webhook/$/resend", "{'offset':1}").invalid("offset");
+  }
+
+  @Test
+  void resendSelectsByFilterAndByTimestampsInAnyOrder() throws Exception {
+    long baseMs = System.currentTimeMillis() - 1000;
+    for (int time : List.of(0, 1, 9, 2, 3, 4)) {
+      send(
+              "POST",
+              "/events",
+              "{'topic':'$','key':'k','value':%s,'timestamp':%s}".formatted(time, baseMs + time))
+          .ok(201);
+    }
+    createWebhook(",'filter':'value != 2','ordered':'key'");
+
+    send("POST", "/webhook/$/resend", "{'offset':3}").invalid("offset");
+    assertThat(resend("'since':%s,'until':%s".formatted(baseMs + 1, baseMs + 4)))
+        .containsExactly(2, 0);
+
+    for (String value : List.of("1", "3")) {
+      HttpExchange request = nextRequest();
+      assertThat(request.getRequestBody()).hasContent(value);
+      respond(request, 200);
+    }
+    awaitField("accepted", "2");
+  }
+
+  @Test
+  void largeRangeIsResentInPages() {
+    send("PATCH", "/topic/$", "{'partitions':2}").ok(200);
+    publish(2500);
+    createWebhook("");
+    send("PATCH", "/webhook/$", "{'paused':true}").ok(200);
+
+    assertThat(resend("'since':'earliest'")).containsExactly(2500, 0);
+
+    assertThat(field("new")).isEqualTo("2500");
+    send("POST", "/webhook/$/resend", "{'since':0,'after':'1-1'}").invalid("after");
+  }
+
+  @Test
+  void listIsSearchedAndPaged() {
+    for (String suffix : List.of("c", "a", "b")) {
+      send(
+              "POST",
+              "/webhook",
+              "{'name':'$%s','topics':['$'],'url':'http://127.0.0.1:1'}".formatted(suffix))
+          .ok(201);
+    }
+    send("PATCH", "/webhook/$b", "{'paused':true}").ok(200);
+    String path = "/webhook?limit=1&state=sending&search=" + name;
+
+    JsonNode first = api.get(path).ok(200);
+    JsonNode second = api.get(path + "&after=" + first.get("next").asString()).ok(200);
+
+    assertThat(first.findValuesAsString("name")).containsExactly(name + "a");
+    assertThat(second.findValuesAsString("name")).containsExactly(name + "c");
+    assertThat(second.get("next").isNull()).isTrue();
+    assertThat(second.get("total").asInt()).isEqualTo(2);
+    assertThat(second.at("/states/paused").asInt()).isOne();
+  }
+
+  @Test
+  void deletingABlockingEventWakesTheSender() throws Exception {
+    createWebhook(",'ordered':true");
+    send("POST", "/events?topic=$", "[{'value':0,'delay_ms':600000},{'value':1}]").ok(201);
+
+    api.delete("/topic/" + name + "/events?partition=0&before=1").ok(200);
+
+    assertThat(nextRequest().getRequestBody()).hasContent("1");
+  }
+
+  @Test
+  @Tag("slow")
+  void attemptLogAndDeliverySurviveALostNode(@TempDir Path directory) throws Exception {
+    InstantSource clock = InstantSource.system();
+    try (var nodes = EmbeddedNodes.bootstrap(directory, clock, clock, clock)) {
+      nodes.createCluster("c1");
+      api = nodes.api(1);
+      send("POST", "/topic", "{'name':'$','partitions':3}").ok(201);
+      createWebhook(",'filter':'value == 1'");
+      for (int partition = 0; partition < 3; partition++) {
+        send("POST", "/events", "{'topic':'$','value':1,'partition':" + partition + "}").ok(201);
+      }
+      acceptFirstDeliveries(3);
+      JsonNode logged = attempts("limit=3");
+
+      nodes.stop(3);
+
+      await().atMost(EmbeddedNodes.TIMEOUT).until(() -> api.get("/webhook").status() == 200);
+      assertThat(attempts("limit=3")).isEqualTo(logged);
+      assertThat(resend("'since':0")).containsExactly(3, 0);
+      for (int i = 0; i < 3; i++) {
+        respond(nextRequest(), 200);
+      }
+      awaitField("logged_attempts", "6");
+    }
+  }
+
+  private JsonNode attempts(String query) {
+    return api.get("/webhook/" + name + "/attempts?" + query).ok(200);
+  }
+
+  /** Follows all pages, and returns the numbers of resent and of pending events. */
+  private int[] resend(String selection) {
+    int[] totals = new int[2];
+    String after = "null";
+    do {
+      JsonNode page =
+          send("POST", "/webhook/$/resend", "{%s,'after':%s}".formatted(selection, after)).ok(200);
+      totals[0] += page.get("count").asInt();
+      totals[1] += page.get("pending").asInt();
+      after = page.get("next").toString();
+    } while (!after.equals("null"));
+    return totals;
+  }
+
   private static Stream<Integer> retryPolicy(JsonNode queue) {
     return Stream.of("max_deliveries", "retry_backoff_ms", "retry_backoff_max_ms")
         .map(field -> queue.get(field).asInt());
@@ -375,7 +634,7 @@ class WebhooksTest {
   }
 
   private JsonNode createWebhook(String settings) {
-    String url = "http://127.0.0.1:" + endpoint.getAddress().getPort() + "/hook?token=hidden";
+    String url = "http://127.0.0.1:" + endpoint.getAddress().getPort() + "/hook?token=t0ken";
     return send(
             "POST", "/webhook", "{'name':'$','topics':['$'],'url':'" + url + "'" + settings + "}")
         .ok(201);

@@ -114,6 +114,8 @@ class ForeignObjectsTest {
       PATCH /webhook/victim-hook {'paused':true}
       DELETE /webhook/victim-hook
       POST /webhook/victim-hook/test
+      POST /webhook/victim-hook/resend {'since':0}
+      GET /webhook/victim-hook/attempts
       POST /token {'name':'victim','role':'admin'}
       GET /token
       DELETE /token/victim

@@ -58,6 +58,7 @@ class HiddenNamesTest {
         "GET /queue/#/dead?cluster=c1",
         "POST /queue {'name':'#','topics':['orders']}",
         "GET /webhook/#?cluster=c1",
+        "GET /webhook/#/attempts?cluster=c1",
         "GET /group/#?cluster=c1",
         "GET /topic/#",
         "GET /topic/#/volume",

@@ -47,6 +47,8 @@ class OwnershipTest {
                 "produce:*@bob-*" + GRANTS,
                 "reader",
                 "consume:*",
+                "app",
+                "webhook:*@customer-* consume:extra",
                 "clerk",
                 "consume:orders"));
     server.ok("root", "POST /topic {'name':'extra','partitions':1}");
@@ -240,19 +242,65 @@ class OwnershipTest {
   }
 
   @Test
-  void webhookAttemptsAreVisibleOnlyWithAllItsTopics() throws Exception {
+  void webhookAttemptsAreVisibleOnlyWithTheirTopic() throws Exception {
     server.ok(
         "root",
         "POST /webhook"
             + " {'name':'team-mixed','topics':['extra','private'],'url':'http://127.0.0.1:1'}");
-    server.ok("root", "POST /events {'topic':'extra','value':1}");
-    String describe = "GET /webhook/team-mixed";
+    server.ok("root", "POST /events {'topic':'private','value':1,'id':'foreign'}");
+    String describe = "GET /webhook/team-mixed/attempts";
 
     Awaitility.await()
         .atMost(Duration.ofMinutes(1))
-        .until(() -> !server.ok("reader", describe).get("recent_attempts").isEmpty());
+        .until(() -> !server.ok("reader", describe).get("attempts").isEmpty());
 
-    assertThat(server.ok("bob", describe).get("recent_attempts")).isEmpty();
+    assertThat(server.ok("bob", describe).get("attempts")).isEmpty();
+    assertThat(server.ok("reader", describe).toString()).doesNotContain("foreign", "refused");
+    assertForbidden("reader", describe + "?id=foreign");
+  }
+
+  @Test
+  void webhookGrantCoversItsPrefixAndOnlyTopicsThatItsHolderCanRead() throws Exception {
+    String create =
+        "POST /webhook {'name':'%s','topics':%s,'url':'https://8.8.8.8/','filter':'1 == 2'}";
+
+    JsonNode created = server.ok("app", create.formatted("customer-1", "['extra']"));
+
+    assertThat(created.get("secret").asString()).startsWith("whsec_");
+    assertThat(created.get("restricted").asBoolean()).isTrue();
+    assertForbidden("app", create.formatted("other", "['extra']"));
+    assertForbidden("app", create.formatted("customer-2", "['private']"));
+    assertForbidden("app", create.formatted("customer-2", "['extra','private']"));
+    assertForbidden("app", "POST /queue {'name':'customer-2','topics':['extra']}");
+    for (String path : List.of("/webhook/customer-1", "/queue/customer-1")) {
+      assertForbidden("app", "PATCH " + path + " {'topics':['private']}");
+      server.ok("app", "PATCH " + path + " {'paused':true}");
+    }
+    server.ok("app", "DELETE /webhook/customer-1");
+    assertThat(server.http("app", "DELETE /webhook/customer-1").statusCode()).isEqualTo(404);
+  }
+
+  @Test
+  void webhookGrantReachesNeitherLoopbackNorForeignTopics() throws Exception {
+    String create = "POST /webhook {'name':'%s','topics':['%s'],'url':'http://127.0.0.1:1'}";
+    server.ok("root", create.formatted("customer-local", "extra"));
+    server.ok("root", create.formatted("customer-private", "private"));
+
+    for (String request :
+        List.of(
+            create.formatted("customer-3", "extra"),
+            "PATCH /webhook/customer-local {'url':'http://localhost:2'}",
+            "PATCH /webhook/customer-local {'headers':{'a':'b'}}")) {
+      assertThat(server.http("app", request).body()).contains("restricted_webhook_hosts");
+    }
+    server.ok("app", "PATCH /webhook/customer-local {'paused':true}");
+    assertForbidden("app", "PATCH /webhook/customer-local {'restricted':false}");
+    assertForbidden("app", "PATCH /queue/customer-local {'owner':'token:app'}");
+    assertForbidden("app", "PATCH /webhook/customer-private {'url':'https://8.8.8.8/'}");
+    assertForbidden("app", "POST /webhook/customer-private/resend {'since':0}");
+    assertThat(server.ok("app", "GET /webhook?search=127.0.0.1").findValuesAsString("name"))
+        .contains("customer-local")
+        .doesNotContain("customer-private");
   }
 
   @Test

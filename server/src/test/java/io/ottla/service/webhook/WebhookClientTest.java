@@ -9,22 +9,25 @@ import io.ottla.security.tls.CertificateAuthority;
 import io.ottla.security.tls.CertifiedKey;
 import io.ottla.service.webhook.WebhookClient.DeliveryAttempt;
 import io.ottla.state.metadata.Webhook;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.security.cert.Certificate;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLSocketFactory;
-import javax.net.ssl.TrustManagerFactory;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -32,11 +35,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class WebhookClientTest {
+  private static final List<String> SECRETS = List.of(SigningSecrets.generate());
   private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
   private static final EndpointPolicy PUBLIC_POLICY =
       new EndpointPolicy(false, List.of("10.9.9.9"));
   private static final EndpointPolicy LOOPBACK_POLICY =
-      new EndpointPolicy(true, List.of(), _ -> new InetAddress[] {LOOPBACK});
+      new EndpointPolicy(true, List.of(), List.of(), _ -> new InetAddress[] {LOOPBACK});
 
   @ParameterizedTest
   @ValueSource(
@@ -65,7 +69,7 @@ class WebhookClientTest {
         ""
       })
   void rejectsInternalAddressesAndMalformedUrls(String host) {
-    assertThatThrownBy(() -> PUBLIC_POLICY.resolveAndValidate("https://" + host))
+    assertThatThrownBy(() -> PUBLIC_POLICY.resolveAndValidate("https://" + host, false))
         .isInstanceOf(IOException.class);
   }
 
@@ -73,19 +77,20 @@ class WebhookClientTest {
   void requiresTlsUnlessHostIsAllowlisted() throws IOException {
     for (String url :
         List.of("https://172.32.0.1/a?b", "https://[2606:4700::1111]:8443", "http://10.9.9.9")) {
-      assertThat(PUBLIC_POLICY.resolveAndValidate(url)).hasSize(1);
+      assertThat(PUBLIC_POLICY.resolveAndValidate(url, false)).hasSize(1);
     }
-    assertThatThrownBy(() -> PUBLIC_POLICY.resolveAndValidate("http://8.8.8.8"))
+    assertThatThrownBy(() -> PUBLIC_POLICY.resolveAndValidate("http://8.8.8.8", false))
         .hasMessageContaining("must use https");
   }
 
   @Test
   void rejectsDnsRebindingToInternalAddress() throws IOException {
     List<InetAddress> addresses = new ArrayList<>(List.of(InetAddress.ofLiteral("8.8.8.8")));
-    var policy = new EndpointPolicy(false, List.of(), _ -> addresses.toArray(InetAddress[]::new));
+    var policy =
+        new EndpointPolicy(false, List.of(), List.of(), _ -> addresses.toArray(InetAddress[]::new));
     try (ServerSocket internalServer = new ServerSocket(0, 1, LOOPBACK)) {
       String url = "https://shop.example:" + internalServer.getLocalPort();
-      assertThat(policy.resolveAndValidate(url)).hasSize(1);
+      assertThat(policy.resolveAndValidate(url, false)).hasSize(1);
 
       addresses.addFirst(LOOPBACK);
 
@@ -99,8 +104,7 @@ class WebhookClientTest {
   @ValueSource(ints = {1, 30 << 20})
   void timesOutWhenEndpointNeitherReadsNorResponds(int bodyBytes) throws IOException {
     try (ServerSocket unresponsiveServer = new ServerSocket(0, 1, LOOPBACK)) {
-      var client =
-          new WebhookClient(LOOPBACK_POLICY, Duration.ofMillis(200), SSLSocketFactory::getDefault);
+      var client = new WebhookClient(LOOPBACK_POLICY, Duration.ofMillis(200));
 
       assertThat(
               post(client, "http://shop.example:" + unresponsiveServer.getLocalPort(), bodyBytes)
@@ -121,7 +125,7 @@ class WebhookClientTest {
           SSH-2.0||                                                    ~ 0   ~ 0
           HTTP/1.1 200 OK|Endless: *                                   ~ 0   ~ 0
           """)
-  void readsOnlyStatusLineAndHeadersOfResponse(String response, int status, long retryAfterMs)
+  void readsStatusAndRetryAfterOfResponse(String response, int status, long retryAfterMs)
       throws IOException {
     try (ServerSocket server = new ServerSocket(0, 1, LOOPBACK)) {
       serveResponse(server, response.replace("|", "\r\n").replace("*", "x".repeat(50_000)));
@@ -151,18 +155,17 @@ class WebhookClientTest {
         "shop", key.key(), new char[0], key.certificates().toArray(Certificate[]::new));
     var keyManagers = KeyManagerFactory.getInstance("PKIX");
     keyManagers.init(keyStore, new char[0]);
-    var trustManagers = TrustManagerFactory.getInstance("PKIX");
-    trustManagers.init(keyStore);
     SSLContext tls = SSLContext.getInstance("TLS");
-    tls.init(keyManagers.getKeyManagers(), trustManagers.getTrustManagers(), null);
-    var trustingClient =
-        new WebhookClient(LOOPBACK_POLICY, Duration.ofSeconds(30), tls::getSocketFactory);
+    tls.init(keyManagers.getKeyManagers(), null, null);
+    String authority = Files.readString(directory.resolve("ca.pem"));
+    String privateKey = Files.readString(directory.resolve("shop-key.pem"));
+    assertThat(PrivateAuthorities.validate(authority + privateKey)).isPresent();
     try (ServerSocket server = tls.getServerSocketFactory().createServerSocket(0, 5, LOOPBACK)) {
       serveResponse(server, "HTTP/1.1 200 OK\r\n\r\n");
       String urlSuffix = ".example:" + server.getLocalPort();
 
-      assertThat(post(trustingClient, "https://shop" + urlSuffix, 1).status()).isEqualTo(200);
-      assertThat(post(trustingClient, "https://bank" + urlSuffix, 1).detail())
+      assertThat(postTrusting(authority, "https://shop" + urlSuffix).status()).isEqualTo(200);
+      assertThat(postTrusting(authority, "https://bank" + urlSuffix).detail())
           .contains("matching bank.example");
       assertThat(post(new WebhookClient(LOOPBACK_POLICY), "https://shop" + urlSuffix, 1).detail())
           .contains("certification path");
@@ -200,6 +203,60 @@ class WebhookClientTest {
     }
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '~',
+      textBlock =
+          """
+          Content-Length: 3||badtail                        ~ bad
+          Content-Length: 9||short                          ~ short
+          Content-Length: 9999||**                          ~ *
+          Transfer-Encoding: chunked||2;x=y|no|3| id|0||    ~ no id
+          Transfer-Encoding: chunked||200|**|0||            ~ *
+          Transfer-Encoding: chunked||2|no|junk|more        ~ no
+          Server: x||until the end                          ~ until the end
+          """)
+  void readsOnlyTheStartOfTheBody(String response, String expected) throws IOException {
+    String longest = "x".repeat(256);
+    String text = ("HTTP/1.1 400 Bad|" + response).replace("|", "\r\n").replace("*", longest);
+    var in = new ByteArrayInputStream(text.getBytes(UTF_8));
+
+    assertThat(ResponseHead.read(in).readStartOfBody(in)).isEqualTo(expected.replace("*", longest));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"http://127.0.0.1:80", "https://rebound", "http://billing", "http://dev:81"})
+  void restrictedWebhookHasOnlyItsOwnExemptions(String url) throws IOException {
+    var policy =
+        new EndpointPolicy(
+            true, List.of("billing"), List.of("dev:80"), _ -> new InetAddress[] {LOOPBACK});
+    var webhook = new Webhook(url, SECRETS, 0, Map.of(), List.of(), Optional.empty(), true);
+
+    assertThat(new WebhookClient(policy).post(webhook, WebhookMessage.test()).attempt().detail())
+        .startsWith("an endpoint must use https");
+    assertThat(policy.resolveAndValidate(url, false)).hasSize(1);
+    assertThat(policy.resolveAndValidate("http://dev", true)).hasSize(1);
+  }
+
+  @Test
+  void hangingLookupHasItsOwnPlatformThread() throws Exception {
+    var lookupThread = new CompletableFuture<Thread>();
+    var released = new CompletableFuture<InetAddress[]>();
+    var resolver =
+        new PlatformThreadResolver(
+            _ ->
+                lookupThread.complete(Thread.currentThread())
+                    ? released.join()
+                    : new InetAddress[] {LOOPBACK});
+
+    Thread.startVirtualThread(new FutureTask<>(() -> resolver.resolve("hangs")));
+
+    assertThat(lookupThread.get().isVirtual()).isFalse();
+    assertThat(resolver.resolve("other")).containsExactly(LOOPBACK);
+    released.complete(new InetAddress[0]);
+  }
+
   private static void serveResponse(ServerSocket server, String response) {
     Thread.startVirtualThread(
         () -> {
@@ -215,8 +272,15 @@ class WebhookClientTest {
   }
 
   private static DeliveryAttempt post(WebhookClient client, String url, int bodyBytes) {
-    return client.post(
-        Webhooks.rotateSecret(new Webhook(url, List.of(), 0)),
-        new WebhookMessage("msg_1", "", new byte[bodyBytes]));
+    return client
+        .post(
+            new Webhook(url, SECRETS, 0),
+            new WebhookMessage("msg_1", Map.of(), new byte[bodyBytes]))
+        .attempt();
+  }
+
+  private static DeliveryAttempt postTrusting(String authority, String url) {
+    var webhook = new Webhook(url, SECRETS, 0, Map.of(), List.of(), Optional.of(authority), false);
+    return new WebhookClient(LOOPBACK_POLICY).post(webhook, WebhookMessage.test()).attempt();
   }
 }

@@ -33,6 +33,7 @@ import io.ottla.state.queue.QueueCommand.AckAndTake;
 import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.QueueRules;
 import io.ottla.state.queue.QueueTable.QueueKey;
+import io.ottla.state.queue.Resend;
 import io.ottla.state.queue.RetryPolicy;
 import io.ottla.state.transaction.OpenTransactions.PendingOffsets;
 import io.ottla.state.transaction.TransactionCommand;
@@ -51,6 +52,7 @@ import io.ottla.state.transaction.TransactionStep.AddParticipants;
 import io.ottla.state.transaction.TransactionStep.EndTxn;
 import io.ottla.state.transaction.TransactionStep.ForceAbort;
 import io.ottla.state.transaction.TransactionStep.InitProducer;
+import io.ottla.state.webhook.LoggedAttempt;
 import io.ottla.storage.log.Compaction;
 import io.ottla.storage.log.RetainedOffsets;
 import io.ottla.storage.record.Compression;
@@ -164,6 +166,20 @@ class DataGroupFormatsTest {
   @Test
   void erasureMatchesGoldenFile() throws IOException {
     verify(Golden.named("erasure"), commandsWithErasure());
+  }
+
+  @Test
+  void webhookAttemptsMatchGoldenFile() throws IOException {
+    QueueKey key = new QueueKey(ORDERS, 0, 9);
+    verify(
+        Golden.named("webhook-attempts"),
+        List.of(
+            new CreatePartition(ORDERS, "orders", 0, WITH_RETENTION),
+            new Append(ORDERS, 0, batch("sent", utf8("1")), Optional.empty()),
+            new DataCommand.OfQueue(key, new QueueCommand.Open(1, false, 1)),
+            new DataCommand.OfQueue(key, new Resend(List.of(0L))),
+            new DataCommand.LogAttempt(
+                ORDERS, 0, 9, new LoggedAttempt(7, 0, 400, 3, 2, 5, "id", "invalid"))));
   }
 
   private static List<DataCommand> commandsWithErasure() {

@@ -186,7 +186,7 @@ final class DataGroupModel {
       case DataCommand.FencePartitionCount _ ->
           throw new IllegalArgumentException("event ids are not modeled");
       case DataCommand.RestoreIds _ -> throw new AssertionError("event ids are not modeled");
-      case DataCommand.OfQueue _ ->
+      case DataCommand.OfQueue _, DataCommand.LogAttempt _ ->
           throw new AssertionError("queues are not modeled; see QueueModel");
       case DataCommand.CreatePartition create ->
           partitions.putIfAbsent(id, new PartitionState(create.topicName(), create.config()));

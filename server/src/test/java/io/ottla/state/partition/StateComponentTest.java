@@ -23,6 +23,8 @@ import io.ottla.state.transaction.TransactionCommand.ApplyStep;
 import io.ottla.state.transaction.TransactionCommand.CommitTransaction;
 import io.ottla.state.transaction.TransactionResult;
 import io.ottla.state.transaction.TransactionStep.InitProducer;
+import io.ottla.state.webhook.AttemptQuery;
+import io.ottla.state.webhook.LoggedAttempt;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatchBuilder;
 import java.io.IOException;
@@ -67,7 +69,8 @@ class StateComponentTest {
   private static Scope scope(Tag tag) {
     return switch (tag) {
       case GROUPS -> Scope.DATA_GROUP;
-      case QUEUES, PARTITION_COUNT_FENCES, COMPACTION_HISTORIES -> Scope.PARTITION;
+      case QUEUES, PARTITION_COUNT_FENCES, COMPACTION_HISTORIES, WEBHOOK_ATTEMPTS ->
+          Scope.PARTITION;
       case TRANSACTIONS, LIMITS, RECEIPTS -> Scope.INHERITED;
     };
   }
@@ -78,6 +81,7 @@ class StateComponentTest {
         switch (tag) {
           case GROUPS -> commitOffset(partition);
           case QUEUES -> leaseEvent(partition);
+          case WEBHOOK_ATTEMPTS -> logAttempt(partition);
           case TRANSACTIONS -> openTransaction(partition);
           case PARTITION_COUNT_FENCES ->
               List.of(new DataCommand.FencePartitionCount(TOPIC, partition, 3));
@@ -115,6 +119,8 @@ class StateComponentTest {
       case PartitionCountFences fences -> fences.get(new PartitionId(TOPIC, partition)) == 3;
       case CompactionHistories histories ->
           histories.get(new PartitionId(TOPIC, partition)).compactedAtMs(0).orElse(0) == 7;
+      case DataGroupAttempts attempts ->
+          attempts.table().query(List.of(queueKey(partition)), AttemptQuery.LATEST).total() > 0;
       case DataGroupLimits limits -> limits.get().byKind().containsKey(limitedKind(partition));
       case DataGroupQueues queues -> queues.table().keys().contains(queueKey(partition));
       case DataGroupTransactions transactions ->
@@ -230,7 +236,22 @@ class StateComponentTest {
   void trimmingDiscardsOnlyTheStateOfDeletedRecords(Tag tag) throws IOException {
     assertReleasesPartitionZero(tag, new DataCommand.AdvanceLogStartOffset(TOPIC, 0, 1));
 
-    assertThat(partitionsWithState(replica, tag)).containsExactly(0, 1);
+    // An attempt log has no state apart from that of its records.
+    assertThat(partitionsWithState(replica, tag))
+        .isEqualTo(tag == Tag.WEBHOOK_ATTEMPTS ? List.of(1) : List.of(0, 1));
+  }
+
+  @Test
+  void attemptsDoNotOutliveTheirWebhookOrEvent() throws IOException {
+    populate(Tag.WEBHOOK_ATTEMPTS, 0);
+    populate(Tag.WEBHOOK_ATTEMPTS, 1);
+
+    apply(new DataCommand.OfQueue(queueKey(0), new QueueCommand.Close()));
+    apply(new DataCommand.AdvanceLogStartOffset(TOPIC, 1, 1));
+    apply(logAttempt(0).getLast());
+    apply(logAttempt(1).getLast());
+
+    assertThat(section(Tag.WEBHOOK_ATTEMPTS)).isEmpty();
   }
 
   private void assertReleasesPartitionZero(Tag tag, DataCommand command) throws IOException {
@@ -266,6 +287,14 @@ class StateComponentTest {
         new DataCommand.OfQueue(queueKey(partition), new QueueCommand.Open(0, false, 1)),
         new DataCommand.OfQueue(
             queueKey(partition), new QueueCommand.AckAndTake(rules, 1, 1, false, List.of())));
+  }
+
+  private static List<DataCommand> logAttempt(int partition) {
+    QueueKey key = queueKey(partition);
+    var attempt = new LoggedAttempt(1, 0, 500, 3, 1, 4, "id", "failed");
+    return List.of(
+        new DataCommand.OfQueue(key, new QueueCommand.Open(0, false, 1)),
+        new DataCommand.LogAttempt(TOPIC, partition, key.sourceId(), attempt));
   }
 
   private static List<DataCommand> openTransaction(int partition) {

@@ -58,6 +58,16 @@ public final class Manifests {
         .text("yaml");
   }
 
+  /**
+   * {@return a manifest that also has the URLs, signing secrets and custom headers of webhooks}
+   *
+   * @param cluster the cluster name; may be null if there is at most one
+   */
+  public String exportWithSecrets(@Nullable String cluster) {
+    return send(Request.get("manifest").query("cluster", cluster).query("with_secrets", true))
+        .text("yaml");
+  }
+
   private static Request post(@Nullable String cluster, String yaml) {
     return Request.post("manifest").field("cluster", cluster).field("yaml", yaml);
   }

@@ -44,6 +44,7 @@ final class Attacker implements AutoCloseable {
   private final Api admin;
   private final String token;
   private final Api api;
+  private final AttemptLogFiller attemptLogs;
   private final ConcurrentLinkedQueue<RawProducer> idleProducers = new ConcurrentLinkedQueue<>();
 
   /** Adds state, or throws {@link RejectedException}. Each call has a different number. */
@@ -76,7 +77,8 @@ final class Attacker implements AutoCloseable {
     }
   }
 
-  private Attacker(SecuredServer server, String token) {
+  private Attacker(SecuredServer server, String token, AttemptLogFiller attemptLogs) {
+    this.attemptLogs = attemptLogs;
     this.server = server;
     this.admin = server.admin();
     this.token = token;
@@ -94,7 +96,8 @@ final class Attacker implements AutoCloseable {
         .admin()
         .patch("/topic/" + LARGE_TOPIC, Api.object().put("compression", "none"))
         .expect(200);
-    var attacker = new Attacker(server, server.createToken("attacker"));
+    var attacker =
+        new Attacker(server, server.createToken("attacker"), AttemptLogFiller.create(server));
     attacker.post("/queue", subscription(JOBS).put("name", JOBS));
     return attacker;
   }
@@ -157,6 +160,7 @@ final class Attacker implements AutoCloseable {
       case TRANSACTION_OUTBOX ->
           new Attack(_ -> commitLargeTransaction(), 2).rejectedWith("too_many_transactions");
       case IDEMPOTENCY_KEYS -> new Attack(this::commitWithKey, 1024);
+      case WEBHOOK_ATTEMPTS -> new Attack(attemptLogs::grow, 1);
     };
   }
 
@@ -380,6 +384,7 @@ final class Attacker implements AutoCloseable {
   @Override
   public void close() throws IOException {
     disconnect();
+    attemptLogs.close();
     api.close();
   }
 }

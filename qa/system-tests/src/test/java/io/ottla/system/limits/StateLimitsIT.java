@@ -58,6 +58,7 @@ class StateLimitsIT {
   /** Filling these kinds needs space in the later ones, or in those that are not listed. */
   private static final List<StateKind> FILLED_FIRST =
       List.of(
+          StateKind.WEBHOOK_ATTEMPTS,
           StateKind.IDEMPOTENCY_KEYS,
           StateKind.TRANSACTION_FENCES,
           StateKind.PENDING_OFFSETS,

@@ -55,7 +55,7 @@ final class WebhookFeature extends Feature {
       case RECREATE_TOPIC -> List.of(this::postsOnlyNewEvents);
       case RESTORE -> List.of(this::postsOnlyNewEvents, this::replaysOnlyOnRequest);
       case ADD_PARTITIONS, RESTART, CRASH_AND_REBUILD, STATE_LIMITS ->
-          List.of(this::postsPendingEvent, this::postsNewEvent);
+          List.of(this::postsPendingEvent, this::postsNewEvent, this::resendsDeliveredEvent);
       case DISK_FULL -> List.of(this::postsPendingEvent);
       case SEARCH -> List.of(searchFinds("older", "delivered", "pending"), this::postsPendingEvent);
       case STREAM ->
@@ -66,6 +66,7 @@ final class WebhookFeature extends Feature {
 
   private void postsPendingEvent() throws Exception {
     queue.assertCounts(Map.of("accepted", 1, "new", 1));
+    assertThat(loggedOffsets()).containsExactly("1");
     setPaused(false);
     assertHasPosted("delivered", "pending");
   }
@@ -77,9 +78,24 @@ final class WebhookFeature extends Feature {
 
   /** In a recreated topic, the second event has the offset and value of the delivered one. */
   private void postsOnlyNewEvents() throws Exception {
+    assertThat(loggedOffsets()).isEmpty();
     setPaused(false);
     topic.publish("next", "delivered");
     assertHasPosted("delivered", "next", "delivered");
+  }
+
+  private void resendsDeliveredEvent() throws Exception {
+    Delivery original = deliveries.getFirst();
+    deliveries.clear();
+
+    admin.ok("POST %s/resend {'partition':0,'offset':1}".formatted(path));
+
+    assertHasPosted("delivered");
+    assertThat(deliveries).containsExactly(original);
+  }
+
+  private List<String> loggedOffsets() throws Exception {
+    return admin.ok("GET %s/attempts".formatted(path)).findValuesAsString("offset");
   }
 
   private void pendingEventExpired() throws Exception {
@@ -103,6 +119,8 @@ final class WebhookFeature extends Feature {
     for (Caller other : List.of(server.neighbor(), server.outsider())) {
       assertThat(other.ok("GET /webhook").required("webhooks")).isEmpty();
       other.assertForbidden("GET " + path);
+      other.assertForbidden("GET %s/attempts".formatted(path));
+      other.assertForbidden("POST %s/resend {'since':0}".formatted(path));
       other.assertForbidden("POST %s/test {}".formatted(path));
       other.assertForbidden("PATCH %s {'paused':false}".formatted(path));
     }

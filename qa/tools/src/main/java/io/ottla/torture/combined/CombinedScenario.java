@@ -123,6 +123,7 @@ public final class CombinedScenario {
           FailoverClient client = deployment.newClient();
           await(() -> openTransactions(client));
           await(() -> FinalState.read(client).verify(ledger));
+          await(() -> AttemptLogCheck.verify(client, ledger));
           await(() -> compareState(client));
         }
       }

@@ -3,6 +3,7 @@ package io.ottla.http.handler.manifest;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.handler.TopicRoutes;
 import io.ottla.http.handler.queue.QueueRoutes;
+import io.ottla.http.handler.queue.WebhookRoutes;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.KnownFields;
 import io.ottla.platform.result.ServiceError;
@@ -31,7 +32,8 @@ final class ManifestParser {
   private static final KnownFields DELIVERY_FIELDS =
       KnownFields.of(QueueRoutes.withRetryFields("name", "topics", "from", "ordered", "paused"));
   private static final KnownFields QUEUE_FIELDS = DELIVERY_FIELDS.and(Set.of("lease_ms", "owner"));
-  private static final KnownFields WEBHOOK_FIELDS = DELIVERY_FIELDS.and(Set.of("url"));
+  private static final KnownFields WEBHOOK_FIELDS =
+      DELIVERY_FIELDS.and(WebhookRoutes.ENDPOINT_FIELDS);
 
   private interface EntryParser<T> {
     T parse(Fields fields, Location location) throws InvalidJsonException;
@@ -127,7 +129,7 @@ final class ManifestParser {
                 : Optional.empty(),
             QueueRoutes.parseSettingsUpdate(fields),
             QueueRoutes.parseOwner(fields),
-            fields.text("url"),
+            WebhookRoutes.parseUpdate(fields),
             location);
   }
 

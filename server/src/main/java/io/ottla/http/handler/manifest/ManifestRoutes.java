@@ -80,11 +80,14 @@ public final class ManifestRoutes {
 
   /** {@code GET /manifest}: returns the present state as a manifest. */
   private Reply export(Request request) throws InvalidJsonException, ProblemException {
-    Fields fields = request.fields(Set.of("cluster", "with_urls"));
-    boolean withUrls = fields.bool("with_urls").orElse(false);
+    Fields fields = request.fields(Set.of("cluster", "with_urls", "with_secrets"));
+    boolean withSecrets = fields.bool("with_secrets").orElse(false);
+    boolean withUrls = fields.bool("with_urls").orElse(withSecrets);
     Manifests.Export export =
         orProblem(
-            services.manifests(request.permissions()).export(fields.text("cluster"), withUrls));
+            services
+                .manifests(request.permissions())
+                .export(fields.text("cluster"), withUrls, withSecrets));
     return Reply.json(200, new ExportJson(toYaml(export)));
   }
 

@@ -19,6 +19,7 @@ import io.ottla.service.Services;
 import io.ottla.service.admin.AdministerFeatures;
 import io.ottla.service.monitoring.ClusterStats;
 import io.ottla.service.queue.ServedQueue;
+import io.ottla.service.webhook.Webhooks;
 import io.ottla.state.partition.LeaderReplica;
 import io.ottla.state.queue.QueueState.QueueCounts;
 import io.ottla.state.transaction.TransactionalId;
@@ -106,6 +107,7 @@ public final class GetMetrics implements RequestHandler {
             (audience, expiry) ->
                 scrape.add(Metric.CERTIFICATE_EXPIRY, expiry.get().getEpochSecond(), audience));
     addRequests(scrape);
+    services.webhooks().statistics().ifPresent(senders -> addWebhookSenders(scrape, senders));
     for (ServingCluster cluster : services.servedClusters()) {
       services
           .queues(Permissions.ALL, Action.DESCRIBE)
@@ -186,10 +188,21 @@ public final class GetMetrics implements RequestHandler {
     scrape.add(Metric.STREAMS, counts.streams());
   }
 
+  private static void addWebhookSenders(Scrape scrape, Webhooks.SenderStatistics senders) {
+    senders
+        .requestsByOutcome()
+        .forEach((outcome, count) -> scrape.add(Metric.WEBHOOK_REQUESTS, count, outcome));
+    scrape.add(Metric.WEBHOOKS_ACTIVE, senders.activeSenders());
+    for (Webhooks.PoolUsage pool : senders.pools()) {
+      scrape.add(Metric.WEBHOOK_REQUESTS_IN_FLIGHT, pool.requests(), pool.name());
+      scrape.add(Metric.WEBHOOKS_WAITING, pool.waitingWebhooks(), pool.name());
+    }
+  }
+
   /** Adds a queue's metrics. Only the controller adds the counts, if they are available. */
   private void addQueue(Scrape scrape, ServedQueue queue) {
     if (queue.queue().webhook().isPresent()) {
-      String state = services.webhooks().stateOnThisNode(queue);
+      String state = services.webhooks().stateOnThisNode(queue.queue()).text();
       scrape.add(Metric.WEBHOOK_STATE, 1, queue.cluster().name(), queue.queue().name(), state);
     }
     if (queue.cluster().isController()

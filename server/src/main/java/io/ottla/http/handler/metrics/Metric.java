@@ -46,6 +46,25 @@ enum Metric {
       "cluster",
       "queue",
       "state"),
+  WEBHOOK_REQUESTS(
+      COUNTER,
+      "ottla_webhook_requests_total",
+      "Webhook requests, by outcome: accepted, rejected, throttled, unavailable or gone.",
+      "outcome"),
+  WEBHOOK_REQUESTS_IN_FLIGHT(
+      GAUGE,
+      "ottla_webhook_requests_in_flight",
+      "Running webhook requests, in the pools for responsive and for slow endpoints.",
+      "pool"),
+  WEBHOOKS_WAITING(
+      GAUGE,
+      "ottla_webhooks_waiting",
+      "Webhooks with due events that wait for the capacity of a pool.",
+      "pool"),
+  WEBHOOKS_ACTIVE(
+      GAUGE,
+      "ottla_webhooks_active",
+      "Webhooks that have a running request or a pending event on this node."),
   QUEUE_EVENTS(
       GAUGE,
       "ottla_queue_events",

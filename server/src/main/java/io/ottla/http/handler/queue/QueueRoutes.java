@@ -182,7 +182,7 @@ public final class QueueRoutes {
     return fields;
   }
 
-  private static List<String> parseTopics(Fields fields) throws InvalidJsonException {
+  static List<String> parseTopics(Fields fields) throws InvalidJsonException {
     List<String> topics = fields.texts("topics");
     if (topics.isEmpty() || topics.size() > Queues.MAX_TOPICS) {
       throw fields.invalid("topics", "must list 1 to " + Queues.MAX_TOPICS + " topics");

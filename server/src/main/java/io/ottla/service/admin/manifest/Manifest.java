@@ -3,10 +3,9 @@ package io.ottla.service.admin.manifest;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.security.authorization.Owner;
 import io.ottla.service.admin.Topics;
-import io.ottla.service.webhook.Webhooks;
+import io.ottla.service.webhook.WebhookUpdate;
 import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Queue.QueueSettings;
-import io.ottla.state.metadata.Webhook;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -26,6 +25,7 @@ public record Manifest(List<TopicEntry> topics, List<QueueEntry> queues) {
    *
    * @param topics distinct topic names
    * @param settings applies the declared settings to the present or default ones
+   * @param endpoint changes nothing unless this is a webhook
    */
   public record QueueEntry(
       String name,
@@ -33,7 +33,7 @@ public record Manifest(List<TopicEntry> topics, List<QueueEntry> queues) {
       Optional<List<String>> topics,
       UnaryOperator<QueueSettings> settings,
       Optional<Owner> owner,
-      Optional<String> url,
+      WebhookUpdate endpoint,
       Location location) {
     String kind() {
       return isWebhook ? "webhook" : "queue";
@@ -43,14 +43,7 @@ public record Manifest(List<TopicEntry> topics, List<QueueEntry> queues) {
     Queue applyTo(Queue queue) {
       Queue updated =
           queue.with(settings.apply(queue.settings())).with(owner.orElse(queue.owner()));
-      if (url.isEmpty()) {
-        return updated;
-      }
-      return updated.with(
-          queue
-              .webhook()
-              .map(current -> new Webhook(url.get(), current.secrets(), current.rotatedAtMs()))
-              .orElseGet(() -> Webhooks.rotateSecret(new Webhook(url.get(), List.of(), 0))));
+      return isWebhook ? updated.with(endpoint.applyTo(queue.webhook())) : updated;
     }
   }
 

@@ -6,8 +6,10 @@ import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Queue.QueueSettings;
 import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.metadata.TopicSetting;
+import io.ottla.state.metadata.Webhook;
 import java.math.BigDecimal;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
@@ -19,6 +21,9 @@ import java.util.Set;
  */
 final class ManifestFields {
   static final String URL = "url";
+  static final String SECRET = "secret";
+  static final String HEADERS = "headers";
+  static final String CA_CERTIFICATE = "ca_certificate";
 
   /** The fields that have an equivalent Kafka setting. */
   private static final Map<TopicSetting, String> FIELDS_BY_SETTING =
@@ -59,7 +64,13 @@ final class ManifestFields {
     fields.put("topics", queue.topics());
     fields.put("from", startPosition(settings.fromMs()));
     if (queue.webhook().isPresent()) {
-      fields.put(URL, queue.webhook().get().url());
+      Webhook webhook = queue.webhook().get();
+      fields.put(URL, webhook.url());
+      fields.put(SECRET, webhook.secrets().getFirst());
+      fields.put(HEADERS, webhook.headers());
+      fields.put("forward_headers", webhook.forwardHeaders());
+      webhook.caCertificate().ifPresent(pem -> fields.put(CA_CERTIFICATE, pem));
+      fields.put("restricted", webhook.restricted());
     } else {
       fields.put("owner", queue.owner().id());
       fields.put("lease_ms", settings.leaseMs());
@@ -92,8 +103,16 @@ final class ManifestFields {
   static Map<String, Object> forCreation(Queue queue) {
     Map<String, Object> fields = all(queue);
     fields.remove("paused", false);
+    fields.remove(HEADERS, Map.of());
+    fields.remove("forward_headers", List.of());
+    fields.remove("restricted", false);
     fields.remove("owner", Owner.ANONYMOUS.id());
     return fields;
+  }
+
+  /** Returns whether a field, which may be nested, is confidential or too long to be displayed. */
+  static boolean isHidden(String field) {
+    return Set.of(URL, SECRET, CA_CERTIFICATE).contains(field) || field.startsWith(HEADERS + ".");
   }
 
   /** Returns the name under which a setting in {@code configs} is reported. */

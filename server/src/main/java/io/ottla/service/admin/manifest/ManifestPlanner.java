@@ -166,7 +166,7 @@ final class ManifestPlanner {
     if (nameError.isPresent()) {
       return ServiceResult.rejected(nameError.get());
     }
-    if (entry.topics().isEmpty() || (entry.isWebhook() && entry.url().isEmpty())) {
+    if (entry.topics().isEmpty() || (entry.isWebhook() && entry.endpoint().url().isEmpty())) {
       String field = entry.topics().isEmpty() ? "topics" : ManifestFields.URL;
       return invalid(field, "is required to create " + entry.kind() + " " + entry.name());
     }
@@ -239,7 +239,8 @@ final class ManifestPlanner {
         Queues.validateRetryPolicy(after.settings().retry()).map(_ -> after);
     if (!after.webhook().equals(before.webhook())) {
       result =
-          result.then(queue -> webhooks.validateUrl(entry.url().orElseThrow()).map(_ -> queue));
+          result.then(
+              queue -> webhooks.validate(entry.endpoint(), before.webhook()).map(_ -> queue));
     }
     for (String topic : difference(declaredTopics, before.topics())) {
       result =

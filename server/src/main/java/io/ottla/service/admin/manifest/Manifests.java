@@ -158,20 +158,22 @@ public final class Manifests {
       List<Map<String, Object>> webhooks) {}
 
   /**
-   * Exports one snapshot of a cluster's metadata, without internal topics and signing secrets.
+   * Exports one snapshot of a cluster's metadata, without internal topics.
    *
    * @param withUrls whether to include the URLs of webhooks
+   * @param withSecrets whether to include their signing secrets and custom headers
    */
-  public ServiceResult<Export> export(Optional<String> cluster, boolean withUrls) {
+  public ServiceResult<Export> export(
+      Optional<String> cluster, boolean withUrls, boolean withSecrets) {
     return deployment
         .defaultCluster()
         .preview(cluster)
         .map(ServiceResult::ok)
         .orElseGet(() -> currentCluster(cluster).map(ServingCluster::view))
-        .map(view -> export(view, withUrls));
+        .map(view -> export(view, withUrls, withSecrets));
   }
 
-  private static Export export(ClusterView view, boolean withUrls) {
+  private static Export export(ClusterView view, boolean withUrls, boolean withSecrets) {
     var export = new Export(new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
     for (Topic topic : view.topics()) {
       if (!topic.internal()) {
@@ -189,6 +191,10 @@ public final class Manifests {
           "topics", queue.topics().stream().filter(name -> view.topic(name).isPresent()).toList());
       if (!withUrls) {
         entry.remove(ManifestFields.URL);
+      }
+      if (!withSecrets) {
+        entry.remove(ManifestFields.SECRET);
+        entry.remove(ManifestFields.HEADERS);
       }
       var list = queue.webhook().isPresent() ? export.webhooks() : export.queues();
       list.add(entry);

@@ -98,7 +98,7 @@ public record ResourceChange(
         .toList();
   }
 
-  /** Converts the values to text, and replaces {@code configs} by its entries. */
+  /** Converts the values to text, and replaces each map by its entries. */
   private static Map<String, String> flatten(Map<?, ?> fields) {
     Map<String, String> texts = new LinkedHashMap<>();
     for (Map.Entry<?, ?> field : fields.entrySet()) {
@@ -113,6 +113,6 @@ public record ResourceChange(
 
   private static Optional<String> display(String field, Map<String, String> values) {
     return Optional.ofNullable(values.get(field))
-        .map(value -> field.equals(ManifestFields.URL) ? "(hidden)" : value);
+        .map(value -> ManifestFields.isHidden(field) ? "(hidden)" : value);
   }
 }

@@ -51,7 +51,12 @@ public final class EventUids {
 
   /** Returns the uid of a record of this partition. */
   public String of(StoredRecord record) {
-    return prefixAt(record.offset()) + record.offset() + "-" + HEX.toHexDigits(checksum(record));
+    return of(record.offset(), checksum(record));
+  }
+
+  /** Returns the uid of the record with this offset and {@link #checksum}. */
+  public String of(long offset, int checksum) {
+    return prefixAt(offset) + offset + "-" + HEX.toHexDigits(checksum);
   }
 
   private String prefixAt(long offset) {
@@ -68,7 +73,8 @@ public final class EventUids {
     return HEX.toHexDigits(origin) + "-" + partition + "-";
   }
 
-  private int checksum(StoredRecord record) {
+  /** Returns the part of a record's uid that depends on its content. */
+  public int checksum(StoredRecord record) {
     crc.reset();
     buffer.putLong(record.timestampMs());
     addField(record.key());

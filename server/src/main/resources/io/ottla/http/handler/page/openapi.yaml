@@ -2070,12 +2070,16 @@ paths:
       operationId: exportManifest
       tags: [Operating]
       summary: Export the topics, queues and webhooks as YAML
-      description: Applying the result to the same cluster changes nothing. It has no internal topics and no signing secrets.
+      description: Applying the result to the same cluster changes nothing. It has no internal topics, and no secrets by default.
       parameters:
         - $ref: '#/components/parameters/Cluster'
         - name: with_urls
           in: query
-          description: Include the URLs of webhooks, which may contain credentials
+          description: Include the URLs of webhooks, which may contain credentials. Defaults to `with_secrets`.
+          schema: {type: boolean}
+        - name: with_secrets
+          in: query
+          description: Include the signing secrets and custom headers of webhooks
           schema: {type: boolean, default: false}
       responses:
         '200':
@@ -2451,12 +2455,15 @@ paths:
       summary: Create a webhook
       description: |
         The server posts the value of each event to the endpoint, signed according to Standard Webhooks 1.0.0. Requests carry the headers
-        `ottla-topic`, `ottla-delivery` and, for keys of up to 1 KiB, the percent-encoded `ottla-key`. The content type is that of the
+        `ottla-topic`, `ottla-partition`, `ottla-offset`, `ottla-delivery`, the percent-encoded `ottla-id` and `ottla-key` (up to 1 KiB),
+        and the event's trace context and CloudEvents attributes. The content type is that of the
         event's `content-type` header, or else `application/json`, `text/plain` or `application/octet-stream`, whichever fits the value.
 
         A `2xx` response accepts the event, and `410` pauses the webhook. Anything else is a failure, including a redirect or no response
         within 20 s. Failed deliveries are retried according to the retry policy. A `Retry-After` header on a failure delays all
         requests of the webhook, by up to one day.
+
+        Managing a webhook requires the operator role, or the grants `webhook:TOPIC@NAME` and `consume:TOPIC` for each of its topics.
       requestBody:
         required: true
         content:
@@ -2485,6 +2492,26 @@ paths:
       summary: List the webhooks
       parameters:
         - $ref: '#/components/parameters/Cluster'
+        - name: search
+          in: query
+          description: Part of the name or of a visible URL, in any case
+          schema: {type: string}
+        - name: topic
+          in: query
+          description: Only webhooks that read this topic
+          schema: {type: string}
+        - name: state
+          in: query
+          description: Only webhooks in this state
+          schema: {type: string, enum: [sending, throttled, down, paused]}
+        - name: limit
+          in: query
+          description: The page size; 0 returns only the counts
+          schema: {type: integer, minimum: 0, maximum: 1000, default: 100}
+        - name: after
+          in: query
+          description: The `next` of the previous page
+          schema: {type: string}
       responses:
         '200':
           description: The webhooks
@@ -2506,7 +2533,7 @@ paths:
     get:
       operationId: getWebhook
       tags: [Webhooks]
-      summary: Describe a webhook and its recent delivery attempts
+      summary: Describe a webhook
       responses:
         '200':
           description: The webhook
@@ -2552,6 +2579,90 @@ paths:
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/QueueNotFound'}
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
+  /webhook/{name}/attempts:
+    parameters:
+      - $ref: '#/components/parameters/WebhookName'
+      - $ref: '#/components/parameters/Cluster'
+    get:
+      operationId: listWebhookAttempts
+      tags: [Webhooks]
+      summary: Search the attempt log
+      description: The log is replicated and bounded, so an old attempt may have been evicted. Requires feature level 2.
+      parameters:
+        - name: outcome
+          in: query
+          description: Only attempts with this outcome
+          schema: {type: string, enum: [succeeded, failed]}
+        - name: id
+          in: query
+          description: Only events that were published with this id. Requires permission to manage the webhook.
+          schema: {type: string}
+        - name: topic
+          in: query
+          description: Only events of this topic
+          schema: {type: string}
+        - name: partition
+          in: query
+          description: Only events of this partition
+          schema: {type: integer, minimum: 0, maximum: 1000000}
+        - name: offset
+          in: query
+          description: Only events with this offset
+          schema: {type: integer, format: int64, minimum: 0}
+        - name: limit
+          in: query
+          description: The page size
+          schema: {type: integer, minimum: 1, maximum: 1000, default: 50}
+        - name: after
+          in: query
+          description: The `next` of the previous page
+          schema: {type: string}
+      responses:
+        '200':
+          description: The attempts, newest first
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/DeliveryAttempts'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/QueueNotFound'}
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
+  /webhook/{name}/resend:
+    parameters:
+      - $ref: '#/components/parameters/WebhookName'
+      - $ref: '#/components/parameters/Cluster'
+    post:
+      operationId: resendWebhookEvents
+      tags: [Webhooks]
+      summary: Send one event or a time range again
+      description: |
+        Returns the selected events that match the webhook's filter to its queue, with a new delivery count and the same `webhook-id`.
+        A request handles up to 1,000 events. While `next` is not null, repeat it with that value as `after`. Requires feature level 2.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/Resend'}
+            example: {since: '2001-01-01', until: '2001-01-02'}
+      responses:
+        '200':
+          description: The events were queued
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Resent'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/QueueNotFound'}
+        '429': {$ref: '#/components/responses/TooManyQueues'}
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
@@ -5142,8 +5253,23 @@ components:
         cluster: {description: Optional if only one cluster has the first topic, type: string}
         from: {description: 'The start position. Default: `latest`.', $ref: '#/components/schemas/StartFrom'}
         url:
-          description: 'The endpoint. It must use HTTPS and a public address, unless the `webhook_hosts` setting allows its host.'
+          description: 'The endpoint. It must use HTTPS and a public address, unless a server setting allows its host.'
           type: string
+        secret:
+          description: 'The signing secret: `whsec_` and 24 to 64 bytes in base64. A new webhook gets a random one by default.'
+          type: string
+        headers:
+          description: All headers to add to each request, with at most 4,096 characters in total
+          type: [object, 'null']
+          maxProperties: 20
+          additionalProperties: {type: string}
+        forward_headers: {description: The event headers to send as request headers, type: [array, 'null'], maxItems: 20, items: {type: string}}
+        ca_certificate: {description: PEM certificates to trust instead of the public CAs; empty for none, type: [string, 'null'], maxLength: 8192}
+        restricted:
+          description: |
+            Whether only the `restricted_webhook_hosts` setting exempts the URL from the SSRF rules. It becomes true when a caller
+            without the operator role sets the URL, headers or CA. Only an operator can set it to false.
+          type: boolean
         max_deliveries: {$ref: '#/components/schemas/MaxDeliveries'}
         retry_backoff_ms: {$ref: '#/components/schemas/RetryBackoffMs'}
         retry_backoff_max_ms: {$ref: '#/components/schemas/RetryBackoffMaxMs'}
@@ -5156,8 +5282,23 @@ components:
       additionalProperties: false
       properties:
         url:
-          description: 'The endpoint. It must use HTTPS and a public address, unless the `webhook_hosts` setting allows its host.'
+          description: 'The endpoint. It must use HTTPS and a public address, unless a server setting allows its host.'
           type: string
+        secret:
+          description: 'The signing secret: `whsec_` and 24 to 64 bytes in base64. A new webhook gets a random one by default.'
+          type: string
+        headers:
+          description: All headers to add to each request, with at most 4,096 characters in total
+          type: [object, 'null']
+          maxProperties: 20
+          additionalProperties: {type: string}
+        forward_headers: {description: The event headers to send as request headers, type: [array, 'null'], maxItems: 20, items: {type: string}}
+        ca_certificate: {description: PEM certificates to trust instead of the public CAs; empty for none, type: [string, 'null'], maxLength: 8192}
+        restricted:
+          description: |
+            Whether only the `restricted_webhook_hosts` setting exempts the URL from the SSRF rules. It becomes true when a caller
+            without the operator role sets the URL, headers or CA. Only an operator can set it to false.
+          type: boolean
         max_deliveries: {$ref: '#/components/schemas/MaxDeliveries'}
         retry_backoff_ms: {$ref: '#/components/schemas/RetryBackoffMs'}
         retry_backoff_max_ms: {$ref: '#/components/schemas/RetryBackoffMaxMs'}
@@ -5165,13 +5306,15 @@ components:
           description: 'Whether each partition is delivered in order, to one worker at a time. A failed event blocks the later events of its partition.'
           type: boolean
         paused: {description: Whether delivery is paused. Acknowledgements are still accepted., type: boolean}
-        new_secret: {description: Rotates the signing secret. Requests carry both signatures for 24 hours., type: boolean}
+        topics: {description: Replaces the topics, type: array, minItems: 1, maxItems: 100, items: {type: string}}
+        new_secret: {description: Generates a signing secret. Previous secrets also sign for 24 hours., type: boolean}
 
     Webhook:
       type: object
       required: [name, cluster, owner, topics, lease_ms, max_deliveries, retry_backoff_ms, retry_backoff_max_ms,
         ordered, paused, webhook, new, in_flight, scheduled, retrying, dead, accepted, expired, aborted, dropped,
-        oldest_at, recent_failures, blocked_by, by_topic, url, secret, state, recent_attempts]
+        oldest_at, recent_failures, blocked_by, by_topic, url, secret, state, headers, ca_certificate, forward_headers, restricted,
+        logged_attempts, success_rate, last_attempt]
       properties:
         name: {type: string}
         cluster: {type: string}
@@ -5197,28 +5340,71 @@ components:
         recent_failures: {$ref: '#/components/schemas/RecentFailures'}
         blocked_by: {$ref: '#/components/schemas/BlockingEvents'}
         by_topic: {type: object, additionalProperties: {$ref: '#/components/schemas/QueueCounts'}}
-        url: {description: Visible only to operators, type: [string, 'null']}
-        secret: {description: Visible only to operators, type: [string, 'null']}
+        url: {description: Null unless the caller may manage the webhook, type: [string, 'null']}
+        secret: {description: Null unless the caller may manage the webhook, type: [string, 'null']}
         state:
           description: 'While `throttled`, the webhook waits as the endpoint asked. While `down`, it sends only occasional probes.'
           type: string
           enum: [sending, throttled, down, paused]
-        recent_attempts:
-          description: The last 20 delivery attempts; lost on restart or failover. Empty unless the caller may see all of the webhook's topics.
-          type: array
-          items: {$ref: '#/components/schemas/DeliveryAttempt'}
+        headers: {description: Null unless the caller may manage the webhook, type: [object, 'null'], additionalProperties: {type: string}}
+        ca_certificate: {description: Null unless it is set and the caller may manage the webhook, type: [string, 'null']}
+        forward_headers: {type: array, items: {type: string}}
+        restricted: {type: boolean}
+        logged_attempts: {description: The number of attempts in the attempt log, type: integer}
+        success_rate: {description: The fraction of the logged attempts that succeeded, type: [number, 'null']}
+        last_attempt: {oneOf: [{$ref: '#/components/schemas/DeliveryAttempt'}, {type: 'null'}]}
 
     Webhooks:
       type: object
-      required: [webhooks]
+      required: [webhooks, total, states, next]
       properties:
-        webhooks: {type: array, items: {$ref: '#/components/schemas/Webhook'}}
+        webhooks: {description: Sorted by cluster and name, type: array, items: {$ref: '#/components/schemas/Webhook'}}
+        total: {description: The number of matches on all pages, type: integer}
+        states: {description: The number of webhooks in each state that match the other conditions, type: object, additionalProperties: {type: integer}}
+        next: {description: Null on the last page, type: [string, 'null']}
+
+    Resend:
+      type: object
+      additionalProperties: false
+      description: Either `offset` or `since` is required.
+      properties:
+        topic: {description: Required with `offset` if the webhook has several topics, type: string}
+        partition: {description: Required with `offset` if there are several partitions, type: integer, minimum: 0, maximum: 1000000}
+        offset: {type: integer, format: int64, minimum: 0}
+        since: {description: The lowest event timestamp, $ref: '#/components/schemas/StartFrom'}
+        until: {description: The exclusive end of the timestamps, $ref: '#/components/schemas/StartFrom'}
+        after: {description: The `next` of the previous response, type: [string, 'null']}
+
+    Resent:
+      type: object
+      required: [count, pending, next]
+      properties:
+        count: {description: Events that were returned to the queue, type: integer}
+        pending: {description: Events that were left alone because they are still in the queue, type: integer}
+        next: {description: Null once the range is complete, type: [string, 'null']}
+
+    DeliveryAttempts:
+      type: object
+      required: [attempts, next]
+      properties:
+        attempts: {type: array, items: {$ref: '#/components/schemas/DeliveryAttempt'}}
+        next: {description: Null on the last page, type: [string, 'null']}
 
     DeliveryAttempt:
       type: object
-      required: [at, status, detail, retry_after_ms]
+      description: The fields from `uid` on are null unless the caller may manage the webhook.
+      required: [at, succeeded, status, duration_ms, test, topic, partition, offset, delivery, uid, id, response, error]
       properties:
-        at: {type: string, format: date-time}
+        at: {description: When the request ended, type: string, format: date-time}
+        succeeded: {type: boolean}
         status: {description: 'The HTTP status, or 0 if there was no response', type: integer}
-        detail: {type: string}
-        retry_after_ms: {type: integer}
+        duration_ms: {type: integer}
+        test: {description: Whether this was a test message instead of an event, type: boolean}
+        topic: {type: [string, 'null']}
+        partition: {type: [integer, 'null']}
+        offset: {type: [integer, 'null'], format: int64}
+        delivery: {type: [integer, 'null']}
+        uid: {type: [string, 'null']}
+        id: {description: The id with which the event was published, type: [string, 'null']}
+        response: {description: The first 256 bytes of the response body, type: [string, 'null']}
+        error: {description: Why there was no response, type: [string, 'null']}

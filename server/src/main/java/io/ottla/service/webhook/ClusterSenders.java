@@ -1,0 +1,141 @@
+package io.ottla.service.webhook;
+
+import io.ottla.cluster.api.QueueSignals;
+import io.ottla.cluster.api.ServingCluster;
+import io.ottla.state.metadata.ClusterView;
+import io.ottla.state.metadata.Queue;
+import io.ottla.state.partition.PartitionId;
+import io.ottla.state.queue.QueueTable.QueueKey;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps a {@link WebhookSender} for each webhook of one cluster, and wakes those that a change
+ * affects. Thread-safe; the callbacks do not block, and only {@link #reconcile} changes the maps.
+ *
+ * <p>Invariant: a sender is woken after it is registered, so it misses no earlier signal.
+ */
+final class ClusterSenders implements QueueSignals.Listener {
+  private final Webhooks webhooks;
+  private final ServingCluster cluster;
+  private final OnDemandTask reconciler = new OnDemandTask("webhook-reconciler", this::reconcile);
+  private final Map<UUID, WebhookSender> byId = new ConcurrentHashMap<>();
+  private final Map<Long, WebhookSender> bySource = new ConcurrentHashMap<>();
+
+  /** The senders that receive every event, by topic name. The others are woken by a scan. */
+  private final Map<String, Set<WebhookSender>> unscannedByTopic = new ConcurrentHashMap<>();
+
+  // Confined to the reconciler.
+  private @Nullable ClusterView lastView;
+  private List<?> lastLeaders = List.of();
+
+  ClusterSenders(Webhooks webhooks, ServingCluster cluster) {
+    this.webhooks = webhooks;
+    this.cluster = cluster;
+  }
+
+  Collection<WebhookSender> all() {
+    return byId.values();
+  }
+
+  Optional<WebhookSender> find(UUID webhookId) {
+    return Optional.ofNullable(byId.get(webhookId));
+  }
+
+  @Override
+  public void onQueueChange(QueueKey key) {
+    WebhookSender sender = bySource.get(key.sourceId());
+    if (sender != null) {
+      sender.wake();
+    }
+  }
+
+  @Override
+  public void onAppend(PartitionId partition) {
+    if (!unscannedByTopic.isEmpty()) {
+      cluster
+          .view()
+          .topic(partition.topicId())
+          .map(topic -> unscannedByTopic.get(topic.name()))
+          .ifPresent(senders -> senders.forEach(WebhookSender::wake));
+    }
+  }
+
+  @Override
+  public void onClusterChange() {
+    reconciler.wake();
+  }
+
+  private long reconcile() {
+    ClusterView previous = lastView;
+    ClusterView view = cluster.view();
+    if (previous == null) {
+      view.queues().stream().filter(ClusterSenders::isWebhook).forEach(this::register);
+    } else {
+      for (String name : view.queuesChangedSince(previous)) {
+        Optional<Queue> current = view.queue(name).filter(ClusterSenders::isWebhook);
+        previous.queue(name).ifPresent(old -> unregister(old, current));
+        current.ifPresent(this::register);
+      }
+    }
+    lastView = view;
+
+    // A split changes the identity, and with it the groups to which partitions belong.
+    List<?> leaders =
+        List.of(
+            view.identity(),
+            cluster.dataGroups().stream()
+                .map(group -> List.of(group.leader(), group.hasRemoteLeader()))
+                .toList());
+    if (!leaders.equals(lastLeaders)) {
+      lastLeaders = leaders;
+      byId.values().forEach(WebhookSender::wake);
+    }
+    return OnDemandTask.IDLE;
+  }
+
+  private static boolean isWebhook(Queue queue) {
+    return queue.webhook().isPresent();
+  }
+
+  private void register(Queue queue) {
+    WebhookSender sender =
+        byId.computeIfAbsent(queue.id(), _ -> new WebhookSender(webhooks, cluster, queue));
+    for (Queue.QueueSource source : queue.sources()) {
+      bySource.put(source.id(), sender);
+      if (!queue.settings().isScanned()) {
+        unscannedByTopic
+            .computeIfAbsent(source.topic(), _ -> ConcurrentHashMap.newKeySet())
+            .add(sender);
+      }
+    }
+    sender.wake();
+  }
+
+  /** Removes an old definition from the indexes. The sender stays unless it was deleted. */
+  private void unregister(Queue old, Optional<Queue> current) {
+    WebhookSender sender = byId.get(old.id());
+    if (sender == null) {
+      return;
+    }
+    for (Queue.QueueSource source : old.sources()) {
+      bySource.remove(source.id());
+      unscannedByTopic.computeIfPresent(
+          source.topic(),
+          (_, senders) -> {
+            senders.remove(sender);
+            return senders.isEmpty() ? null : senders;
+          });
+    }
+    if (current.isEmpty() || !current.get().id().equals(old.id())) {
+      byId.remove(old.id());
+      sender.wake(); // Cancels its timer.
+    }
+  }
+}

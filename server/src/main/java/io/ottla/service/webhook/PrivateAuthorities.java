@@ -1,0 +1,89 @@
+package io.ottla.service.webhook;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import io.ottla.platform.result.ServiceError;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocketFactory;
+import javax.net.ssl.TrustManagerFactory;
+
+/** Creates TLS socket factories that trust only a webhook's own CA certificates. Thread-safe. */
+final class PrivateAuthorities {
+  private static final int MAX_PEM_CHARS = 8192;
+  private static final int MAX_CACHED_FACTORIES = 256;
+
+  /** Matches any other PEM block, so that a private key is not stored by mistake. */
+  private static final Pattern OTHER_BLOCK = Pattern.compile("-----BEGIN (?!CERTIFICATE-----)");
+
+  private static final Cache<String, SSLSocketFactory> FACTORIES =
+      Caffeine.newBuilder()
+          .maximumSize(MAX_CACHED_FACTORIES)
+          .softValues()
+          .executor(Runnable::run)
+          .build();
+
+  private PrivateAuthorities() {}
+
+  static Optional<ServiceError> validate(String pem) {
+    try {
+      socketFactory(pem);
+      return Optional.empty();
+    } catch (IOException e) {
+      return Optional.of(
+          ServiceError.invalid(
+              "ca_certificate",
+              "ca_certificate must consist of PEM certificates, with at most %s characters"
+                  .formatted(MAX_PEM_CHARS)));
+    }
+  }
+
+  /**
+   * Returns the factory for a list of PEM certificates.
+   *
+   * @throws IOException if the list is malformed, empty or too long
+   */
+  static SSLSocketFactory socketFactory(String pem) throws IOException {
+    SSLSocketFactory factory = FACTORIES.getIfPresent(pem);
+    if (factory == null) {
+      try {
+        TrustManagerFactory trustManagers = TrustManagerFactory.getInstance("PKIX");
+        trustManagers.init(trustStore(pem));
+        SSLContext context = SSLContext.getInstance("TLS");
+        context.init(null, trustManagers.getTrustManagers(), null);
+        factory = context.getSocketFactory();
+      } catch (GeneralSecurityException e) {
+        throw new IOException("the CA certificate cannot be used", e);
+      }
+      FACTORIES.put(pem, factory);
+    }
+    return factory;
+  }
+
+  private static KeyStore trustStore(String pem) throws IOException, GeneralSecurityException {
+    if (pem.length() > MAX_PEM_CHARS || OTHER_BLOCK.matcher(pem).find()) {
+      throw new CertificateException("the text is too long, or has a block of another type");
+    }
+    KeyStore store = KeyStore.getInstance("PKCS12");
+    store.load(null, null);
+    var in = new ByteArrayInputStream(pem.strip().getBytes(UTF_8));
+    for (Certificate certificate :
+        CertificateFactory.getInstance("X.509").generateCertificates(in)) {
+      store.setCertificateEntry("ca-" + store.size(), certificate);
+    }
+    if (store.size() == 0) {
+      throw new CertificateException("the text has no certificate");
+    }
+    return store;
+  }
+}

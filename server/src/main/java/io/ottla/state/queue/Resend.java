@@ -1,0 +1,67 @@
+package io.ottla.state.queue;
+
+import io.ottla.state.queue.DueIndex.Position;
+import io.ottla.state.queue.QueueState.AckAndTakeResult;
+import java.io.DataInput;
+import java.io.DataOutput;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Returns finished events and dead letters to a queue, with a new delivery count. Unfinished and
+ * deleted events are ignored, so that no event is pending twice. Kind 20, from feature level 2.
+ *
+ * <p>The result's {@code settledCounts} are the numbers of returned and of unfinished events. They
+ * are empty if nothing was changed for lack of space.
+ *
+ * @param offsets at most {@value #MAX_OFFSETS}, in strictly ascending order
+ */
+public record Resend(List<Long> offsets) implements QueueCommand {
+  public static final int MAX_OFFSETS = 1000;
+
+  AckAndTakeResult applyTo(QueueState state, DueIndex index, long startOffset) {
+    List<DeliveryRange> ranges = new ArrayList<>();
+    long returned = 0;
+    long unfinished = 0;
+    for (long offset : offsets) {
+      if (isUnfinished(state, index, offset)) {
+        unfinished++;
+      } else if (offset >= startOffset) {
+        DeliveryRange.unleased(offset, offset + 1, 0, 0).appendTo(ranges);
+        returned++;
+      }
+    }
+    ranges.forEach(range -> state.dead.remove(range.first(), range.end()));
+    state.redriven().addAll(ranges);
+    return new AckAndTakeResult(List.of(returned, unfinished), List.of(), List.of());
+  }
+
+  private static boolean isUnfinished(QueueState state, DueIndex index, long offset) {
+    QueueScan scan = state.scan;
+    long end = offset + 1;
+    Position scheduled = index.lowestAfter(Position.START, offset, end);
+    return offset >= (scan == null ? state.cursor.nextOffset() : scan.nextOffset())
+        || (scheduled != null && state.cursor.isSkipped(scheduled))
+        || !state.leased.within(offset, end).isEmpty()
+        || state.untried.overlaps(offset, end)
+        || state.retrying.overlaps(offset, end)
+        || (scan != null
+            && (scan.blocked.overlaps(offset, end) || scan.rescan.overlaps(offset, end)));
+  }
+
+  void writeTo(DataOutput out) throws IOException {
+    out.writeInt(offsets.size());
+    for (long offset : offsets) {
+      out.writeLong(offset);
+    }
+  }
+
+  static Resend readFrom(DataInput in) throws IOException {
+    List<Long> offsets = new ArrayList<>();
+    for (int remaining = in.readInt(); remaining > 0; remaining--) {
+      offsets.add(in.readLong());
+    }
+    return new Resend(offsets);
+  }
+}
