@@ -329,6 +329,15 @@ groups:
           summary: Queue {{ $labels.queue }} has {{ $value }} dead letters.
           description: Check the failure reasons (GET /queue/{{ $labels.queue }}/dead). Redrive or discard the events before retention deletes them.
 
+      - alert: OttlaQueueStalled
+        expr: ottla_queue_stalled > 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: Queue {{ $labels.queue }} cannot reach new events, because blocked, scheduled or retrying events fill its memory.
+          description: GET /queue/{{ $labels.queue }} lists the blocked keys. Fix their jobs, clear such a key, or raise --memory.
+
       - alert: OttlaQueueEventsExpired
         expr: increase(ottla_queue_outcomes_total{outcome="expired"}[1h]) > 0
         for: 1m

@@ -109,6 +109,7 @@ class PackageDependenciesTest {
                   "reassignment",
                   "membership",
                   "forwarding",
+                  "scan",
                   "maintenance",
                   "runtime"),
           "service",
@@ -281,7 +282,7 @@ class PackageDependenciesTest {
   @CsvSource({
     "ch.qos.logback, server",
     "com.github.benmanes, security state.partition state.producer state.transaction content"
-        + " service",
+        + " cluster.scan service",
     "com.github.luben, storage.record http",
     "com.google.re2j, service",
     "com.nimbusds, security",

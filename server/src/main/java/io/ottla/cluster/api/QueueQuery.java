@@ -7,6 +7,8 @@ import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueState.Failure;
 import io.ottla.state.queue.QueueState.QueueCounts;
 import io.ottla.state.queue.QueueView;
+import io.ottla.state.queue.ScanRules;
+import io.ottla.state.queue.ScanView;
 import java.util.List;
 import java.util.Optional;
 
@@ -28,6 +30,7 @@ public sealed interface QueueQuery<T> {
     return this instanceof DueEvents
         || this instanceof UntilDueMs
         || this instanceof AwaitsAck
+        || this instanceof PendingScanEnd
         || this instanceof HasUntried;
   }
 
@@ -99,6 +102,33 @@ public sealed interface QueueQuery<T> {
     @Override
     public Failures execute(QueueView state) {
       return new Failures(state.recentFailures(), state.blockingEvent());
+    }
+  }
+
+  /** Finds the offset, at most the given one, up to which a scan is pending; 0 if there is none. */
+  @JsonTypeName("pending_scan_end")
+  record PendingScanEnd(long endOffset) implements QueueQuery<Long> {
+    @Override
+    public Long execute(QueueView state) {
+      return state.scan().map(scan -> scan.pendingScanEnd(endOffset)).orElse(0L);
+    }
+  }
+
+  /** Checks whether the given filter and order are in effect. */
+  @JsonTypeName("has_scan_rules")
+  record HasScanRules(ScanRules rules) implements QueueQuery<Boolean> {
+    @Override
+    public Boolean execute(QueueView state) {
+      return state.scan().map(ScanView::rules).orElse(ScanRules.NONE).equals(rules);
+    }
+  }
+
+  /** Finds the keys with the most blocked events. */
+  @JsonTypeName("blocked_keys")
+  record BlockedKeys() implements QueueQuery<List<ScanView.BlockedKey>> {
+    @Override
+    public List<ScanView.BlockedKey> execute(QueueView state) {
+      return state.scan().map(ScanView::blockedKeys).orElse(List.of());
     }
   }
 

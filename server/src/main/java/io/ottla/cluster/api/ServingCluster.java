@@ -37,6 +37,9 @@ public interface ServingCluster {
    */
   boolean alwaysPartitionsByIdempotencyKey();
 
+  /** Returns whether the feature level allows queues with a filter or with order by key. */
+  boolean supportsQueueScans();
+
   /** Returns the clock that measures the age of the cluster's data. */
   GuardedClock clock();
 

@@ -2,6 +2,7 @@ package io.ottla.cluster.maintenance;
 
 import io.ottla.cluster.api.PartitionHolds;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.scan.QueueScanner;
 import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.concurrent.RecurringTask;
 import io.ottla.platform.time.GuardedClock;
@@ -14,7 +15,8 @@ import java.util.function.Supplier;
 
 /**
  * Owns the background tasks of one cluster: reconciliation, retention, producer expiry, producer
- * state eviction, compaction, erasure and scrubbing. Each runs on its own thread. Thread-safe.
+ * state eviction, compaction, erasure, scrubbing and scans for queues. Each runs on its own thread.
+ * Thread-safe.
  */
 public final class MaintenanceTasks implements AutoCloseable {
   private static final Duration EXPIRY_INTERVAL = Duration.ofMinutes(10);
@@ -24,6 +26,7 @@ public final class MaintenanceTasks implements AutoCloseable {
   private final ProducerExpiry producerExpiry;
   private final Compactor compactor;
   private final Scrubber scrubber;
+  private final QueueScanner queueScanner;
   private final RetentionSweeper retentionSweeper;
   private final ErasureSweeper erasureSweeper;
   private final RecurringTask erasureTask;
@@ -66,6 +69,7 @@ public final class MaintenanceTasks implements AutoCloseable {
       Supplier<Collection<DataGroupStateMachine>> stateMachines) {
     String name = cluster.name();
     this.reconciler = new Reconciler(cluster, updateLimits, idleTracker);
+    this.queueScanner = new QueueScanner(cluster);
     this.retentionSweeper = new RetentionSweeper(cluster, clock, holds);
     this.retentionTask =
         RecurringTask.onDemand(
@@ -121,6 +125,7 @@ public final class MaintenanceTasks implements AutoCloseable {
     journalRollTask.start(Thread.ofVirtual());
     compactor.start();
     scrubber.start();
+    queueScanner.start();
   }
 
   public Reconciler reconciler() {
@@ -163,6 +168,7 @@ public final class MaintenanceTasks implements AutoCloseable {
     journalRollTask.close();
     compactor.close();
     scrubber.close();
+    queueScanner.close();
     reconciler.close();
   }
 }

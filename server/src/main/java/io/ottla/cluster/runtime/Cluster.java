@@ -354,6 +354,11 @@ public final class Cluster implements ServingCluster {
   }
 
   @Override
+  public boolean supportsQueueScans() {
+    return featureLevel() >= FeatureLevel.QUEUE_SCANS;
+  }
+
+  @Override
   public boolean alwaysPartitionsByIdempotencyKey() {
     return featureLevel() >= FeatureLevel.IDEMPOTENCY_KEY_PARTITIONING;
   }

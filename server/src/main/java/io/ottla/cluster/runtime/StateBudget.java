@@ -32,7 +32,7 @@ final class StateBudget {
   private static final long MIN_OUTBOX_BYTES = 4352 * 1024;
 
   private static final int OUTBOX_PERCENT = 7;
-  private static final int PARTITIONS_PER_QUEUE = 5;
+  private static final int PARTITIONS_PER_QUEUE = 3;
 
   private final MemoryBudget budget;
   private final Set<Cluster> clusters = ConcurrentHashMap.newKeySet();

@@ -220,6 +220,18 @@ public final class Fields {
     };
   }
 
+  /** Returns a field that is a boolean or the given keyword, as text, or empty if it is absent. */
+  public Optional<String> booleanOr(String name, String keyword) throws InvalidJsonException {
+    return switch (values.get(name)) {
+      case null -> Optional.empty();
+      case Boolean value -> Optional.of(value.toString());
+      case String text when text.equals(keyword) -> Optional.of(text);
+      case QueryText(String text) when Set.of("true", "false", keyword).contains(text) ->
+          Optional.of(text);
+      default -> throw invalid(name, "must be true, false or \"" + keyword + "\"");
+    };
+  }
+
   /**
    * Returns a start position, or empty if it is absent. Accepts {@code earliest}, {@code latest},
    * milliseconds since the epoch, or an ISO 8601 date or time.

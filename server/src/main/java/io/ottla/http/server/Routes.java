@@ -27,6 +27,7 @@ import io.ottla.http.handler.metrics.GetMetrics;
 import io.ottla.http.handler.metrics.ServerCounts;
 import io.ottla.http.handler.page.PageRoutes;
 import io.ottla.http.handler.queue.QueueEventRoutes;
+import io.ottla.http.handler.queue.QueueKeyRoutes;
 import io.ottla.http.handler.queue.QueueRoutes;
 import io.ottla.http.handler.queue.WebhookRoutes;
 import io.ottla.http.routing.Route;
@@ -89,6 +90,7 @@ final class Routes {
     routes.addAll(new GroupRoutes(services).routes());
     routes.addAll(new QueueRoutes(services).routes());
     routes.addAll(new QueueEventRoutes(services).routes());
+    routes.addAll(new QueueKeyRoutes(services).routes());
     routes.addAll(new WebhookRoutes(services).routes());
     routes.addAll(new ManifestRoutes(services).routes());
     routes.addAll(new HistoryRoutes(services).routes());

@@ -60,6 +60,15 @@ public record MemoryBudget(
   private static final int QUEUE_PARTITION_REPLICA_BYTES = 720;
 
   /**
+   * Queues get an additional eighth of the heap above this size, up to {@link
+   * #MAX_EXTRA_QUEUE_BYTES}. With 1 GiB, one server can then give each of 10,000 customers a
+   * filtered queue on a topic with three partitions.
+   */
+  private static final long EXTRA_QUEUE_HEAP_BYTES = 512L << 20;
+
+  private static final long MAX_EXTRA_QUEUE_BYTES = 56L << 20;
+
+  /**
    * Footprint of the cached entries of a group's current and previous journal files. The replicas
    * share these entries.
    */
@@ -97,7 +106,9 @@ public record MemoryBudget(
   public static MemoryBudget ofHeap(long heapBytes) {
     long usableBytes = heapBytes / 100 * MAX_HEAP_PERCENT;
     int maxBrokers = Math.clamp(heapBytes / 10 * 3 / BROKER_BYTES, MIN_BROKERS, Integer.MAX_VALUE);
-    long percentBytes = (usableBytes - (long) maxBrokers * BROKER_BYTES) / 100;
+    long extraQueueBytes =
+        Math.clamp((heapBytes - EXTRA_QUEUE_HEAP_BYTES) / 8, 0, MAX_EXTRA_QUEUE_BYTES);
+    long percentBytes = (usableBytes - extraQueueBytes - (long) maxBrokers * BROKER_BYTES) / 100;
     MemoryBudget budget =
         new MemoryBudget(
             Math.min(maxItems(22 * percentBytes, CONNECTION_BYTES), MAX_CONNECTIONS),
@@ -106,7 +117,7 @@ public record MemoryBudget(
             30 * percentBytes,
             maxItems(3 * percentBytes, PRODUCER_BYTES),
             maxItems(3 * percentBytes, CONSUMER_BYTES),
-            maxItems(4 * percentBytes, QUEUE_PARTITION_REPLICA_BYTES),
+            maxItems(4 * percentBytes + extraQueueBytes, QUEUE_PARTITION_REPLICA_BYTES),
             maxItems(9 * percentBytes, PARTITION_REPLICA_BYTES),
             maxBrokers);
     if (budget.totalBytes() > usableBytes) {

@@ -92,13 +92,11 @@ public record QueuePartition(
   }
 
   /**
-   * Returns approximately when the oldest unfinished event became due, in epoch milliseconds. Empty
-   * if there is none or it cannot be read.
+   * Returns when the first of the given events became due, in epoch milliseconds. Empty if none can
+   * be read.
    */
-  public OptionalLong oldestPendingTimestampMs() {
-    return query(new QueueQuery.OldestDue()).orElse(List.of()).stream()
-        .flatMapToLong(offset -> dueSinceMs(offset).stream())
-        .min();
+  OptionalLong earliestDueSinceMs(List<Long> offsets) {
+    return offsets.stream().flatMapToLong(offset -> dueSinceMs(offset).stream()).min();
   }
 
   /** Returns the later of an event's timestamp and its due time. */

@@ -18,8 +18,10 @@ import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.DueTime;
 import io.ottla.storage.record.StoredRecord;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the events at the offsets tracked by a queue's state. Thread-safe. */
@@ -79,6 +81,24 @@ public final class QueueReader {
       }
     }
     return reader.toResult();
+  }
+
+  /** Returns the key of an event, or empty if it has none or cannot be read. */
+  public Optional<byte[]> readKey(QueuePartition partition, long offset) {
+    try {
+      DecodedBatch batch = batchCache.batchAt(partition.reader(offset), partition.id(), offset);
+      for (StoredRecord record : batch == null ? List.<StoredRecord>of() : batch.records()) {
+        ByteBuffer key = record.key();
+        if (record.offset() == offset && key != null) {
+          byte[] bytes = new byte[key.remaining()];
+          key.duplicate().get(bytes);
+          return Optional.of(bytes);
+        }
+      }
+      return Optional.empty();
+    } catch (IOException e) {
+      return Optional.empty();
+    }
   }
 
   /**

@@ -319,6 +319,8 @@ public final class Queues {
     ServiceResult<Queue> updated =
         error.isEmpty() ? update.apply(before) : ServiceResult.rejected(error.get());
     updated = updated.then(queue -> validateRetryPolicy(queue.settings().retry()).map(_ -> queue));
+    updated =
+        updated.then(queue -> ScannedQueues.validate(before, queue, cluster.supportsQueueScans()));
     for (String topic : topics) {
       updated = updated.then(queue -> withTopic(cluster, queue, topic));
     }
@@ -356,7 +358,15 @@ public final class Queues {
     return compareAndSet(cluster, before, Optional.of(after))
         .then(
             isReplaced ->
-                isReplaced ? ServiceResult.ok(authorizedView(cluster, after)) : retry.get());
+                isReplaced ? awaitFilter(before, authorizedView(cluster, after)) : retry.get());
+  }
+
+  /** Ensures that a changed filter applies to every event that is published after the response. */
+  private static ServiceResult<ServedQueue> awaitFilter(Optional<Queue> before, ServedQueue after) {
+    boolean isChanged =
+        before.isPresent()
+            && !before.get().settings().filter().equals(after.queue().settings().filter());
+    return isChanged ? ScannedQueues.awaitRules(after) : ServiceResult.ok(after);
   }
 
   private static ServiceResult<Boolean> compareAndSet(

@@ -14,22 +14,21 @@ import io.ottla.state.queue.QueueState.QueueCounts;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
  * A view of a queue, restricted to the partitions that a principal may access and has selected.
- * Immutable.
+ * Immutable, unless it is {@link #batched}.
  */
 public record ServedQueue(
     ServingCluster cluster,
     Queue queue,
     List<QueuePartition> partitions,
-    Predicate<QueuePartition> filter) {
+    Predicate<QueuePartition> filter,
+    Optional<QueryBatch> batch) {
   /** The maximum number of events that one request may take or acknowledge. */
   public static final int MAX_EVENTS_PER_REQUEST = 10_000;
 
@@ -45,7 +44,23 @@ public record ServedQueue(
       }
     }
     partitions.removeIf(filter.negate());
-    return new ServedQueue(cluster, queue, partitions, filter);
+    return new ServedQueue(cluster, queue, partitions, filter, Optional.empty());
+  }
+
+  /**
+   * Returns views that share their calls to the leaders, for describing many queues at once. They
+   * cache the results, and must be used by one thread.
+   */
+  public static List<ServedQueue> batched(List<ServedQueue> queues) {
+    var batch =
+        Optional.of(
+            new QueryBatch(queues.stream().flatMap(served -> served.partitions.stream()).toList()));
+    return queues.stream()
+        .map(
+            served ->
+                new ServedQueue(
+                    served.cluster, served.queue, served.partitions, served.filter, batch))
+        .toList();
   }
 
   /** Returns this view rebuilt from the current metadata, or empty if the queue was deleted. */
@@ -65,7 +80,11 @@ public record ServedQueue(
   /** Returns this view, further restricted to the matching partitions. */
   public ServedQueue filtered(Predicate<QueuePartition> predicate) {
     return new ServedQueue(
-        cluster, queue, partitions.stream().filter(predicate).toList(), filter.and(predicate));
+        cluster,
+        queue,
+        partitions.stream().filter(predicate).toList(),
+        filter.and(predicate),
+        batch);
   }
 
   public List<Topic> topics() {
@@ -103,8 +122,15 @@ public record ServedQueue(
    * queue.
    */
   public ServiceResult<ServedQueue> awaitReady() {
-    return LeaderRetry.call(cluster, () -> queryAll(new QueueQuery.UntilDueMs()))
-        .then(_ -> ServiceResult.ok(this));
+    return LeaderRetry.call(cluster, this::checkReady);
+  }
+
+  private ServiceResult<ServedQueue> checkReady() {
+    ServiceResult<ServedQueue> result = queryAll(new QueueQuery.UntilDueMs()).map(_ -> this);
+    if (result instanceof ServiceResult.Rejected<?>) {
+      batch.ifPresent(QueryBatch::clear);
+    }
+    return result;
   }
 
   /**
@@ -126,7 +152,7 @@ public record ServedQueue(
     return queryAll(new QueueQuery.DescribeFailures());
   }
 
-  private <T> ServiceResult<List<T>> queryAll(QueueQuery<T> query) {
+  <T> ServiceResult<List<T>> queryAll(QueueQuery<T> query) {
     Function<QueuePartition, ServiceResult<T>> lookup = batchedQueryOrError(query);
     List<T> results = new ArrayList<>();
     for (QueuePartition partition : partitions) {
@@ -150,33 +176,18 @@ public record ServedQueue(
   }
 
   private <T> Function<QueuePartition, ServiceResult<T>> batchedQueryOrError(QueueQuery<T> query) {
-    Map<QueueKey, ServiceResult<Optional<T>>> results = new HashMap<>();
-    return partition -> {
-      if (!cluster.isMultiNode() || (query.isHint() && !partition.group().hasRemoteLeader())) {
-        return partition.queryOrError(query);
-      }
-      if (!results.containsKey(partition.key())) {
-        List<QueueKey> keys =
-            partitions.stream()
-                .filter(other -> other.group().number() == partition.group().number())
-                .map(QueuePartition::key)
-                .toList();
-        ServiceResult<List<Optional<T>>> response = partition.queryLeader(keys, query);
-        for (int i = 0; i < keys.size(); i++) {
-          int index = i;
-          results.put(keys.get(index), response.map(values -> values.get(index)));
-        }
-      }
-      return results.get(partition.key()).then(partition::orUnavailable);
-    };
+    QueryBatch calls = batch.orElseGet(() -> new QueryBatch(partitions));
+    return partition -> calls.query(partition, query);
   }
 
   /** Returns approximately when the oldest unfinished event became due. Empty if there is none. */
   public Optional<Instant> oldestPendingTime() {
+    var oldestDue = batchedQuery(new QueueQuery.OldestDue());
     return partitions.stream()
         .flatMap(
             partition ->
-                partition.oldestPendingTimestampMs().stream().mapToObj(Instant::ofEpochMilli))
+                partition.earliestDueSinceMs(oldestDue.apply(partition).orElse(List.of())).stream()
+                    .mapToObj(Instant::ofEpochMilli))
         .min(Instant::compareTo);
   }
 }

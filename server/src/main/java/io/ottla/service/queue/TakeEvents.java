@@ -207,6 +207,10 @@ public final class TakeEvents {
       CompletableFuture<Done> disconnected = new CompletableFuture<>();
       if (shouldWait) {
         request.client().onDisconnect(() -> disconnected.complete(Done.DONE));
+      } else if (needsEvents()
+          && queue.queue().settings().isScanned()
+          && queue.queue().webhook().isEmpty()) {
+        ScannedQueues.awaitScan(queue);
       }
       while (needsEvents() && !disconnected.isDone() && refreshQueue()) {
         Reservation reservation =

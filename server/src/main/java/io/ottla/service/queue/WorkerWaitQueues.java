@@ -2,6 +2,7 @@ package io.ottla.service.queue;
 
 import io.ottla.cluster.api.PartitionWaiters.Waiter;
 import io.ottla.cluster.api.QueueQuery;
+import io.ottla.cluster.api.QueueSignals;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.queue.QueueTable.QueueKey;
@@ -150,7 +151,7 @@ final class WorkerWaitQueues {
       ServedQueue queue, int maxEvents, long deadlineNanos, CompletableFuture<?> cancelled)
       throws InterruptedException {
     List<PartitionId> watched = new ArrayList<>(List.of(new PartitionId(queue.queue().id(), 0)));
-    queue.partitions().forEach(partition -> watched.add(partition.id()));
+    queue.partitions().forEach(partition -> watched.add(waiterId(partition)));
     try (Waiter waiter = queue.cluster().waiters().register(watched)) {
       var _ = cancelled.thenRun(waiter::wake);
       while (!cancelled.isDone() && deadlineNanos - System.nanoTime() > 0) {
@@ -172,9 +173,21 @@ final class WorkerWaitQueues {
     }
   }
 
+  /**
+   * An append gives a scanned queue nothing to deliver, so it waits for its own changes. A remote
+   * leader reports those only by partition.
+   */
+  private static PartitionId waiterId(QueuePartition partition) {
+    return partition.queue().settings().isScanned() && !partition.cluster().isMultiNode()
+        ? QueueSignals.waiterId(partition.key())
+        : partition.id();
+  }
+
   private static List<?> waitQueueKey(ServedQueue queue) {
     return List.of(
-        queue.queue().id(), queue.partitions().stream().map(QueuePartition::key).toList());
+        queue.queue().id(),
+        queue.queue().settings().isScanned(),
+        queue.partitions().stream().map(QueuePartition::key).toList());
   }
 
   /** Adds the waiter to the wait queue if it is absent, and returns whether it is at the head. */

@@ -87,6 +87,7 @@ public final class ScanTable {
   /**
    * What the leader is to scan in a partition.
    *
+   * @param queueCount at least the number of scanned queues, and at most twice that
    * @param newlyAttached the rules of the attached queues that the caller does not know, by source
    *     id
    * @param sharedOffset the replicated position of the attached queues
@@ -96,6 +97,7 @@ public final class ScanTable {
    */
   public record Plan(
       long revision,
+      int queueCount,
       int attachedCount,
       Map<Long, ScanRules> newlyAttached,
       long sharedOffset,
@@ -154,6 +156,7 @@ public final class ScanTable {
     }
     return new Plan(
         partition.revision,
+        partition.attached.size() + partition.runnable.size() + partition.full.size(),
         partition.attached.size(),
         newlyAttached,
         partition.nextOffset,

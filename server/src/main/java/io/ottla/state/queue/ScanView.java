@@ -54,14 +54,13 @@ public final class ScanView {
     return scan.rules;
   }
 
-  /** Returns whether the leader is about to scan redriven events, or events below an offset. */
-  public boolean isScanning(long endOffset) {
-    return !isFull() && countUnscanned(Math.min(endOffset, stableOffset)) > 0;
-  }
-
-  /** Returns the partition's last stable offset, at which scans stop. */
-  public long stableOffset() {
-    return stableOffset;
+  /**
+   * Returns the lower of an offset and the last stable offset, if the leader is about to scan
+   * events below it or redriven events. Otherwise returns 0.
+   */
+  public long pendingScanEnd(long maxOffset) {
+    long endOffset = Math.min(maxOffset, stableOffset);
+    return !isFull() && countUnscanned(endOffset) > 0 ? endOffset : 0;
   }
 
   private boolean isFull() {

@@ -15,6 +15,11 @@ public interface FakeServingCluster extends ServingCluster {
   }
 
   @Override
+  default boolean supportsQueueScans() {
+    return true;
+  }
+
+  @Override
   default int featureLevel() {
     return FeatureLevel.LATEST;
   }

@@ -24,6 +24,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import org.awaitility.core.ThrowingRunnable;
@@ -204,7 +205,7 @@ class FailedNodeCallsTest {
 
   private static ServedQueue queue() {
     var queue = cluster().view().queue("q").orElseThrow();
-    return new ServedQueue(cluster(), queue, List.of(), _ -> true).unfiltered();
+    return new ServedQueue(cluster(), queue, List.of(), _ -> true, Optional.empty()).unfiltered();
   }
 
   private static List<String> warnings() {

@@ -117,6 +117,7 @@ class PermissionsTest {
       GET /queue/billing/dead | or
       DELETE /queue/billing/dead | or
       POST /queue/billing/redrive | or
+      POST /queue/billing/clear-key | or
       POST /webhook {} | o
       GET /webhook | odrws
       GET /webhook/billing | or

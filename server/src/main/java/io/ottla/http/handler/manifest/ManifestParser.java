@@ -30,7 +30,8 @@ final class ManifestParser {
   private static final KnownFields LISTS = KnownFields.of(Set.of("topics", "queues", "webhooks"));
   private static final KnownFields TOPIC_FIELDS = TopicRoutes.SETTING_FIELDS.and(Set.of("name"));
   private static final KnownFields DELIVERY_FIELDS =
-      KnownFields.of(QueueRoutes.withRetryFields("name", "topics", "from", "ordered", "paused"));
+      KnownFields.of(
+          QueueRoutes.withRetryFields("name", "topics", "from", "filter", "ordered", "paused"));
   private static final KnownFields QUEUE_FIELDS = DELIVERY_FIELDS.and(Set.of("lease_ms", "owner"));
   private static final KnownFields WEBHOOK_FIELDS =
       DELIVERY_FIELDS.and(WebhookRoutes.ENDPOINT_FIELDS);

@@ -22,6 +22,7 @@ import io.ottla.service.queue.ServedQueue;
 import io.ottla.service.webhook.Webhooks;
 import io.ottla.state.partition.LeaderReplica;
 import io.ottla.state.queue.QueueState.QueueCounts;
+import io.ottla.state.queue.ScanView.ScanCounts;
 import io.ottla.state.transaction.TransactionalId;
 import io.prometheus.metrics.config.EscapingScheme;
 import io.prometheus.metrics.expositionformats.ExpositionFormatWriter;
@@ -109,9 +110,7 @@ public final class GetMetrics implements RequestHandler {
     addRequests(scrape);
     services.webhooks().statistics().ifPresent(senders -> addWebhookSenders(scrape, senders));
     for (ServingCluster cluster : services.servedClusters()) {
-      services
-          .queues(Permissions.ALL, Action.DESCRIBE)
-          .listCached(cluster)
+      ServedQueue.batched(services.queues(Permissions.ALL, Action.DESCRIBE).listCached(cluster))
           .forEach(queue -> addQueue(scrape, queue));
       addTransactions(scrape, cluster);
     }
@@ -240,7 +239,15 @@ public final class GetMetrics implements RequestHandler {
               .map(timestamp -> timestamp.until(Instant.now()).toSeconds())
               .orElse(0L);
       scrape.add(Metric.QUEUE_OLDEST, Math.max(0, ageSeconds), cluster, name);
+      totals.scan().ifPresent(counts -> addScanCounts(scrape, counts, cluster, name));
     }
+  }
+
+  private static void addScanCounts(Scrape scrape, ScanCounts counts, String cluster, String name) {
+    scrape.add(Metric.QUEUE_EVENTS, counts.blocked(), cluster, name, "blocked");
+    scrape.add(Metric.QUEUE_EVENTS, counts.unscanned(), cluster, name, "unscanned");
+    scrape.add(Metric.QUEUE_OUTCOMES, counts.filtered(), cluster, name, "filtered");
+    scrape.add(Metric.QUEUE_STALLED, counts.stalledPartitions(), cluster, name);
   }
 
   private static void addTransactions(Scrape scrape, ServingCluster cluster) {

@@ -68,7 +68,8 @@ enum Metric {
   QUEUE_EVENTS(
       GAUGE,
       "ottla_queue_events",
-      "Events of a queue or webhook that are new, in_flight, scheduled, retrying or dead.",
+      "Events of a queue or webhook that are new, in_flight, scheduled, retrying, blocked,"
+          + " unscanned or dead.",
       "cluster",
       "queue",
       "state"),
@@ -78,11 +79,18 @@ enum Metric {
       "Approximate time since the oldest unfinished event became due.",
       "cluster",
       "queue"),
+  QUEUE_STALLED(
+      GAUGE,
+      "ottla_queue_stalled",
+      "Partitions in which undeliverable events prevent a queue from scanning further events.",
+      "cluster",
+      "queue"),
   QUEUE_OUTCOMES(
       COUNTER,
       "ottla_queue_outcomes_total",
-      "Queue events by outcome: accepted, failed, expired (removed from the topic unfinished),"
-          + " aborted (part of an aborted transaction) or dropped (at the queue_state limit).",
+      "Queue events by outcome: accepted, filtered, failed, expired (removed from the topic"
+          + " unfinished), aborted (part of an aborted transaction) or dropped (at the queue_state"
+          + " limit).",
       "cluster",
       "queue",
       "outcome"),

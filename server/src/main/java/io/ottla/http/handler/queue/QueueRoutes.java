@@ -15,6 +15,7 @@ import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Owner;
+import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
 import io.ottla.service.queue.Queues;
 import io.ottla.service.queue.ServedQueue;
@@ -63,14 +64,17 @@ public final class QueueRoutes {
       int maxDeliveries,
       int retryBackoffMs,
       int retryBackoffMaxMs,
-      boolean ordered,
+      Optional<String> filter,
+      Object ordered,
       boolean paused,
       boolean webhook,
       String owner,
       @JsonUnwrapped CountsJson sums,
       @JsonUnwrapped FailuresJson failures,
+      List<QueueKeyRoutes.BlockedKeyJson> blockedKeys,
       Map<String, CountsJson> byTopic) {
-    static QueueJson of(ServedQueue servedQueue) throws ProblemException {
+    static QueueJson of(Services services, Permissions permissions, ServedQueue servedQueue)
+        throws ProblemException {
       Map<String, CountsJson> byTopic = new LinkedHashMap<>();
       Queue queue = orProblem(servedQueue.awaitReady()).queue();
       for (Topic topic : servedQueue.topics()) {
@@ -85,12 +89,14 @@ public final class QueueRoutes {
           settings.retry().maxDeliveries(),
           settings.retry().backoffMs(),
           settings.retry().backoffMaxMs(),
-          settings.ordered(),
+          settings.filter(),
+          settings.orderedValue(),
           settings.paused(),
           queue.webhook().isPresent(),
           queue.owner().id(),
           CountsJson.of(servedQueue),
           FailuresJson.of(servedQueue),
+          QueueKeyRoutes.blockedKeys(services, permissions, servedQueue),
           byTopic);
     }
   }
@@ -100,11 +106,15 @@ public final class QueueRoutes {
       long inFlight,
       long scheduled,
       long retrying,
+      long blocked,
+      long unscanned,
       long dead,
       long accepted,
       long expired,
       long aborted,
       long dropped,
+      long filtered,
+      boolean stalled,
       Optional<Instant> oldestAt) {
     static CountsJson of(ServedQueue queue) throws ProblemException {
       QueueCounts counts = orProblem(queue.counts());
@@ -113,22 +123,29 @@ public final class QueueRoutes {
           counts.inFlight(),
           counts.scheduled(),
           counts.retrying(),
+          counts.scanOrNone().blocked(),
+          counts.scanOrNone().unscanned(),
           counts.dead(),
           counts.accepted(),
           counts.expired(),
           counts.aborted(),
           counts.dropped(),
+          counts.scanOrNone().filtered(),
+          counts.scanOrNone().stalledPartitions() > 0,
           queue.oldestPendingTime());
     }
   }
 
   private Reply create(Request request) throws InvalidJsonException, ProblemException {
     Fields fields =
-        request.fields(withRetryFields("name", "cluster", "topics", "from", "lease_ms", "ordered"));
+        request.fields(
+            withRetryFields("name", "cluster", "topics", "from", "lease_ms", "filter", "ordered"));
     QueueSettings defaults = QueueSettings.defaults(QueueSettings.EARLIEST);
     return Reply.json(
         201,
         QueueJson.of(
+            services,
+            request.permissions(),
             create(
                 services.queues(request.permissions(), MANAGE_QUEUE),
                 fields,
@@ -157,10 +174,11 @@ public final class QueueRoutes {
     var maxDeliveries = fields.integer("max_deliveries", 1, RetryPolicy.MAX_DELIVERIES_LIMIT);
     var backoffMs = fields.integer("retry_backoff_ms", 0, RetryPolicy.BACKOFF_LIMIT_MS);
     var backoffMaxMs = fields.integer("retry_backoff_max_ms", 0, RetryPolicy.BACKOFF_LIMIT_MS);
-    Optional<Boolean> ordered = fields.bool("ordered");
+    Optional<String> ordered = fields.booleanOr("ordered", QueueSettings.ORDERED_BY_KEY);
+    Optional<String> filter = fields.isNull("filter") ? Optional.of("") : fields.text("filter");
     Optional<Boolean> paused = fields.bool("paused");
     return current -> {
-      boolean isOrdered = ordered.orElse(current.ordered());
+      boolean isOrdered = ordered.map(Boolean::parseBoolean).orElse(current.ordered());
       boolean hasDefaultRetry = current.retry().equals(RetryPolicy.defaults(current.ordered()));
       RetryPolicy retry = hasDefaultRetry ? RetryPolicy.defaults(isOrdered) : current.retry();
       return new QueueSettings(
@@ -171,7 +189,9 @@ public final class QueueRoutes {
               backoffMs.orElse(retry.backoffMs()),
               backoffMaxMs.orElse(retry.backoffMaxMs())),
           isOrdered,
-          paused.orElse(current.paused()));
+          paused.orElse(current.paused()),
+          filter.or(current::filter).filter(text -> !text.isEmpty()),
+          ordered.map(QueueSettings.ORDERED_BY_KEY::equals).orElse(current.orderedByKey()));
     };
   }
 
@@ -212,21 +232,26 @@ public final class QueueRoutes {
     Optional<String> cluster = request.fields(Set.of("cluster")).text("cluster");
     List<QueueJson> queues = new ArrayList<>();
     for (ServedQueue queue :
-        orProblem(services.queues(request.permissions(), DESCRIBE).list(cluster))) {
-      queues.add(QueueJson.of(queue));
+        ServedQueue.batched(
+            orProblem(services.queues(request.permissions(), DESCRIBE).list(cluster)))) {
+      queues.add(QueueJson.of(services, request.permissions(), queue));
     }
     return Reply.json(200, new QueueListJson(queues));
   }
 
   private Reply describe(Request request) throws InvalidJsonException, ProblemException {
     Fields fields = request.fields(Set.of("cluster"));
-    return Reply.json(200, QueueJson.of(findQueue(services, request, fields, DESCRIBE)));
+    return Reply.json(
+        200,
+        QueueJson.of(
+            services, request.permissions(), findQueue(services, request, fields, DESCRIBE)));
   }
 
   private Reply alter(Request request) throws InvalidJsonException, ProblemException {
     Fields fields =
         request.fields(
-            withRetryFields("cluster", "lease_ms", "ordered", "paused", "topics", "owner"));
+            withRetryFields(
+                "cluster", "lease_ms", "filter", "ordered", "paused", "topics", "owner"));
     UnaryOperator<QueueSettings> update = parseSettingsUpdate(fields);
     ServedQueue queue = findQueue(services, request, fields, MANAGE_QUEUE);
     if (fields.has("lease_ms") && queue.queue().webhook().isPresent()) {
@@ -241,7 +266,7 @@ public final class QueueRoutes {
         fields.has("topics")
             ? queues.alter(queue, parseTopics(fields), change)
             : queues.alter(queue, change);
-    return Reply.json(200, QueueJson.of(orProblem(result)));
+    return Reply.json(200, QueueJson.of(services, request.permissions(), orProblem(result)));
   }
 
   private Reply delete(Request request) throws InvalidJsonException, ProblemException {

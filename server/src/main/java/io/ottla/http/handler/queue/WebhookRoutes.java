@@ -107,7 +107,7 @@ public final class WebhookRoutes {
     Optional<Webhook> confidential = Optional.of(webhook).filter(_ -> isManager);
     AttemptPage log = orProblem(AttemptLogs.summarize(queue));
     return new WebhookJson(
-        QueueJson.of(queue),
+        QueueJson.of(services, request.permissions(), queue),
         confidential.map(Webhook::url),
         confidential.map(Webhook::secrets).map(List::getFirst),
         confidential.map(Webhook::headers),

@@ -75,7 +75,8 @@ final class ManifestFields {
       fields.put("owner", queue.owner().id());
       fields.put("lease_ms", settings.leaseMs());
     }
-    fields.put("ordered", settings.ordered());
+    fields.put("filter", settings.filter().orElse(""));
+    fields.put("ordered", settings.orderedValue());
     fields.put("max_deliveries", settings.retry().maxDeliveries());
     fields.put("retry_backoff_ms", settings.retry().backoffMs());
     fields.put("retry_backoff_max_ms", settings.retry().backoffMaxMs());
@@ -103,6 +104,7 @@ final class ManifestFields {
   static Map<String, Object> forCreation(Queue queue) {
     Map<String, Object> fields = all(queue);
     fields.remove("paused", false);
+    fields.remove("filter", "");
     fields.remove(HEADERS, Map.of());
     fields.remove("forward_headers", List.of());
     fields.remove("restricted", false);

@@ -11,6 +11,7 @@ import io.ottla.service.admin.Topics.TopicRequest;
 import io.ottla.service.admin.manifest.Manifest.QueueEntry;
 import io.ottla.service.admin.manifest.Manifest.TopicEntry;
 import io.ottla.service.queue.Queues;
+import io.ottla.service.queue.ScannedQueues;
 import io.ottla.service.queue.ServedQueue;
 import io.ottla.service.webhook.Webhooks;
 import io.ottla.state.limit.LimitExceeded;
@@ -235,8 +236,10 @@ final class ManifestPlanner {
             .filter(name -> view.topic(name).isPresent())
             .toList();
     Queue after = withoutTopics(entry.applyTo(before), removed);
+    boolean supportsScans = cluster.map(ServingCluster::supportsQueueScans).orElse(true);
     ServiceResult<Queue> result =
-        Queues.validateRetryPolicy(after.settings().retry()).map(_ -> after);
+        Queues.validateRetryPolicy(after.settings().retry())
+            .then(_ -> ScannedQueues.validate(view.queue(entry.name()), after, supportsScans));
     if (!after.webhook().equals(before.webhook())) {
       result =
           result.then(

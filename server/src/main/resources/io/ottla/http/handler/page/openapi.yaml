@@ -2421,6 +2421,37 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
 
+  /queue/{name}/clear-key:
+    parameters:
+      - $ref: '#/components/parameters/QueueName'
+      - $ref: '#/components/parameters/Cluster'
+    post:
+      operationId: clearQueueKey
+      tags: [Queues]
+      summary: Dead-letter the backlog of a key
+      description: |
+        For a queue or webhook that is ordered by key. Affects all unfinished events of the key that were published so far, except one
+        that is leased. Unscanned events become dead letters when they are scanned.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/KeySelection'}
+            example: {key: ada}
+      responses:
+        '200':
+          description: The key was cleared
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/ClearedKey'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/QueueNotFound'}
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
   /queue/{name}/redrive:
     parameters:
       - $ref: '#/components/parameters/QueueName'
@@ -5021,9 +5052,8 @@ components:
         max_deliveries: {$ref: '#/components/schemas/MaxDeliveries'}
         retry_backoff_ms: {$ref: '#/components/schemas/RetryBackoffMs'}
         retry_backoff_max_ms: {$ref: '#/components/schemas/RetryBackoffMaxMs'}
-        ordered:
-          description: 'Whether each partition is delivered in order, to one worker at a time. A failed event blocks the later events of its partition.'
-          type: boolean
+        filter: {$ref: '#/components/schemas/QueueFilter'}
+        ordered: {$ref: '#/components/schemas/QueueOrder'}
 
     Owner:
       description: 'The identity that an object belongs to: `token:NAME`, `certificate:SUBJECT`, `provider:SUBJECT` or `anonymous`'
@@ -5062,9 +5092,8 @@ components:
         max_deliveries: {$ref: '#/components/schemas/MaxDeliveries'}
         retry_backoff_ms: {$ref: '#/components/schemas/RetryBackoffMs'}
         retry_backoff_max_ms: {$ref: '#/components/schemas/RetryBackoffMaxMs'}
-        ordered:
-          description: 'Whether each partition is delivered in order, to one worker at a time. A failed event blocks the later events of its partition.'
-          type: boolean
+        filter: {$ref: '#/components/schemas/QueueFilter'}
+        ordered: {$ref: '#/components/schemas/QueueOrder'}
         paused: {description: Whether delivery is paused. Acknowledgements are still accepted., type: boolean}
         topics:
           description: |
@@ -5080,6 +5109,7 @@ components:
       type: object
       required: [name, cluster, owner, topics, lease_ms, max_deliveries, retry_backoff_ms, retry_backoff_max_ms,
         ordered, paused, webhook, new, in_flight, scheduled, retrying, dead, accepted, expired, aborted, dropped,
+        filter, blocked, unscanned, filtered, stalled, blocked_keys,
         oldest_at, recent_failures, blocked_by, by_topic]
       properties:
         name: {type: string}
@@ -5090,7 +5120,8 @@ components:
         max_deliveries: {type: integer}
         retry_backoff_ms: {type: integer}
         retry_backoff_max_ms: {type: integer}
-        ordered: {type: boolean}
+        filter: {$ref: '#/components/schemas/QueueFilter'}
+        ordered: {$ref: '#/components/schemas/QueueOrder'}
         paused: {type: boolean}
         webhook: {type: boolean}
         new: {description: Events that are due for their first delivery, type: integer, format: int64}
@@ -5102,9 +5133,14 @@ components:
         expired: {description: Unfinished events and dead letters removed by retention or deletion, type: integer, format: int64}
         aborted: {description: Skipped records of aborted transactions, type: integer, format: int64}
         dropped: {description: Unfinished events and dead letters evicted at the `queue_state` limit, type: integer, format: int64}
+        blocked: {description: Events that wait for an earlier event of their key, type: integer, format: int64}
+        unscanned: {description: New and redriven events whose key or filter has not been examined yet, type: integer, format: int64}
+        filtered: {description: Events that were passed over because they did not match or were aborted, type: integer, format: int64}
+        stalled: {description: Whether undeliverable events fill the queue's memory so that unscanned events must wait, type: boolean}
         oldest_at: {description: Approximately when the oldest unfinished event became due, type: [string, 'null']}
         recent_failures: {$ref: '#/components/schemas/RecentFailures'}
         blocked_by: {$ref: '#/components/schemas/BlockingEvents'}
+        blocked_keys: {$ref: '#/components/schemas/BlockedKeys'}
         by_topic: {type: object, additionalProperties: {$ref: '#/components/schemas/QueueCounts'}}
 
     Queues:
@@ -5115,7 +5151,8 @@ components:
 
     QueueCounts:
       type: object
-      required: [new, in_flight, scheduled, retrying, dead, accepted, expired, aborted, dropped, oldest_at]
+      required: [new, in_flight, scheduled, retrying, dead, accepted, expired, aborted, dropped, oldest_at,
+        blocked, unscanned, filtered, stalled]
       properties:
         new: {description: Events that are due for their first delivery, type: integer, format: int64}
         in_flight: {description: Events that are currently leased to a worker, type: integer, format: int64}
@@ -5126,7 +5163,57 @@ components:
         expired: {description: Unfinished events and dead letters removed by retention or deletion, type: integer, format: int64}
         aborted: {description: Skipped records of aborted transactions, type: integer, format: int64}
         dropped: {description: Unfinished events and dead letters evicted at the `queue_state` limit, type: integer, format: int64}
+        blocked: {description: Events that wait for an earlier event of their key, type: integer, format: int64}
+        unscanned: {description: New and redriven events whose key or filter has not been examined yet, type: integer, format: int64}
+        filtered: {description: Events that were passed over because they did not match or were aborted, type: integer, format: int64}
+        stalled: {description: Whether undeliverable events fill the queue's memory so that unscanned events must wait, type: boolean}
         oldest_at: {description: Approximately when the oldest unfinished event became due, type: [string, 'null']}
+
+    QueueFilter:
+      description: |
+        A CEL expression that selects the events to deliver. Null or an empty string selects all. A change applies to the events that
+        are unscanned, or redriven later.
+      type: [string, 'null']
+      maxLength: 1024
+
+    QueueOrder:
+      description: |
+        With `true`, each partition is delivered in order, to one worker at a time, and a failed event blocks its partition. With `key`,
+        the events of each key are delivered in order, and a failed event blocks only its key. It cannot be changed to or from `key`.
+      oneOf:
+        - {type: boolean}
+        - {type: string, enum: [key]}
+
+    BlockedKeys:
+      description: The five keys with the most blocked events. A key is omitted above 1 KiB, or if the caller may not consume its topic.
+      type: array
+      items:
+        type: object
+        required: [topic, partition, offset, blocked]
+        properties:
+          topic: {type: string}
+          partition: {type: integer}
+          offset: {description: The event for which the others wait, type: integer, format: int64}
+          blocked: {type: integer, format: int64}
+          key: {type: string}
+          key_base64: {description: Replaces `key` if that is not UTF-8, type: string}
+
+    KeySelection:
+      description: Requires either `key` or `key_base64`.
+      type: object
+      additionalProperties: false
+      properties:
+        cluster: {type: string}
+        topic: {description: 'Default: all topics of the queue', type: string}
+        key: {type: string}
+        key_base64: {type: string}
+
+    ClearedKey:
+      type: object
+      required: [dead, complete]
+      properties:
+        dead: {description: The number of events that became dead letters immediately, type: integer, format: int64}
+        complete: {description: 'If false, repeat the request later to cover the unscanned events', type: boolean}
 
     RecentFailures:
       description: The latest failed delivery for each of the last five distinct reasons, newest first
@@ -5273,9 +5360,8 @@ components:
         max_deliveries: {$ref: '#/components/schemas/MaxDeliveries'}
         retry_backoff_ms: {$ref: '#/components/schemas/RetryBackoffMs'}
         retry_backoff_max_ms: {$ref: '#/components/schemas/RetryBackoffMaxMs'}
-        ordered:
-          description: 'Whether each partition is delivered in order, to one worker at a time. A failed event blocks the later events of its partition.'
-          type: boolean
+        filter: {$ref: '#/components/schemas/QueueFilter'}
+        ordered: {$ref: '#/components/schemas/QueueOrder'}
 
     WebhookChange:
       type: object
@@ -5302,9 +5388,8 @@ components:
         max_deliveries: {$ref: '#/components/schemas/MaxDeliveries'}
         retry_backoff_ms: {$ref: '#/components/schemas/RetryBackoffMs'}
         retry_backoff_max_ms: {$ref: '#/components/schemas/RetryBackoffMaxMs'}
-        ordered:
-          description: 'Whether each partition is delivered in order, to one worker at a time. A failed event blocks the later events of its partition.'
-          type: boolean
+        filter: {$ref: '#/components/schemas/QueueFilter'}
+        ordered: {$ref: '#/components/schemas/QueueOrder'}
         paused: {description: Whether delivery is paused. Acknowledgements are still accepted., type: boolean}
         topics: {description: Replaces the topics, type: array, minItems: 1, maxItems: 100, items: {type: string}}
         new_secret: {description: Generates a signing secret. Previous secrets also sign for 24 hours., type: boolean}
@@ -5313,6 +5398,7 @@ components:
       type: object
       required: [name, cluster, owner, topics, lease_ms, max_deliveries, retry_backoff_ms, retry_backoff_max_ms,
         ordered, paused, webhook, new, in_flight, scheduled, retrying, dead, accepted, expired, aborted, dropped,
+        filter, blocked, unscanned, filtered, stalled, blocked_keys,
         oldest_at, recent_failures, blocked_by, by_topic, url, secret, state, headers, ca_certificate, forward_headers, restricted,
         logged_attempts, success_rate, last_attempt]
       properties:
@@ -5324,7 +5410,8 @@ components:
         max_deliveries: {type: integer}
         retry_backoff_ms: {type: integer}
         retry_backoff_max_ms: {type: integer}
-        ordered: {type: boolean}
+        filter: {$ref: '#/components/schemas/QueueFilter'}
+        ordered: {$ref: '#/components/schemas/QueueOrder'}
         paused: {type: boolean}
         webhook: {type: boolean}
         new: {description: Events that are due for their first delivery, type: integer, format: int64}
@@ -5336,9 +5423,14 @@ components:
         expired: {description: Unfinished events and dead letters removed by retention or deletion, type: integer, format: int64}
         aborted: {description: Skipped records of aborted transactions, type: integer, format: int64}
         dropped: {description: Unfinished events and dead letters evicted at the `queue_state` limit, type: integer, format: int64}
+        blocked: {description: Events that wait for an earlier event of their key, type: integer, format: int64}
+        unscanned: {description: New and redriven events whose key or filter has not been examined yet, type: integer, format: int64}
+        filtered: {description: Events that were passed over because they did not match or were aborted, type: integer, format: int64}
+        stalled: {description: Whether undeliverable events fill the queue's memory so that unscanned events must wait, type: boolean}
         oldest_at: {description: Approximately when the oldest unfinished event became due, type: [string, 'null']}
         recent_failures: {$ref: '#/components/schemas/RecentFailures'}
         blocked_by: {$ref: '#/components/schemas/BlockingEvents'}
+        blocked_keys: {$ref: '#/components/schemas/BlockedKeys'}
         by_topic: {type: object, additionalProperties: {$ref: '#/components/schemas/QueueCounts'}}
         url: {description: Null unless the caller may manage the webhook, type: [string, 'null']}
         secret: {description: Null unless the caller may manage the webhook, type: [string, 'null']}

@@ -1,0 +1,127 @@
+package io.ottla.cluster.scan;
+
+import io.ottla.state.partition.LogOffsets;
+import io.ottla.state.partition.PartitionId;
+import io.ottla.state.partition.PartitionReader;
+import io.ottla.state.queue.QueueTable.QueueKey;
+import io.ottla.state.queue.Scan;
+import io.ottla.state.queue.Scan.QueueMatches;
+import io.ottla.state.queue.Scan.Scope;
+import io.ottla.state.queue.ScanTable;
+import io.ottla.state.queue.ScanTable.Plan;
+import io.ottla.state.queue.ScanTable.Request;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Computes the {@link Scan} commands for all queues of one partition. Not thread-safe.
+ *
+ * <p>A turn has up to three bounded passes: for redriven events, for detached queues, and for the
+ * attached queues unless the second pass has reached their position. A queue that is far behind
+ * therefore delays the others by at most one pass.
+ */
+final class PartitionScanner {
+  private final String topic;
+  private final PartitionId partition;
+  private final QueueKey partitionKey;
+
+  /** Includes every queue that was attached at {@link #knownRevision} and still is. */
+  private final QueueFilters filters = new QueueFilters();
+
+  private long knownRevision;
+
+  /**
+   * The result of a turn. Another turn must follow once its commands are applied.
+   *
+   * @param hasMore whether the attached queues have further events to scan
+   * @param hasUnreplicatedProgress whether they have passed events without a command
+   */
+  record Result(List<Scan> commands, boolean hasMore, boolean hasUnreplicatedProgress) {}
+
+  PartitionScanner(String topic, PartitionId partition) {
+    this.topic = topic;
+    this.partition = partition;
+    this.partitionKey = new QueueKey(partition.topicId(), partition.partition(), 0);
+  }
+
+  /**
+   * Runs one turn, and blocks to read the log.
+   *
+   * @param recordsProgress whether to return a command even if no attached queue has a match
+   */
+  Result scan(ScanTable table, PartitionReader reader, boolean recordsProgress) throws IOException {
+    long endOffset =
+        reader
+            .offsets(partition.topicId(), partition.partition())
+            .map(LogOffsets::lastStableOffset)
+            .orElse(0L);
+    Plan plan = table.plan(partitionKey, knownRevision, endOffset).orElse(null);
+    if (plan == null) {
+      return new Result(List.of(), false, false);
+    }
+    updateFilters(table, plan);
+    List<Scan> commands = new ArrayList<>();
+    if (plan.rescan().isPresent()) {
+      commands.add(rescan(plan, plan.rescan().get(), reader));
+    }
+    if (!plan.detached().isEmpty()) {
+      commands.add(scanForward(table, plan, plan.detached(), reader, endOffset));
+    }
+    if (plan.attachedCount() == 0
+        || plan.sharedOffset() >= endOffset
+        || commands.stream().anyMatch(command -> command.scope() == Scope.SHARED)) {
+      return new Result(commands, false, false);
+    }
+    Scan shared = scanForward(table, plan, List.of(), reader, endOffset);
+    boolean needsCommand = recordsProgress || !shared.queues().isEmpty();
+    if (needsCommand) {
+      commands.add(shared);
+    } else {
+      table.markExamined(partitionKey, plan.revision(), shared.endOffset());
+    }
+    return new Result(commands, shared.endOffset() < endOffset, !needsCommand);
+  }
+
+  private void updateFilters(ScanTable table, Plan plan) {
+    // Waiting until half of the filters are obsolete amortizes the search for them.
+    if (filters.size() > 2L * plan.queueCount()) {
+      filters.retainIf(sourceId -> table.isAttached(partitionKey.withSource(sourceId)));
+    }
+    plan.newlyAttached().forEach(filters::put);
+    knownRevision = plan.revision();
+    plan.detached().forEach(request -> filters.put(request.sourceId(), request.rules()));
+    plan.rescan().ifPresent(request -> filters.put(request.sourceId(), request.rules()));
+  }
+
+  private Scan rescan(Plan plan, Request request, PartitionReader reader) throws IOException {
+    ScanPass pass = new ScanPass(topic, filters, List.of(request), Long.MAX_VALUE, _ -> false);
+    long reached = pass.run(reader, partition, request.fromOffset(), request.endOffset());
+    return new Scan(plan.revision(), Scope.RESCAN, request.fromOffset(), reached, pass.matches());
+  }
+
+  /**
+   * Scans from the position of the first detached queue, or else of the attached queues. Any other
+   * queue takes part from where the pass reaches its position.
+   */
+  private Scan scanForward(
+      ScanTable table, Plan plan, List<Request> detached, PartitionReader reader, long endOffset)
+      throws IOException {
+    long fromOffset = detached.isEmpty() ? plan.resumeOffset() : detached.getFirst().fromOffset();
+    boolean mayReachAttached = plan.attachedCount() > 0 && fromOffset <= plan.resumeOffset();
+    long attachedFrom = mayReachAttached ? plan.resumeOffset() : Long.MAX_VALUE;
+    ScanPass pass =
+        new ScanPass(
+            topic,
+            filters,
+            detached.stream().filter(request -> request.fromOffset() >= fromOffset).toList(),
+            attachedFrom,
+            sourceId -> table.isAttached(partitionKey.withSource(sourceId)));
+    long reached = pass.run(reader, partition, fromOffset, endOffset);
+    List<QueueMatches> matches = pass.matches();
+    // The first queue to catch up with the partition sets the shared position.
+    boolean isShared = reached >= (plan.attachedCount() == 0 ? endOffset : attachedFrom);
+    return new Scan(
+        plan.revision(), isShared ? Scope.SHARED : Scope.DETACHED, fromOffset, reached, matches);
+  }
+}

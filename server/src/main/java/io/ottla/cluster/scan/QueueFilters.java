@@ -1,0 +1,84 @@
+package io.ottla.cluster.scan;
+
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import io.ottla.content.EventContent;
+import io.ottla.content.Filter;
+import io.ottla.content.FilterIndex;
+import io.ottla.state.queue.ScanRules;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
+
+/** The compiled and indexed rules of a partition's queues. Not thread-safe. */
+final class QueueFilters {
+  /** The filters in use, which all partitions share, even if the compiler's cache evicts them. */
+  private static final Cache<String, Filter> COMPILED =
+      Caffeine.newBuilder().weakValues().executor(Runnable::run).build();
+
+  private final Map<Long, CompiledRules> bySourceId = new HashMap<>();
+  private final FilterIndex<CompiledRules> index = new FilterIndex<>();
+  private final Set<CompiledRules> unfiltered = new HashSet<>();
+
+  record CompiledRules(long sourceId, ScanRules rules, @Nullable Filter filter) {}
+
+  /** Adds a queue, or replaces its rules. */
+  void put(long sourceId, ScanRules rules) {
+    CompiledRules previous = bySourceId.get(sourceId);
+    if (previous != null && previous.rules().equals(rules)) {
+      return;
+    }
+    Filter filter =
+        rules.filter().isEmpty() ? null : COMPILED.get(rules.filter(), QueueFilters::compile);
+    remove(sourceId);
+    CompiledRules queue = new CompiledRules(sourceId, rules, filter);
+    bySourceId.put(sourceId, queue);
+    if (filter == null) {
+      unfiltered.add(queue);
+    } else {
+      index.put(queue, filter);
+    }
+  }
+
+  private static Filter compile(String text) {
+    return Filter.compile(text)
+        .toOptional()
+        .orElseThrow(() -> new IllegalStateException("a queue's stored filter is invalid"));
+  }
+
+  private void remove(long sourceId) {
+    CompiledRules queue = bySourceId.remove(sourceId);
+    if (queue != null) {
+      index.remove(queue);
+      unfiltered.remove(queue);
+    }
+  }
+
+  void retainIf(LongPredicate isNeeded) {
+    for (long sourceId : List.copyOf(bySourceId.keySet())) {
+      if (!isNeeded.test(sourceId)) {
+        remove(sourceId);
+      }
+    }
+  }
+
+  int size() {
+    return bySourceId.size();
+  }
+
+  /** Returns the queues that the event may match, or all queues if it could not be read. */
+  Collection<CompiledRules> candidates(@Nullable EventContent event) {
+    if (event == null || index.isEmpty()) {
+      return bySourceId.values();
+    }
+    List<CompiledRules> candidates = new ArrayList<>(index.candidates(event));
+    candidates.addAll(unfiltered);
+    return candidates;
+  }
+}

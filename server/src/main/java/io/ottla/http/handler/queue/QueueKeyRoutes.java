@@ -1,0 +1,115 @@
+package io.ottla.http.handler.queue;
+
+import static io.ottla.http.routing.RequestHandler.orProblem;
+import static io.ottla.security.authorization.Action.MANAGE_QUEUE;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import io.ottla.http.codec.Fields;
+import io.ottla.http.json.InvalidJsonException;
+import io.ottla.http.problem.ProblemException;
+import io.ottla.http.routing.Request;
+import io.ottla.http.routing.Route;
+import io.ottla.http.wire.response.Reply;
+import io.ottla.security.authorization.Action;
+import io.ottla.security.authorization.Permissions;
+import io.ottla.service.Services;
+import io.ottla.service.queue.ScannedQueues;
+import io.ottla.service.queue.ScannedQueues.ClearedKey;
+import io.ottla.service.queue.ScannedQueues.KeyBacklog;
+import io.ottla.service.queue.ServedQueue;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/** Reports and clears the backlog of a key, in a queue that is ordered by key. Thread-safe. */
+public final class QueueKeyRoutes {
+  /** Bounds the size of a queue's description. */
+  private static final int MAX_REPORTED_KEY_BYTES = 1024;
+
+  private final Services services;
+
+  public QueueKeyRoutes(Services services) {
+    this.services = services;
+  }
+
+  public List<Route> routes() {
+    return List.of(Route.of("POST", "/queue/{name}/clear-key", this::clear).requires(MANAGE_QUEUE));
+  }
+
+  @JsonInclude(JsonInclude.Include.NON_ABSENT)
+  record BlockedKeyJson(
+      String topic,
+      int partition,
+      long offset,
+      long blocked,
+      Optional<String> key,
+      Optional<String> keyBase64) {
+    static BlockedKeyJson of(KeyBacklog backlog, Optional<byte[]> key) {
+      Optional<String> text =
+          key.map(bytes -> new String(bytes, UTF_8))
+              .filter(decoded -> Arrays.equals(decoded.getBytes(UTF_8), key.get()));
+      return new BlockedKeyJson(
+          backlog.partition().topic().name(),
+          backlog.partition().key().partition(),
+          backlog.key().headOffset(),
+          backlog.key().blocked(),
+          text,
+          key.filter(_ -> text.isEmpty()).map(Base64.getEncoder()::encodeToString));
+    }
+  }
+
+  record ClearedKeyJson(long dead, boolean complete) {}
+
+  /** A key is part of an event, so it is included only for a principal that may consume it. */
+  static List<BlockedKeyJson> blockedKeys(
+      Services services, Permissions permissions, ServedQueue queue) throws ProblemException {
+    List<BlockedKeyJson> keys = new ArrayList<>();
+    for (KeyBacklog backlog : orProblem(ScannedQueues.largestBacklogs(queue))) {
+      Optional<byte[]> key =
+          services
+              .queues(permissions, Action.CONSUME)
+              .authorizedView(queue.cluster(), queue.queue())
+              .partition(backlog.partition().topic().name(), backlog.partition().key().partition())
+              .flatMap(
+                  partition ->
+                      services.queueReader().readKey(partition, backlog.key().headOffset()))
+              .filter(bytes -> bytes.length <= MAX_REPORTED_KEY_BYTES);
+      keys.add(BlockedKeyJson.of(backlog, key));
+    }
+    return keys;
+  }
+
+  private Reply clear(Request request) throws InvalidJsonException, ProblemException {
+    Fields fields = request.fields(Set.of("cluster", "topic", "key", "key_base64"));
+    ServedQueue queue = QueueRoutes.findQueue(services, request, fields, MANAGE_QUEUE);
+    Optional<String> topic = fields.text("topic");
+    if (topic.isPresent()) {
+      queue = queue.filtered(partition -> partition.topic().name().equals(topic.get()));
+      if (queue.partitions().isEmpty()) {
+        throw fields.invalid("topic", "is not a topic of this queue");
+      }
+    }
+    ClearedKey cleared =
+        orProblem(ScannedQueues.clearKey(queue, ByteBuffer.wrap(parseKey(fields))));
+    return Reply.json(200, new ClearedKeyJson(cleared.deadLetters(), cleared.isComplete()));
+  }
+
+  private static byte[] parseKey(Fields fields) throws InvalidJsonException {
+    if (!fields.has("key_base64")) {
+      return fields.requiredText("key").getBytes(UTF_8);
+    }
+    if (fields.has("key")) {
+      throw fields.invalid("key_base64", "cannot be combined with \"key\"");
+    }
+    try {
+      return Base64.getDecoder().decode(fields.requiredText("key_base64"));
+    } catch (IllegalArgumentException e) {
+      throw fields.invalid("key_base64", "must be Base64");
+    }
+  }
+}

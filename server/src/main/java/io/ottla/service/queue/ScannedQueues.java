@@ -1,0 +1,163 @@
+package io.ottla.service.queue;
+
+import io.ottla.cluster.api.LeaderRetry;
+import io.ottla.cluster.api.PartitionWaiters.Waiter;
+import io.ottla.cluster.api.QueueQuery;
+import io.ottla.cluster.api.QueueSignals;
+import io.ottla.content.Filter;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.state.metadata.Queue;
+import io.ottla.state.metadata.Queue.QueueSettings;
+import io.ottla.state.queue.QueueCommand;
+import io.ottla.state.queue.QueueState.AckAndTakeResult;
+import io.ottla.state.queue.Scan;
+import io.ottla.state.queue.ScanRules;
+import io.ottla.state.queue.ScanView;
+import io.ottla.state.queue.ScanView.BlockedKey;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/** The operations that are specific to queues with a filter or with order by key. Stateless. */
+public final class ScannedQueues {
+  private static final Duration MAX_SCAN_WAIT = Duration.ofSeconds(1);
+
+  /** A scan without a match wakes no waiter. */
+  private static final Duration SCAN_CHECK_INTERVAL = Duration.ofMillis(5);
+
+  private ScannedQueues() {}
+
+  /** A key with blocked events in one partition. */
+  public record KeyBacklog(QueuePartition partition, BlockedKey key) {}
+
+  /**
+   * The result of {@link #clearKey}.
+   *
+   * @param deadLetters the number of events that were dead-lettered immediately
+   * @param isComplete whether the key's unscanned events will be dead-lettered too
+   */
+  public record ClearedKey(long deadLetters, boolean isComplete) {}
+
+  /**
+   * Returns the new definition of a queue, or an error if its filter or order is invalid.
+   *
+   * @param before empty for a new queue
+   * @param isSupported whether the feature level allows scans
+   */
+  public static ServiceResult<Queue> validate(
+      Optional<Queue> before, Queue after, boolean isSupported) {
+    QueueSettings settings = after.settings();
+    if (before.isPresent() && before.get().settings().orderedByKey() != settings.orderedByKey()) {
+      return ServiceResult.rejected(
+          ServiceError.invalid(
+              "ordered", "ordered cannot be changed to or from \"key\"; create another queue"));
+    }
+    if (settings.isScanned() && !isSupported) {
+      return ServiceResult.rejected(
+          ServiceError.invalid(
+              settings.orderedByKey() ? "ordered" : "filter",
+              "filters and order by key require a higher feature level: run 'ottla feature"
+                  + " upgrade'"));
+    }
+    return settings.filter().isEmpty()
+        ? ServiceResult.ok(after)
+        : Filter.compile(settings.filter().get()).map(_ -> after);
+  }
+
+  /** Blocks for a few seconds at most, until every partition applies the queue's latest filter. */
+  static ServiceResult<ServedQueue> awaitRules(ServedQueue queue) {
+    return LeaderRetry.call(queue.cluster(), () -> checkRules(queue.refresh().orElse(queue)))
+        .map(_ -> queue);
+  }
+
+  private static ServiceResult<ServedQueue> checkRules(ServedQueue queue) {
+    ScanRules rules = queue.queue().settings().scanRules();
+    ServiceError notYet =
+        ServiceError.of(
+                ErrorCode.NO_LEADER,
+                "the filter is stored, but not yet in effect in all partitions")
+            .retrySoon();
+    return queue
+        .queryAll(new QueueQuery.HasScanRules(rules))
+        .then(
+            all -> all.contains(false) ? ServiceResult.rejected(notYet) : ServiceResult.ok(queue));
+  }
+
+  /**
+   * Blocks for up to a second, until the events published so far are scanned, or a partition that
+   * had unscanned events has one to deliver. A take that does not wait thus finds an event whose
+   * publish preceded it, as it does in other queues.
+   */
+  static void awaitScan(ServedQueue queue) throws InterruptedException {
+    long deadlineNanos = System.nanoTime() + MAX_SCAN_WAIT.toNanos();
+    var scanEnds = queue.batchedQuery(new QueueQuery.PendingScanEnd(Long.MAX_VALUE));
+    for (QueuePartition partition : queue.partitions()) {
+      long endOffset = scanEnds.apply(partition).orElse(0L);
+      if (endOffset > 0 && awaitDueEvent(partition, endOffset, deadlineNanos)) {
+        return;
+      }
+    }
+  }
+
+  private static boolean awaitDueEvent(QueuePartition partition, long endOffset, long deadlineNanos)
+      throws InterruptedException {
+    var watched = List.of(QueueSignals.waiterId(partition.key()));
+    try (Waiter waiter = partition.cluster().waiters().register(watched)) {
+      while (partition.query(new QueueQuery.DueEvents(1)).orElse(0L) == 0) {
+        if (System.nanoTime() - deadlineNanos >= 0
+            || partition.query(new QueueQuery.PendingScanEnd(endOffset)).orElse(0L) == 0) {
+          return false;
+        }
+        waiter.await(SCAN_CHECK_INTERVAL.toNanos());
+      }
+      return true;
+    }
+  }
+
+  /** Returns the keys with the most blocked events, or an error if a partition has no leader. */
+  public static ServiceResult<List<KeyBacklog>> largestBacklogs(ServedQueue queue) {
+    return queue.queue().settings().orderedByKey()
+        ? queue.queryAll(new QueueQuery.BlockedKeys()).map(keys -> largest(queue, keys))
+        : ServiceResult.ok(List.of());
+  }
+
+  private static List<KeyBacklog> largest(ServedQueue queue, List<List<BlockedKey>> byPartition) {
+    List<KeyBacklog> backlogs = new ArrayList<>();
+    for (int i = 0; i < byPartition.size(); i++) {
+      for (BlockedKey key : byPartition.get(i)) {
+        backlogs.add(new KeyBacklog(queue.partitions().get(i), key));
+      }
+    }
+    backlogs.sort(Comparator.comparingLong(backlog -> -backlog.key().blocked()));
+    return backlogs.stream().limit(ScanView.MAX_BLOCKED_KEYS).toList();
+  }
+
+  /**
+   * Dead-letters the unfinished events of a key, except one that is leased. Covers all partitions,
+   * because publishers may partition differently. After an error, some may have been cleared.
+   */
+  public static ServiceResult<ClearedKey> clearKey(ServedQueue queue, ByteBuffer key) {
+    if (!queue.queue().settings().orderedByKey()) {
+      return ServiceResult.rejected(
+          ServiceError.invalid("key", "queue " + queue.queue().name() + " is not ordered by key"));
+    }
+    var command = new QueueCommand.ClearKey(Scan.hashKey(key));
+    ServiceResult<ClearedKey> total = ServiceResult.ok(new ClearedKey(0, true));
+    for (QueuePartition partition : queue.partitions()) {
+      total =
+          total.then(sum -> partition.submitIdempotent(command).map(result -> plus(sum, result)));
+    }
+    return total;
+  }
+
+  private static ClearedKey plus(ClearedKey sum, AckAndTakeResult result) {
+    return new ClearedKey(
+        sum.deadLetters() + result.settledCounts().getFirst(),
+        sum.isComplete() && result.settledCounts().getLast() == 0);
+  }
+}
