@@ -60,6 +60,13 @@ public final class Filter implements EventPredicate {
     return FilterCompiler.compileCached(text);
   }
 
+  /** Like {@link #compile}, for an optional filter. */
+  public static ServiceResult<Optional<Filter>> compileIfPresent(Optional<String> text) {
+    return text.isPresent()
+        ? compile(text.get()).map(Optional::of)
+        : ServiceResult.ok(Optional.empty());
+  }
+
   /** Like {@link #compile}, but for the filter of a grant, which may also use {@code auth}. */
   public static ServiceResult<Filter> compileForGrant(String text) {
     return FilterCompiler.compile(text, true);

@@ -1,9 +1,14 @@
 package io.ottla.server;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.ottla.cluster.api.PeerQueries.EmptyResponse;
+import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.membership.Nodes;
 import io.ottla.cluster.membership.ViewPropagation;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.security.token.Token;
+import io.ottla.security.token.TokenFile;
 import io.ottla.security.token.TokenRegistry;
 import io.ottla.security.token.Tokens;
 import java.io.IOException;
@@ -21,6 +26,7 @@ final class QuorumTokenStore
   private static final Logger LOG = LoggerFactory.getLogger(QuorumTokenStore.class);
 
   private final Nodes nodes;
+  private final TokenFile file;
   private final Duration maxViewAge;
 
   /**
@@ -28,7 +34,8 @@ final class QuorumTokenStore
    *
    * @param maxViewAge how long tokens are accepted after the view was last confirmed
    */
-  QuorumTokenStore(Nodes nodes, Duration maxViewAge) {
+  QuorumTokenStore(Nodes nodes, TokenFile file, Duration maxViewAge) {
+    this.file = file;
     this.nodes = nodes;
     this.maxViewAge = maxViewAge;
   }
@@ -82,6 +89,7 @@ final class QuorumTokenStore
 
   @Override
   public void commit(String expected, String updated) throws IOException, InterruptedException {
+    checkFeatureLevel(updated);
     nodes.controllerClient().replicateTokens(expected, updated);
     Set<Integer> missed = new TreeSet<>(nodes.members().ids());
     missed.remove(nodes.members().id());
@@ -91,6 +99,19 @@ final class QuorumTokenStore
           "a token change did not reach a majority of the nodes, and the others may accept the"
               + " old tokens until they are reachable again: nodes={}",
           missed);
+    }
+  }
+
+  /** Rejects an edit of the file that older nodes could not parse. */
+  private void checkFeatureLevel(String text) throws IOException {
+    int level = nodes.quorum().view().topology().featureLevel();
+    for (Token token : file.parse(text.getBytes(UTF_8))) {
+      int required = FeatureLevel.requiredBy(token.permissions());
+      if (level != FeatureLevel.UNSET && level < required) {
+        throw new IOException(
+            "token %s requires feature level %s: run 'ottla feature upgrade', or remove it from %s"
+                .formatted(token.name(), required, file.path()));
+      }
     }
   }
 

@@ -1,6 +1,7 @@
 package io.ottla.server;
 
 import io.ottla.cluster.membership.Nodes;
+import io.ottla.content.Filter;
 import io.ottla.http.server.HttpServer;
 import io.ottla.http.wire.head.AllowedOrigins;
 import io.ottla.platform.disk.SystemDisk;
@@ -21,6 +22,7 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -109,6 +111,18 @@ final class SecuritySetup implements AutoCloseable {
     }
   }
 
+  /** Compiles the filters that read grants refer to. The configuration has validated them. */
+  static Map<String, Filter> namedFilters(Configuration configuration) {
+    Map<String, Filter> filters = new HashMap<>();
+    configuration
+        .find(Settings.FILTERS)
+        .orElse(Map.of())
+        .forEach(
+            (name, text) ->
+                filters.put(name, Filter.compileForGrant(text).toOptional().orElseThrow()));
+    return filters;
+  }
+
   private static Optional<ProviderConfig> providerConfig(Configuration configuration) {
     return configuration
         .find(Settings.OIDC_ISSUER)
@@ -145,7 +159,8 @@ final class SecuritySetup implements AutoCloseable {
    */
   void replicateTokens(Nodes nodes, Duration maxViewAge) {
     if (tokenRegistry.isPresent()) {
-      QuorumTokenStore store = new QuorumTokenStore(nodes, maxViewAge);
+      QuorumTokenStore store =
+          new QuorumTokenStore(nodes, security.tokens().orElseThrow().file(), maxViewAge);
       // Closed first, because it calls the registry.
       resources.addFirst(store.attach(security.tokens().orElseThrow(), tokenRegistry.get()));
     }

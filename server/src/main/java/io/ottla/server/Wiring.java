@@ -255,7 +255,12 @@ final class Wiring {
             HostNames.isLoopback(configuration.get(Settings.HOST)),
             configuration.find(Settings.WEBHOOK_HOSTS).orElse(List.of()),
             configuration.find(Settings.RESTRICTED_WEBHOOK_HOSTS).orElse(List.of()));
-    Services services = Services.of(deployment, clock, new WebhookClient(endpointPolicy));
+    Services services =
+        Services.of(
+            deployment,
+            clock,
+            new WebhookClient(endpointPolicy),
+            SecuritySetup.namedFilters(configuration));
     services
         .nodes()
         .ifPresent(

@@ -4,13 +4,18 @@ import static io.ottla.security.authorization.Action.CONSUME;
 import static io.ottla.security.authorization.Action.DESCRIBE;
 import static io.ottla.security.authorization.Action.OPERATE;
 import static io.ottla.security.authorization.Action.PRODUCE;
+import static io.ottla.security.authorization.Action.READ;
 
 import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.api.AuthorizedTopicResolver;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
+import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.membership.Nodes;
 import io.ottla.cluster.runtime.Deployment;
+import io.ottla.content.Filter;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.admin.AdministerFeatures;
@@ -40,13 +45,17 @@ import io.ottla.service.consumer.offset.DeleteOffsets;
 import io.ottla.service.consumer.offset.DescribeOffsets;
 import io.ottla.service.consumer.offset.SeekConsumer;
 import io.ottla.service.consumer.poll.PollEvents;
+import io.ottla.service.consumer.poll.PollTopic;
+import io.ottla.service.consumer.poll.TopicWatchers;
 import io.ottla.service.consumer.stream.StreamEvents;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.fetch.DescribeVolume;
 import io.ottla.service.fetch.FetchBatches;
 import io.ottla.service.fetch.FetchEvents;
 import io.ottla.service.fetch.FindOffsets;
+import io.ottla.service.fetch.ReadResolver;
 import io.ottla.service.fetch.reader.BatchReader;
+import io.ottla.service.fetch.reader.FilteredScans;
 import io.ottla.service.monitoring.ActivityRecorder;
 import io.ottla.service.monitoring.DeploymentStatsCollector;
 import io.ottla.service.monitoring.DescribeHistory;
@@ -74,6 +83,7 @@ import io.ottla.service.webhook.WebhookClient;
 import io.ottla.service.webhook.Webhooks;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -89,10 +99,12 @@ import java.util.Optional;
 public final class Services implements AutoCloseable {
   private final Deployment deployment;
   private final InstantSource clock;
+  private final Map<String, Filter> namedFilters;
   private final GroupCoordinators coordinators;
   private final TimeLagSampler timeLagSampler;
   private final ActivityRecorder activityRecorder;
   private final BatchReader batchReader = new BatchReader();
+  private final TopicWatchers topicWatchers = new TopicWatchers(batchReader);
   private final QueueReader queueReader = new QueueReader(batchReader.traffic());
   private final TakeEvents takeEvents = new TakeEvents(queueReader);
   private final ShareMembers shareMembers = new ShareMembers();
@@ -123,7 +135,9 @@ public final class Services implements AutoCloseable {
       InstantSource clock,
       GroupCoordinators coordinators,
       TimeLagSampler timeLagSampler,
-      WebhookClient webhookClient) {
+      WebhookClient webhookClient,
+      Map<String, Filter> namedFilters) {
+    this.namedFilters = Map.copyOf(namedFilters);
     this.deployment = deployment;
     this.clock = clock;
     this.coordinators = coordinators;
@@ -162,22 +176,28 @@ public final class Services implements AutoCloseable {
    * #close} stops them.
    */
   public static Services of(Deployment deployment, InstantSource clock) {
-    return of(deployment, clock, new WebhookClient(new EndpointPolicy(false, List.of())));
+    return of(deployment, clock, new WebhookClient(new EndpointPolicy(false, List.of())), Map.of());
   }
 
   /**
    * Creates the services with the given webhook client, and starts their background tasks. {@link
    * #close} stops them.
+   *
+   * @param namedFilters the filters that read grants refer to
    */
   public static Services of(
-      Deployment deployment, InstantSource clock, WebhookClient webhookClient) {
+      Deployment deployment,
+      InstantSource clock,
+      WebhookClient webhookClient,
+      Map<String, Filter> namedFilters) {
     var services =
         new Services(
             deployment,
             clock,
             GroupCoordinators.start(deployment),
             TimeLagSampler.start(deployment),
-            webhookClient);
+            webhookClient,
+            namedFilters);
     services.activityRecorder.start();
     services.webhooks.start();
     services.transactions.start();
@@ -335,7 +355,15 @@ public final class Services implements AutoCloseable {
   }
 
   public FetchEvents fetchEvents(Permissions permissions) {
-    return new FetchEvents(directoryFor(permissions, CONSUME), batchReader);
+    return new FetchEvents(readResolver(permissions), batchReader);
+  }
+
+  public PollTopic pollTopic(Permissions permissions) {
+    return new PollTopic(readResolver(permissions), batchReader, topicWatchers);
+  }
+
+  public FilteredScans filteredScans() {
+    return batchReader.scans();
   }
 
   public FetchBatches fetchBatches(Permissions permissions) {
@@ -347,11 +375,11 @@ public final class Services implements AutoCloseable {
   }
 
   public StreamEvents streamEvents(Permissions permissions) {
-    return stream.withDirectory(directoryFor(permissions, CONSUME));
+    return stream.withDirectory(directoryFor(permissions, CONSUME), readResolver(permissions));
   }
 
   public SearchEvents searchEvents(Permissions permissions) {
-    return new SearchEvents(directoryFor(permissions, CONSUME), batchReader.traffic());
+    return new SearchEvents(readResolver(permissions), batchReader);
   }
 
   public CommitOffsets commitOffsets(Permissions permissions) {
@@ -412,6 +440,35 @@ public final class Services implements AutoCloseable {
 
   public ShareMembers shareMembers() {
     return shareMembers;
+  }
+
+  /**
+   * Rejects the permissions of a new token if they name an unknown filter or require a higher
+   * feature level.
+   */
+  public ServiceResult<Permissions> validateGrants(Permissions permissions) {
+    for (String name : permissions.filterNames()) {
+      if (!namedFilters.containsKey(name)) {
+        return ServiceResult.rejected(
+            ServiceError.invalid(
+                "grants", "filter " + name + " is not in this server's filters setting"));
+      }
+    }
+    int required = FeatureLevel.requiredBy(permissions);
+    return required <= Math.max(FeatureLevel.V1_0, deployment.featureLevel())
+        ? ServiceResult.ok(permissions)
+        : ServiceResult.rejected(
+            ServiceError.invalid(
+                "grants",
+                "these grants require feature level "
+                    + required
+                    + ": run 'ottla feature upgrade'"));
+  }
+
+  private ReadResolver readResolver(Permissions permissions) {
+    // Consume implies read. The choice only determines which permission an error names.
+    Action action = permissions.hasGrant(READ) ? READ : CONSUME;
+    return new ReadResolver(directoryFor(permissions, action), namedFilters);
   }
 
   /** Returns a resolver restricted to the topics and clusters on which the action is permitted. */

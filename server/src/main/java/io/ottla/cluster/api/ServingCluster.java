@@ -31,6 +31,9 @@ public interface ServingCluster {
   /** Returns whether the feature level allows cursors that describe their input per partition. */
   boolean supportsPartitionInputInCursors();
 
+  /** Returns whether every node applies the filter in a consumer's subscription. */
+  boolean supportsConsumerFilters();
+
   /**
    * Returns whether the feature level excludes builds that ignore a transaction's idempotency key
    * when they select partitions.

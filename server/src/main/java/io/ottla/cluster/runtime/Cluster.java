@@ -359,6 +359,11 @@ public final class Cluster implements ServingCluster {
   }
 
   @Override
+  public boolean supportsConsumerFilters() {
+    return featureLevel() >= FeatureLevel.FILTERS;
+  }
+
+  @Override
   public boolean alwaysPartitionsByIdempotencyKey() {
     return featureLevel() >= FeatureLevel.IDEMPOTENCY_KEY_PARTITIONING;
   }

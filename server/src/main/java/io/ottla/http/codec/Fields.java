@@ -1,9 +1,11 @@
 package io.ottla.http.codec;
 
+import io.ottla.content.Filter;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.IsoTime;
 import io.ottla.http.json.JsonTree;
 import io.ottla.http.json.KnownFields;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.group.model.StartFrom;
 import java.time.Duration;
 import java.time.Instant;
@@ -182,6 +184,17 @@ public final class Fields {
   /** Returns the {@code partition} field, or empty if it is absent. */
   public OptionalInt partition() throws InvalidJsonException {
     return integer("partition", 0, MAX_PARTITION);
+  }
+
+  /** Returns whether a field is present and is exactly the given string. */
+  public boolean hasText(String name, String text) {
+    Object value = values.get(name);
+    return text.equals(value) || new QueryText(text).equals(value);
+  }
+
+  /** Compiles the {@code filter} field. The value is empty if the field is absent. */
+  public ServiceResult<Optional<Filter>> filter() throws InvalidJsonException {
+    return Filter.compileIfPresent(text("filter"));
   }
 
   /** Returns the {@code wait_ms} field, capped at 55 seconds, or zero if it is absent. */

@@ -1,5 +1,6 @@
 package io.ottla.http.handler;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.ottla.service.consumer.ConsumerDescription;
 import io.ottla.service.consumer.ConsumerMembership;
 import io.ottla.service.consumer.ConsumerSettings;
@@ -23,6 +24,7 @@ record ConsumerJson(
     Optional<Object> from,
     Optional<Long> sessionTimeoutMs,
     Optional<Boolean> autoCommit,
+    @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> filter,
     boolean active,
     int generation,
     List<NamedPartition> assignment,
@@ -41,6 +43,7 @@ record ConsumerJson(
         settings.map(value -> startPosition(value.from())),
         settings.map(ConsumerSettings::sessionTimeoutMs),
         settings.map(ConsumerSettings::autoCommit),
+        settings.flatMap(ConsumerSettings::filter),
         consumer.active(),
         membership.generation(),
         membership.assignment(),

@@ -4,6 +4,7 @@ import static io.ottla.http.routing.RequestHandler.orProblem;
 import static io.ottla.security.authorization.Action.CONSUME;
 import static io.ottla.security.authorization.Action.DESCRIBE;
 
+import io.ottla.content.Filter;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.problem.ProblemException;
@@ -29,7 +30,14 @@ import java.util.Set;
 public final class ConsumerRoutes {
   private static final Set<String> CREATE_FIELDS =
       Set.of(
-          "topics", "cluster", "group", "client_id", "from", "session_timeout_ms", "auto_commit");
+          "topics",
+          "cluster",
+          "group",
+          "client_id",
+          "from",
+          "session_timeout_ms",
+          "auto_commit",
+          "filter");
   private static final long DEFAULT_SESSION_TIMEOUT_MS =
       PollEvents.DEFAULT_SESSION_TIMEOUT.toMillis();
   private static final int DEFAULT_MAX_CONSUMERS = 100;
@@ -69,7 +77,8 @@ public final class ConsumerRoutes {
                     Consumers.MIN_SESSION_TIMEOUT_MS,
                     Consumers.MAX_SESSION_TIMEOUT_MS)
                 .orElse(DEFAULT_SESSION_TIMEOUT_MS),
-            fields.bool("auto_commit").orElse(true));
+            fields.bool("auto_commit").orElse(true),
+            orProblem(fields.filter()).map(Filter::text));
     var newConsumer =
         new Consumers.NewConsumer(
             fields.text("cluster"), fields.text("group"), settings, request.memberClient(fields));

@@ -1,7 +1,7 @@
 package io.ottla.http.handler;
 
-import static io.ottla.security.authorization.Action.CONSUME;
 import static io.ottla.security.authorization.Action.PRODUCE;
+import static io.ottla.security.authorization.Action.READ;
 
 import io.ottla.http.handler.event.GetEvents;
 import io.ottla.http.handler.event.PostEventBytes;
@@ -22,6 +22,8 @@ import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
 import io.ottla.service.consumer.poll.PollEvents.PollRequest;
 import io.ottla.service.consumer.poll.PollEvents.PollResult;
+import io.ottla.service.consumer.poll.PollTopic.TopicEvents;
+import io.ottla.service.consumer.poll.PollTopic.TopicRequest;
 import io.ottla.service.consumer.poll.WaitingClient;
 import io.ottla.service.consumer.stream.EventStream;
 import io.ottla.service.fetch.FetchRequest;
@@ -48,7 +50,7 @@ public final class EventRoutes {
                 Deduplication.ID, Deduplication.IDEMPOTENCY_KEY, Deduplication.PRODUCER_SEQUENCE)
             .onAnyNode()
             .requires(PRODUCE),
-        Route.of("GET", "/events", this::read).onAnyNode().requires(CONSUME).withSideEffects());
+        Route.of("GET", "/events", this::read).onAnyNode().requires(READ).withSideEffects());
   }
 
   private Map<MediaType, BodyHandler> publishHandlers() {
@@ -81,6 +83,19 @@ public final class EventRoutes {
     @Override
     public ServiceResult<PollResult> poll(PollRequest request, WaitingClient client) {
       return services.pollEvents(permissions).poll(request, client);
+    }
+
+    @Override
+    public ServiceResult<TopicEvents> poll(TopicRequest request) throws InterruptedException {
+      return services.pollTopic(permissions).poll(request);
+    }
+
+    @Override
+    public ServiceResult<EventStream> stream(TopicRequest request) {
+      return services
+          .pollTopic(permissions)
+          .open(request)
+          .map(services.streamEvents(permissions)::open);
     }
 
     @Override

@@ -1,7 +1,7 @@
 package io.ottla.http.handler;
 
 import static io.ottla.http.routing.RequestHandler.orProblem;
-import static io.ottla.security.authorization.Action.CONSUME;
+import static io.ottla.security.authorization.Action.READ;
 
 import io.ottla.http.codec.EventJson;
 import io.ottla.http.codec.Fields;
@@ -39,7 +39,7 @@ public final class SearchRoutes {
   }
 
   public List<Route> routes() {
-    return List.of(Route.listing("/search", this::search).requires(CONSUME));
+    return List.of(Route.listing("/search", this::search).requires(READ));
   }
 
   /** {@code GET /search}: returns the events of a topic that match the filters, newest first. */
@@ -61,6 +61,9 @@ public final class SearchRoutes {
     }
     out.raw("],\"scanned_events\":").number(result.searchedOffsets());
     out.raw(",\"remaining_events\":").number(result.remainingOffsets());
+    if (result.filterErrors() > 0) {
+      out.raw(",\"filter_errors\":").number(result.filterErrors());
+    }
     if (result.cursor().isPresent()) {
       out.raw(",\"cursor\":").string(result.cursor().get());
     }
@@ -94,6 +97,7 @@ public final class SearchRoutes {
             "header",
             "pointer",
             "equals",
+            "filter",
             "since",
             "until",
             "max_events",
@@ -103,7 +107,7 @@ public final class SearchRoutes {
 
     private SearchQuery() {}
 
-    static SearchRequest parse(Request request) throws InvalidJsonException {
+    static SearchRequest parse(Request request) throws InvalidJsonException, ProblemException {
       Fields fields = request.fields(FIELDS);
       OptionalLong since = parseTimestamp(fields, "since");
       OptionalLong until = parseTimestamp(fields, "until");
@@ -123,9 +127,11 @@ public final class SearchRoutes {
           fields.requiredText("topic"),
           fields.partition(),
           filter,
+          orProblem(fields.filter()),
           filterHash(fields, since, until),
           fields.integer("max_events", 1, MAX_EVENTS).orElse(DEFAULT_MAX_EVENTS),
-          fields.text("cursor"));
+          fields.text("cursor"),
+          request.quota());
     }
 
     private static Optional<ByteBuffer> parseBytes(Fields fields, String name)
@@ -170,15 +176,16 @@ public final class SearchRoutes {
     private static int filterHash(Fields fields, OptionalLong since, OptionalLong until)
         throws InvalidJsonException {
       return List.of(
-              fields.partition(),
-              fields.text("key"),
-              fields.text("text"),
-              fields.text("header"),
-              fields.text("pointer"),
-              fields.text("equals"),
-              since,
-              until)
-          .hashCode();
+                  fields.partition(),
+                  fields.text("key"),
+                  fields.text("text"),
+                  fields.text("header"),
+                  fields.text("pointer"),
+                  fields.text("equals"),
+                  since,
+                  until)
+              .hashCode()
+          + fields.text("filter").hashCode();
     }
   }
 }

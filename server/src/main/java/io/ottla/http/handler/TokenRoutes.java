@@ -8,8 +8,10 @@ import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
+import io.ottla.http.routing.RequestHandler;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authentication.RateLimits;
 import io.ottla.security.authorization.Grant;
 import io.ottla.security.authorization.Permissions;
@@ -30,6 +32,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.Function;
 
 /** Routes that manage access tokens. Thread-safe. */
 public final class TokenRoutes {
@@ -50,7 +53,16 @@ public final class TokenRoutes {
 
   private final Tokens tokens;
 
-  public TokenRoutes(Tokens tokens) {
+  private final Function<Permissions, ServiceResult<Permissions>> grantValidator;
+
+  /**
+   * Creates the routes.
+   *
+   * @param grantValidator rejects permissions that this deployment cannot apply
+   */
+  public TokenRoutes(
+      Tokens tokens, Function<Permissions, ServiceResult<Permissions>> grantValidator) {
+    this.grantValidator = grantValidator;
     this.tokens = tokens;
   }
 
@@ -65,7 +77,8 @@ public final class TokenRoutes {
   Reply create(Request request) throws InvalidJsonException, ProblemException {
     Fields fields = request.fields(CREATE_FIELDS);
     String name = fields.requiredText("name");
-    Permissions permissions = parsePermissions(fields);
+    Permissions permissions =
+        RequestHandler.orProblem(grantValidator.apply(parsePermissions(fields)));
     OptionalLong seconds = fields.longInteger("lifetime_seconds", 1, MAX_LIFETIME_SECONDS);
     Optional<Duration> lifetime =
         seconds.isPresent()

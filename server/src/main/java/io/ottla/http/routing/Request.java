@@ -6,6 +6,7 @@ import io.ottla.http.json.KnownFields;
 import io.ottla.http.wire.head.RequestHeaders;
 import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.security.authentication.Principal;
+import io.ottla.security.authentication.QuotaTracker;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.consumer.poll.WaitingClient;
 import io.ottla.state.group.model.MemberClient;
@@ -29,6 +30,7 @@ import java.util.function.Supplier;
  * @param client detects a client disconnect; must not be used by streaming handlers
  * @param streamLimit must be called before responding with an event stream
  * @param address supplies the client's IP address
+ * @param quota the principal's rate limits
  */
 @SuppressWarnings("ArrayRecordComponent")
 public record Request(
@@ -41,7 +43,8 @@ public record Request(
     Principal principal,
     WaitingClient client,
     StreamLimit streamLimit,
-    Supplier<Optional<String>> address) {
+    Supplier<Optional<String>> address,
+    QuotaTracker quota) {
 
   /** Creates an anonymous request without memory limits, stream limits or disconnect detection. */
   public Request(
@@ -60,7 +63,8 @@ public record Request(
         Principal.ANONYMOUS,
         WaitingClient.ALWAYS_CONNECTED,
         StreamLimit.NONE,
-        Optional::empty);
+        Optional::empty,
+        QuotaTracker.UNLIMITED);
   }
 
   /** Returns the path parameter at the given zero-based index. */

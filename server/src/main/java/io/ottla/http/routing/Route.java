@@ -144,6 +144,15 @@ public record Route(
     return new Route(method, segments, handlers, isSafe, servedBy, permission, Set.of(mechanisms));
   }
 
+  /**
+   * Returns whether a token may be sent as {@code access_token} (RFC 6750, 2.3), because a
+   * browser's {@code EventSource} cannot set headers.
+   */
+  public boolean acceptsTokenInUrl() {
+    return permission.orElse(null) instanceof Permission.AnyResource(Action action)
+        && action == Action.READ;
+  }
+
   /** Returns whether the given path segments match this route. */
   public boolean matches(List<String> path) {
     if (path.size() != segments.size()) {
@@ -228,7 +237,8 @@ public record Route(
       return switch (this) {
         case None _ -> "nothing";
         case Authenticated _ -> "valid credentials";
-        case AnyResource(Action action) -> action.text();
+        case AnyResource(Action action) ->
+            action == Action.READ ? "consume or read" : action.text();
         case AllResources(Action action) -> action.text() + " on all resources";
       };
     }

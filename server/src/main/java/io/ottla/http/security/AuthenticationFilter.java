@@ -82,17 +82,25 @@ public final class AuthenticationFilter implements AutoCloseable {
    * <p>{@link #onRequestComplete} must be called when the request completes, even if this method
    * throws.
    *
+   * @param urlToken the {@code access_token} parameter. It takes precedence over the header, in
+   *     which a browser may send credentials that it has cached
    * @throws ProblemException with status 401 if the credentials are missing or invalid, 429 if the
    *     principal has exceeded a quota, or 503 if this node is isolated and cannot verify the token
    */
-  public Principal authenticate(Route route, RequestHeaders headers, MonitoredClient client)
+  public Principal authenticate(
+      Route route, RequestHeaders headers, Optional<String> urlToken, MonitoredClient client)
       throws ProblemException, InterruptedException {
-    Optional<String> credentials = Credentials.of(headers);
+    Optional<String> credentials = urlToken.or(() -> Credentials.of(headers));
     Session session =
         credentials.isPresent()
             ? authenticateToken(credentials.get(), route, headers, client)
             : authenticateCertificate(client);
     Principal principal = session.principal();
+    if (urlToken.isPresent() && !authenticators.isAllowedInUrl(principal)) {
+      throw unauthenticated(
+          "\"access_token\" must be a JWT that has only read grants and expires within an hour."
+              + " Send other tokens in the Authorization header.");
+    }
     OptionalLong maxConcurrent = principal.limits().concurrentRequests();
     if (maxConcurrent.isPresent()
         && !inFlight.tryAcquire(principal.credentialId(), maxConcurrent.getAsLong())) {

@@ -46,6 +46,7 @@ import io.ottla.security.authentication.Principal;
 import io.ottla.security.authorization.Action;
 import io.ottla.service.coordinator.ConsumerRegistration;
 import java.nio.ByteBuffer;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -436,8 +437,7 @@ final class Dispatcher {
       if (!found.route().isSafe()) {
         hostCheck.checkUnsafeRequest(headers);
       }
-      authorize(found.route(), headers, client, exchange);
-      Map<String, String> query = PercentEncoding.parseQuery(request.target().query());
+      Map<String, String> query = authorizeAndParseQuery(found.route(), request, client, exchange);
       Deduplication.rejectUnsupported(found.route(), headers, query);
       BodyHandler bodyHandler = selectHandler(found.route(), headers.all(), body);
       if (bodyHandler instanceof BodyHandler.Buffered(RequestHandler _, int maxBytes)
@@ -456,7 +456,8 @@ final class Dispatcher {
               exchange.principal == null ? Principal.ANONYMOUS : exchange.principal,
               exchange.detector::start,
               () -> streams.acquire(client),
-              () -> Optional.of(AccessLog.remoteAddress(client)));
+              () -> Optional.of(AccessLog.remoteAddress(client)),
+              client.quotaTracker());
       exchange.request = parsed;
       handlerStarted = true;
       return invoke(bodyHandler, parsed, body);
@@ -482,18 +483,37 @@ final class Dispatcher {
     };
   }
 
+  /** Returns the query parameters, without a token. Handlers therefore cannot log or echo it. */
+  private Map<String, String> authorizeAndParseQuery(
+      Route route, RequestHead request, MonitoredClient client, Exchange exchange)
+      throws ProblemException, InterruptedException {
+    if (!route.acceptsTokenInUrl()) {
+      authorize(route, request.headers(), Optional.empty(), client, exchange);
+      return PercentEncoding.parseQuery(request.target().query());
+    }
+    Map<String, String> query =
+        new LinkedHashMap<>(PercentEncoding.parseQuery(request.target().query()));
+    Optional<String> urlToken = Optional.ofNullable(query.remove("access_token"));
+    authorize(route, request.headers(), urlToken, client, exchange);
+    return query;
+  }
+
   /**
    * Authenticates the request and checks the route's permission, unless anonymous access is
    * allowed.
    */
   private void authorize(
-      Route route, RequestHeaders headers, MonitoredClient client, Exchange exchange)
+      Route route,
+      RequestHeaders headers,
+      Optional<String> urlToken,
+      MonitoredClient client,
+      Exchange exchange)
       throws ProblemException, InterruptedException {
     Permission required = route.permission().orElse(DEFAULT_PERMISSION);
     if (required instanceof Permission.None || authFilter.isDisabled()) {
       return;
     }
-    Principal principal = authFilter.authenticate(route, headers, client);
+    Principal principal = authFilter.authenticate(route, headers, urlToken, client);
     exchange.principal = principal;
     if (!required.isGrantedBy(principal.permissions())) {
       throw AuthenticationFilter.forbidden(principal, required);

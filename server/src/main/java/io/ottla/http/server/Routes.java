@@ -101,7 +101,9 @@ final class Routes {
                 auditEntries, services.nodes().map(nodes -> nodes.members().id()).orElse(1))
             .routes());
     routes.addAll(health(services.readiness(), warnings).routes());
-    tokens.ifPresent(tokenStore -> routes.addAll(new TokenRoutes(tokenStore).routes()));
+    tokens.ifPresent(
+        tokenStore ->
+            routes.addAll(new TokenRoutes(tokenStore, services::validateGrants).routes()));
     GetConsole console = new GetConsole(ConsoleFiles.loadFromClassPath());
     routes.add(Route.of("GET", RouteTable.CONSOLE, console).allowAnonymous().onAnyNode());
     routes.add(Route.of("GET", "/docs", console).allowAnonymous().onAnyNode());

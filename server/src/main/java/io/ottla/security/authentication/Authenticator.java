@@ -49,4 +49,12 @@ public interface Authenticator {
   default boolean mayLackCredentials() {
     return false;
   }
+
+  /**
+   * Returns whether the principal's credentials are so limited and short-lived that they may be
+   * sent in a URL, which proxies and browsers record.
+   */
+  default boolean isAllowedInUrl(Principal principal) {
+    return false;
+  }
 }

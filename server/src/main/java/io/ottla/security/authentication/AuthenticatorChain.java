@@ -119,6 +119,12 @@ public final class AuthenticatorChain {
     return authenticators.stream().anyMatch(Authenticator::mayLackCredentials);
   }
 
+  /** Returns whether {@link Authenticator#isAllowedInUrl} holds for any authenticator. */
+  public boolean isAllowedInUrl(Principal principal) {
+    return authenticators.stream()
+        .anyMatch(authenticator -> authenticator.isAllowedInUrl(principal));
+  }
+
   /** Returns the tracker of failed authentication attempts per address. */
   public FailedAttempts failedAttempts() {
     return failedAttempts;

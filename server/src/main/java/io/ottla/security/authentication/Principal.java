@@ -2,6 +2,7 @@ package io.ottla.security.authentication;
 
 import io.ottla.security.authorization.Owner;
 import io.ottla.security.authorization.Permissions;
+import java.util.Map;
 import java.util.regex.Pattern;
 
 /**
@@ -25,12 +26,16 @@ public record Principal(
       new Principal("anybody", Permissions.ALL, RateLimits.NONE, "", Authentication.NONE);
 
   /**
-   * Assigns the permissions to this principal's {@link Owner}. Replaces control characters in the
-   * name, because some identity providers let users choose it.
+   * Assigns the permissions to this principal's {@link Owner}, with the name as the {@code sub}
+   * claim unless they have claims. Replaces control characters in the name, because some identity
+   * providers let users choose it.
    */
   public Principal {
     if (authentication != Authentication.NONE) {
       permissions = permissions.assignedTo(Owner.of(authentication.text(), name));
+      if (permissions.claims().isEmpty()) {
+        permissions = permissions.withClaims(Map.of("sub", name));
+      }
     }
     name = CONTROL_CHARS.matcher(name).replaceAll("?");
   }

@@ -8,6 +8,11 @@ public enum Action {
    * Viewing the settings, offsets and lag of clusters, topics and consumer groups, but not events.
    */
   DESCRIBE,
+  /**
+   * Searching and reading a topic's events over HTTP without a consumer. Its grant may restrict the
+   * events by a filter. Unlike all other actions, it does not imply {@link #DESCRIBE}.
+   */
+  READ,
   /** Reading a topic's events, with or without a consumer group, and committing offsets. */
   CONSUME,
   /**
@@ -34,6 +39,9 @@ public enum Action {
 
   /** Returns whether permission for this action implies permission for the other. */
   boolean implies(Action other) {
+    if (this == READ || other == READ) {
+      return this == other || this == CONSUME;
+    }
     return this == other || other == DESCRIBE || (this == CONSUME && other == MANAGE_QUEUE);
   }
 

@@ -4,31 +4,58 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /**
  * Permission to perform one action on the topics and consumer groups whose names match. Immutable.
  *
  * <p>The syntax is {@code ACTION:[CLUSTER/]TOPIC[@GROUP]}, for example {@code consume:orders-*} or
- * {@code consume:c1/orders@billing-*}. An omitted part matches all names.
+ * {@code consume:c1/orders@billing-*}. An omitted part matches all names. A read grant has no
+ * group, but may name a filter: {@code read:orders?mine}.
  *
  * @param group the groups in which a consumer may read and commit. Consuming without a group is
  *     always included, because it affects no other consumer. For {@code produce}, this pattern
  *     matches transactional ids instead
+ * @param filter the name of the configured filter that restricts a read grant to some events
  */
-public record Grant(Action action, NamePattern cluster, NamePattern topic, NamePattern group) {
+public record Grant(
+    Action action,
+    NamePattern cluster,
+    NamePattern topic,
+    NamePattern group,
+    Optional<String> filter) {
   /** The syntax of a grant, for use in messages. */
   public static final String SYNTAX = "ACTION:[CLUSTER/]TOPIC[@GROUP]";
 
+  private static final Pattern FILTER_NAME = Pattern.compile("[\\w-]{1,64}");
+
   /**
-   * Validates the action.
+   * Validates the grant.
    *
-   * @throws IllegalArgumentException if the action is available only through a role
+   * @throws IllegalArgumentException if the action is available only through a role, or does not
+   *     support the group or filter
    */
   public Grant {
     if (!action.isGrantable()) {
       throw new IllegalArgumentException(
           "\"" + action.text() + "\" cannot be granted; it requires a role");
     }
+    if (action == Action.READ && !group.equals(NamePattern.ANY)) {
+      throw new IllegalArgumentException("a read grant cannot name a group");
+    }
+    if (filter.isPresent() && action != Action.READ) {
+      throw new IllegalArgumentException(
+          "only a read grant can have a filter, not " + action.text());
+    }
+    if (filter.isPresent() && !isFilterName(filter.get())) {
+      throw new IllegalArgumentException(
+          "\"?\" must be followed by the name of a configured filter, such as read:orders?mine");
+    }
+  }
+
+  /** Returns whether the text has 1 to 64 ASCII letters, digits, underscores and hyphens. */
+  public static boolean isFilterName(String text) {
+    return FILTER_NAME.matcher(text).matches();
   }
 
   /**
@@ -37,6 +64,13 @@ public record Grant(Action action, NamePattern cluster, NamePattern topic, NameP
    * @throws IllegalArgumentException if the text is malformed; the message is suitable for users
    */
   public static Grant parse(String text) {
+    int questionMark = text.indexOf('?');
+    return questionMark < 0
+        ? parse(text, Optional.empty())
+        : parse(text.substring(0, questionMark), Optional.of(text.substring(questionMark + 1)));
+  }
+
+  private static Grant parse(String text, Optional<String> filter) {
     int colon = text.indexOf(':');
     if (colon < 0) {
       throw new IllegalArgumentException(
@@ -53,7 +87,8 @@ public record Grant(Action action, NamePattern cluster, NamePattern topic, NameP
         parseAction(text.substring(0, colon)),
         slash < 0 ? NamePattern.ANY : new NamePattern(text.substring(colon + 1, slash)),
         new NamePattern(text.substring(Math.max(colon, slash) + 1, topicEnd)),
-        atSign < 0 ? NamePattern.ANY : new NamePattern(text.substring(atSign + 1)));
+        atSign < 0 ? NamePattern.ANY : new NamePattern(text.substring(atSign + 1)),
+        filter);
   }
 
   private static Action parseAction(String name) {
@@ -64,7 +99,10 @@ public record Grant(Action action, NamePattern cluster, NamePattern topic, NameP
         .orElseThrow(
             () ->
                 new IllegalArgumentException(
-                    "a grant must start with describe, consume or produce, not \"" + name + "\""));
+                    "a grant must start with %s, not \"%s\""
+                        .formatted(
+                            String.join(" or ", grantable.stream().map(Action::text).toList()),
+                            name)));
   }
 
   /**
@@ -106,6 +144,7 @@ public record Grant(Action action, NamePattern cluster, NamePattern topic, NameP
         + ":"
         + (cluster.equals(NamePattern.ANY) ? "" : cluster + "/")
         + topic
-        + (group.equals(NamePattern.ANY) ? "" : "@" + group);
+        + (group.equals(NamePattern.ANY) ? "" : "@" + group)
+        + filter.map(name -> "?" + name).orElse("");
   }
 }

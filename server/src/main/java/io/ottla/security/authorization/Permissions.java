@@ -18,8 +18,10 @@ import java.util.stream.Stream;
  * @param owner the identity whose producers, consumers and queues may be used. Permissions that are
  *     not yet assigned to a principal, such as those in the configuration, have {@link
  *     Owner#ANONYMOUS}
+ * @param claims the value of {@code auth} in the filters of read grants; empty if there are none
  */
-public record Permissions(Optional<Role> role, List<Grant> grants, Owner owner) {
+public record Permissions(
+    Optional<Role> role, List<Grant> grants, Owner owner, Map<String, Object> claims) {
   /** Allows every action. */
   public static final Permissions ALL = of(Role.ADMIN);
 
@@ -28,11 +30,12 @@ public record Permissions(Optional<Role> role, List<Grant> grants, Owner owner) 
 
   public Permissions {
     grants = List.copyOf(grants);
+    claims = Map.copyOf(claims);
   }
 
   /** Creates permissions that are not yet assigned to a principal. */
   public Permissions(Optional<Role> role, List<Grant> grants) {
-    this(role, grants, Owner.ANONYMOUS);
+    this(role, grants, Owner.ANONYMOUS, Map.of());
   }
 
   /** Returns permissions that consist of a role only. */
@@ -76,12 +79,50 @@ public record Permissions(Optional<Role> role, List<Grant> grants, Owner owner) 
     return new Permissions(
         Stream.concat(role.stream(), other.role.stream()).min(Role::compareTo),
         mergedGrants,
-        owner);
+        owner,
+        claims);
   }
 
   /** Returns the same role and grants for the given owner. */
   public Permissions assignedTo(Owner newOwner) {
-    return new Permissions(role, grants, newOwner);
+    return new Permissions(role, grants, newOwner, claims);
+  }
+
+  /** Returns these permissions with the given claims, unless no grant has a filter to use them. */
+  public Permissions withClaims(Map<String, Object> newClaims) {
+    return filterNames().isEmpty() ? this : new Permissions(role, grants, owner, newClaims);
+  }
+
+  /** Returns the names of the filters that the grants refer to. */
+  public List<String> filterNames() {
+    return grants.stream().flatMap(grant -> grant.filter().stream()).toList();
+  }
+
+  /** Returns whether a grant has exactly this action. */
+  public boolean hasGrant(Action action) {
+    return grants.stream().anyMatch(grant -> grant.action() == action);
+  }
+
+  /**
+   * Returns the names of the filters that restrict reading a topic. An event may be read if any of
+   * them matches, so an empty list allows none.
+   *
+   * @return absent if all events may be read
+   */
+  public Optional<List<String>> readFilters(String cluster, String topic) {
+    if (roleAllows(Action.READ)) {
+      return Optional.empty();
+    }
+    List<String> names = new ArrayList<>();
+    for (Grant grant : grants) {
+      if (grant.covers(Action.READ, Optional.of(cluster), Optional.of(topic), Optional.empty())) {
+        if (grant.filter().isEmpty()) {
+          return Optional.empty();
+        }
+        names.add(grant.filter().get());
+      }
+    }
+    return Optional.of(names);
   }
 
   /** Returns whether there is neither a role nor a grant. */

@@ -16,6 +16,7 @@ import io.ottla.security.authentication.Authentication;
 import io.ottla.security.authentication.Authenticator;
 import io.ottla.security.authentication.Principal;
 import io.ottla.security.authentication.RateLimits;
+import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Permissions;
 import java.text.ParseException;
 import java.time.Duration;
@@ -23,8 +24,11 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Collection;
 import java.util.Date;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import org.slf4j.Logger;
@@ -41,6 +45,10 @@ import org.slf4j.LoggerFactory;
 public final class IdentityProvider implements Authenticator {
   private static final Logger LOG = LoggerFactory.getLogger(IdentityProvider.class);
   private static final Duration OUTAGE_TOLERANCE = Duration.ofHours(1);
+
+  /** One hour, and a minute for the clock skew of the issuer. */
+  private static final Duration MAX_LIFETIME_IN_URL = Duration.ofMinutes(61);
+
   private static final int MAX_CACHED_TOKENS = 10_000;
   private static final int MAX_TOKEN_CHARS = 16 * 1024;
 
@@ -109,9 +117,12 @@ public final class IdentityProvider implements Authenticator {
 
   private Principal toPrincipal(JWTClaimsSet claims) {
     Instant expiresAt = claims.getExpirationTime().toInstant();
+    Map<String, Object> json = new HashMap<>(claims.toJSONObject());
+    json.values().removeIf(Objects::isNull);
     return new Principal(
         claims.getSubject(),
-        Permissions.ofNames(claimValues(claims.getClaim(config.claim())), config.permissions()),
+        Permissions.ofNames(claimValues(claims.getClaim(config.claim())), config.permissions())
+            .withClaims(json),
         RateLimits.NONE,
         Long.toString(expiresAt.getEpochSecond()),
         Authentication.PROVIDER);
@@ -127,10 +138,23 @@ public final class IdentityProvider implements Authenticator {
   }
 
   @Override
+  public boolean isAllowedInUrl(Principal principal) {
+    Permissions permissions = principal.permissions();
+    return principal.authentication() == Authentication.PROVIDER
+        && permissions.role().isEmpty()
+        && permissions.grants().stream().allMatch(grant -> grant.action() == Action.READ)
+        && !isValidAt(principal, clock.instant().plus(MAX_LIFETIME_IN_URL));
+  }
+
+  @Override
   public boolean isValid(Principal principal) {
+    return isValidAt(principal, clock.instant());
+  }
+
+  private static boolean isValidAt(Principal principal, Instant time) {
     try {
       Instant expiresAt = Instant.ofEpochSecond(Long.parseLong(principal.credentialId()));
-      return clock.instant().isBefore(expiresAt);
+      return time.isBefore(expiresAt);
     } catch (NumberFormatException e) {
       return false; // the principal belongs to another authenticator
     }

@@ -151,7 +151,8 @@ public final class TokenFile {
     return parse(disk.readAll(path));
   }
 
-  List<Token> parse(byte[] bytes) throws IOException {
+  /** Parses the contents of a token file, and fails like {@link #read}. */
+  public List<Token> parse(byte[] bytes) throws IOException {
     List<Token> tokens = new ArrayList<>();
     try {
       // Check the version first, because another version has other fields.

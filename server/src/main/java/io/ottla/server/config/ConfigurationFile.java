@@ -133,10 +133,10 @@ final class ConfigurationFile {
    */
   private static boolean collectTexts(Shape shape, YamlNode value, List<String> texts) {
     return switch (value) {
-      case YamlNode.Scalar scalar when shape != Shape.MAP -> texts.add(scalar.text());
+      case YamlNode.Scalar scalar when !shape.isMap() -> texts.add(scalar.text());
       case YamlNode.Sequence sequence when shape == Shape.LIST ->
           sequence.items().stream().allMatch(item -> collectTexts(Shape.SCALAR, item, texts));
-      case YamlNode.Mapping mapping when shape == Shape.MAP ->
+      case YamlNode.Mapping mapping when shape.isMap() ->
           mapping.entries().stream().allMatch(entry -> collectMapEntry(entry, texts));
       default -> false;
     };

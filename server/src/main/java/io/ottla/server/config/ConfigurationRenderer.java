@@ -63,15 +63,14 @@ final class ConfigurationRenderer {
               : texts.stream()
                   .map(ConfigurationRenderer::renderScalar)
                   .collect(Collectors.joining(", ", "[", "]"));
-      case MAP ->
+      case MAP, EXPRESSION_MAP ->
           texts.stream()
-              .map(ConfigurationRenderer::renderEntry)
+              .map(text -> renderEntry(text, type.shape().separatorIndex(text)))
               .collect(Collectors.joining(", ", "{", "}"));
     };
   }
 
-  private static String renderEntry(String text) {
-    int equalsIndex = text.lastIndexOf('=');
+  private static String renderEntry(String text, int equalsIndex) {
     return renderScalar(text.substring(0, equalsIndex))
         + ": "
         + renderScalar(text.substring(equalsIndex + 1));

@@ -6,12 +6,16 @@ import io.ottla.cluster.listener.ExtraListener;
 import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.cluster.membership.Membership;
 import io.ottla.cluster.membership.NodeConfig;
+import io.ottla.content.Filter;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.authorization.Grant;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
@@ -26,6 +30,7 @@ final class ConfigurationValidator {
     List<String> errors = new ArrayList<>();
     checkHost(configuration, errors);
     checkTls(configuration, errors);
+    checkFilters(configuration, errors);
     checkPeers(configuration, errors);
     checkAdvertised(configuration, errors);
     checkExtraListeners(configuration, errors);
@@ -194,6 +199,36 @@ final class ConfigurationValidator {
                 "has overlapping listeners at %s and %s; each needs one port per broker"
                     .formatted(firstPorts[i - 1], firstPorts[i])));
       }
+    }
+  }
+
+  /** Checks that the named filters compile, and that the configured grants refer only to them. */
+  private static void checkFilters(Configuration configuration, List<String> errors) {
+    Map<String, String> filters = configuration.find(Settings.FILTERS).orElse(Map.of());
+    filters.forEach(
+        (name, text) -> {
+          if (!Grant.isFilterName(name)) {
+            errors.add(
+                configuration.errorMessage(
+                    Settings.FILTERS,
+                    "has a name that is not 1 to 64 letters, digits, _ and -: " + name));
+          } else if (Filter.compileForGrant(text)
+              instanceof ServiceResult.Rejected<Filter>(var error)) {
+            errors.add(
+                configuration.errorMessage(
+                    Settings.FILTERS, "entry " + name + ": " + error.detail()));
+          }
+        });
+    for (var setting : List.of(Settings.OIDC_RIGHTS, Settings.TLS_CLIENT_RIGHTS)) {
+      configuration.find(setting).orElse(Map.of()).values().stream()
+          .flatMap(permissions -> permissions.filterNames().stream())
+          .filter(name -> !filters.containsKey(name))
+          .distinct()
+          .forEach(
+              name ->
+                  errors.add(
+                      configuration.errorMessage(
+                          setting, "uses filter " + name + ", which is not in filters")));
     }
   }
 

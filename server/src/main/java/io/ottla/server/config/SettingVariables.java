@@ -83,8 +83,10 @@ final class SettingVariables {
   }
 
   private static List<String> split(Setting<?> setting, String value) {
-    return setting.type().shape() == ValueType.Shape.SCALAR
-        ? List.of(value)
-        : Arrays.stream(value.split(",", -1)).map(String::strip).toList();
+    return switch (setting.type().shape()) {
+      case SCALAR -> List.of(value);
+      case LIST, MAP -> Arrays.stream(value.split(",", -1)).map(String::strip).toList();
+      case EXPRESSION_MAP -> value.lines().map(String::strip).toList();
+    };
   }
 }

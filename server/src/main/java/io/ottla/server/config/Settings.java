@@ -234,6 +234,12 @@ public final class Settings {
           ValueType.mapTo(ValueType.permissions()),
           "Maps values of the claim in oidc.claim to permissions.");
 
+  public static final Setting<Map<String, String>> FILTERS =
+      defineOptional(
+          "filters",
+          ValueType.namedFilters(),
+          "Named filters for read grants such as read:orders?mine. Must be the same on all nodes.");
+
   public static final Setting<Long> DISK_RESERVE =
       defineOptional(
           "disk_reserve",

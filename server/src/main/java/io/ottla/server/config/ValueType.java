@@ -34,7 +34,20 @@ public final class ValueType<T> {
     /** Any number of strings; a sequence in YAML. */
     LIST,
     /** Any number of {@code name=value} strings; a mapping in YAML. */
-    MAP
+    MAP,
+    /**
+     * Like {@link #MAP}, but the values may contain commas and {@code =}, and the names may not.
+     */
+    EXPRESSION_MAP;
+
+    boolean isMap() {
+      return this == MAP || this == EXPRESSION_MAP;
+    }
+
+    /** Returns the index of the {@code =} that ends the name of a map entry, or -1. */
+    int separatorIndex(String entry) {
+      return this == EXPRESSION_MAP ? entry.indexOf('=') : entry.lastIndexOf('=');
+    }
   }
 
   private static final List<String> BOOLEANS = List.of("true", "false");
@@ -302,15 +315,29 @@ public final class ValueType<T> {
    * written as {@code name=value}.
    */
   public static <T> ValueType<Map<String, T>> mapTo(ValueType<T> element) {
+    return map(Shape.MAP, element);
+  }
+
+  /**
+   * Returns the type of maps from names to filters. In an environment variable, each line is an
+   * entry.
+   */
+  public static ValueType<Map<String, String>> namedFilters() {
+    return map(
+        Shape.EXPRESSION_MAP,
+        scalar("FILTER", "a filter such as key == auth.sub", List.of(), text -> text));
+  }
+
+  private static <T> ValueType<Map<String, T>> map(Shape shape, ValueType<T> element) {
     return new ValueType<>(
-        Shape.MAP,
+        shape,
         "NAME=" + element.label,
         "a map in which each value is " + element.description,
         List.of(),
         (texts, directory) -> {
           Map<String, T> values = new LinkedHashMap<>();
           for (String text : texts) {
-            int equalsIndex = text.lastIndexOf('=');
+            int equalsIndex = shape.separatorIndex(text);
             require(equalsIndex > 0, text);
             values.put(
                 text.substring(0, equalsIndex),

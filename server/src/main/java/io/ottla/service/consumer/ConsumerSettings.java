@@ -3,6 +3,7 @@ package io.ottla.service.consumer;
 import io.ottla.state.group.model.Member.Subscription;
 import io.ottla.state.group.model.StartFrom;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The subscription of a consumer. Immutable.
@@ -12,15 +13,26 @@ import java.util.List;
  * @param sessionTimeoutMs how long the consumer may send no request before its partitions are
  *     reassigned
  * @param autoCommit whether a poll commits the offsets of the events that previous polls returned
+ * @param filter the text of the filter that selects the events to deliver
  */
 public record ConsumerSettings(
-    List<String> topics, StartFrom from, long sessionTimeoutMs, boolean autoCommit) {
+    List<String> topics,
+    StartFrom from,
+    long sessionTimeoutMs,
+    boolean autoCommit,
+    Optional<String> filter) {
   public ConsumerSettings {
     topics = List.copyOf(topics);
   }
 
+  /** Creates settings without a filter. */
+  public ConsumerSettings(
+      List<String> topics, StartFrom from, long sessionTimeoutMs, boolean autoCommit) {
+    this(topics, from, sessionTimeoutMs, autoCommit, Optional.empty());
+  }
+
   Subscription toSubscription() {
-    return new Subscription(topics, from, sessionTimeoutMs, autoCommit);
+    return new Subscription(topics, from, sessionTimeoutMs, autoCommit, filter);
   }
 
   static ConsumerSettings fromSubscription(Subscription subscription) {
@@ -28,6 +40,7 @@ public record ConsumerSettings(
         subscription.topics(),
         subscription.from(),
         subscription.sessionTimeoutMs(),
-        subscription.autoCommit());
+        subscription.autoCommit(),
+        subscription.filter());
   }
 }

@@ -1,6 +1,5 @@
 package io.ottla.service.fetch;
 
-import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.metrics.TopicTraffic;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceResult;
@@ -12,10 +11,10 @@ import java.time.Duration;
  * Thread-safe.
  */
 public final class FetchEvents {
-  private final TopicResolver resolver;
+  private final ReadResolver resolver;
   private final BatchReader batchReader;
 
-  public FetchEvents(TopicResolver resolver, BatchReader batchReader) {
+  public FetchEvents(ReadResolver resolver, BatchReader batchReader) {
     this.resolver = resolver;
     this.batchReader = batchReader;
   }

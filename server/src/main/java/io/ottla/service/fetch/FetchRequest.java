@@ -1,5 +1,6 @@
 package io.ottla.service.fetch;
 
+import io.ottla.content.Filter;
 import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.state.group.model.StartFrom;
 import java.util.Optional;
@@ -21,8 +22,9 @@ public record FetchRequest(
     Optional<Long> offset,
     Optional<StartFrom> from,
     Optional<StartFrom> until,
+    Optional<Filter> filter,
     ReadLimits limits) {
-  /** Creates an unbounded request without an expected topic id. */
+  /** Creates an unbounded request without an expected topic id or a filter. */
   public FetchRequest(
       Optional<String> cluster,
       String topic,
@@ -30,6 +32,15 @@ public record FetchRequest(
       Optional<Long> offset,
       Optional<StartFrom> from,
       ReadLimits limits) {
-    this(cluster, topic, Optional.empty(), partition, offset, from, Optional.empty(), limits);
+    this(
+        cluster,
+        topic,
+        Optional.empty(),
+        partition,
+        offset,
+        from,
+        Optional.empty(),
+        Optional.empty(),
+        limits);
   }
 }

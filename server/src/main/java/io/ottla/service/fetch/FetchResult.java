@@ -1,6 +1,7 @@
 package io.ottla.service.fetch;
 
 import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
+import io.ottla.service.fetch.reader.ScanSummary;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.LogOffsets;
 import io.ottla.storage.record.StoredRecord;
@@ -23,7 +24,8 @@ public record FetchResult(
     long startOffset,
     long nextOffset,
     LogOffsets offsets,
-    boolean fromLeader) {
+    boolean fromLeader,
+    ScanSummary scan) {
   /**
    * Returns whether the requested offset is past the leader's log end offset. Such an offset comes
    * from another topic or from data that has been lost.

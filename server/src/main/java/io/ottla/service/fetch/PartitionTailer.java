@@ -4,19 +4,17 @@ import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderCallException;
 import io.ottla.cluster.api.PartitionWaiters.Waiter;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicResolver;
-import io.ottla.cluster.api.TopicResolver.TopicRef;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.coordinator.ConsumerLookup;
 import io.ottla.service.coordinator.CoordinatorErrors;
-import io.ottla.service.coordinator.DeletionChecks;
+import io.ottla.service.fetch.ReadResolver.ReadableTopic;
 import io.ottla.service.fetch.reader.BatchReader;
 import io.ottla.service.fetch.reader.BatchReader.RecordRead;
 import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
-import io.ottla.service.fetch.reader.ReadLimits;
+import io.ottla.service.fetch.reader.FilteredScan;
 import io.ottla.service.fetch.reader.RecordCollector;
 import io.ottla.state.group.model.StartFrom;
 import io.ottla.state.metadata.Topic;
@@ -46,7 +44,7 @@ public final class PartitionTailer implements AutoCloseable {
   /** How long to keep retrying while no replica can serve the read. */
   private static final long RETRY_TIMEOUT_NANOS = Duration.ofSeconds(2).toNanos();
 
-  private final TopicResolver resolver;
+  private final ReadResolver resolver;
   private final ServingCluster cluster;
   private final Topic topic;
   private final FetchRequest request;
@@ -63,18 +61,25 @@ public final class PartitionTailer implements AutoCloseable {
    */
   private OptionalLong untilOffset = OptionalLong.empty();
 
+  /** The scan of the current response. */
+  private FilteredScan scan;
+
   private volatile boolean cancelled;
 
   /** Why the latest read attempt failed, if it was a request to a remote leader. */
   private Optional<ServiceError> callError = Optional.empty();
 
   private PartitionTailer(
-      TopicResolver resolver, TopicRef topicRef, FetchRequest request, BatchReader batchReader) {
+      ReadResolver resolver,
+      ReadableTopic topicRef,
+      FetchRequest request,
+      BatchReader batchReader) {
     this.resolver = resolver;
     this.cluster = topicRef.cluster();
     this.topic = topicRef.topic();
     this.request = request;
     this.batchReader = batchReader;
+    this.scan = topicRef.startScan(batchReader, request.limits().quota());
 
     this.nextOffset = request.offset().map(OptionalLong::of).orElse(OptionalLong.empty());
     this.waiter =
@@ -83,9 +88,9 @@ public final class PartitionTailer implements AutoCloseable {
 
   /** Opens a tailer at the requested start position. The caller must close it. */
   public static ServiceResult<PartitionTailer> open(
-      TopicResolver resolver, FetchRequest request, BatchReader batchReader) {
+      ReadResolver resolver, FetchRequest request, BatchReader batchReader) {
     return resolver
-        .topic(request.cluster(), request.topic())
+        .topic(request.cluster(), request.topic(), request.filter())
         .then(
             topicRef -> {
               Optional<ServiceError> error =
@@ -118,15 +123,14 @@ public final class PartitionTailer implements AutoCloseable {
 
   /**
    * Reads the next records, up to the request's limits. Blocks until a record is available, {@code
-   * maxWait} expires or {@link #cancel} is called. An unavailable replica is retried for up to two
-   * seconds, even if {@code maxWait} is shorter.
+   * maxWait} expires, the filter's scan limit is reached or {@link #cancel} is called. An
+   * unavailable replica is retried for up to two seconds, even if {@code maxWait} is shorter.
    */
   public ServiceResult<FetchResult> next(Duration maxWait) throws InterruptedException {
     long startNanos = System.nanoTime();
+    scan = scan.next();
     while (true) {
-      Optional<ServiceError> deletionError =
-          DeletionChecks.checkCluster(resolver, cluster)
-              .or(() -> DeletionChecks.checkTopic(cluster, topic.id(), topic.name()));
+      Optional<ServiceError> deletionError = resolver.checkDeleted(cluster, topic);
       if (deletionError.isPresent()) {
         return ServiceResult.rejected(deletionError.get());
       }
@@ -134,15 +138,16 @@ public final class PartitionTailer implements AutoCloseable {
       long waitedNanos = System.nanoTime() - startNanos;
       long remainingNanos = maxWait.toNanos() - waitedNanos;
       if (outcome.isPresent()) {
-        if (cancelled || isComplete() || !isEmpty(outcome.get())) {
+        if (cancelled || isComplete() || scan.isLimitReached() || !isEmpty(outcome.get())) {
           return outcome.get();
         }
-        if (hasAdvanced(outcome.get())) {
+        if (stoppedAfterGap(outcome.get())) {
           continue; // there may be a record after the gap
         }
         if (remainingNanos <= 0) {
           return outcome.get();
         }
+        scan.onEmptyPass();
         waiter.await(remainingNanos);
       } else if ((!cluster.isMultiNode() && selectSource().isEmpty())
           || waitedNanos >= RETRY_TIMEOUT_NANOS) {
@@ -213,9 +218,7 @@ public final class PartitionTailer implements AutoCloseable {
    * replica is unavailable.
    */
   private Optional<ServiceResult<FetchResult>> read(ReadSource source, long offset) {
-    ReadLimits limits = request.limits();
-    RecordCollector collector =
-        new RecordCollector(limits.maxEvents(), limits.maxBytes(), limits.memory());
+    RecordCollector collector = new RecordCollector(request.limits(), scan);
     untilOffset.ifPresent(collector::stopBefore);
     List<RecordRun> runs = new ArrayList<>();
     long position = offset;
@@ -301,7 +304,8 @@ public final class PartitionTailer implements AutoCloseable {
         offset,
         records.nextOffset(),
         records.offsets(),
-        source.isLeader());
+        source.isLeader(),
+        scan.summary());
   }
 
   private static boolean isEmpty(ServiceResult<FetchResult> outcome) {
@@ -311,10 +315,14 @@ public final class PartitionTailer implements AutoCloseable {
     };
   }
 
-  /** Returns whether an empty read skipped over an offset gap, such as one left by compaction. */
-  private static boolean hasAdvanced(ServiceResult<FetchResult> outcome) {
+  /**
+   * Returns whether an empty read skipped over an offset gap, such as one left by compaction,
+   * without reaching the end.
+   */
+  private static boolean stoppedAfterGap(ServiceResult<FetchResult> outcome) {
     return outcome instanceof ServiceResult.Ok<FetchResult>(FetchResult result)
-        && result.nextOffset() > result.startOffset();
+        && result.nextOffset() > result.startOffset()
+        && result.nextOffset() < result.offsets().lastStableOffset();
   }
 
   private ServiceError offsetOutOfRange(long offset, long startOffset) {

@@ -1,5 +1,6 @@
 package io.ottla.service.search;
 
+import io.ottla.service.fetch.reader.FilteredScan;
 import io.ottla.service.fetch.reader.RecordCollector;
 import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.OffsetLookup;
@@ -12,8 +13,10 @@ import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Searches an offset range of one partition backwards, one chunk at a time, and buffers the matches
@@ -35,6 +38,7 @@ final class PartitionSearch {
   private final SearchChunk.PartitionSource source;
   private final RecordFilter filter;
   private final EventFilter criteria;
+  private final FilteredScan scan;
 
   /** The matches that have not been consumed yet, newest first. */
   private final Deque<StoredRecord> buffered = new ArrayDeque<>();
@@ -63,6 +67,7 @@ final class PartitionSearch {
   PartitionSearch(
       SearchChunk.PartitionSource source,
       EventFilter criteria,
+      FilteredScan scan,
       long fromOffset,
       long nextOffset,
       boolean isDeferred)
@@ -71,6 +76,7 @@ final class PartitionSearch {
     this.isDeferred = isDeferred;
     this.source = source;
     this.criteria = criteria;
+    this.scan = scan;
     this.filter = new RecordFilter(criteria);
     this.startOffset =
         Math.max(offsets.logStartOffset(), Math.min(fromOffset, offsets.lastStableOffset()));
@@ -140,6 +146,11 @@ final class PartitionSearch {
   /** Returns whether the entire range has been searched and all matches have been consumed. */
   boolean isDone() {
     return remainingOffsets() == 0;
+  }
+
+  /** Returns whether the request has used up its allowance for CEL filters. */
+  boolean isScanLimitReached() {
+    return scan.isLimitReached();
   }
 
   /** Returns whether an event is buffered. */
@@ -260,8 +271,15 @@ final class PartitionSearch {
     if (!filter.mayMatch(batch)) {
       return;
     }
+    // With a read grant, the client's criteria must not see other events, since the time that they
+    // take would reveal content.
+    boolean selectsAll = scan.selectsAll();
+    Set<Long> selected = selectsAll ? Set.of() : selectOffsets(batch);
+    if (!selectsAll && selected.isEmpty()) {
+      return;
+    }
     RecordScanner records = batch.scanner();
-    if (!filter.mayMatch(records)) {
+    if (selectsAll && !filter.mayMatch(records)) {
       return;
     }
     Deque<StoredRecord> matches = new ArrayDeque<>();
@@ -269,6 +287,7 @@ final class PartitionSearch {
     while (records.next()) {
       if (records.offset() >= startOffset
           && records.offset() < nextOffset
+          && (selectsAll || selected.contains(records.offset()))
           && filter.matches(records)) {
         StoredRecord event = records.copyRecord();
         matches.addLast(event);
@@ -286,5 +305,31 @@ final class PartitionSearch {
       buffered.addLast(matches.removeLast());
     }
     bufferedBytes += matchBytes;
+  }
+
+  /**
+   * Returns the offsets in the batch that the CEL filters select. At the scan limit, raises {@link
+   * #scannedFromOffset} past the older records that were not evaluated.
+   */
+  private Set<Long> selectOffsets(RecordBatch batch) throws CorruptBatchException {
+    Set<Long> selected = new HashSet<>();
+    scan.resume(source.topicId());
+    try {
+      for (StoredRecord record : batch.records().reversed()) {
+        if (record.offset() < startOffset || record.offset() >= nextOffset) {
+          continue;
+        }
+        if (scan.matches(record)) {
+          selected.add(record.offset());
+        }
+        if (scan.isLimitReached()) {
+          scannedFromOffset = record.offset();
+          break;
+        }
+      }
+    } finally {
+      scan.pause();
+    }
+    return selected;
   }
 }

@@ -2,15 +2,15 @@ package io.ottla.service.search;
 
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderCallException;
-import io.ottla.cluster.api.TopicResolver;
-import io.ottla.cluster.api.TopicResolver.TopicRef;
-import io.ottla.platform.metrics.TopicTraffic;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.coordinator.ConsumerLookup;
 import io.ottla.service.coordinator.CoordinatorErrors;
-import io.ottla.service.coordinator.DeletionChecks;
+import io.ottla.service.fetch.ReadResolver;
+import io.ottla.service.fetch.ReadResolver.ReadableTopic;
+import io.ottla.service.fetch.reader.BatchReader;
+import io.ottla.service.fetch.reader.FilteredScan;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.PartitionReader;
 import java.io.IOException;
@@ -30,17 +30,17 @@ public final class SearchEvents {
   /** The time after which a request starts no further chunk. */
   private static final long TIME_BUDGET_NANOS = Duration.ofMillis(900).toNanos();
 
-  private final TopicResolver resolver;
-  private final TopicTraffic traffic;
+  private final ReadResolver resolver;
+  private final BatchReader batchReader;
 
   /**
    * Creates the service.
    *
-   * @param traffic counts the events that searches return
+   * @param batchReader counts the events that searches evaluate and return
    */
-  public SearchEvents(TopicResolver resolver, TopicTraffic traffic) {
+  public SearchEvents(ReadResolver resolver, BatchReader batchReader) {
     this.resolver = resolver;
-    this.traffic = traffic;
+    this.batchReader = batchReader;
   }
 
   /**
@@ -51,7 +51,7 @@ public final class SearchEvents {
    */
   public ServiceResult<SearchResult> search(SearchRequest request) {
     return resolver
-        .topic(request.cluster(), request.topic())
+        .topic(request.cluster(), request.topic(), request.expression())
         .then(
             topicRef -> {
               Optional<SearchCursor> cursor = request.cursor().flatMap(SearchCursor::decode);
@@ -107,7 +107,7 @@ public final class SearchEvents {
   }
 
   private ServiceResult<SearchResult> search(
-      TopicRef topicRef, SearchRequest request, Optional<SearchCursor> cursor) {
+      ReadableTopic topicRef, SearchRequest request, Optional<SearchCursor> cursor) {
     Topic topic = topicRef.topic();
     int firstPartition = request.partition().orElse(0);
     int partitionCount =
@@ -129,11 +129,12 @@ public final class SearchEvents {
       }
       partitions.add(new SearchChunk.PartitionSource(reader.get(), topic.id(), partition));
     }
+    FilteredScan scan = topicRef.startScan(batchReader, request.quota());
     try {
       SearchPlan plan =
           cursor.isPresent()
-              ? SearchPlan.resume(partitions, request.filter(), cursor.get().offsets())
-              : SearchPlan.create(partitions, request.filter());
+              ? SearchPlan.resume(partitions, request.filter(), scan, cursor.get().offsets())
+              : SearchPlan.create(partitions, request.filter(), scan);
       return ServiceResult.ok(run(topic, request, plan, fromLeaders));
     } catch (LeaderCallException e) {
       return ServiceResult.rejected(e.error());
@@ -153,7 +154,7 @@ public final class SearchEvents {
       }
     }
     if (!search.events().isEmpty()) {
-      traffic.add(topic.id(), search.events().size(), search.eventBytes());
+      batchReader.traffic().add(topic.id(), search.events().size(), search.eventBytes());
     }
     long remaining = search.remainingOffsets();
     return new SearchResult(
@@ -166,17 +167,18 @@ public final class SearchEvents {
             : Optional.of(
                 new SearchCursor(topic.id(), request.filterHash(), plan.offsets()).encode()),
         search.corruptRanges(),
-        fromLeaders);
+        fromLeaders,
+        plan.scan().summary().errors());
   }
 
   /**
    * Returns the error for an unreadable partition: either its cluster or topic was deleted, or it
    * has no leader.
    */
-  private ServiceError unavailableError(TopicRef topicRef) {
+  private ServiceError unavailableError(ReadableTopic topicRef) {
     Topic topic = topicRef.topic();
-    return DeletionChecks.checkCluster(resolver, topicRef.cluster())
-        .or(() -> DeletionChecks.checkTopic(topicRef.cluster(), topic.id(), topic.name()))
+    return resolver
+        .checkDeleted(topicRef.cluster(), topic)
         .orElseGet(() -> CoordinatorErrors.noLeader("a partition of topic " + topic.name()));
   }
 }

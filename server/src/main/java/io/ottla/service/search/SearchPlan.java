@@ -1,5 +1,6 @@
 package io.ottla.service.search;
 
+import io.ottla.service.fetch.reader.FilteredScan;
 import io.ottla.state.partition.OffsetLookup;
 import io.ottla.storage.record.CorruptBatchException;
 import java.io.IOException;
@@ -18,7 +19,10 @@ final class SearchPlan {
   private final List<PartitionSearch> searches = new ArrayList<>();
   private final boolean hasDeferredRanges;
 
-  private SearchPlan(boolean hasDeferredRanges) {
+  private final FilteredScan scan;
+
+  private SearchPlan(boolean hasDeferredRanges, FilteredScan scan) {
+    this.scan = scan;
     this.hasDeferredRanges = hasDeferredRanges;
   }
 
@@ -31,15 +35,16 @@ final class SearchPlan {
   }
 
   /** Creates a plan that starts at the current end of each partition. */
-  static SearchPlan create(List<SearchChunk.PartitionSource> partitions, EventFilter filter)
+  static SearchPlan create(
+      List<SearchChunk.PartitionSource> partitions, EventFilter filter, FilteredScan scan)
       throws IOException {
-    SearchPlan plan = new SearchPlan(filter.untilMs().isPresent());
+    SearchPlan plan = new SearchPlan(filter.untilMs().isPresent(), scan);
     for (SearchChunk.PartitionSource partition : partitions) {
       if (plan.hasDeferredRanges) {
         long deferredStart = firstOffsetAfter(partition, filter.untilMs().getAsLong());
         plan.addRanges(partition, filter, deferredStart, deferredStart, Long.MAX_VALUE);
       } else {
-        plan.searches.add(new PartitionSearch(partition, filter, 0, Long.MAX_VALUE, false));
+        plan.searches.add(new PartitionSearch(partition, filter, scan, 0, Long.MAX_VALUE, false));
       }
     }
     return plan;
@@ -52,9 +57,12 @@ final class SearchPlan {
    *     the same
    */
   static SearchPlan resume(
-      List<SearchChunk.PartitionSource> partitions, EventFilter filter, List<Long> offsets)
+      List<SearchChunk.PartitionSource> partitions,
+      EventFilter filter,
+      FilteredScan scan,
+      List<Long> offsets)
       throws IOException {
-    SearchPlan plan = new SearchPlan(filter.untilMs().isPresent());
+    SearchPlan plan = new SearchPlan(filter.untilMs().isPresent(), scan);
     for (int i = 0; i < partitions.size(); i++) {
       if (plan.hasDeferredRanges) {
         plan.addRanges(
@@ -64,7 +72,8 @@ final class SearchPlan {
             offsets.get(3 * i + 1),
             offsets.get(3 * i + 2));
       } else {
-        plan.searches.add(new PartitionSearch(partitions.get(i), filter, 0, offsets.get(i), false));
+        plan.searches.add(
+            new PartitionSearch(partitions.get(i), filter, scan, 0, offsets.get(i), false));
       }
     }
     return plan;
@@ -77,8 +86,8 @@ final class SearchPlan {
       long deferredStart,
       long deferredEnd)
       throws IOException {
-    searches.add(new PartitionSearch(partition, filter, 0, nextOffset, false));
-    searches.add(new PartitionSearch(partition, filter, deferredStart, deferredEnd, true));
+    searches.add(new PartitionSearch(partition, filter, scan, 0, nextOffset, false));
+    searches.add(new PartitionSearch(partition, filter, scan, deferredStart, deferredEnd, true));
   }
 
   /**
@@ -98,6 +107,11 @@ final class SearchPlan {
       // Fall back to searching the entire partition from its end, which skips corrupt batches.
       return Long.MAX_VALUE;
     }
+  }
+
+  /** Returns the scan that all ranges share. */
+  FilteredScan scan() {
+    return scan;
   }
 
   /** Returns one search per offset range. */

@@ -1,5 +1,7 @@
 package io.ottla.service.search;
 
+import io.ottla.content.Filter;
+import io.ottla.security.authentication.QuotaTracker;
 import java.util.Optional;
 import java.util.OptionalInt;
 
@@ -7,15 +9,19 @@ import java.util.OptionalInt;
  * A request to start or resume a search of a topic.
  *
  * @param partition the partition to search, or empty for all partitions
+ * @param expression a CEL filter that events must match as well
  * @param filterHash a hash of the filters, used to reject a cursor from a different search
  * @param maxEvents the maximum number of events to return, at least 1
  * @param cursor the cursor from the previous response, or empty to start at the newest events
+ * @param quota is charged for the events that a CEL filter skips
  */
 public record SearchRequest(
     Optional<String> cluster,
     String topic,
     OptionalInt partition,
     EventFilter filter,
+    Optional<Filter> expression,
     int filterHash,
     int maxEvents,
-    Optional<String> cursor) {}
+    Optional<String> cursor,
+    QuotaTracker quota) {}

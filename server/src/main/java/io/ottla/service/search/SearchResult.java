@@ -15,6 +15,7 @@ import java.util.Optional;
  * @param corruptRanges the offsets that were skipped because they are corrupt
  * @param fromLeaders false if a partition had no leader, so that its most up-to-date verified
  *     replica was searched instead
+ * @param filterErrors the number of events on which the CEL filter could not be evaluated
  */
 public record SearchResult(
     Topic topic,
@@ -23,4 +24,5 @@ public record SearchResult(
     long remainingOffsets,
     Optional<String> cursor,
     List<CorruptOffsetRange> corruptRanges,
-    boolean fromLeaders) {}
+    boolean fromLeaders,
+    long filterErrors) {}

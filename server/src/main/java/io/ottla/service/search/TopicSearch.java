@@ -100,6 +100,7 @@ final class TopicSearch {
       collectNewest();
     } while (!isFull
         && !unfinished.isEmpty()
+        && !unfinished.element().isScanLimitReached()
         && corruptRanges.size() < MAX_CORRUPT_RANGES
         && System.nanoTime() - startNanos < timeBudgetNanos);
     if (searchedOffsets() == 0) {

@@ -20,13 +20,44 @@ final class GroupChecks {
   static Optional<GroupError> validatePoll(
       Group group, Optional<Member> member, GroupRequest.Poll request) {
     Optional<GroupError> error = checkHttpProtocol(group);
-    if (error.isEmpty() && member.isEmpty() && request.initialSubscription().isEmpty()) {
+    boolean canJoin =
+        request.initialSubscription().filter(initial -> !initial.topics().isEmpty()).isPresent();
+    if (error.isEmpty() && member.isEmpty() && !canJoin) {
       error = Optional.of(new GroupError.UnknownMember(request.memberId()));
     }
     if (error.isEmpty() && request.cursor().isPresent()) {
       error = Polls.validateCursor(group, request.cursor().get(), request.memberId());
     }
-    return error;
+    return error.or(() -> checkPollFilter(group, member, request));
+  }
+
+  private static Optional<GroupError> checkPollFilter(
+      Group group, Optional<Member> member, GroupRequest.Poll request) {
+    Optional<String> requested = request.initialSubscription().flatMap(Member.Subscription::filter);
+    if (member.isEmpty()) {
+      return checkFilter(group, requested);
+    }
+    return requested.isPresent() && !requested.equals(member.get().subscription().filter())
+        ? Optional.of(new GroupError.FilterDiffers(request.memberId()))
+        : checkReactivation(group, member.get());
+  }
+
+  /**
+   * Returns an error if the member is inactive, and members with another filter have since joined.
+   */
+  static Optional<GroupError> checkReactivation(Group group, Member member) {
+    return member.active() ? Optional.empty() : checkFilter(group, member.subscription().filter());
+  }
+
+  /**
+   * Returns an error if the active members have another filter, because each side would commit past
+   * the other's events.
+   */
+  static Optional<GroupError> checkFilter(Group group, Optional<String> filter) {
+    return group.members().values().stream()
+        .filter(member -> member.active() && !member.subscription().filter().equals(filter))
+        .findFirst()
+        .map(member -> new GroupError.FilterDiffers(member.id()));
   }
 
   static GroupError stalePollError(PollPlan plan, Optional<Member> member) {

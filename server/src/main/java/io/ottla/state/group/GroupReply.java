@@ -7,6 +7,7 @@ import io.ottla.state.group.model.Member.Ownership;
 import io.ottla.state.group.model.StartFrom;
 import io.ottla.state.group.model.TopicPartition;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -56,7 +57,8 @@ public sealed interface GroupReply {
       Membership membership,
       SortedMap<TopicPartition, Long> positions,
       SortedMap<TopicPartition, Integer> leaderEpochs,
-      SortedMap<TopicPartition, StartFrom> unresolvedStarts)
+      SortedMap<TopicPartition, StartFrom> unresolvedStarts,
+      Optional<String> filter)
       implements GroupReply {}
 
   /**

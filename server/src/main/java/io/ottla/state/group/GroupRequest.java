@@ -21,8 +21,9 @@ public sealed interface GroupRequest {
    *
    * @param topics the topics to read, or empty to use the member's subscription; they replace the
    *     subscription unless it already includes them all
-   * @param initialSubscription the subscription with which an unknown member joins; if empty, an
-   *     unknown member is rejected
+   * @param initialSubscription the subscription with which an unknown member joins; if it is absent
+   *     or has no topics, an unknown member is rejected. If it has a filter, a known member must
+   *     have the same one
    * @param autoCommit if present, overrides the subscription's setting
    * @param autoCommitIntervalMs the minimum interval between automatic commits
    * @param cursor the cursor of an earlier response from which to resume, if any

@@ -43,7 +43,8 @@ import java.util.function.Predicate;
  * Sessions and positions are kept in memory only, so a new coordinator starts without them.
  *
  * <p>Invariants, which also hold for pending decisions: a partition has at most one owner; a commit
- * by position or cursor never lowers the committed offset; and generations never decrease.
+ * by position or cursor never lowers the committed offset; the active members of a group have the
+ * same filter; and generations never decrease.
  *
  * <p>Not thread-safe. Does no I/O and reads no clock.
  */
@@ -123,7 +124,9 @@ public final class HttpGroupCoordinator {
   /** Adds a member, or changes its subscription. */
   public Decision<Membership> join(GroupRequest.Join request, ExistingTopics topics, long nowMs) {
     GroupDraft draft = converter.httpDraft(request.group(), nowMs);
-    Optional<GroupError> error = GroupChecks.checkHttpProtocol(draft.group());
+    Optional<GroupError> error =
+        GroupChecks.checkHttpProtocol(draft.group())
+            .or(() -> GroupChecks.checkFilter(draft.group(), request.subscription().filter()));
     if (error.isPresent()) {
       return Decision.denied(error.get());
     }
@@ -292,8 +295,13 @@ public final class HttpGroupCoordinator {
     if (error.isPresent()) {
       return Decision.denied(error.get());
     }
+    Member member = draft.group().member(request.memberId()).orElseThrow();
+    error = GroupChecks.checkReactivation(draft.group(), member);
+    if (error.isPresent()) {
+      return Decision.denied(error.get());
+    }
     sessions.findOrCreate(draft.group(), request.memberId(), nowMs).touch(nowMs);
-    activateMember(draft, draft.group().member(request.memberId()).orElseThrow(), topics, nowMs);
+    activateMember(draft, member, topics, nowMs);
     return grant(draft, membership(draft, request.memberId()));
   }
 

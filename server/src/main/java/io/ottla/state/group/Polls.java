@@ -126,7 +126,14 @@ final class Polls {
                   () -> starts.put(partition, startPolicy(group, member, partition)));
             });
     return new PollPlan(
-        group.name(), member.id(), pollId, membership, positions, leaderEpochs, starts);
+        group.name(),
+        member.id(),
+        pollId,
+        membership,
+        positions,
+        leaderEpochs,
+        starts,
+        member.subscription().filter());
   }
 
   /**

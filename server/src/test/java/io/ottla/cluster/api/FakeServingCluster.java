@@ -88,4 +88,9 @@ public interface FakeServingCluster extends ServingCluster {
   default boolean hasLocalRestore() {
     return false;
   }
+
+  @Override
+  default boolean supportsConsumerFilters() {
+    return true;
+  }
 }

@@ -15,6 +15,7 @@ import io.ottla.service.admin.Topics;
 import io.ottla.service.fetch.FetchEvents;
 import io.ottla.service.fetch.FetchRequest;
 import io.ottla.service.fetch.FetchResult;
+import io.ottla.service.fetch.ReadResolver;
 import io.ottla.service.fetch.reader.BatchReader;
 import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.service.produce.ProduceEvents;
@@ -142,7 +143,8 @@ class CompactorTest {
       long bytesBefore = topicSizeBytes(deployment);
       TestDeployment.repeatUntil(
           compactor(deployment)::sweep, () -> topicSizeBytes(deployment) < bytesBefore / 2);
-      var fetcher = new FetchEvents(deployment.deployment(), new BatchReader());
+      var fetcher =
+          new FetchEvents(new ReadResolver(deployment.deployment(), Map.of()), new BatchReader());
 
       List<Long> retained = fetchOffsets(fetcher, 0, 1_000);
 
@@ -189,7 +191,8 @@ class CompactorTest {
       deployment.createCluster("c1", 1);
       createTopic(deployment, CleanupPolicy.DELETE);
       publish(deployment, 150);
-      var fetcher = new FetchEvents(deployment.deployment(), new BatchReader());
+      var fetcher =
+          new FetchEvents(new ReadResolver(deployment.deployment(), Map.of()), new BatchReader());
       List<Long> originalOffsets = fetchOffsets(fetcher, 0, 1_000);
       long bytesBefore = topicSizeBytes(deployment);
       value(alter(deployment, CleanupPolicy.COMPACT));
@@ -197,7 +200,8 @@ class CompactorTest {
       TestDeployment.repeatUntil(
           compactor(deployment)::sweep, () -> topicSizeBytes(deployment) < bytesBefore / 2);
 
-      var newFetcher = new FetchEvents(deployment.deployment(), new BatchReader());
+      var newFetcher =
+          new FetchEvents(new ReadResolver(deployment.deployment(), Map.of()), new BatchReader());
       assertThat(fetchOffsets(fetcher, 0, 1_000))
           .isNotEqualTo(originalOffsets)
           .isEqualTo(fetchOffsets(newFetcher, 0, 1_000));

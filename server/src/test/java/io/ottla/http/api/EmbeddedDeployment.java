@@ -24,6 +24,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** An in-process, single-node deployment with an HTTP server on an ephemeral port. */
@@ -38,7 +39,8 @@ final class EmbeddedDeployment implements AutoCloseable {
         Services.of(
             deployment,
             InstantSource.system(),
-            new WebhookClient(new EndpointPolicy(true, List.of())));
+            new WebhookClient(new EndpointPolicy(true, List.of())),
+            Map.of());
     this.server = HttpServer.start(config);
     server.serve(services);
   }

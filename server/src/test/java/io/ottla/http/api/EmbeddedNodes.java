@@ -74,7 +74,8 @@ final class EmbeddedNodes implements AutoCloseable {
                   DiskReserve.automatic()),
               () -> join(directory, joinAddresses, address, clock, server, build));
       Services services =
-          Services.of(deployment, clock, new WebhookClient(new EndpointPolicy(true, List.of())));
+          Services.of(
+              deployment, clock, new WebhookClient(new EndpointPolicy(true, List.of())), Map.of());
       server.serve(services);
       return new Node(deployment, services, server);
     }

@@ -8,6 +8,7 @@ import io.ottla.http.routing.Request;
 import io.ottla.http.routing.RequestHandler;
 import io.ottla.http.wire.head.RequestHeaders;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.security.authorization.Permissions.Role;
 import io.ottla.security.token.Token;
@@ -55,8 +56,10 @@ class UncommittedTokenChangeTest {
 
   @Test
   void respondsWithNotCommittedAndLeavesTokensUnchanged() throws Exception {
-    assertNotCommitted(new TokenRoutes(tokens)::create, Map.of("name", "shop", "role", "admin"));
-    assertNotCommitted(new TokenRoutes(tokens)::revoke, Map.of());
+    assertNotCommitted(
+        new TokenRoutes(tokens, ServiceResult::ok)::create,
+        Map.of("name", "shop", "role", "admin"));
+    assertNotCommitted(new TokenRoutes(tokens, ServiceResult::ok)::revoke, Map.of());
 
     assertThat(tokens.list().stream().map(Token::name)).containsExactly("me");
   }

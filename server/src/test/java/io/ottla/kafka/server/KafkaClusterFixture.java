@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.OptionalInt;
@@ -50,7 +51,8 @@ final class KafkaClusterFixture implements AutoCloseable {
         Services.of(
             deployment,
             InstantSource.system(),
-            new WebhookClient(new EndpointPolicy(true, List.of())));
+            new WebhookClient(new EndpointPolicy(true, List.of())),
+            Map.of());
     unwrap(
         services
             .clusters()

@@ -115,7 +115,8 @@ class ConsumeTest {
             PollEvents.DEFAULT_SESSION_TIMEOUT,
             new ReadLimits(10, 1, Duration.ZERO),
             Set.of(),
-            MemberClient.UNKNOWN);
+            MemberClient.UNKNOWN,
+            Optional.empty());
     assertThat(texts(value(fixture.pollService.poll(oneByteRequest))))
         .containsExactly("d".repeat(5_000));
     assertThat(texts(value(fixture.pollService.poll(oneByteRequest)))).containsExactly("e");
@@ -298,6 +299,7 @@ class ConsumeTest {
             Optional.of(result.topic().id()),
             0,
             Optional.of(0L),
+            Optional.empty(),
             Optional.empty(),
             Optional.empty(),
             ConsumerFixture.DEFAULT_LIMITS);

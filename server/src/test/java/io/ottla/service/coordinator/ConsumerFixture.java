@@ -27,6 +27,7 @@ import io.ottla.service.consumer.poll.PollEvents.PollRequest.AutoCommit;
 import io.ottla.service.consumer.poll.PollEvents.PollResult;
 import io.ottla.service.consumer.stream.StreamEvents;
 import io.ottla.service.fetch.FetchEvents;
+import io.ottla.service.fetch.ReadResolver;
 import io.ottla.service.fetch.reader.BatchReader;
 import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.service.produce.ProduceEvents;
@@ -41,6 +42,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -78,7 +80,7 @@ final class ConsumerFixture implements AutoCloseable {
     streamService = new StreamEvents(directory, coordinators, batchReader);
     commitService = new CommitOffsets(directory, coordinators);
     describeOffsets = new DescribeOffsets(directory, coordinators);
-    fetchService = new FetchEvents(directory, batchReader);
+    fetchService = new FetchEvents(new ReadResolver(directory, Map.of()), batchReader);
     createService = new Consumers(directory, coordinators);
     describeConsumers = new DescribeConsumers(directory, coordinators);
     deleteService = new Consumers(directory, coordinators);
@@ -193,7 +195,8 @@ final class ConsumerFixture implements AutoCloseable {
         PollEvents.DEFAULT_SESSION_TIMEOUT,
         poll.limits(),
         Set.of(),
-        MemberClient.UNKNOWN);
+        MemberClient.UNKNOWN,
+        Optional.empty());
   }
 
   PollResult poll(Poll poll) {

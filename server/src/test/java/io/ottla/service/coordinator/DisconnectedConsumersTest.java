@@ -86,7 +86,8 @@ class DisconnectedConsumersTest {
         base.sessionTimeout(),
         base.limits(),
         base.paused(),
-        MemberClient.UNKNOWN);
+        MemberClient.UNKNOWN,
+        Optional.empty());
   }
 
   @Test

@@ -155,7 +155,8 @@ class StreamsTest {
         base.sessionTimeout(),
         base.limits(),
         base.paused(),
-        MemberClient.UNKNOWN);
+        MemberClient.UNKNOWN,
+        Optional.empty());
   }
 
   private static List<String> texts(Chunk chunk) {

@@ -146,7 +146,8 @@ class RandomSearchTest {
     boolean mutateLogs = random.nextInt(3) == 0;
     int maxEvents = 1 + random.nextInt(random.nextBoolean() ? 5 : 500);
     List<FoundEvent> found = new ArrayList<>();
-    SearchPlan plan = SearchPlan.create(logs.sources(), criteria.filter());
+    SearchPlan plan =
+        SearchPlan.create(logs.sources(), criteria.filter(), TopicSearchTest.unfiltered());
     List<Long> offsets = List.of();
     boolean hasMore = true;
     while (hasMore) {
@@ -162,7 +163,9 @@ class RandomSearchTest {
       if (mutateLogs) {
         maybeTrimAndCompact();
       }
-      plan = SearchPlan.resume(logs.sources(), criteria.filter(), cursor.offsets());
+      plan =
+          SearchPlan.resume(
+              logs.sources(), criteria.filter(), TopicSearchTest.unfiltered(), cursor.offsets());
     }
 
     List<String> eventIds =

@@ -2,6 +2,10 @@ package io.ottla.service.search;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.content.ReadFilter;
+import io.ottla.security.authentication.QuotaTracker;
+import io.ottla.service.fetch.reader.FilteredScan;
+import io.ottla.service.fetch.reader.FilteredScans;
 import io.ottla.storage.log.LogConfig;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatchBuilder;
@@ -47,7 +51,9 @@ class TopicSearchTest {
 
       TopicSearch search =
           new TopicSearch(
-              SearchPlan.create(logs.sources(), EventFilter.NONE).searches(), 100, Long.MAX_VALUE);
+              SearchPlan.create(logs.sources(), EventFilter.NONE, unfiltered()).searches(),
+              100,
+              Long.MAX_VALUE);
       search.run();
 
       assertThat(timestampsOf(search)).containsExactly(8L, 7L, 6L, 5L, 3L, 2L, 1L, 0L);
@@ -64,7 +70,7 @@ class TopicSearchTest {
         append(logs, i % 20, i, largeValue);
       }
       List<Long> timestamps = new ArrayList<>();
-      SearchPlan plan = SearchPlan.create(logs.sources(), EventFilter.NONE);
+      SearchPlan plan = SearchPlan.create(logs.sources(), EventFilter.NONE, unfiltered());
       while (timestamps.size() < 40) {
         TopicSearch search = new TopicSearch(plan.searches(), 100, Long.MAX_VALUE);
         search.run();
@@ -73,7 +79,7 @@ class TopicSearchTest {
         assertThat(search.events()).hasSize(1);
         assertThat(plan.searches().stream().mapToLong(PartitionSearch::bufferedBytes).sum())
             .isLessThan(9_000_000);
-        plan = SearchPlan.resume(logs.sources(), EventFilter.NONE, plan.offsets());
+        plan = SearchPlan.resume(logs.sources(), EventFilter.NONE, unfiltered(), plan.offsets());
       }
 
       assertThat(timestamps.stream().map(time -> -time)).isSorted();
@@ -87,15 +93,19 @@ class TopicSearchTest {
         append(logs, i, i, new byte[1]);
       }
       List<Long> timestamps = new ArrayList<>();
-      SearchPlan plan = SearchPlan.create(logs.sources(), EventFilter.NONE);
+      SearchPlan plan = SearchPlan.create(logs.sources(), EventFilter.NONE, unfiltered());
       for (int i = 0; i < 50; i++) {
         TopicSearch search = new TopicSearch(plan.searches(), 100, 0);
         search.run();
         timestamps.addAll(timestampsOf(search));
-        plan = SearchPlan.resume(logs.sources(), EventFilter.NONE, plan.offsets());
+        plan = SearchPlan.resume(logs.sources(), EventFilter.NONE, unfiltered(), plan.offsets());
       }
 
       assertThat(timestamps).hasSize(50).doesNotHaveDuplicates();
     }
+  }
+
+  static FilteredScan unfiltered() {
+    return new FilteredScans().start(ReadFilter.NONE, _ -> "t", QuotaTracker.UNLIMITED);
   }
 }

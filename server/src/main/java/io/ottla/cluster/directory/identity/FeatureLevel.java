@@ -1,5 +1,8 @@
 package io.ottla.cluster.directory.identity;
 
+import io.ottla.security.authorization.Action;
+import io.ottla.security.authorization.Permissions;
+
 /**
  * Feature levels, which determine the formats that a deployment may write. Each level includes the
  * lower ones. A new deployment starts at the highest level that its nodes support. After that, only
@@ -32,8 +35,16 @@ public final class FeatureLevel {
   /** Queues with a filter or with order by key. */
   public static final int QUEUE_SCANS = 2;
 
+  /** Filters of consumers, and read grants in the token file. */
+  public static final int FILTERS = 2;
+
   /** The highest level that this build supports. */
   public static final int LATEST = TOPIC_SETTINGS;
 
   private FeatureLevel() {}
+
+  /** Returns the lowest level at which a token with these permissions may be stored. */
+  public static int requiredBy(Permissions permissions) {
+    return permissions.hasGrant(Action.READ) ? FILTERS : V1_0;
+  }
 }

@@ -1,13 +1,18 @@
 package io.ottla.http.handler.event;
 
+import io.ottla.content.Filter;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
+import io.ottla.http.routing.RequestHandler;
+import io.ottla.security.authorization.Action;
+import io.ottla.security.authorization.Permissions;
 import io.ottla.service.consumer.poll.PollEvents;
 import io.ottla.service.consumer.poll.PollEvents.PollRequest;
 import io.ottla.service.consumer.poll.PollEvents.PollResult.NamedPartition;
+import io.ottla.service.consumer.poll.PollTopic.TopicRequest;
 import io.ottla.service.fetch.FetchRequest;
 import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.state.group.model.StartFrom;
@@ -54,13 +59,13 @@ final class EventsQuery {
           "follow",
           "cursors",
           "text",
+          "filter",
           LAST_EVENT_ID);
   private static final List<String> CONSUMER_FIELDS =
       List.of(
           "consumer_id",
           "group",
           "client_id",
-          "cursor",
           "auto_commit",
           "auto_commit_interval_ms",
           "session_timeout_ms",
@@ -88,8 +93,15 @@ final class EventsQuery {
   private final ResponseFormat format;
   private final String lastEventId;
   private final Request request;
+  private final Optional<Filter> filter;
 
-  private EventsQuery(Fields fields, ResponseFormat format, String lastEventId, Request request) {
+  private EventsQuery(
+      Fields fields,
+      ResponseFormat format,
+      String lastEventId,
+      Request request,
+      Optional<Filter> filter) {
+    this.filter = filter;
     this.fields = fields;
     this.format = format;
     this.lastEventId = lastEventId;
@@ -99,16 +111,18 @@ final class EventsQuery {
   static EventsQuery parse(Request request) throws InvalidJsonException, ProblemException {
     Fields fields = request.fields(FIELDS);
     ResponseFormat format = ResponseFormat.negotiate(request.accept(), fields);
+    Optional<Filter> filter = RequestHandler.orProblem(fields.filter());
     String queryId = fields.text(LAST_EVENT_ID).orElse("");
     if (format != ResponseFormat.SERVER_SENT_EVENTS) {
       if (!queryId.isEmpty()) {
         throw InvalidJsonException.field(
             LAST_EVENT_ID, "\"lastEventId\" requires Accept: text/event-stream.");
       }
-      return new EventsQuery(fields, format, "", request);
+      return new EventsQuery(fields, format, "", request, filter);
     }
     String headerId = request.lastEventId().trim();
-    return new EventsQuery(fields, format, headerId.isEmpty() ? queryId : headerId, request);
+    return new EventsQuery(
+        fields, format, headerId.isEmpty() ? queryId : headerId, request, filter);
   }
 
   ResponseFormat format() {
@@ -130,9 +144,69 @@ final class EventsQuery {
     return fields.bool("text").orElse(false);
   }
 
-  /** Returns whether this query reads a partition without a consumer. */
-  boolean isPartitionRead() {
-    return fields.has("partition") || fields.has("offset");
+  /** What a query reads. */
+  enum Source {
+    /** One partition, without a consumer. */
+    PARTITION,
+    /** All partitions of a topic, without a consumer. */
+    TOPIC,
+    /** The partitions that are assigned to a consumer. */
+    CONSUMER
+  }
+
+  /**
+   * Returns what this query reads. The default is a consumer, except for a principal that has only
+   * a read grant on the topic.
+   */
+  Source source() throws InvalidJsonException, ProblemException {
+    if (fields.hasText("partition", "all")) {
+      return Source.TOPIC;
+    }
+    if (fields.has("partition") || fields.has("offset")) {
+      return Source.PARTITION;
+    }
+    Permissions permissions = request.permissions();
+    if (!permissions.hasGrant(Action.READ)
+        || permissions.allows(
+            Action.CONSUME, fields.text("cluster"), fields.text("topic"), Optional.empty())) {
+      return Source.CONSUMER;
+    }
+    for (String field : CONSUMER_FIELDS) {
+      if (fields.has(field)) {
+        throw new ProblemException(
+            Problem.of(403, "forbidden", "\"" + field + "\" requires the consume permission.")
+                .with("field", field));
+      }
+    }
+    return Source.TOPIC;
+  }
+
+  TopicRequest topicRequest() throws InvalidJsonException {
+    rejectWithoutConsumer(CONSUMER_FIELDS);
+    for (String field : List.of("offset", "until", "topic_id")) {
+      if (fields.has(field)) {
+        throw fields.invalid(field, "requires the number of a \"partition\"");
+      }
+    }
+    return new TopicRequest(
+        fields.text("cluster"),
+        fields.requiredText("topic"),
+        fields.startFrom("from").orElse(StartFrom.EARLIEST),
+        lastEventId.isEmpty() ? fields.text("cursor") : Optional.of(lastEventId),
+        filter,
+        limits());
+  }
+
+  private void rejectWithoutConsumer(List<String> names) throws InvalidJsonException {
+    for (String name : names) {
+      if (fields.has(name)) {
+        throw InvalidJsonException.field(
+            name,
+            "\""
+                + name
+                + "\" cannot be combined with \"partition\", which reads without a consumer.");
+      }
+    }
   }
 
   private ReadLimits limits() throws InvalidJsonException {
@@ -147,7 +221,8 @@ final class EventsQuery {
             .orElse(isStreaming ? DEFAULT_STREAM_EVENTS : DEFAULT_MAX_EVENTS),
         isStreaming ? Math.min(maxBytes, DEFAULT_MAX_BYTES) : maxBytes,
         fields.maxWait(),
-        request.memory().response());
+        request.memory().response(),
+        request.quota());
   }
 
   FetchRequest fetchRequest() throws InvalidJsonException {
@@ -155,15 +230,8 @@ final class EventsQuery {
       throw InvalidJsonException.field(
           "partition", "\"offset\" requires \"partition\", because offsets are per partition.");
     }
-    for (String field : CONSUMER_FIELDS) {
-      if (fields.has(field)) {
-        throw InvalidJsonException.field(
-            field,
-            "\""
-                + field
-                + "\" cannot be combined with \"partition\", which reads without a consumer.");
-      }
-    }
+    rejectWithoutConsumer(CONSUMER_FIELDS);
+    rejectWithoutConsumer(List.of("cursor"));
     OptionalLong offset = fields.longInteger("offset", 0, Long.MAX_VALUE);
     Optional<StartFrom> from = fields.startFrom("from");
     if (offset.isPresent() && from.isPresent()) {
@@ -188,6 +256,7 @@ final class EventsQuery {
         offset.isPresent() ? Optional.of(offset.getAsLong()) : Optional.empty(),
         from,
         fields.startFrom("until"),
+        filter,
         limits());
   }
 
@@ -255,7 +324,8 @@ final class EventsQuery {
         Duration.ofMillis(sessionTimeoutMs),
         limits(),
         paused(),
-        request.memberClient(fields));
+        request.memberClient(fields),
+        filter.map(Filter::text));
   }
 
   private Set<NamedPartition> paused() throws InvalidJsonException {

@@ -9,21 +9,24 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.poll.PollEvents.PollRequest;
 import io.ottla.service.consumer.poll.PollEvents.PollResult;
+import io.ottla.service.consumer.poll.PollTopic.TopicEvents;
+import io.ottla.service.consumer.poll.PollTopic.TopicRequest;
 import io.ottla.service.consumer.poll.WaitingClient;
 import io.ottla.service.consumer.stream.EventStream;
 import io.ottla.service.consumer.stream.EventStream.Chunk;
 import io.ottla.service.consumer.stream.StreamReader;
 import io.ottla.service.fetch.FetchRequest;
 import io.ottla.service.fetch.FetchResult;
+import io.ottla.service.fetch.reader.ScanSummary;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.OptionalLong;
 
 /**
- * Handles {@code GET /events}: fetches from a partition if {@code partition} is set, and otherwise
- * polls a consumer. The response is a JSON document, NDJSON or a stream. Parameters may be passed
- * in the query string or in a JSON body.
+ * Handles {@code GET /events}: reads one partition or all of them if {@code partition} is set, and
+ * otherwise polls a consumer. The response is a JSON document, NDJSON or a stream. Parameters may
+ * be passed in the query string or in a JSON body.
  */
 public final class GetEvents implements RequestHandler {
   private final EventReader reader;
@@ -40,6 +43,12 @@ public final class GetEvents implements RequestHandler {
      */
     ServiceResult<PollResult> poll(PollRequest request, WaitingClient client)
         throws InterruptedException;
+
+    /** Reads all partitions of a topic, without a consumer. */
+    ServiceResult<TopicEvents> poll(TopicRequest request) throws InterruptedException;
+
+    /** Opens a stream of all partitions of a topic, without a consumer. */
+    ServiceResult<EventStream> stream(TopicRequest request) throws InterruptedException;
 
     /** Opens a stream of a partition's events, without a consumer. */
     ServiceResult<EventStream> stream(FetchRequest request) throws InterruptedException;
@@ -61,9 +70,11 @@ public final class GetEvents implements RequestHandler {
     return switch (query.format()) {
       case JSON -> readAsJson(query, request.client());
       case LINES ->
-          query.isPartitionRead()
-              ? fetchAsLines(query, includeCursors)
-              : pollAsLines(query, request.client(), includeCursors);
+          switch (query.source()) {
+            case PARTITION -> fetchAsLines(query, includeCursors);
+            case TOPIC -> pollTopicAsLines(query, includeCursors);
+            case CONSUMER -> pollAsLines(query, request.client(), includeCursors);
+          };
       case LINE_STREAM -> {
         request.streamLimit().beginStream();
         EventStream stream = RequestHandler.orProblem(openStream(query));
@@ -86,17 +97,23 @@ public final class GetEvents implements RequestHandler {
     boolean asText = query.valuesAsText();
     return Reply.json(
         200,
-        query.isPartitionRead()
-            ? ReadJson.encodeFetch(
-                RequestHandler.orProblem(reader.fetch(query.fetchRequest())), asText)
-            : ReadJson.encodePoll(
-                RequestHandler.orProblem(reader.poll(query.pollRequest(), client)), asText));
+        switch (query.source()) {
+          case PARTITION ->
+              ReadJson.encodeFetch(
+                  RequestHandler.orProblem(reader.fetch(query.fetchRequest())), asText);
+          case TOPIC ->
+              ReadJson.encodeTopic(
+                  RequestHandler.orProblem(reader.poll(query.topicRequest())), asText);
+          case CONSUMER ->
+              ReadJson.encodePoll(
+                  RequestHandler.orProblem(reader.poll(query.pollRequest(), client)), asText);
+        });
   }
 
   private Reply fetchAsLines(EventsQuery query, boolean includeCursors)
       throws InvalidJsonException, ProblemException, InterruptedException {
     FetchResult result = RequestHandler.orProblem(reader.fetch(query.fetchRequest()));
-    Map<String, String> headers = new LinkedHashMap<>();
+    Map<String, String> headers = scanHeaders(result.scan());
     headers.put("Ottla-Next-Offset", Long.toString(result.nextOffset()));
     headers.put("Ottla-Topic-Id", result.topic().id().toString());
     if (result.isBeyondEnd()) {
@@ -112,17 +129,50 @@ public final class GetEvents implements RequestHandler {
   private Reply pollAsLines(EventsQuery query, WaitingClient client, boolean includeCursors)
       throws InvalidJsonException, ProblemException, InterruptedException {
     PollResult result = RequestHandler.orProblem(reader.poll(query.pollRequest(), client));
-    Map<String, String> headers = new LinkedHashMap<>();
+    Map<String, String> headers = scanHeaders(result.scan());
     headers.put("Ottla-Consumer-Id", Long.toString(result.consumerId()));
     headers.put("Ottla-Cursor", result.cursor());
-    return Reply.lines(ReadLines.encodePoll(result, includeCursors, query.valuesAsText()), headers);
+    return Reply.lines(
+        ReadLines.encodePoll(
+            result.records(),
+            result.skipped(),
+            result.cursor(),
+            includeCursors,
+            query.valuesAsText()),
+        headers);
+  }
+
+  private Reply pollTopicAsLines(EventsQuery query, boolean includeCursors)
+      throws InvalidJsonException, ProblemException, InterruptedException {
+    TopicEvents result = RequestHandler.orProblem(reader.poll(query.topicRequest()));
+    String cursor = result.cursor().encode();
+    Map<String, String> headers = scanHeaders(result.scan());
+    headers.put("Ottla-Cursor", cursor);
+    return Reply.lines(
+        ReadLines.encodePoll(
+            result.records(), result.skipped(), cursor, includeCursors, query.valuesAsText()),
+        headers);
+  }
+
+  /** Returns a mutable map with the headers that report on the filter. */
+  private static Map<String, String> scanHeaders(ScanSummary scan) {
+    Map<String, String> headers = new LinkedHashMap<>();
+    if (scan.errors() > 0) {
+      headers.put("Ottla-Filter-Errors", Long.toString(scan.errors()));
+    }
+    if (scan.limitReached()) {
+      headers.put("Ottla-Scan-Limit-Reached", "true");
+    }
+    return headers;
   }
 
   private ServiceResult<EventStream> openStream(EventsQuery query)
-      throws InvalidJsonException, InterruptedException {
-    return query.isPartitionRead()
-        ? reader.stream(query.fetchRequest())
-        : reader.stream(query.pollRequest());
+      throws InvalidJsonException, ProblemException, InterruptedException {
+    return switch (query.source()) {
+      case PARTITION -> reader.stream(query.fetchRequest());
+      case TOPIC -> reader.stream(query.topicRequest());
+      case CONSUMER -> reader.stream(query.pollRequest());
+    };
   }
 
   private static EventStream orErrorStream(ServiceResult<EventStream> result)

@@ -6,8 +6,10 @@ import io.ottla.service.consumer.poll.PollEvents.PollResult;
 import io.ottla.service.consumer.poll.PollEvents.PollResult.NamedPartition;
 import io.ottla.service.consumer.poll.PollEvents.PollResult.PartitionRecords;
 import io.ottla.service.consumer.poll.PollEvents.PollResult.Skipped;
+import io.ottla.service.consumer.poll.PollTopic.TopicEvents;
 import io.ottla.service.consumer.stream.EventStream.BeyondEnd;
 import io.ottla.service.fetch.FetchResult;
+import io.ottla.service.fetch.reader.ScanSummary;
 import io.ottla.state.metadata.Topic;
 import io.ottla.storage.record.StoredRecord;
 import java.util.List;
@@ -29,16 +31,13 @@ final class ReadJson {
     out.raw(",\"end_offset\":").number(result.offsets().logEndOffset());
     out.raw(",\"last_stable_offset\":").number(result.offsets().lastStableOffset());
     out.raw(",\"topic_id\":").string(result.topic().id().toString());
+    writeScan(out, result.scan());
     out.raw(result.isBeyondEnd() ? ",\"beyond_end\":true" : "");
     return out.raw(result.fromLeader() ? "}" : ",\"leader\":false}");
   }
 
   static JsonBuffer encodePoll(PollResult result, boolean asText) {
-    int size = RESPONSE_OVERHEAD_BYTES;
-    for (PartitionRecords records : result.records()) {
-      size += estimateSize(records.records());
-    }
-    JsonBuffer out = new JsonBuffer(size);
+    JsonBuffer out = newBuffer(result.records());
     out.raw("{\"consumer_id\":").number(result.consumerId());
     out.raw(",\"group\":").string(result.group());
     out.raw(",\"generation\":").number(result.generation());
@@ -46,18 +45,53 @@ final class ReadJson {
     writePartitions(out, result.assignment());
     out.raw(",\"revoking\":");
     writePartitions(out, result.revoking());
+    writeEventsAndCursor(out, result.records(), result.cursor(), result.skipped(), asText);
+    writeScan(out, result.scan());
+    return out.raw('}');
+  }
+
+  static JsonBuffer encodeTopic(TopicEvents result, boolean asText) {
+    JsonBuffer out = newBuffer(result.records());
+    out.raw("{\"topic\":").string(result.topic());
+    writeEventsAndCursor(out, result.records(), result.cursor().encode(), result.skipped(), asText);
+    writeScan(out, result.scan());
+    return out.raw('}');
+  }
+
+  private static JsonBuffer newBuffer(List<PartitionRecords> partitions) {
+    int size = RESPONSE_OVERHEAD_BYTES;
+    for (PartitionRecords records : partitions) {
+      size += estimateSize(records.records());
+    }
+    return new JsonBuffer(size);
+  }
+
+  private static void writeEventsAndCursor(
+      JsonBuffer out,
+      List<PartitionRecords> partitions,
+      String cursor,
+      List<Skipped> skipped,
+      boolean asText) {
     out.raw(",\"events\":[");
     boolean needsComma = false;
-    for (PartitionRecords records : result.records()) {
+    for (PartitionRecords records : partitions) {
       needsComma =
           writeEvents(
               out, records.topic(), records.partition(), records.records(), needsComma, asText);
     }
-    out.raw("],\"cursor\":").string(result.cursor());
-    if (!result.skipped().isEmpty()) {
-      writeSkipped(out.raw(','), result.skipped());
+    out.raw("],\"cursor\":").string(cursor);
+    if (!skipped.isEmpty()) {
+      writeSkipped(out.raw(','), skipped);
     }
-    return out.raw('}');
+  }
+
+  private static void writeScan(JsonBuffer out, ScanSummary scan) {
+    if (scan.errors() > 0) {
+      out.raw(",\"filter_errors\":").number(scan.errors());
+    }
+    if (scan.limitReached()) {
+      out.raw(",\"scan_limit_reached\":true");
+    }
   }
 
   private static boolean writeEvents(

@@ -3,7 +3,6 @@ package io.ottla.http.handler.event;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.ottla.http.json.JsonBuffer;
-import io.ottla.service.consumer.poll.PollEvents.PollResult;
 import io.ottla.service.consumer.poll.PollEvents.PollResult.PartitionRecords;
 import io.ottla.service.consumer.poll.PollEvents.PollResult.Skipped;
 import io.ottla.service.fetch.FetchResult;
@@ -30,18 +29,23 @@ final class ReadLines {
     return out;
   }
 
-  static JsonBuffer encodePoll(PollResult result, boolean includeCursors, boolean asText) {
-    int size = RESPONSE_OVERHEAD_BYTES + result.cursor().length();
-    for (PartitionRecords records : result.records()) {
+  static JsonBuffer encodePoll(
+      List<PartitionRecords> partitions,
+      List<Skipped> skipped,
+      String cursor,
+      boolean includeCursors,
+      boolean asText) {
+    int size = RESPONSE_OVERHEAD_BYTES + cursor.length();
+    for (PartitionRecords records : partitions) {
       size += cachedSizeBytes(records, asText);
     }
     JsonBuffer out = new JsonBuffer(size);
-    if (!result.skipped().isEmpty()) {
-      writeSkipped(out, result.skipped());
+    if (!skipped.isEmpty()) {
+      writeSkipped(out, skipped);
     }
-    result.records().forEach(records -> writeEvents(out, records, asText));
+    partitions.forEach(records -> writeEvents(out, records, asText));
     if (includeCursors) {
-      writeCursor(out, result.cursor().getBytes(US_ASCII));
+      writeCursor(out, cursor.getBytes(US_ASCII));
     }
     return out;
   }

@@ -6,6 +6,7 @@ import io.ottla.cluster.membership.Nodes;
 import io.ottla.cluster.membership.PlacementReport;
 import io.ottla.cluster.placement.Topology;
 import io.ottla.cluster.placement.WaitReason;
+import io.ottla.content.Filter.Verdict;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.KnownFields;
 import io.ottla.http.routing.Request;
@@ -43,6 +44,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Instant;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -127,6 +129,12 @@ public final class GetMetrics implements RequestHandler {
         Metric.PRODUCE_TIME, services.produceEvents(Permissions.ALL).metrics().latencyNanos());
     scrape.set(Metric.COMMIT_TIME, services.commitOffsets(Permissions.ALL).latencyNanos());
     scrape.set(Metric.POLL_TIME, services.pollEvents(Permissions.ALL).latencyNanos());
+    for (Verdict verdict : Verdict.values()) {
+      scrape.add(
+          Metric.FILTER_EVALUATIONS,
+          services.filteredScans().evaluations(verdict),
+          verdict.name().toLowerCase(Locale.ROOT));
+    }
     scrape.set(Metric.FSYNC_TIME, services.statsCollector().journalFsyncTimes(), "journal");
     services
         .statsCollector()

@@ -161,6 +161,11 @@ enum Metric {
       HISTOGRAM,
       "ottla_poll_duration_seconds",
       "Latency of consumer polls, excluding time spent waiting for events."),
+  FILTER_EVALUATIONS(
+      COUNTER,
+      "ottla_filter_evaluations_total",
+      "Events that the filters of reads, streams and searches have evaluated.",
+      "verdict"),
 
   KAFKA_TIME(
       HISTOGRAM,

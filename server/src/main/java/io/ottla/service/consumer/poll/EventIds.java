@@ -2,7 +2,7 @@ package io.ottla.service.consumer.poll;
 
 /**
  * Generates ids for the positions in an event stream, from which a later read can resume exactly.
- * An id is either a consumer cursor or the next offset of a partition. Not thread-safe.
+ * An id is either a cursor or the next offset of a partition. Not thread-safe.
  */
 public interface EventIds {
   /** Returns the id of the position before the first event, in ASCII. */

@@ -3,6 +3,8 @@ package io.ottla.service.consumer.poll;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.PartitionWaiters.Waiter;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.content.Filter;
+import io.ottla.content.ReadFilter;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
@@ -61,6 +63,7 @@ public final class MemberPoll implements AutoCloseable {
   private final GrantedValue<PollPlan> grantedPlan;
   private final BatchReader batchReader;
   private final ReadLimits limits;
+  private final ReadFilter filter;
   private final Map<UUID, String> topicNames = new HashMap<>();
   private PollFetcher fetcher;
 
@@ -78,7 +81,9 @@ public final class MemberPoll implements AutoCloseable {
       CoordinatorRuntime runtime,
       GrantedValue<PollPlan> grantedPlan,
       BatchReader batchReader,
-      ReadLimits limits) {
+      ReadLimits limits,
+      ReadFilter filter) {
+    this.filter = filter;
     this.consumerRef = consumerRef;
     this.runtime = runtime;
     this.grantedPlan = grantedPlan;
@@ -115,7 +120,7 @@ public final class MemberPoll implements AutoCloseable {
       ReadLimits limits) {
     return plan(consumerRef, runtime, request)
         .then(grantedPlan -> authorize(consumerRef, grantedPlan))
-        .map(grantedPlan -> new MemberPoll(consumerRef, runtime, grantedPlan, batchReader, limits));
+        .then(grantedPlan -> create(consumerRef, runtime, grantedPlan, batchReader, limits));
   }
 
   /**
@@ -130,7 +135,20 @@ public final class MemberPoll implements AutoCloseable {
         () -> isFirstAttempt.getAndSet(false) && status() == PollStatus.SUPERSEDED;
     return plan(consumerRef, runtime, request, isSuperseded)
         .then(nextPlan -> authorize(consumerRef, nextPlan))
-        .map(nextPlan -> new MemberPoll(consumerRef, runtime, nextPlan, batchReader, limits));
+        .then(nextPlan -> create(consumerRef, runtime, nextPlan, batchReader, limits));
+  }
+
+  private static ServiceResult<MemberPoll> create(
+      ConsumerRef consumerRef,
+      CoordinatorRuntime runtime,
+      GrantedValue<PollPlan> grantedPlan,
+      BatchReader batchReader,
+      ReadLimits limits) {
+    return Filter.compileIfPresent(grantedPlan.value().filter())
+        .map(
+            filter ->
+                new MemberPoll(
+                    consumerRef, runtime, grantedPlan, batchReader, limits, ReadFilter.of(filter)));
   }
 
   /** Rejects the poll if the principal may not read one of the assigned topics. */
@@ -211,7 +229,12 @@ public final class MemberPoll implements AutoCloseable {
 
   private PollFetcher newFetcher(Map<TopicPartition, Long> positions) {
     return new PollFetcher(
-        consumerRef.cluster(), batchReader, positions, grantedPlan.value().leaderEpochs(), limits);
+        consumerRef.cluster(),
+        batchReader,
+        positions,
+        grantedPlan.value().leaderEpochs(),
+        limits,
+        batchReader.scans().start(filter, topicNames::get, limits.quota()));
   }
 
   private static ServiceResult<GrantedValue<PollPlan>> initializePositions(
@@ -437,8 +460,11 @@ public final class MemberPoll implements AutoCloseable {
    *
    * @param delivered the member's state after the delivery
    * @param isFull whether a limit was reached, so that more events may be available immediately
+   * @param hasFilteredEvents whether the member has a filter and has advanced, with or without a
+   *     match
    */
-  public record PollDelivery(PollResult result, Delivered delivered, boolean isFull) {}
+  public record PollDelivery(
+      PollResult result, Delivered delivered, boolean isFull, boolean hasFilteredEvents) {}
 
   /**
    * Returns the fetched events and advances the member's position past them. The poll can then
@@ -469,7 +495,8 @@ public final class MemberPoll implements AutoCloseable {
               new PollDelivery(
                   PollResponses.build(consumerRef, plan, completedFetch, delivered),
                   delivered,
-                  completedFetch.isFull()));
+                  completedFetch.isFull(),
+                  !filter.selectsAll() && !completedFetch.nextOffsets().isEmpty()));
         });
   }
 

@@ -12,6 +12,7 @@ import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.fetch.reader.BatchReader;
 import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
 import io.ottla.service.fetch.reader.ReadLimits;
+import io.ottla.service.fetch.reader.ScanSummary;
 import io.ottla.state.group.model.MemberClient;
 import io.ottla.state.group.model.StartFrom;
 import io.ottla.state.metadata.Topic;
@@ -153,6 +154,8 @@ public final class PollEvents {
    * @param paused partitions to exclude from this poll. They stay assigned and keep their
    *     positions. Ignored by streams
    * @param client identifies the client application of a new consumer
+   * @param filter the text of a valid filter for a new consumer. An existing consumer must have the
+   *     same one, which also applies if this is empty
    */
   public record PollRequest(
       Optional<String> cluster,
@@ -165,7 +168,8 @@ public final class PollEvents {
       Duration sessionTimeout,
       ReadLimits limits,
       Set<PollResult.NamedPartition> paused,
-      MemberClient client) {
+      MemberClient client,
+      Optional<String> filter) {
 
     /**
      * Auto-commit settings. With auto-commit, a poll commits the events delivered by earlier polls.
@@ -193,7 +197,8 @@ public final class PollEvents {
       List<PartitionRecords> records,
       String cursor,
       EventIds ids,
-      List<Skipped> skipped) {
+      List<Skipped> skipped,
+      ScanSummary scan) {
 
     /** A partition identified by topic name instead of topic id. */
     public record NamedPartition(String topic, int partition) {}

@@ -1,5 +1,6 @@
 package io.ottla.service.consumer.poll;
 
+import io.ottla.cluster.api.LeaderOffsets;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicsSnapshot;
 import io.ottla.platform.result.ErrorCode;
@@ -7,8 +8,10 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.service.fetch.reader.BatchReader;
 import io.ottla.service.fetch.reader.BatchReader.RecordRead;
 import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
+import io.ottla.service.fetch.reader.FilteredScan;
 import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.service.fetch.reader.RecordCollector;
+import io.ottla.service.fetch.reader.ScanSummary;
 import io.ottla.state.group.decision.LogBounds;
 import io.ottla.state.group.model.TopicPartition;
 import io.ottla.state.metadata.Topic;
@@ -46,6 +49,7 @@ final class PollFetcher {
   private final Set<TopicPartition> updatedPartitions = new HashSet<>();
 
   private final RecordCollector collector;
+  private final FilteredScan scan;
 
   /** The topics that were read, which may be deleted before the response is written. */
   private final Map<UUID, Topic> topics = new HashMap<>();
@@ -71,12 +75,14 @@ final class PollFetcher {
       BatchReader batchReader,
       Map<TopicPartition, Long> positions,
       Map<TopicPartition, Integer> leaderEpochs,
-      ReadLimits limits) {
+      ReadLimits limits,
+      FilteredScan scan) {
     this.cluster = cluster;
+    this.scan = scan;
     this.unvalidatedEpochs = new HashMap<>(leaderEpochs);
     this.unvalidatedEpochs.values().removeIf(epoch -> epoch == LogBounds.UNKNOWN_EPOCH);
     this.batchReader = batchReader;
-    this.collector = new RecordCollector(limits.maxEvents(), limits.maxBytes(), limits.memory());
+    this.collector = new RecordCollector(limits, scan);
     List<TopicPartition> order = new ArrayList<>(positions.keySet());
     Collections.sort(order);
     Collections.rotate(order, rotationDistance(positions));
@@ -95,7 +101,8 @@ final class PollFetcher {
     offsets.replaceAll(
         (partition, position) ->
             delivered.contains(partition) ? position : startOffsets.get(partition));
-    PollFetcher fetcher = new PollFetcher(cluster, batchReader, offsets, unvalidatedEpochs, limits);
+    PollFetcher fetcher =
+        new PollFetcher(cluster, batchReader, offsets, unvalidatedEpochs, limits, scan.next());
     fetcher.confirmedSinceNanos = confirmedSinceNanos;
     return fetcher;
   }
@@ -137,7 +144,44 @@ final class PollFetcher {
         // Keep reading until the partition is exhausted.
       }
     }
+    if (!hasResult()) {
+      scan.onEmptyPass();
+    }
     return hasResult();
+  }
+
+  /** Returns the current position in each partition, as a live view. */
+  Map<TopicPartition, Long> positions() {
+    return Collections.unmodifiableMap(positions);
+  }
+
+  /** Starts reading another partition. */
+  void addPartition(TopicPartition partition, long offset) {
+    startOffsets.put(partition, offset);
+    positions.put(partition, offset);
+  }
+
+  /**
+   * Advances past events that are known not to match, unless the position still has to be checked
+   * for truncation.
+   */
+  void advanceTo(TopicPartition partition, long offset) {
+    if (offset > positions.get(partition) && !unvalidatedEpochs.containsKey(partition)) {
+      updatePosition(partition, offset);
+    }
+  }
+
+  /** Returns the leader epoch of the current position, or {@link LogBounds#UNKNOWN_EPOCH}. */
+  int leaderEpoch(TopicPartition partition) {
+    Integer unvalidated = unvalidatedEpochs.get(partition);
+    return unvalidated != null
+        ? unvalidated
+        : LeaderOffsets.confirmedSince(cluster, confirmedSinceNanos)
+            .epochBefore(partition, positions.get(partition));
+  }
+
+  ScanSummary scanSummary() {
+    return scan.summary();
   }
 
   /** Returns whether the response is full, in which case more events may be available. */
@@ -145,9 +189,15 @@ final class PollFetcher {
     return collector.isFull();
   }
 
-  /** Returns whether there are events, skipped offsets or an error to deliver. */
+  /**
+   * Returns whether there are events, skipped offsets or an error to deliver, or the scan limit is
+   * reached.
+   */
   boolean hasResult() {
-    return !collector.isEmpty() || !skipped.isEmpty() || error().isPresent();
+    return !collector.isEmpty()
+        || !skipped.isEmpty()
+        || error().isPresent()
+        || scan.isLimitReached();
   }
 
   /**

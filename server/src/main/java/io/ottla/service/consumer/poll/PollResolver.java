@@ -86,9 +86,12 @@ public final class PollResolver {
               "consumer %s reads from cluster %s"
                   .formatted(consumerRef.memberId(), consumerRef.cluster().name())));
     }
-    return request.topic().isEmpty()
-        ? ServiceResult.ok(consumerRef)
-        : consumerRef.topic(request.topic().get()).then(_ -> ServiceResult.ok(consumerRef));
+    return ConsumerRegistration.checkFilterSupport(consumerRef.cluster(), request.filter())
+        .then(
+            _ ->
+                request.topic().isEmpty()
+                    ? ServiceResult.ok(consumerRef)
+                    : consumerRef.topic(request.topic().get()).map(_ -> consumerRef));
   }
 
   private <T> ServiceResult<T> withNewConsumer(
@@ -103,10 +106,10 @@ public final class PollResolver {
     }
     return resolver
         .topicForGroup(request.cluster(), request.topic().get(), request.group())
+        .then(topic -> ConsumerRegistration.checkFilterSupport(topic.cluster(), request.filter()))
         .then(
-            topic ->
-                ConsumerRegistration.register(
-                    topic.cluster(), request.group(), resolver.authorization()))
+            cluster ->
+                ConsumerRegistration.register(cluster, request.group(), resolver.authorization()))
         .then(
             newConsumer ->
                 coordinators.deleteConsumerOnError(
@@ -117,23 +120,20 @@ public final class PollResolver {
       ConsumerRef consumerRef, PollRequest request, Optional<Cursor> cursor) {
     Optional<Boolean> autoCommit = request.autoCommit().enabled();
     List<String> topics = request.topic().map(List::of).orElse(List.of());
-    Optional<Subscription> initialSubscription =
-        request
-            .topic()
-            .map(
-                topic ->
-                    new Subscription(
-                        topics,
-                        request.from(),
-                        request.sessionTimeout().toMillis(),
-                        autoCommit.orElse(true)));
+    var initialSubscription =
+        new Subscription(
+            topics,
+            request.from(),
+            request.sessionTimeout().toMillis(),
+            autoCommit.orElse(true),
+            request.filter());
     return new ResolvedPoll(
         consumerRef,
         new GroupRequest.Poll(
             consumerRef.consumer().group(),
             consumerRef.memberId(),
             topics,
-            initialSubscription,
+            Optional.of(initialSubscription),
             autoCommit,
             request.autoCommit().interval().toMillis(),
             cursor,

@@ -7,7 +7,6 @@ import io.ottla.service.coordinator.ConsumerLookup.ConsumerRef;
 import io.ottla.state.group.GroupReply.Delivered;
 import io.ottla.state.group.GroupReply.PollPlan;
 import io.ottla.state.group.cursor.Cursor;
-import io.ottla.state.group.cursor.CursorEncoder;
 import io.ottla.state.group.cursor.CursorInput;
 import io.ottla.state.group.model.Member.Ownership;
 import io.ottla.state.group.model.TopicPartition;
@@ -16,8 +15,6 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.SortedMap;
-import java.util.TreeMap;
 
 /** Builds poll results from fetched events. */
 public final class PollResponses {
@@ -67,8 +64,9 @@ public final class PollResponses {
         toNamedPartitions(delivered.membership().revoking()),
         records,
         position.withInput(input).encode(),
-        new EventCursors(position, fetcher.startOffsets(), partitionOrder),
-        skipped);
+        new EventCursors(position, fetcher, partitionOrder),
+        skipped,
+        fetcher.scanSummary());
   }
 
   /** Returns the distance from each partition's first record to its position in the cursor. */
@@ -101,46 +99,5 @@ public final class PollResponses {
             Comparator.comparing(PollResult.NamedPartition::topic)
                 .thenComparingInt(PollResult.NamedPartition::partition))
         .toList();
-  }
-
-  /** The cursors before and after each event of a poll result. Not thread-safe. */
-  private static final class EventCursors implements EventIds {
-    private final byte[] start;
-    private final CursorEncoder cursorEncoder;
-    private final List<TopicPartition> partitionOrder;
-
-    /**
-     * Creates the cursors for one poll result.
-     *
-     * @param endCursor the member's cursor after the last event
-     * @param startOffsets the offset at which the fetch started in each partition
-     * @param partitionOrder the partitions that have events, in result order
-     */
-    EventCursors(
-        Cursor endCursor,
-        Map<TopicPartition, Long> startOffsets,
-        List<TopicPartition> partitionOrder) {
-      SortedMap<TopicPartition, Cursor.CursorPosition> positions =
-          new TreeMap<>(endCursor.positions());
-      positions.replaceAll(
-          (partition, position) -> {
-            Long startOffset = startOffsets.get(partition);
-            return startOffset == null ? position : position.withOffset(startOffset);
-          });
-      this.cursorEncoder = new CursorEncoder(endCursor.withPositions(positions));
-      this.start = cursorEncoder.encode();
-      this.partitionOrder = partitionOrder;
-    }
-
-    @Override
-    public byte[] start() {
-      return start;
-    }
-
-    @Override
-    public byte[] after(int index, long nextOffset) {
-      cursorEncoder.moveTo(partitionOrder.get(index), nextOffset);
-      return cursorEncoder.encode();
-    }
   }
 }

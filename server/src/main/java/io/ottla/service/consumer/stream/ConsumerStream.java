@@ -69,8 +69,8 @@ final class ConsumerStream implements EventStream {
   private Optional<Cursor> lastCursor;
 
   /**
-   * Whether anything was delivered to the client, either by this stream or before it resumed with a
-   * cursor.
+   * Whether anything was delivered to the client or skipped by its filter, either by this stream or
+   * before it resumed with a cursor.
    */
   private boolean hasDelivered;
 
@@ -144,13 +144,17 @@ final class ConsumerStream implements EventStream {
           lastCursor = Optional.of(delivery.delivered().cursor());
           PollResult result = delivery.result();
           Chunk chunk = new Chunk(result.records(), result.ids(), result.skipped());
+          hasDelivered |= delivery.hasFilteredEvents();
           if (!chunk.isEmpty()) {
             hasDelivered = true;
             shouldLinger = !delivery.isFull();
             lastChunkNanos = System.nanoTime();
             linger.recordChunk(lastChunkNanos);
           }
-          if (!chunk.isEmpty() || cancelled || !remaining.isPositive()) {
+          if (!chunk.isEmpty()
+              || result.scan().limitReached()
+              || cancelled
+              || !remaining.isPositive()) {
             return ServiceResult.ok(chunk);
           }
           recordSent();

@@ -4,19 +4,22 @@ import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.poll.PollEvents.PollRequest;
 import io.ottla.service.consumer.poll.PollResolver;
+import io.ottla.service.consumer.poll.TopicTailer;
 import io.ottla.service.coordinator.CoordinatorRuntime;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.fetch.FetchRequest;
 import io.ottla.service.fetch.PartitionTailer;
+import io.ottla.service.fetch.ReadResolver;
 import io.ottla.service.fetch.reader.BatchReader;
+import java.util.Map;
 
 /**
- * Opens event streams. A consumer stream is a member of a consumer group, whereas a partition
- * stream reads one partition without a consumer. The caller must close each stream that it opens.
+ * Opens event streams. A consumer stream is a member of a consumer group, whereas partition and
+ * topic streams read without a consumer. The caller must close each stream that it opens.
  * Thread-safe.
  */
 public final class StreamEvents {
-  private final TopicResolver resolver;
+  private final ReadResolver readResolver;
   private final PollResolver pollResolver;
   private final GroupCoordinators coordinators;
   private final BatchReader batchReader;
@@ -24,15 +27,21 @@ public final class StreamEvents {
 
   public StreamEvents(
       TopicResolver resolver, GroupCoordinators coordinators, BatchReader batchReader) {
-    this(resolver, coordinators, batchReader, new StreamLinger());
+    this(
+        resolver,
+        new ReadResolver(resolver, Map.of()),
+        coordinators,
+        batchReader,
+        new StreamLinger());
   }
 
   private StreamEvents(
       TopicResolver resolver,
+      ReadResolver readResolver,
       GroupCoordinators coordinators,
       BatchReader batchReader,
       StreamLinger linger) {
-    this.resolver = resolver;
+    this.readResolver = readResolver;
     this.pollResolver = new PollResolver(resolver, coordinators);
     this.coordinators = coordinators;
     this.batchReader = batchReader;
@@ -40,11 +49,11 @@ public final class StreamEvents {
   }
 
   /**
-   * Returns a view of this service that resolves and authorizes topics through another resolver.
-   * All other state is shared.
+   * Returns a view of this service that resolves and authorizes topics through other resolvers. All
+   * other state is shared.
    */
-  public StreamEvents withDirectory(TopicResolver newDirectory) {
-    return new StreamEvents(newDirectory, coordinators, batchReader, linger);
+  public StreamEvents withDirectory(TopicResolver newDirectory, ReadResolver newReadResolver) {
+    return new StreamEvents(newDirectory, newReadResolver, coordinators, batchReader, linger);
   }
 
   /** Opens a consumer stream. The request's limits apply to each chunk. */
@@ -62,7 +71,12 @@ public final class StreamEvents {
 
   /** Opens a partition stream. The request's limits apply to each chunk. */
   public ServiceResult<EventStream> open(FetchRequest request) {
-    return PartitionTailer.open(resolver, request, batchReader)
+    return PartitionTailer.open(readResolver, request, batchReader)
         .then(tailer -> ServiceResult.ok(new PartitionStream(tailer, linger)));
+  }
+
+  /** Opens a topic stream, which takes ownership of the tailer. */
+  public EventStream open(TopicTailer tailer) {
+    return new TopicStream(tailer, linger);
   }
 }

@@ -66,6 +66,8 @@ public final class BatchReader {
   /** Counts the events returned to clients. */
   private final TopicTraffic traffic = new TopicTraffic();
 
+  private final FilteredScans scans = new FilteredScans();
+
   /** The partition and offset at which a read of a cached batch starts. */
   private record CacheKey(UUID topicId, int partition, long offset) {
     CacheKey withOffset(long otherOffset) {
@@ -91,11 +93,7 @@ public final class BatchReader {
 
     /** Collects as many of the batch's records as fit, and caches the batch if some remain. */
     void collect(DecodedBatch batch) {
-      int fromIndex = batch.indexOf(nextOffset);
-      int toIndex = collector.collect(batch, fromIndex);
-      if (toIndex > fromIndex) {
-        runs.add(new RecordRun(batch, fromIndex, toIndex));
-      }
+      int toIndex = collector.collect(batch, batch.indexOf(nextOffset), runs);
       if (toIndex < batch.records().size()) {
         nextOffset = batch.records().get(toIndex).offset();
         partialBatches.put(start.withOffset(nextOffset), batch);
@@ -117,6 +115,11 @@ public final class BatchReader {
       }
     }
 
+    /** Returns whether the read has advanced, or cannot because the response is full. */
+    boolean isDone() {
+      return nextOffset > start.offset() || collector.isFull();
+    }
+
     /** Returns the records collected so far. */
     RecordRead toResult() {
       return new RecordRead.Records(runs, nextOffset, offsets);
@@ -126,6 +129,11 @@ public final class BatchReader {
   /** Returns the per-topic counters of events returned to clients. */
   public TopicTraffic traffic() {
     return traffic;
+  }
+
+  /** Returns the state that all filtered reads share. */
+  public FilteredScans scans() {
+    return scans;
   }
 
   /**
@@ -142,7 +150,7 @@ public final class BatchReader {
       throws IOException {
     long eventsBefore = collector.collectedEvents();
     long bytesBefore = collector.collectedBytes();
-    RecordRead read = readThroughCache(reader, topicId, partition, offset, collector);
+    RecordRead read = readUncounted(reader, topicId, partition, offset, collector);
     long events = collector.collectedEvents() - eventsBefore;
     if (events > 0) {
       traffic.add(topicId, events, collector.collectedBytes() - bytesBefore);
@@ -150,7 +158,8 @@ public final class BatchReader {
     return read;
   }
 
-  private RecordRead readThroughCache(
+  /** Like {@link #read}, but for records that are not returned to a client. */
+  public RecordRead readUncounted(
       PartitionReader reader, UUID topicId, int partition, long offset, RecordCollector collector)
       throws IOException {
     LogOffsets offsets = reader.offsets(topicId, partition).orElse(null);
@@ -166,16 +175,51 @@ public final class BatchReader {
       return progress.toResult();
     }
     boolean isCacheable = offset >= reader.compactableBelow(topicId, partition);
+    FilteredScan scan = collector.scan();
+    if (scan == null) {
+      return readThroughCache(reader, progress, isCacheable);
+    }
+    scan.resume(topicId);
+    try {
+      return readFiltered(reader, progress, isCacheable);
+    } finally {
+      scan.pause();
+    }
+  }
+
+  /**
+   * A filtered read keeps its batches while it waits for a processor, so it needs a permit unless
+   * they are shared.
+   */
+  private RecordRead readFiltered(
+      PartitionReader reader, ReadProgress progress, boolean isCacheable) throws IOException {
+    if (isCacheable) {
+      progress.collectCached();
+    }
+    if (progress.isDone()) {
+      return progress.toResult();
+    }
+    scans.logReadPermits().acquireUninterruptibly();
+    try {
+      return readThroughCache(reader, progress, isCacheable);
+    } finally {
+      scans.logReadPermits().release();
+    }
+  }
+
+  private RecordRead readThroughCache(
+      PartitionReader reader, ReadProgress progress, boolean isCacheable) throws IOException {
+    LogOffsets offsets = progress.offsets;
     DecodedBatch partialBatch = partialBatches.asMap().remove(progress.start);
     if (partialBatch != null && partialBatch.nextOffset() <= offsets.lastStableOffset()) {
       progress.collect(partialBatch);
     } else if (isCacheable) {
       progress.collectCached();
     }
-    if (progress.nextOffset > offset || collector.isFull()) {
+    if (progress.isDone()) {
       return progress.toResult();
     }
-    boolean isTail = isCacheable && offsets.lag(offset) <= MAX_TAIL_DISTANCE;
+    boolean isTail = isCacheable && offsets.lag(progress.nextOffset) <= MAX_TAIL_DISTANCE;
     return isTail ? readTail(reader, progress) : readUncached(reader, progress);
   }
 
@@ -203,7 +247,7 @@ public final class BatchReader {
       // directly.
       existingLoad.exceptionally(_ -> null).join();
       progress.collectCached();
-      return progress.runs.isEmpty() ? readUncached(reader, progress) : progress.toResult();
+      return progress.isDone() ? progress.toResult() : readUncached(reader, progress);
     }
     try {
       return readAndCache(reader, progress, newLoad);
@@ -267,7 +311,7 @@ public final class BatchReader {
      * The records that were read.
      *
      * @param runs consecutive runs of records, up to the collector's limits. Empty at the end of
-     *     the partition, or if compaction removed all records in the range
+     *     the partition, or if compaction or the filter removed all records in the range
      * @param nextOffset the offset for the next read
      * @param offsets the partition's offsets
      */

@@ -63,6 +63,35 @@ public final class DecodedBatch {
     return RecordBatch.wrap(copy.put(batch.bytes()).flip());
   }
 
+  /**
+   * Returns a batch with copies of some records, so that a response neither retains nor encodes the
+   * records that its filter has skipped.
+   *
+   * @param selected at least one record, in offset order
+   */
+  static DecodedBatch copyOf(List<StoredRecord> selected) {
+    List<StoredRecord> copies = new ArrayList<>(selected.size());
+    long contentBytes = 0;
+    for (StoredRecord record : selected) {
+      copies.add(
+          new StoredRecord(
+              record.offset(),
+              record.timestampMs(),
+              copy(record.key()),
+              copy(record.value()),
+              record.headers()));
+      contentBytes += RecordCollector.sizeBytes(record);
+    }
+    return new DecodedBatch(
+        selected.getFirst().offset(), selected.getLast().offset() + 1, copies, contentBytes);
+  }
+
+  private static @Nullable ByteBuffer copy(@Nullable ByteBuffer bytes) {
+    return bytes == null
+        ? null
+        : ByteBuffer.allocate(bytes.remaining()).put(bytes.duplicate()).flip().asReadOnlyBuffer();
+  }
+
   /** Returns the first offset that the batch covers. */
   public long baseOffset() {
     return baseOffset;

@@ -3,10 +3,13 @@ package io.ottla.service.fetch.reader;
 import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
 import io.ottla.storage.record.Header;
 import io.ottla.storage.record.StoredRecord;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,7 +30,14 @@ public final class RecordCollector {
   private static final long MAX_RESERVATION_STEP_BYTES = 256 * 1024;
   private static final Duration MEMORY_TIMEOUT = Duration.ofSeconds(5);
 
+  /** The size of a filtered read, which is unrelated to that of the response. */
+  private static final int SCAN_READ_BYTES = 256 * 1024;
+
   private final MemoryReservation memory;
+
+  /** Null if every record is collected. */
+  private @Nullable FilteredScan scan;
+
   private int remainingEvents;
   private long collectedEvents;
   private long collectedBytes;
@@ -53,6 +63,16 @@ public final class RecordCollector {
     this.memory = memory;
   }
 
+  /** Creates an empty collector for the records that match the scan's filter. */
+  public RecordCollector(ReadLimits limits, FilteredScan scan) {
+    this(limits.maxEvents(), limits.maxBytes(), limits.memory());
+    this.scan = scan.selectsAll() ? null : scan;
+  }
+
+  @Nullable FilteredScan scan() {
+    return scan;
+  }
+
   /** Excludes all records at or after this offset. Valid only for single-partition responses. */
   public void stopBefore(long offset) {
     endOffset = offset;
@@ -62,6 +82,7 @@ public final class RecordCollector {
   public boolean isFull() {
     return memoryExhausted
         || reachedEnd
+        || (scan != null && scan.isLimitReached())
         || (!empty && (remainingEvents <= 0 || remainingBytes <= 0));
   }
 
@@ -94,18 +115,51 @@ public final class RecordCollector {
 
   /** Returns the number of bytes to request in the next read, at least 1. */
   int readSizeBytes() {
-    return (int) Math.max(1, remainingBytes);
+    return scan == null ? (int) Math.max(1, remainingBytes) : SCAN_READ_BYTES;
   }
 
   /**
    * Collects as many of the batch's records as fit, starting at index {@code from}.
    *
-   * @return the index after the last collected record
+   * @param runs receives the collected records
+   * @return the index of the first record that was neither collected nor skipped by the filter
    */
-  int collect(DecodedBatch batch, int from) {
+  int collect(DecodedBatch batch, int from, List<RecordRun> runs) {
+    if (scan != null) {
+      return collectMatches(scan, batch.records(), from, runs);
+    }
     int to = from;
     while (to < batch.records().size() && tryAdd(batch.records().get(to))) {
       to++;
+    }
+    if (to > from) {
+      runs.add(new RecordRun(batch, from, to));
+    }
+    return to;
+  }
+
+  private int collectMatches(
+      FilteredScan filter, List<StoredRecord> records, int from, List<RecordRun> runs) {
+    List<StoredRecord> matches = new ArrayList<>();
+    int to = from;
+    for (; to < records.size() && !isFull(); to++) {
+      StoredRecord record = records.get(to);
+      if (record.offset() >= endOffset) {
+        reachedEnd = true;
+        break;
+      }
+      if (filter.matches(record)) {
+        if (empty) {
+          filter.beforeBlocking();
+        }
+        if (!tryAdd(record)) {
+          break;
+        }
+        matches.add(record);
+      }
+    }
+    if (!matches.isEmpty()) {
+      runs.add(new RecordRun(DecodedBatch.copyOf(matches), 0, matches.size()));
     }
     return to;
   }

@@ -48,6 +48,13 @@ public sealed interface GroupError {
   /** A member's assignment would exceed the record size limit. */
   record AssignmentTooLarge() implements GroupError {}
 
+  /**
+   * The request's filter differs from the one that a member has.
+   *
+   * @param memberId the requesting member itself, or an active member of its group
+   */
+  record FilterDiffers(String memberId) implements GroupError {}
+
   /** The group has active members. */
   record GroupActive() implements GroupError {}
 }

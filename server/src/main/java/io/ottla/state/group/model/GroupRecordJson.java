@@ -63,6 +63,7 @@ public final class GroupRecordJson {
           "topics",
           "from",
           "session_timeout_ms",
+          "filter",
           "auto_commit",
           "active",
           "since",
@@ -236,6 +237,7 @@ public final class GroupRecordJson {
         .put("auto_commit", subscription.autoCommit())
         .put("active", member.active())
         .put("since", member.sinceMs());
+    subscription.filter().ifPresent(filter -> node.put("filter", filter));
     ArrayNode assignment = node.putArray("assignment");
     member
         .owned()
@@ -266,7 +268,8 @@ public final class GroupRecordJson {
             node.required("topics").valueStream().map(GroupRecordJson::internedString).toList(),
             parseStartFrom(node.required("from")),
             node.required("session_timeout_ms").longValue(),
-            node.required("auto_commit").booleanValue());
+            node.required("auto_commit").booleanValue(),
+            node.optional("filter").map(GroupRecordJson::internedString));
     return new Member(
         id,
         internedString(node.required("protocol")),

@@ -40,6 +40,8 @@ public final class GroupSize {
    */
   private static final int JSON_ENTRY_BYTES = 128;
 
+  private static final long MAX_JSON_BYTES_PER_CHAR = 6;
+
   private GroupSize() {}
 
   /**
@@ -59,6 +61,11 @@ public final class GroupSize {
           MEMBER_BYTES
               + 2L * member.id().length()
               + member.metadata().length()
+              + member
+                  .subscription()
+                  .filter()
+                  .map(text -> STRING_BYTES + 2L * text.length())
+                  .orElse(0L)
               + 8L * member.subscription().topics().size();
     }
     for (CommittedOffset offset : group.offsets().values()) {
@@ -119,6 +126,7 @@ public final class GroupSize {
 
   private static long jsonBytes(Member member) {
     long bytes = member.metadata().getBytes(StandardCharsets.UTF_8).length;
+    bytes += MAX_JSON_BYTES_PER_CHAR * member.subscription().filter().orElse("").length();
     for (String topic : member.subscription().topics()) {
       bytes += topic.length() + 3;
     }

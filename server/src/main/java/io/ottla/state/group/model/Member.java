@@ -2,6 +2,7 @@ package io.ottla.state.group.model;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
@@ -108,16 +109,27 @@ public record Member(
    * @param sessionTimeoutMs how long the member may go without a request before its partitions are
    *     reassigned
    * @param autoCommit whether a poll commits the events delivered in earlier responses
+   * @param filter the text of the filter that selects the events to deliver; only for HTTP members
    */
   public record Subscription(
-      List<String> topics, StartFrom from, long sessionTimeoutMs, boolean autoCommit) {
+      List<String> topics,
+      StartFrom from,
+      long sessionTimeoutMs,
+      boolean autoCommit,
+      Optional<String> filter) {
     public Subscription {
       topics = topics.stream().distinct().sorted().toList();
     }
 
+    /** Creates a subscription without a filter. */
+    public Subscription(
+        List<String> topics, StartFrom from, long sessionTimeoutMs, boolean autoCommit) {
+      this(topics, from, sessionTimeoutMs, autoCommit, Optional.empty());
+    }
+
     /** Returns a copy with different topics and the same settings. */
     public Subscription withTopics(List<String> newTopics) {
-      return new Subscription(newTopics, from, sessionTimeoutMs, autoCommit);
+      return new Subscription(newTopics, from, sessionTimeoutMs, autoCommit, filter);
     }
   }
 }

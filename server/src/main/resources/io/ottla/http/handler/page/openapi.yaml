@@ -1069,10 +1069,12 @@ paths:
       tags: [Reading]
       summary: Read events
       description: |
-        There are two ways to read:
+        There are three ways to read:
 
         - **With `partition`**, the request is stateless and returns the events of that partition, starting at an offset. Continue with
           `offset=<next_offset>`.
+        - **With `partition=all`**, the request is stateless and returns the events of all partitions. Continue with the returned `cursor`.
+          This is the default for a principal that has only a `read` grant on the topic.
         - **Without `partition`**, a consumer reads all partitions of the topic, or those assigned to it within its `group`. The first
           response contains a new `consumer_id`. Send this id and the `cursor` of the previous response to continue exactly where that
           response ended.
@@ -1106,10 +1108,15 @@ paths:
           in: query
           description: Whether non-JSON text values are returned as `value_text` instead of `value_base64`
           schema: {type: boolean, default: false}
+        - $ref: '#/components/parameters/ReadFilter'
+        - $ref: '#/components/parameters/AccessToken'
         - name: partition
           in: query
-          description: Reads this partition without a consumer
-          schema: {type: integer, minimum: 0, maximum: 1000000}
+          description: Reads this partition without a consumer, or every partition if it is `all`
+          schema:
+            anyOf:
+              - {type: integer, minimum: 0, maximum: 1000000}
+              - {type: string, enum: [all]}
         - name: offset
           in: query
           description: 'With `partition`: the offset of the first event'
@@ -1179,6 +1186,7 @@ paths:
           schema: {type: string}
       x-example-queries:
         - {topic: liked, partition: 2, offset: 0}
+        - {topic: liked, partition: all, filter: value.post > 10}
       x-json-body:
         type: object
         properties:
@@ -1209,8 +1217,14 @@ paths:
               description: 'NDJSON or streaming consumer read: the consumer id'
               schema: {type: integer, format: int64}
             Ottla-Cursor:
-              description: 'NDJSON consumer read: the cursor for the next request'
+              description: 'NDJSON read of a consumer or of all partitions: the cursor for the next request'
               schema: {type: string}
+            Ottla-Filter-Errors:
+              description: 'NDJSON read: the same as `filter_errors`'
+              schema: {type: integer, format: int64}
+            Ottla-Scan-Limit-Reached:
+              description: 'NDJSON read: the same as `scan_limit_reached`'
+              schema: {type: boolean}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Events'}
@@ -1276,11 +1290,12 @@ paths:
         '409':
           description: |
             - `poll_superseded`: a newer poll by this consumer replaced this one. The position has not advanced.
+            - `filter_differs`: this consumer, or the active members of its group, have another filter.
             - `group_protocol`: the group has active members that use a different protocol, given in `protocol`.
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [group_protocol, poll_superseded]
+              x-codes: [filter_differs, group_protocol, poll_superseded]
         '410':
           description: '`offset_out_of_range`: the events at this offset were deleted. Continue at `start_offset`.'
           content:
@@ -1288,11 +1303,14 @@ paths:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [offset_out_of_range]
         '422':
-          description: '`partition_out_of_range`, or `assignment_too_large`: the assignment would exceed the partition limit per consumer'
+          description: |
+            - `partition_out_of_range`: the topic has no such partition.
+            - `assignment_too_large`: the assignment would exceed the partition limit per consumer.
+            - `invalid_filter`: the filter has an error at `line` and `column`.
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [assignment_too_large, partition_out_of_range]
+              x-codes: [assignment_too_large, invalid_filter, partition_out_of_range]
         '429': {$ref: '#/components/responses/TooManyReaders'}
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -1319,6 +1337,8 @@ paths:
           in: query
           description: Searches only this partition
           schema: {type: integer, minimum: 0, maximum: 1000000}
+        - $ref: '#/components/parameters/ReadFilter'
+        - $ref: '#/components/parameters/AccessToken'
         - name: key
           in: query
           description: Matches events with exactly this key
@@ -1383,11 +1403,11 @@ paths:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [cluster_not_found, topic_not_found]
         '422':
-          description: '`partition_out_of_range`'
+          description: '`partition_out_of_range`, or `invalid_filter`: the filter has an error at `line` and `column`'
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [partition_out_of_range]
+              x-codes: [invalid_filter, partition_out_of_range]
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
@@ -1415,17 +1435,21 @@ paths:
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/TopicNotFound'}
         '409':
-          description: '`group_protocol`: the group has active members that use a different protocol, given in `protocol`'
+          description: |
+            - `group_protocol`: the group has active members that use a different protocol, given in `protocol`.
+            - `filter_differs`: the group's active members have another filter.
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [group_protocol]
+              x-codes: [filter_differs, group_protocol]
         '422':
-          description: '`assignment_too_large`: the assignment would exceed the partition limit per consumer'
+          description: |
+            - `assignment_too_large`: the assignment would exceed the partition limit per consumer.
+            - `invalid_filter`: the filter has an error at `line` and `column`.
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [assignment_too_large]
+              x-codes: [assignment_too_large, invalid_filter]
         '429': {$ref: '#/components/responses/TooManyConsumers'}
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -3441,6 +3465,18 @@ components:
       description: Any user name, with the token as password
 
   parameters:
+    ReadFilter:
+      name: filter
+      in: query
+      description: Returns only the events that match. A consumer keeps the filter that it was created with.
+      schema: {$ref: '#/components/schemas/FilterExpression'}
+    AccessToken:
+      name: access_token
+      in: query
+      description: |
+        Replaces the `Authorization` header, which `EventSource` cannot set. Must be a JWT that has only `read` grants and expires within
+        an hour.
+      schema: {type: string}
     QueueName:
       name: name
       in: path
@@ -3601,12 +3637,13 @@ components:
           x-codes: [broker_failed]
     NotAssigned:
       description: |
+        - `filter_differs`: the session has expired, and members with another filter have joined the group.
         - `not_assigned`: the consumer has no subscription, or the partition is assigned to another member.
         - `group_protocol`: the group now uses a different protocol, given in `protocol`.
       content:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
-          x-codes: [group_protocol, not_assigned]
+          x-codes: [filter_differs, group_protocol, not_assigned]
     TooManyPartitions:
       description: '`too_many_partitions`, or `too_many_groups` or `too_many_queues` if their readers have no memory for them'
       headers: {Retry-After: {$ref: '#/components/headers/Retry-After'}}
@@ -3737,7 +3774,7 @@ components:
         grants:
           type: [array, 'null']
           items: {type: string}
-          description: Permissions, such as `consume:orders-*`
+          description: Permissions, such as `consume:orders-*` or `read:orders?mine`
         lifetime_seconds:
           type: [integer, 'null']
           minimum: 1
@@ -3787,6 +3824,7 @@ components:
         index: {description: The zero-based index of the element that caused the error, type: integer}
         id: {description: The id of the event that caused the error, type: string}
         line: {description: The one-based number of the line that caused the error, type: integer}
+        column: {description: The one-based column of the error in a filter, type: integer}
         partition: {description: The affected partition, type: integer}
         start_offset: {description: The offset of the oldest event of the partition, type: integer, format: int64}
         end_offset: {description: The offset of the next event to be appended to the partition, type: integer, format: int64}
@@ -4613,10 +4651,38 @@ components:
           items: {$ref: '#/components/schemas/Header'}
 
     Events:
-      description: The result of a partition read or a consumer poll
+      description: The result of reading a partition, a topic or as a consumer
       anyOf:
         - {$ref: '#/components/schemas/PartitionEvents'}
         - {$ref: '#/components/schemas/ConsumerEvents'}
+        - {$ref: '#/components/schemas/TopicEvents'}
+
+    FilterExpression:
+      description: |
+        A condition on `topic`, `key`, `headers`, `timestamp` and `value` in a subset of CEL, of at most 1,024 characters
+      type: string
+      examples: ['value.type == "paid" && value.cents > 1000']
+
+    FilterErrors:
+      description: |
+        The number of events that did not match because the filter failed on them, as it does on a missing field; omitted if it is 0
+      type: integer
+      format: int64
+
+    ScanLimitReached:
+      description: Present and `true` if a filtered read stopped early. More events may match even if this response has none.
+      type: boolean
+
+    TopicEvents:
+      type: object
+      required: [topic, events, cursor]
+      properties:
+        topic: {type: string}
+        events: {type: array, items: {$ref: '#/components/schemas/Event'}}
+        cursor: {description: The cursor for the next request, type: string}
+        skipped: {$ref: '#/components/schemas/Skipped'}
+        filter_errors: {$ref: '#/components/schemas/FilterErrors'}
+        scan_limit_reached: {$ref: '#/components/schemas/ScanLimitReached'}
 
     PartitionEvents:
       type: object
@@ -4637,6 +4703,8 @@ components:
         leader:
           description: Present and `false` if no leader was reachable, so recent events may be missing
           type: boolean
+        filter_errors: {$ref: '#/components/schemas/FilterErrors'}
+        scan_limit_reached: {$ref: '#/components/schemas/ScanLimitReached'}
 
     ConsumerEvents:
       type: object
@@ -4658,6 +4726,8 @@ components:
         events: {type: array, items: {$ref: '#/components/schemas/Event'}}
         cursor: {description: The cursor for the next request, type: string}
         skipped: {$ref: '#/components/schemas/Skipped'}
+        filter_errors: {$ref: '#/components/schemas/FilterErrors'}
+        scan_limit_reached: {$ref: '#/components/schemas/ScanLimitReached'}
 
     SearchResponse:
       type: object
@@ -4668,6 +4738,7 @@ components:
         scanned_events: {description: Approximate number of events scanned by this request, type: integer, format: int64}
         remaining_events: {description: Approximate number of events left to scan, type: integer, format: int64}
         cursor: {description: The cursor for the next request; omitted when the search is complete, type: string}
+        filter_errors: {$ref: '#/components/schemas/FilterErrors'}
         damaged:
           description: Offset ranges that were skipped because they are corrupt on all replicas; omitted if there are none
           type: array
@@ -4756,6 +4827,7 @@ components:
           minLength: 1
           maxLength: 249
         auto_commit: {description: Whether each poll commits the events of previous responses, type: boolean, default: true}
+        filter: {$ref: '#/components/schemas/FilterExpression'}
 
     Membership:
       type: object
@@ -4799,6 +4871,7 @@ components:
         from: {description: '`earliest`, `latest` or milliseconds since the Unix epoch', type: [string, integer, 'null'], format: int64}
         session_timeout_ms: {type: [integer, 'null'], format: int64}
         auto_commit: {type: [boolean, 'null']}
+        filter: {$ref: '#/components/schemas/FilterExpression'}
         active: {description: Whether the consumer's session is alive, type: boolean}
         generation: {type: integer}
         assignment: {type: array, items: {$ref: '#/components/schemas/TopicPartition'}}

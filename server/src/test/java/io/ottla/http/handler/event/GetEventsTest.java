@@ -11,6 +11,8 @@ import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.poll.PollEvents.PollRequest;
 import io.ottla.service.consumer.poll.PollEvents.PollResult;
+import io.ottla.service.consumer.poll.PollTopic.TopicEvents;
+import io.ottla.service.consumer.poll.PollTopic.TopicRequest;
 import io.ottla.service.consumer.poll.WaitingClient;
 import io.ottla.service.consumer.stream.EventStream;
 import io.ottla.service.fetch.FetchRequest;
@@ -30,6 +32,16 @@ class GetEventsTest {
 
     @Override
     public ServiceResult<PollResult> poll(PollRequest request, WaitingClient client) {
+      return ServiceResult.rejected(code, "injected error");
+    }
+
+    @Override
+    public ServiceResult<TopicEvents> poll(TopicRequest request) {
+      return ServiceResult.rejected(code, "injected error");
+    }
+
+    @Override
+    public ServiceResult<EventStream> stream(TopicRequest request) {
       return ServiceResult.rejected(code, "injected error");
     }
 

@@ -17,6 +17,7 @@ import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authentication.Principal;
+import io.ottla.security.authentication.QuotaTracker;
 import io.ottla.service.consumer.poll.WaitingClient;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
 import io.ottla.service.produce.ProduceEvents.ProduceResult;
@@ -81,7 +82,8 @@ class PostEventsTest {
         Principal.ANONYMOUS,
         WaitingClient.ALWAYS_CONNECTED,
         StreamLimit.NONE,
-        Optional::empty);
+        Optional::empty,
+        QuotaTracker.UNLIMITED);
   }
 
   private static String text(Reply reply) {
@@ -167,7 +169,8 @@ class PostEventsTest {
         Principal.ANONYMOUS,
         WaitingClient.ALWAYS_CONNECTED,
         StreamLimit.NONE,
-        Optional::empty);
+        Optional::empty,
+        QuotaTracker.UNLIMITED);
   }
 
   @Test

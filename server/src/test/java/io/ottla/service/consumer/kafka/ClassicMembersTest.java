@@ -174,7 +174,8 @@ class ClassicMembersTest {
                     PollEvents.DEFAULT_SESSION_TIMEOUT,
                     new ReadLimits(500, 1 << 20, Duration.ofSeconds(5)),
                     Set.of(),
-                    MemberClient.UNKNOWN)));
+                    MemberClient.UNKNOWN,
+                    Optional.empty())));
   }
 
   @Test

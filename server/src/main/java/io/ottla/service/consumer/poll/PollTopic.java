@@ -1,0 +1,178 @@
+package io.ottla.service.consumer.poll;
+
+import io.ottla.cluster.api.LeaderRetry;
+import io.ottla.content.Filter;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.consumer.poll.PollEvents.PollResult.PartitionRecords;
+import io.ottla.service.consumer.poll.PollEvents.PollResult.Skipped;
+import io.ottla.service.fetch.ReadResolver;
+import io.ottla.service.fetch.ReadResolver.ReadableTopic;
+import io.ottla.service.fetch.StartOffsets;
+import io.ottla.service.fetch.reader.BatchReader;
+import io.ottla.service.fetch.reader.ReadLimits;
+import io.ottla.service.fetch.reader.ScanSummary;
+import io.ottla.state.group.cursor.Cursor;
+import io.ottla.state.group.model.StartFrom;
+import io.ottla.state.group.model.TopicPartition;
+import io.ottla.state.metadata.ClusterView;
+import io.ottla.state.metadata.Topic;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/**
+ * Reads all partitions of a topic without a consumer. The position is only in the client's cursor,
+ * so these reads change no replicated state, and any node serves them. Thread-safe.
+ */
+public final class PollTopic {
+  private final ReadResolver resolver;
+  private final BatchReader batchReader;
+  private final TopicWatchers watchers;
+
+  /**
+   * A request to read a topic.
+   *
+   * @param from where to start if there is no cursor
+   * @param cursor a cursor or event id from an earlier read of this topic
+   */
+  public record TopicRequest(
+      Optional<String> cluster,
+      String topic,
+      StartFrom from,
+      Optional<String> cursor,
+      Optional<Filter> filter,
+      ReadLimits limits) {}
+
+  /**
+   * The next events of a topic.
+   *
+   * @param cursor the position after this result
+   * @param ids the cursors before and after each event; not thread-safe
+   * @param skipped offset ranges that were deleted before they were read
+   * @param isFull whether a limit was reached, so that more events may be available immediately
+   */
+  public record TopicEvents(
+      String topic,
+      List<PartitionRecords> records,
+      Cursor cursor,
+      EventIds ids,
+      List<Skipped> skipped,
+      ScanSummary scan,
+      boolean isFull) {}
+
+  public PollTopic(ReadResolver resolver, BatchReader batchReader, TopicWatchers watchers) {
+    this.resolver = resolver;
+    this.batchReader = batchReader;
+    this.watchers = watchers;
+  }
+
+  /** Returns the next events, blocking up to the request's maximum wait if there are none. */
+  public ServiceResult<TopicEvents> poll(TopicRequest request) throws InterruptedException {
+    return switch (open(request)) {
+      case ServiceResult.Ok<TopicTailer>(TopicTailer tailer) -> {
+        try (tailer) {
+          yield tailer.next(request.limits().maxWait());
+        }
+      }
+      case ServiceResult.Rejected<TopicTailer>(var error) -> ServiceResult.rejected(error);
+    };
+  }
+
+  /** Opens a tailer at the requested position. The caller must close it. */
+  public ServiceResult<TopicTailer> open(TopicRequest request) {
+    return resolver
+        .topic(request.cluster(), request.topic(), request.filter())
+        .then(
+            source ->
+                firstFetcher(source, request)
+                    .map(
+                        fetcher ->
+                            new TopicTailer(
+                                resolver, source, fetcher, request.limits(), watchers)));
+  }
+
+  private ServiceResult<PollFetcher> firstFetcher(ReadableTopic source, TopicRequest request) {
+    if (request.cursor().isPresent()) {
+      return decode(request.cursor().get(), source)
+          .map(cursor -> resume(source, cursor, request.limits()));
+    }
+    Map<TopicPartition, StartFrom> starts = new HashMap<>();
+    for (int partition = 0; partition < source.topic().partitions(); partition++) {
+      starts.put(new TopicPartition(source.topic().id(), partition), request.from());
+    }
+    return LeaderRetry.call(source.cluster(), () -> StartOffsets.resolve(source.cluster(), starts))
+        .map(offsets -> newFetcher(source, offsets, Map.of(), request.limits()));
+  }
+
+  private PollFetcher resume(ReadableTopic source, Cursor cursor, ReadLimits limits) {
+    Map<TopicPartition, Long> offsets = new HashMap<>();
+    Map<TopicPartition, Integer> leaderEpochs = new HashMap<>();
+    cursor
+        .positions()
+        .forEach(
+            (partition, position) -> {
+              offsets.put(partition, position.nextOffset());
+              leaderEpochs.put(partition, position.leaderEpoch());
+            });
+    return newFetcher(source, offsets, leaderEpochs, limits);
+  }
+
+  private PollFetcher newFetcher(
+      ReadableTopic source,
+      Map<TopicPartition, Long> offsets,
+      Map<TopicPartition, Integer> leaderEpochs,
+      ReadLimits limits) {
+    return new PollFetcher(
+        source.cluster(),
+        batchReader,
+        offsets,
+        leaderEpochs,
+        limits,
+        source.startScan(batchReader, limits.quota()));
+  }
+
+  /** Cursors are not signed, so each partition must be checked against the authorized topic. */
+  private static ServiceResult<Cursor> decode(String text, ReadableTopic source) {
+    Optional<Cursor> cursor =
+        Cursor.decode(text).filter(decoded -> decoded.memberId().equals(TopicTailer.NO_MEMBER));
+    if (cursor.isEmpty()) {
+      return ServiceResult.rejected(invalidCursor());
+    }
+    return cursor.get().positions().keySet().stream()
+        .flatMap(partition -> checkPartition(partition, source).stream())
+        .findFirst()
+        .<ServiceResult<Cursor>>map(ServiceResult::rejected)
+        .orElseGet(() -> ServiceResult.ok(cursor.get()));
+  }
+
+  private static Optional<ServiceError> checkPartition(
+      TopicPartition partition, ReadableTopic source) {
+    if (!partition.topicId().equals(source.topic().id())) {
+      return Optional.of(
+          ServiceError.of(
+                  ErrorCode.TOPIC_NOT_FOUND,
+                  "the cursor belongs to another topic, or topic %s was recreated: read without a cursor"
+                      .formatted(source.topic().name()))
+              .inField("cursor"));
+    }
+    // The cursor may come from a node that has already seen new partitions.
+    Predicate<ClusterView> exists =
+        view ->
+            partition.partition() >= 0
+                && partition.partition()
+                    < view.topic(partition.topicId()).map(Topic::partitions).orElse(0);
+    if (!source.cluster().canResolve(exists)) {
+      return Optional.of(source.cluster().staleViewError());
+    }
+    return exists.test(source.cluster().view()) ? Optional.empty() : Optional.of(invalidCursor());
+  }
+
+  private static ServiceError invalidCursor() {
+    return ServiceError.invalid(
+        "cursor", "invalid cursor: use one from an earlier read with partition=all");
+  }
+}

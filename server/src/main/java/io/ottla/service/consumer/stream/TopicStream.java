@@ -1,0 +1,69 @@
+package io.ottla.service.consumer.stream;
+
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.consumer.poll.PollTopic.TopicEvents;
+import io.ottla.service.consumer.poll.TopicTailer;
+import io.ottla.service.consumer.stream.EventStream.Chunk;
+import java.time.Duration;
+import java.util.List;
+import java.util.OptionalLong;
+
+/** A stream of the events of all partitions of a topic, without a consumer. */
+final class TopicStream implements EventStream {
+  private static final Duration RETRY_BACKOFF = Duration.ofMillis(250);
+
+  private final TopicTailer tailer;
+  private final StreamLinger linger;
+  private long lastChunkNanos;
+
+  /** Whether the last chunk had events, and contained all that were available. */
+  private boolean shouldLinger;
+
+  TopicStream(TopicTailer tailer, StreamLinger linger) {
+    this.tailer = tailer;
+    this.linger = linger;
+  }
+
+  @Override
+  public OptionalLong consumerId() {
+    return OptionalLong.empty();
+  }
+
+  @Override
+  public void attachReader(StreamReader reader) {
+    // A topic stream commits no offsets, so it does not need the read progress.
+  }
+
+  @Override
+  public ServiceResult<Chunk> next(Duration maxWait) throws InterruptedException {
+    if (shouldLinger) {
+      linger.await(lastChunkNanos);
+    }
+    ServiceResult<TopicEvents> result = tailer.next(maxWait);
+    if (result instanceof ServiceResult.Rejected<TopicEvents>(var error)
+        && error.code().retriable()) {
+      Thread.sleep(RETRY_BACKOFF);
+      return ServiceResult.ok(new Chunk(List.of(), new FixedIds(new byte[0]), List.of()));
+    }
+    return result.map(this::toChunk);
+  }
+
+  private Chunk toChunk(TopicEvents events) {
+    shouldLinger = !events.records().isEmpty() && !events.isFull();
+    if (!events.records().isEmpty()) {
+      lastChunkNanos = System.nanoTime();
+      linger.recordChunk(lastChunkNanos);
+    }
+    return new Chunk(events.records(), events.ids(), events.skipped());
+  }
+
+  @Override
+  public void cancel() {
+    tailer.cancel();
+  }
+
+  @Override
+  public void close() {
+    tailer.close();
+  }
+}

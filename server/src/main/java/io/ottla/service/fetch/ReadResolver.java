@@ -1,0 +1,88 @@
+package io.ottla.service.fetch;
+
+import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.api.TopicResolver;
+import io.ottla.cluster.api.TopicResolver.TopicRef;
+import io.ottla.content.Filter;
+import io.ottla.content.ReadFilter;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.authentication.QuotaTracker;
+import io.ottla.security.authorization.Permissions;
+import io.ottla.service.coordinator.DeletionChecks;
+import io.ottla.service.fetch.reader.BatchReader;
+import io.ottla.service.fetch.reader.FilteredScan;
+import io.ottla.state.metadata.Topic;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Resolves the topic of a search or of a read without a consumer, together with the filter that
+ * must be applied to it. This is the only way in which a read grant gives access to a topic.
+ * Immutable.
+ */
+public final class ReadResolver {
+  private final TopicResolver resolver;
+  private final Map<String, Filter> namedFilters;
+
+  /** A topic, and the events of it that a request selects and may see. */
+  public record ReadableTopic(ServingCluster cluster, Topic topic, ReadFilter filter) {
+    /** Starts the scan for one response. */
+    public FilteredScan startScan(BatchReader batchReader, QuotaTracker quota) {
+      return batchReader.scans().start(filter, _ -> topic.name(), quota);
+    }
+  }
+
+  /**
+   * Creates a resolver for one principal.
+   *
+   * @param namedFilters the configured filters that read grants refer to
+   */
+  public ReadResolver(TopicResolver resolver, Map<String, Filter> namedFilters) {
+    this.resolver = resolver;
+    this.namedFilters = namedFilters;
+  }
+
+  /**
+   * Looks up a topic like {@link TopicResolver#topic}. A grant whose filter is not configured
+   * allows nothing.
+   */
+  public ServiceResult<ReadableTopic> topic(
+      Optional<String> cluster, String topic, Optional<Filter> requested) {
+    return resolver
+        .topic(cluster, topic)
+        .then(
+            found ->
+                restrict(found, requested)
+                    .map(filter -> new ReadableTopic(found.cluster(), found.topic(), filter)));
+  }
+
+  private ServiceResult<ReadFilter> restrict(TopicRef found, Optional<Filter> requested) {
+    Permissions permissions = resolver.authorization().permissions();
+    Optional<List<String>> names =
+        permissions.readFilters(found.cluster().name(), found.topic().name());
+    if (names.isEmpty()) {
+      return ServiceResult.ok(ReadFilter.of(requested));
+    }
+    List<Filter> granted =
+        names.get().stream()
+            .distinct()
+            .filter(namedFilters::containsKey)
+            .map(name -> namedFilters.get(name).withClaims(permissions.claims()))
+            .toList();
+    return granted.isEmpty()
+        ? ServiceResult.rejected(
+            ErrorCode.FORBIDDEN,
+            "the read grant names a filter that is not in this server's filters setting: "
+                + String.join(", ", names.get()))
+        : ServiceResult.ok(new ReadFilter(Optional.of(granted), requested));
+  }
+
+  /** Returns an error if the topic or its cluster has been deleted since it was resolved. */
+  public Optional<ServiceError> checkDeleted(ServingCluster cluster, Topic topic) {
+    return DeletionChecks.checkCluster(resolver, cluster)
+        .or(() -> DeletionChecks.checkTopic(cluster, topic.id(), topic.name()));
+  }
+}

@@ -1,0 +1,74 @@
+package io.ottla.service.fetch.reader;
+
+import io.ottla.content.Filter.Verdict;
+import io.ottla.content.ReadFilter;
+import io.ottla.security.authentication.QuotaTracker;
+import java.time.Duration;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
+
+/** The limits and counters that all filtered reads of a server share. Thread-safe. */
+public final class FilteredScans {
+  /** Bounds the memory of batches that have been read and are waiting for a processor. */
+  private static final int MAX_CONCURRENT_LOG_READS = 16;
+
+  /** Allows 4,000 passes without a match per second. */
+  private static final long EMPTY_PASS_INTERVAL_NANOS = Duration.ofMillis(1).toNanos() / 4;
+
+  private static final long MAX_EMPTY_PASS_DELAY_NANOS = Duration.ofMillis(500).toNanos();
+
+  private final Semaphore logReadPermits = new Semaphore(MAX_CONCURRENT_LOG_READS, true);
+  private final AtomicLong nextEmptyPassNanos = new AtomicLong(System.nanoTime());
+  private final Map<Verdict, LongAdder> evaluations = new EnumMap<>(Verdict.class);
+
+  public FilteredScans() {
+    for (Verdict verdict : Verdict.values()) {
+      evaluations.put(verdict, new LongAdder());
+    }
+  }
+
+  /**
+   * Starts the scan for one response.
+   *
+   * @param topicNames returns the name of each topic that is read
+   * @param quota is charged for the events that do not match, as if they had been sent
+   */
+  public FilteredScan start(
+      ReadFilter filter, Function<UUID, String> topicNames, QuotaTracker quota) {
+    return new FilteredScan(this, filter, topicNames, quota);
+  }
+
+  /** Returns the number of evaluations with the given verdict since the server started. */
+  public long evaluations(Verdict verdict) {
+    return evaluations.get(verdict).sum();
+  }
+
+  void record(Verdict verdict) {
+    evaluations.get(verdict).increment();
+  }
+
+  Semaphore logReadPermits() {
+    return logReadPermits;
+  }
+
+  /**
+   * Rate-limits readers that were woken only for events that do not match. A wakeup costs much more
+   * than an evaluation, so when there are many such readers, each evaluates more events per wakeup.
+   */
+  void delayEmptyPass() {
+    long nowNanos = System.nanoTime();
+    long dueNanos =
+        nextEmptyPassNanos.getAndUpdate(
+            next ->
+                nowNanos
+                    + Math.clamp(next - nowNanos, 0, MAX_EMPTY_PASS_DELAY_NANOS)
+                    + EMPTY_PASS_INTERVAL_NANOS);
+    LockSupport.parkNanos(dueNanos - nowNanos);
+  }
+}
