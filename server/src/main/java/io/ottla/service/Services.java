@@ -68,6 +68,7 @@ import io.ottla.service.produce.AppendBatches;
 import io.ottla.service.produce.DescribeProducers;
 import io.ottla.service.produce.ProduceEvents;
 import io.ottla.service.produce.RegisterProducer;
+import io.ottla.service.queue.Jobs;
 import io.ottla.service.queue.QueueReader;
 import io.ottla.service.queue.Queues;
 import io.ottla.service.queue.ShareMembers;
@@ -106,6 +107,7 @@ public final class Services implements AutoCloseable {
   private final BatchReader batchReader = new BatchReader();
   private final TopicWatchers topicWatchers = new TopicWatchers(batchReader);
   private final QueueReader queueReader = new QueueReader(batchReader.traffic());
+  private final Jobs jobs = new Jobs();
   private final TakeEvents takeEvents = new TakeEvents(queueReader);
   private final ShareMembers shareMembers = new ShareMembers();
   private final TopicPatterns patterns = new TopicPatterns();
@@ -432,6 +434,10 @@ public final class Services implements AutoCloseable {
 
   public TakeEvents takeEvents() {
     return takeEvents;
+  }
+
+  public Jobs jobs() {
+    return jobs;
   }
 
   public QueueReader queueReader() {

@@ -3,6 +3,10 @@ package io.ottla.cluster.api;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.state.queue.DeliveryRange;
+import io.ottla.state.queue.JobPage;
+import io.ottla.state.queue.JobState;
+import io.ottla.state.queue.QueueActivity.LastSeen;
+import io.ottla.state.queue.QueueActivity.Throughput;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueState.Failure;
 import io.ottla.state.queue.QueueState.QueueCounts;
@@ -23,7 +27,7 @@ public sealed interface QueueQuery<T> {
   T execute(QueueView state);
 
   /**
-   * Returns whether the result is only a scheduling hint for a worker. A hint needs no read
+   * Returns whether the result is only a hint, mostly for scheduling a worker. A hint needs no read
    * barrier, because the actual outcome is determined when the worker's Raft entry is applied.
    */
   default boolean isHint() {
@@ -31,14 +35,19 @@ public sealed interface QueueQuery<T> {
         || this instanceof UntilDueMs
         || this instanceof AwaitsAck
         || this instanceof PendingScanEnd
+        || this instanceof DescribeLastSeen
         || this instanceof HasUntried;
   }
 
-  /** Estimates how many workers could each receive an event now, up to the given limit. */
+  /**
+   * Estimates how many workers could each receive an event now, up to the given limit. Only workers
+   * ask this, so it also shows that the queue has one.
+   */
   @JsonTypeName("due_events")
   record DueEvents(long limit) implements QueueQuery<Long> {
     @Override
     public Long execute(QueueView state) {
+      state.noteWorker();
       return state.estimateDueEvents(limit);
     }
   }
@@ -129,6 +138,33 @@ public sealed interface QueueQuery<T> {
     @Override
     public List<ScanView.BlockedKey> execute(QueueView state) {
       return state.scan().map(ScanView::blockedKeys).orElse(List.of());
+}}
+
+  /** Lists jobs; see {@link QueueView#jobs}. Requires feature level 2. */
+  @JsonTypeName("list_jobs")
+  record ListJobs(Optional<JobState> jobState, long first, long end)
+      implements QueueQuery<JobPage> {
+    @Override
+    public JobPage execute(QueueView state) {
+      return state.jobs(jobState, first, end);
+    }
+  }
+
+  /** Fetches the counts of the last hour. Requires feature level 2. */
+  @JsonTypeName("describe_throughput")
+  record DescribeThroughput(long untilMs) implements QueueQuery<List<Optional<Throughput>>> {
+    @Override
+    public List<Optional<Throughput>> execute(QueueView state) {
+      return state.throughput(untilMs);
+    }
+  }
+
+  /** Fetches the times of the latest activity. Requires feature level 2. */
+  @JsonTypeName("describe_last_seen")
+  record DescribeLastSeen() implements QueueQuery<LastSeen> {
+    @Override
+    public LastSeen execute(QueueView state) {
+      return state.lastSeen();
     }
   }
 

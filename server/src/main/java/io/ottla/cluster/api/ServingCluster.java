@@ -34,6 +34,9 @@ public interface ServingCluster {
   /** Returns whether every node applies the filter in a consumer's subscription. */
   boolean supportsConsumerFilters();
 
+  /** Returns whether the feature level allows job queries, job changes and time limits. */
+  boolean supportsJobs();
+
   /**
    * Returns whether the feature level excludes builds that ignore a transaction's idempotency key
    * when they select partitions.

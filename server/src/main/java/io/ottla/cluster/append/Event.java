@@ -44,7 +44,8 @@ public record Event(
    */
   public static final int ID_HEAP_BYTES = 480;
 
-  private static final String ID_HEADER = "ottla-id";
+  /** The header in which a record stores its id, in UTF-8. */
+  public static final String ID_HEADER = "ottla-id";
 
   /** Creates an event with no id and no delay. */
   public Event(

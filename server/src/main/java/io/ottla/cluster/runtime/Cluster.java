@@ -356,6 +356,11 @@ public final class Cluster implements ServingCluster {
   @Override
   public boolean supportsQueueScans() {
     return featureLevel() >= FeatureLevel.QUEUE_SCANS;
+}
+
+@Override
+  public boolean supportsJobs() {
+    return featureLevel() >= FeatureLevel.JOBS;
   }
 
   @Override

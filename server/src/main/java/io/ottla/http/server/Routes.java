@@ -26,6 +26,7 @@ import io.ottla.http.handler.manifest.ManifestRoutes;
 import io.ottla.http.handler.metrics.GetMetrics;
 import io.ottla.http.handler.metrics.ServerCounts;
 import io.ottla.http.handler.page.PageRoutes;
+import io.ottla.http.handler.queue.JobRoutes;
 import io.ottla.http.handler.queue.QueueEventRoutes;
 import io.ottla.http.handler.queue.QueueKeyRoutes;
 import io.ottla.http.handler.queue.QueueRoutes;
@@ -91,6 +92,7 @@ final class Routes {
     routes.addAll(new QueueRoutes(services).routes());
     routes.addAll(new QueueEventRoutes(services).routes());
     routes.addAll(new QueueKeyRoutes(services).routes());
+    routes.addAll(new JobRoutes(services).routes());
     routes.addAll(new WebhookRoutes(services).routes());
     routes.addAll(new ManifestRoutes(services).routes());
     routes.addAll(new HistoryRoutes(services).routes());

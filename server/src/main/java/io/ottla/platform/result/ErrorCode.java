@@ -62,6 +62,10 @@ public enum ErrorCode {
   FILTER_DIFFERS(Category.CONFLICT, false),
   QUEUE_NOT_FOUND(Category.NOT_FOUND, false),
   QUEUE_EXISTS(Category.CONFLICT, false),
+  /** The queue has no unfinished or dead job with that id or position. */
+  JOB_NOT_FOUND(Category.NOT_FOUND, false),
+  /** The job cannot be changed, because it is in flight or has no attempts left. */
+  JOB_NOT_WAITING(Category.CONFLICT, false),
   TOO_MANY_QUEUES(Category.LIMIT_REACHED, false),
   TOO_MANY_DELAYED(Category.LIMIT_REACHED, true),
   TOO_MANY_TRANSACTIONS(Category.LIMIT_REACHED, true),

@@ -14,6 +14,7 @@ import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.CommandResult;
 import io.ottla.state.partition.DataCommand;
 import io.ottla.state.partition.LeaderReplica;
+import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionRead;
 import io.ottla.state.partition.PartitionReader;
@@ -146,13 +147,17 @@ public record QueuePartition(
 
   /**
    * Returns the acknowledgements, or {@code DELAY_EXCEEDS_RETENTION} if retention could delete a
-   * released event before its delay ends. May block to query the leader, and fails if that is
-   * impossible for longer than an election.
+   * released or postponed event before its delay ends. May block to query the leader, and fails if
+   * that is impossible for longer than an election.
    */
   public ServiceResult<List<Ack>> validate(List<Ack> acks) {
     List<Ack> delayed =
         acks.stream()
-            .filter(ack -> ack.type() == QueueCommand.AckType.RELEASE && ack.delayMs() > 0)
+            .filter(
+                ack ->
+                    ack.type() == QueueCommand.AckType.RELEASE
+                        || ack.type() == QueueCommand.AckType.DEFER)
+            .filter(ack -> ack.delayMs() > 0)
             .toList();
     if (delayed.isEmpty()) {
       return ServiceResult.ok(acks);
@@ -186,6 +191,38 @@ public record QueuePartition(
   /** Applies acknowledgements, and blocks until they are committed by a majority of replicas. */
   public ServiceResult<AckAndTakeResult> ack(List<Ack> acks) {
     return ackAndTake(new AckAndTake(rules, 0, 0, false, acks), false);
+  }
+
+  /**
+   * Submits a job change, retrying across leader elections, and returns whether the job's state
+   * allowed the last attempt.
+   */
+  ServiceResult<Boolean> changeJob(QueueCommand.ChangeJob command) {
+    return LeaderRetry.callAcrossCoordinators(
+        cluster,
+        () ->
+            switch (submit(command)) {
+              case CommandResult.QueueOutcome(AckAndTakeResult result) ->
+                  ServiceResult.ok(result.settledCounts().getFirst() > 0);
+              case CommandResult.OverLimit(var exceeded) ->
+                  ServiceResult.rejected(
+                      exceeded
+                          .toError()
+                          .withContext(
+                              "no more jobs can be changed until workers have passed earlier"
+                                  + " changes"));
+              case CommandResult failure ->
+                  ServiceResult.rejected(
+                      DataGroup.commandFailed(
+                          ErrorCode.NO_LEADER, unavailable().detail(), failure));
+            },
+        () -> true);
+  }
+
+  /** Returns the partition's current offsets. Blocks on a read barrier. */
+  ServiceResult<LogOffsets> offsets() {
+    return orUnavailable(
+        group().leaderReader().flatMap(reader -> reader.offsets(key.topicId(), key.partition())));
   }
 
   /**

@@ -13,6 +13,7 @@ import io.ottla.state.queue.DeliveryRange;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueState;
+import io.ottla.state.queue.QueueState.AckAndTakeResult;
 import io.ottla.state.queue.QueueView;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.DueTime;
@@ -40,9 +41,10 @@ public final class QueueReader {
    * replica may still have an intact copy.
    */
   ServiceResult<List<QueueEvent>> readLeased(
-      QueuePartition partition, List<DeliveryRange> ranges, ReadLimits limits) {
+      QueuePartition partition, AckAndTakeResult taken, ReadLimits limits) {
     RangeReader reader = new RangeReader(limits);
-    ranges.forEach(range -> reader.read(partition, range));
+    reader.expedited = taken.expedited();
+    taken.delivered().forEach(range -> reader.read(partition, range));
     if (!reader.unreadAcks.isEmpty()) {
       // If this fails, the events are redelivered when the lease expires.
       var _ = partition.ack(reader.unreadAcks);
@@ -118,6 +120,9 @@ public final class QueueReader {
     /** Whether an event of an ordered queue was deferred, so that later ones must wait. */
     boolean isBlocked;
 
+    /** See {@link AckAndTakeResult#expedited}. */
+    List<DeliveryRange> expedited = List.of();
+
     RangeReader(ReadLimits limits) {
       collector = new RecordCollector(limits.maxEvents(), limits.maxBytes(), limits.memory());
     }
@@ -182,13 +187,17 @@ public final class QueueReader {
         QueuePartition partition, DeliveryRange range, StoredRecord record) {
       long leasedAtMs = range.dueMs() - partition.rules().leaseMs();
       long delayMs = DueTime.of(record.headers()) - leasedAtMs;
-      if (range.lease() == 0 || delayMs <= 0) {
+      if (range.lease() == 0 || delayMs <= 0 || isExpedited(record.offset())) {
         return false;
       }
       unreadAcks.add(
           new Ack(AckType.DEFER, range.lease(), record.offset(), record.offset() + 1, delayMs, ""));
       isBlocked = partition.rules().ordered();
       return true;
+    }
+
+    private boolean isExpedited(long offset) {
+      return expedited.stream().anyMatch(range -> range.first() <= offset && offset < range.end());
     }
 
     ServiceResult<List<QueueEvent>> toResult() {

@@ -4,16 +4,22 @@ import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.QueueQuery;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Queue.QueueSettings;
 import io.ottla.state.metadata.Queue.QueueSource;
 import io.ottla.state.metadata.Topic;
+import io.ottla.state.queue.QueueActivity;
+import io.ottla.state.queue.QueueActivity.LastSeen;
+import io.ottla.state.queue.QueueActivity.Throughput;
 import io.ottla.state.queue.QueueCommand.QueueRules;
 import io.ottla.state.queue.QueueState.QueueCounts;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -34,7 +40,13 @@ public record ServedQueue(
 
   static ServedQueue of(ServingCluster cluster, Queue queue, Predicate<QueuePartition> filter) {
     QueueSettings settings = queue.settings();
-    var rules = new QueueRules(settings.leaseMs(), settings.retry(), settings.ordered());
+    var rules =
+        new QueueRules(
+            settings.effectiveLeaseMs(),
+            settings.retry(),
+            settings.ordered(),
+            settings.timeLimitMs(),
+            cluster.supportsJobs());
     List<QueuePartition> partitions = new ArrayList<>();
     for (QueueSource source : queue.sources()) {
       Topic topic = cluster.view().topic(source.topic()).orElse(null);
@@ -150,6 +162,50 @@ public record ServedQueue(
    */
   public ServiceResult<List<QueueQuery.Failures>> failures() {
     return queryAll(new QueueQuery.DescribeFailures());
+  }
+
+  /**
+   * Returns this queue, or an error if the feature level is too low for {@link Jobs} and {@link
+   * #throughput}.
+   */
+  public ServiceResult<ServedQueue> requireJobs() {
+    return cluster.supportsJobs()
+        ? ServiceResult.ok(this)
+        : ServiceResult.rejected(
+            ServiceError.invalid(
+                "name", "this request requires feature level 2: run 'ottla feature upgrade'"));
+  }
+
+  /**
+   * Returns the latest activity in any partition; empty if the feature level does not provide it.
+   */
+  public ServiceResult<Optional<LastSeen>> lastSeen() {
+    return cluster.supportsJobs()
+        ? queryAll(new QueueQuery.DescribeLastSeen())
+            .map(results -> Optional.of(results.stream().reduce(LastSeen.NONE, LastSeen::max)))
+        : ServiceResult.ok(Optional.empty());
+  }
+
+  /**
+   * Returns the counts for each minute of the hour up to a time in epoch milliseconds, oldest
+   * first. A minute is empty if any partition's leader does not know it.
+   */
+  public ServiceResult<List<Optional<Throughput>>> throughput(long untilMs) {
+    return queryAll(new QueueQuery.DescribeThroughput(untilMs)).map(ServedQueue::sumByInterval);
+  }
+
+  private static List<Optional<Throughput>> sumByInterval(
+      List<List<Optional<Throughput>>> byPartition) {
+    List<Optional<Throughput>> sums =
+        new ArrayList<>(
+            Collections.nCopies(QueueActivity.INTERVAL_COUNT, Optional.of(Throughput.NONE)));
+    for (List<Optional<Throughput>> intervals : byPartition) {
+      for (int i = 0; i < sums.size(); i++) {
+        Optional<Throughput> interval = intervals.get(i);
+        sums.set(i, sums.get(i).flatMap(sum -> interval.map(sum::plus)));
+      }
+    }
+    return sums;
   }
 
   <T> ServiceResult<List<T>> queryAll(QueueQuery<T> query) {

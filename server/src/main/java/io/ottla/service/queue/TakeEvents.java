@@ -266,8 +266,7 @@ public final class TakeEvents {
       if (result.isPresent()) {
         ackResults.putIfAbsent(partition.key(), result.get());
         events =
-            unwrapOrSaveError(
-                    reader.readLeased(partition, result.get().delivered(), request.limits()))
+            unwrapOrSaveError(reader.readLeased(partition, result.get(), request.limits()))
                 .orElse(events);
         if (events.isEmpty() && !result.get().delivered().isEmpty()) {
           offsetsToLease = Math.max(maxEvents, Math.min(2 * offsetsToLease, Lease.MAX_EVENTS));

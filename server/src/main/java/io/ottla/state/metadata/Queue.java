@@ -77,6 +77,7 @@ public record Queue(
    * @param filter the CEL expression that selects the events to deliver
    * @param orderedByKey whether the events of each key are delivered one at a time, in offset
    *     order. It excludes {@code ordered}, and never changes
+   * @param timeLimitMs how long one delivery may last despite renewals, or 0 for no limit
    */
   public record QueueSettings(
       @JsonProperty("from_ms") long fromMs,
@@ -91,11 +92,16 @@ public record Queue(
       @JsonProperty("ordered_by_key")
           @JacksonInject(value = "false", useInput = OptBoolean.TRUE)
           @JsonInclude(JsonInclude.Include.NON_DEFAULT)
-          boolean orderedByKey) {
+          boolean orderedByKey,
+      @JsonProperty("time_limit_ms")
+          @JacksonInject(value = "zero", useInput = OptBoolean.TRUE)
+          @JsonInclude(JsonInclude.Include.NON_DEFAULT)
+          int timeLimitMs) {
     public static final long EARLIEST = -2;
     public static final long LATEST = -1;
     public static final int MIN_LEASE_MS = 1000;
     public static final int MAX_LEASE_MS = 43_200_000;
+    public static final int MAX_TIME_LIMIT_MS = 604_800_000;
 
     /** The value of the {@code ordered} field that selects order by key. */
     public static final String ORDERED_BY_KEY = "key";
@@ -105,15 +111,20 @@ public record Queue(
       filter = filter.map(String::intern);
     }
 
-    /** Creates settings without a filter, and without order by key. */
+    /** Creates settings without a filter, order by key or time limit. */
     public QueueSettings(
         long fromMs, int leaseMs, RetryPolicy retry, boolean ordered, boolean paused) {
-      this(fromMs, leaseMs, retry, ordered, paused, Optional.empty(), false);
+      this(fromMs, leaseMs, retry, ordered, paused, Optional.empty(), false, 0);
     }
 
     /** Returns whether the leader must read events before the queue can deliver them. */
     public boolean isScanned() {
       return orderedByKey || filter.isPresent();
+    }
+
+    /** Returns the duration of a new lease, which the time limit may shorten. */
+    public int effectiveLeaseMs() {
+      return timeLimitMs == 0 ? leaseMs : Math.min(leaseMs, timeLimitMs);
     }
 
     public ScanRules scanRules() {
@@ -141,11 +152,13 @@ public record Queue(
     }
 
     public QueueSettings withRetry(RetryPolicy newRetry) {
-      return new QueueSettings(fromMs, leaseMs, newRetry, ordered, paused, filter, orderedByKey);
+      return new QueueSettings(
+          fromMs, leaseMs, newRetry, ordered, paused, filter, orderedByKey, timeLimitMs);
     }
 
     public QueueSettings withPaused(boolean isPaused) {
-      return new QueueSettings(fromMs, leaseMs, retry, ordered, isPaused, filter, orderedByKey);
+      return new QueueSettings(
+          fromMs, leaseMs, retry, ordered, isPaused, filter, orderedByKey, timeLimitMs);
     }
   }
 

@@ -493,6 +493,12 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
         queueCommand instanceof QueueCommand.Open open && !open.includesEarlierScheduled()
             ? replica.endOffset()
             : replica.lastStableOffset();
+    if (queueCommand instanceof QueueCommand.ChangeJob change) {
+      var exceeded = queues.table().checkChange(key, change, endOffset);
+      if (exceeded.isPresent()) {
+        return new CommandResult.OverLimit(exceeded.get());
+      }
+    }
     var result = queues.table().apply(key, queueCommand, replica.startOffset(), endOffset);
     if (queueCommand instanceof QueueCommand.Close) {
       attempts.table().remove(key);

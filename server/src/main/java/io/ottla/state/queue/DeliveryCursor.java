@@ -4,17 +4,22 @@ import io.ottla.state.queue.DueIndex.Position;
 import java.io.DataInput;
 import java.io.DataOutput;
 import java.io.IOException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks, in constant space, which events of a partition a queue has never taken. Not thread-safe.
+ * Tracks which events of a partition a queue has never taken. Not thread-safe.
  *
  * <p>These are all events from {@code nextOffset} on, and the <em>skipped</em> events: the entries
  * of the {@link DueIndex} in {@code [skippedFrom, nextOffset)} that are after {@code taken} in due
  * order. An unordered queue takes a skipped event by advancing {@code taken}, and an ordered queue
  * by advancing {@code skippedFrom}, so ordering can be switched at any time.
+ *
+ * <p>That needs constant space. An event that is taken out of turn, to cancel or reschedule it, is
+ * stored as <em>excluded</em> until the cursor passes it.
  *
  * <h2>Invariants</h2>
  *
@@ -25,6 +30,12 @@ import org.jspecify.annotations.Nullable;
 final class DeliveryCursor {
   /** The maximum length of a returned range, which bounds the index scan that finds its end. */
   private static final int MAX_RANGE_EVENTS = 1024;
+
+  /** The number of excluded ranges that a search decodes at once. */
+  private static final int EXCLUDED_PER_READ = 128;
+
+  /** The excluded events, with their due times in the index. {@link QueueState} checkpoints it. */
+  final PackedRangeSet excluded = new PackedRangeSet();
 
   private long skippedFrom;
   private long nextOffset;
@@ -44,7 +55,7 @@ final class DeliveryCursor {
     return skippedFrom <= entry.offset() && entry.offset() < nextOffset && entry.isAfter(taken);
   }
 
-  /** Returns the skipped event that is due first, or null if there is none. */
+  /** Returns the skipped event that is due first, which may be excluded, or null. */
   @Nullable Position earliestSkipped(DueIndex index) {
     return index.earliestAfter(taken, skippedFrom, nextOffset);
   }
@@ -56,16 +67,67 @@ final class DeliveryCursor {
 
   /** Returns the untaken range with the lowest offset, even if it is not due, or null. */
   @Nullable DeliveryRange lowest(DueIndex index, long endOffset) {
-    Position entry = index.lowestAfter(taken, skippedFrom, Math.min(nextOffset + 1, endOffset));
+    List<DeliveryRange> ranges = untaken(index, 0, endOffset, 1);
+    return ranges.isEmpty() ? null : ranges.getFirst();
+  }
+
+  /** Returns the lowest untaken ranges within {@code [from, to)}, whether or not they are due. */
+  List<DeliveryRange> untaken(DueIndex index, long from, long to, int maxRanges) {
+    List<DeliveryRange> ranges = new ArrayList<>();
+    Deque<DeliveryRange> exclusions = new ArrayDeque<>();
+    long offset = from;
+    while (ranges.size() < maxRanges) {
+      DeliveryRange range = lowestUnpassed(index, offset, to);
+      if (range == null) {
+        break;
+      }
+      if (exclusions.isEmpty()) {
+        exclusions.addAll(excluded.within(offset, to, EXCLUDED_PER_READ));
+      }
+      long excludedFrom = exclusions.isEmpty() ? to : exclusions.getFirst().first();
+      if (excludedFrom <= range.first()) {
+        offset = exclusions.removeFirst().end();
+      } else {
+        ranges.add(range.slice(0, excludedFrom));
+        offset = ranges.getLast().end();
+      }
+    }
+    return ranges;
+  }
+
+  boolean isUntaken(DueIndex index, long offset) {
+    return !untaken(index, offset, offset + 1, 1).isEmpty();
+  }
+
+  /** Returns the lowest range within {@code [from, to)} that is untaken or excluded, or null. */
+  private @Nullable DeliveryRange lowestUnpassed(DueIndex index, long from, long to) {
+    long ahead = Math.max(from, nextOffset);
+    Position entry = index.lowestAfter(taken, Math.max(from, skippedFrom), Math.min(ahead + 1, to));
     return entry == null
-        ? unscheduledRange(index, endOffset)
+        ? unscheduledRange(index, ahead, to)
         : DeliveryRange.unleased(entry.offset(), entry.offset() + 1, 0, entry.dueMs());
+  }
+
+  /** Takes an event out of turn, and returns whether it was untaken. */
+  boolean exclude(DueIndex index, long offset) {
+    List<DeliveryRange> event = untaken(index, offset, offset + 1, 1);
+    excluded.addAll(event);
+    return !event.isEmpty();
+  }
+
+  /** Frees the excluded events that have no untaken event below them. */
+  void passLeadingExclusions(DueIndex index) {
+    if (excluded.eventCount() > 0) {
+      long firstUntaken = untaken(index, 0, QueueState.NEVER, 1).getFirst().first();
+      removeBelow(index, firstUntaken);
+    }
   }
 
   /** Takes a prefix of the range that {@link #lowest} returned. */
   void takeLowest(DeliveryRange range) {
     skippedFrom = range.end();
     nextOffset = Math.max(nextOffset, range.end());
+    excluded.remove(0, range.end());
   }
 
   /**
@@ -74,6 +136,30 @@ final class DeliveryCursor {
    * @return at most {@code maxEvents} events, or null if none is due
    */
   @Nullable DeliveryRange takeDue(DueIndex index, long endOffset, long nowMs, long maxEvents) {
+    while (true) {
+      DeliveryRange range = nextDue(index, endOffset, nowMs, maxEvents);
+      if (range == null) {
+        return null;
+      }
+      List<DeliveryRange> exclusion = excluded.within(range.first(), range.end(), 1);
+      long excludedFrom = exclusion.isEmpty() ? range.end() : exclusion.getFirst().first();
+      boolean isExcluded = excludedFrom == range.first();
+      range = range.slice(0, isExcluded ? exclusion.getFirst().end() : excludedFrom);
+      if (range.first() < nextOffset) {
+        taken = new Position(range.dueMs(), range.end() - 1);
+      } else {
+        nextOffset = range.end();
+      }
+      if (!isExcluded) {
+        return range;
+      }
+      excluded.remove(range.first(), range.end());
+    }
+  }
+
+  /** Like {@link #takeDue}, but ignores exclusions, and does not take the range. */
+  private @Nullable DeliveryRange nextDue(
+      DueIndex index, long endOffset, long nowMs, long maxEvents) {
     Position entry = earliestSkipped(index);
     if (entry != null && entry.dueMs() <= nowMs) {
       long dueMs = entry.dueMs();
@@ -82,19 +168,42 @@ final class DeliveryCursor {
               next -> next.dueMs() == dueMs,
               entry.offset(),
               Math.min(nextOffset, entry.offset() + maxEvents));
-      taken = new Position(dueMs, end - 1);
       return DeliveryRange.unleased(entry.offset(), end, 0, dueMs);
     }
     long firstUnscheduled = index.skipWhile(next -> next.isAfter(taken), nextOffset, endOffset);
     if (firstUnscheduled > nextOffset) {
       nextOffset = firstUnscheduled;
-      return takeDue(index, endOffset, nowMs, maxEvents);
+      return nextDue(index, endOffset, nowMs, maxEvents);
     }
-    DeliveryRange range = unscheduledRange(index, Math.min(endOffset, nextOffset + maxEvents));
-    if (range != null) {
-      nextOffset = range.end();
+    return unscheduledRange(index, nextOffset, Math.min(endOffset, nextOffset + maxEvents));
+  }
+
+  /** Returns the untaken skipped event that has been due the longest, or null. */
+  @Nullable Position longestDueSkipped(DueIndex index, long nowMs) {
+    Position entry = earliestSkipped(index);
+    while (entry != null && entry.dueMs() <= nowMs) {
+      if (!excluded.overlaps(entry.offset(), entry.offset() + 1)) {
+        return entry;
+      }
+      entry = index.earliestAfter(entry, skippedFrom, nextOffset);
     }
-    return range;
+    return null;
+  }
+
+  /**
+   * Returns the first offset in {@code [from, to)} that is due and not excluded, or at least {@code
+   * to}.
+   */
+  long firstDueFrom(DueIndex index, long from, long to, long nowMs) {
+    long offset = from;
+    while (true) {
+      offset = index.skipWhile(entry -> entry.dueMs() > nowMs, offset, to);
+      List<DeliveryRange> exclusion = excluded.within(offset, to, 1);
+      if (exclusion.isEmpty() || exclusion.getFirst().first() > offset) {
+        return offset;
+      }
+      offset = exclusion.getFirst().end();
+    }
   }
 
   /**
@@ -114,6 +223,20 @@ final class DeliveryCursor {
       return List.of();
     }
     taken = Position.endOf(nowMs);
+    return withoutExcluded(ranges);
+  }
+
+  /** Frees the excluded events among ranges that the cursor has passed, and returns the others. */
+  private List<DeliveryRange> withoutExcluded(List<DeliveryRange> passed) {
+    List<DeliveryRange> ranges = new ArrayList<>();
+    for (DeliveryRange range : passed) {
+      List<DeliveryRange> exclusions =
+          excluded.within(range.first(), range.end(), Integer.MAX_VALUE);
+      ranges.addAll(range.without(exclusions));
+      if (!exclusions.isEmpty()) {
+        excluded.remove(range.first(), range.end());
+      }
+    }
     return ranges;
   }
 
@@ -129,7 +252,7 @@ final class DeliveryCursor {
           });
     }
     skippedFrom = nextOffset;
-    return ranges;
+    return withoutExcluded(ranges);
   }
 
   /** Advances the cursor of a scanned queue, which never has skipped events. */
@@ -138,24 +261,26 @@ final class DeliveryCursor {
     nextOffset = offset;
   }
 
-  private @Nullable DeliveryRange unscheduledRange(DueIndex index, long endOffset) {
-    if (nextOffset >= endOffset) {
+  private @Nullable DeliveryRange unscheduledRange(DueIndex index, long from, long endOffset) {
+    if (from >= endOffset) {
       return null;
     }
-    long end = Math.min(endOffset, nextOffset + MAX_RANGE_EVENTS);
-    Position scheduled = index.lowestAfter(taken, nextOffset, end);
-    return DeliveryRange.unleased(nextOffset, scheduled == null ? end : scheduled.offset(), 0, 0);
+    long end = Math.min(endOffset, from + MAX_RANGE_EVENTS);
+    Position scheduled = index.lowestAfter(taken, from, end);
+    return DeliveryRange.unleased(from, scheduled == null ? end : scheduled.offset(), 0, 0);
   }
 
   /** Counts the untaken events below an offset. */
   long countBelow(DueIndex index, long offset) {
     return index.countAfter(taken, skippedFrom, Math.min(nextOffset, offset))
-        + Math.max(0, offset - nextOffset);
+        + Math.max(0, offset - nextOffset)
+        - excluded.countBelow(offset, Long.MIN_VALUE);
   }
 
   /** Counts the untaken events below an offset that are not due yet. */
   long countScheduled(DueIndex index, long offset, long nowMs) {
-    return index.countAfter(Position.endOf(nowMs), skippedFrom, offset);
+    return index.countAfter(Position.endOf(nowMs), skippedFrom, offset)
+        - excluded.countBelow(offset, nowMs);
   }
 
   /** Moves past the events below an offset, and returns how many of them were untaken. */
@@ -163,6 +288,7 @@ final class DeliveryCursor {
     long count = countBelow(index, offset);
     skippedFrom = Math.max(skippedFrom, offset);
     nextOffset = Math.max(nextOffset, offset);
+    excluded.remove(0, offset);
     return count;
   }
 

@@ -1,5 +1,6 @@
 package io.ottla.state.queue;
 
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
@@ -12,7 +13,7 @@ import java.util.List;
  * @param dueMs when the events become available or their lease expires, on the {@link QueueTable}
  *     clock
  * @param lease the lease that holds the events, or 0 if they are not leased
- * @param reason why the events were dead-lettered; empty for all other events
+ * @param reason why dead or retrying events last failed; empty if unknown, and for all others
  */
 public record DeliveryRange(
     long first, long end, int deliveries, long dueMs, long lease, String reason) {
@@ -33,6 +34,19 @@ public record DeliveryRange(
   DeliveryRange slice(long from, long to) {
     return new DeliveryRange(
         Math.max(first, from), Math.min(end, to), deliveries, dueMs, lease, reason);
+  }
+
+  /** Returns the parts that remain without the given ranges, which must be in offset order. */
+  List<DeliveryRange> without(List<DeliveryRange> removed) {
+    List<DeliveryRange> parts = new ArrayList<>();
+    long from = first;
+    for (DeliveryRange range : removed) {
+      parts.add(slice(from, range.first));
+      from = range.end;
+    }
+    parts.add(slice(from, end));
+    parts.removeIf(part -> part.count() <= 0);
+    return parts;
   }
 
   DeliveryRange withoutLeaseOrReason() {

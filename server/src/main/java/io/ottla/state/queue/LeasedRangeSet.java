@@ -29,6 +29,9 @@ final class LeasedRangeSet {
   private Map<Long, Integer> rangeCountByLease = Map.of();
   private long eventCount;
 
+  /** For ranges that were renewed under a time limit, the time of their take as {@code dueMs}. */
+  final PackedRangeSet takeTimes = new PackedRangeSet();
+
   void add(DeliveryRange range) {
     DeliveryRange next = ceiling(range.first());
     if (range.count() <= 0 || (next != null && next.first() < range.end())) {
@@ -53,6 +56,7 @@ final class LeasedRangeSet {
         Objects.requireNonNull(byOffset.remove(byOffset.floorKey(range.first())));
     byDue.remove(enclosing);
     updateTotals(enclosing, -1);
+    takeTimes.remove(range.first(), range.end());
     if (enclosing.first() < range.first()) {
       add(enclosing.slice(0, range.first()));
     }
@@ -136,7 +140,7 @@ final class LeasedRangeSet {
   }
 
   long heapBytes() {
-    return (long) size() * RANGE_BYTES;
+    return (long) size() * RANGE_BYTES + takeTimes.heapBytes();
   }
 
   void writeTo(DataOutput out) throws IOException {

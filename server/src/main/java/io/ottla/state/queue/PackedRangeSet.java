@@ -86,6 +86,9 @@ final class PackedRangeSet {
 
   /** Removes the events in {@code [first, end)}, and returns how many there were. */
   long remove(long first, long end) {
+    if (eventCount == 0) {
+      return 0;
+    }
     long countBefore = eventCount;
     List<DeliveryRange> kept = new ArrayList<>();
     for (Page page : new ArrayList<>(overlapping(first, end))) {
@@ -196,6 +199,21 @@ final class PackedRangeSet {
       }
     }
     return due;
+  }
+
+  /** Counts the events below an offset that are due after a time. */
+  long countBelow(long offset, long dueAfterMs) {
+    long count = 0;
+    for (Page page : overlapping(0, offset)) {
+      if (page.end <= offset && page.firstDue.dueMs() > dueAfterMs) {
+        count += page.eventCount;
+      } else if (page.lastDueMs > dueAfterMs) {
+        for (DeliveryRange range : page.ranges()) {
+          count += range.dueMs() > dueAfterMs ? Math.max(0, range.slice(0, offset).count()) : 0;
+        }
+      }
+    }
+    return count;
   }
 
   /** Clears the reasons in the lowest page that has any, and returns whether there was one. */
@@ -369,6 +387,7 @@ final class PackedRangeSet {
     final long end;
     final long eventCount;
     final DeliveryRange firstDue;
+    final long lastDueMs;
     final boolean hasReasons;
     final byte[] bytes;
 
@@ -383,6 +402,7 @@ final class PackedRangeSet {
       end = ranges.getLast().end();
       eventCount = events;
       firstDue = Collections.min(ranges, DeliveryRange.BY_DUE).withoutLeaseOrReason();
+      lastDueMs = Collections.max(ranges, DeliveryRange.BY_DUE).dueMs();
       hasReasons = reasonChars > 0;
       bytes = encode(ranges, reasonChars);
     }

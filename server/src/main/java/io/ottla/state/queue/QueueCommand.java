@@ -1,5 +1,8 @@
 package io.ottla.state.queue;
 
+import com.fasterxml.jackson.annotation.JacksonInject;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.OptBoolean;
 import java.io.ByteArrayInputStream;
 import java.io.DataInput;
 import java.io.DataInputStream;
@@ -19,6 +22,7 @@ public sealed interface QueueCommand
     permits QueueCommand.Open,
         QueueCommand.Close,
         QueueCommand.AckAndTake,
+        QueueCommand.ChangeJob,
         QueueCommand.ClearKey,
         Resend,
         Scan {
@@ -53,6 +57,19 @@ public sealed interface QueueCommand
   record Close() implements QueueCommand {}
 
   /**
+   * Cancels or reschedules a job, unless it is in flight or finished. Kind 9. The result has one
+   * settled count, which is 1 if the job was changed.
+   *
+   * @param dueMs the new due time in epoch milliseconds, or {@link QueueState#NEVER} to cancel
+   * @param publishedDueMs the due time in the job's record; negative if it has none
+   */
+  record ChangeJob(long offset, long dueMs, long publishedDueMs) implements QueueCommand {
+    public boolean isCancellation() {
+      return dueMs == QueueState.NEVER;
+    }
+  }
+
+  /**
    * Dead-letters the unfinished events of a key, except one that is leased. Those that are in the
    * log but unscanned follow when they are scanned. Kind 6.
    *
@@ -64,7 +81,8 @@ public sealed interface QueueCommand
   record ClearKey(long keyHash) implements QueueCommand {}
 
   /**
-   * Applies acknowledgements, and then assigns up to {@code maxEvents} events to a lease. Kind 3.
+   * Applies acknowledgements, and then assigns up to {@code maxEvents} events to a lease. Kind 8 if
+   * its rules need feature level 2, and otherwise kind 3, without their last two components.
    *
    * @param prefersUntried whether an unordered queue delivers events without a counted delivery
    *     before it retries others
@@ -109,8 +127,27 @@ public sealed interface QueueCommand
   /**
    * The queue settings under which a command is applied. They are part of the journal entry, so
    * that all replicas use the same values.
+   *
+   * @param timeLimitMs how long after its take a lease ends despite renewals: at least {@code
+   *     leaseMs}, or 0 for no limit
+   * @param recordsHistory whether the {@link JobHistory} and the reasons of retries are kept, which
+   *     requires feature level 2
    */
-  record QueueRules(int leaseMs, RetryPolicy retry, boolean ordered) {}
+  record QueueRules(
+      int leaseMs,
+      RetryPolicy retry,
+      boolean ordered,
+      @JacksonInject(value = "zero", useInput = OptBoolean.TRUE)
+          @JsonInclude(JsonInclude.Include.NON_DEFAULT)
+          int timeLimitMs,
+      @JacksonInject(value = "false", useInput = OptBoolean.TRUE)
+          @JsonInclude(JsonInclude.Include.NON_DEFAULT)
+          boolean recordsHistory) {
+    /** Creates rules of feature level 1. */
+    public QueueRules(int leaseMs, RetryPolicy retry, boolean ordered) {
+      this(leaseMs, retry, ordered, 0, false);
+    }
+  }
 
   /**
    * Acknowledges the events in {@code [first, end)} that are held by the given lease.
@@ -163,8 +200,8 @@ public sealed interface QueueCommand
     DISCARD,
 
     /**
-     * Postpones events that turned out not to be due when they were read, and does not count the
-     * delivery. This happens if their due times did not fit in the index.
+     * Postpones events, and does not count the delivery. Either their worker asks for this, or they
+     * turn out not to be due when they are read, because their due times did not fit in the index.
      */
     DEFER;
 
@@ -189,6 +226,12 @@ public sealed interface QueueCommand
             case Resend resend -> {
               out.writeByte(20);
               resend.writeTo(out);
+}
+            case ChangeJob change -> {
+              out.writeByte(9);
+              out.writeLong(change.offset());
+              out.writeLong(change.dueMs());
+              out.writeLong(change.publishedDueMs());
             }
             case Scan scan -> {
               out.writeByte(5);
@@ -204,12 +247,17 @@ public sealed interface QueueCommand
   }
 
   private static void write(AckAndTake command, DataOutputStream out) throws IOException {
-    out.writeByte(3);
+    boolean hasJobRules = command.rules().timeLimitMs() > 0 || command.rules().recordsHistory();
+    out.writeByte(hasJobRules ? 8 : 3);
     out.writeInt(command.rules().leaseMs());
     out.writeInt(command.rules().retry().maxDeliveries());
     out.writeInt(command.rules().retry().backoffMs());
     out.writeInt(command.rules().retry().backoffMaxMs());
     out.writeBoolean(command.rules().ordered());
+    if (hasJobRules) {
+      out.writeInt(command.rules().timeLimitMs());
+      out.writeBoolean(command.rules().recordsHistory());
+    }
     out.writeLong(command.lease());
     out.writeInt(command.maxEvents());
     out.writeByte(TakeMode.BY_CODE.indexOf(command.mode()));
@@ -233,10 +281,13 @@ public sealed interface QueueCommand
     return switch (in.readByte()) {
       case 1 -> new Open(in.readLong(), in.readBoolean(), in.readLong(), in.readLong());
       case 2 -> new Close();
-      case 3 -> {
+      case 3, 8 -> {
         int leaseMs = in.readInt();
         var retry = new RetryPolicy(in.readInt(), in.readInt(), in.readInt());
-        var rules = new QueueRules(leaseMs, retry, in.readBoolean());
+        var rules =
+            copy[0] == 3
+                ? new QueueRules(leaseMs, retry, in.readBoolean())
+                : new QueueRules(leaseMs, retry, in.readBoolean(), in.readInt(), in.readBoolean());
         yield new AckAndTake(
             rules, in.readLong(), in.readInt(), readMode(in), in.readBoolean(), readAcks(in));
       }
@@ -250,6 +301,7 @@ public sealed interface QueueCommand
       case 5 -> Scan.readFrom(in);
       case 6 -> new ClearKey(in.readLong());
       case 20 -> Resend.readFrom(in);
+      case 9 -> new ChangeJob(in.readLong(), in.readLong(), in.readLong());
       default -> throw new IOException("unknown queue command kind: kind=" + copy[0]);
     };
   }

@@ -1,6 +1,7 @@
 package io.ottla.state.queue;
 
 import io.ottla.state.limit.FairShare;
+import io.ottla.state.limit.LimitExceeded;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.UsageCounter;
 import io.ottla.state.queue.QueueState.Eviction;
@@ -11,6 +12,7 @@ import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
@@ -20,11 +22,11 @@ import java.util.function.LongSupplier;
  * by the lock of the {@link QueueTable}.
  *
  * <p>A failure cannot be rejected, and must not stop other deliveries. So state is evicted at the
- * limit: first the failure reasons of all queues, and then other state of the largest queue of the
- * largest owner. An owner that uses no more than an equal share of what leases and scans leave
- * therefore loses no event, however many queues the others create. Leases are limited in advance,
- * since they end without help. So are the events that scans admit, since the others can wait in the
- * log.
+ * limit: first the job histories and failure reasons of all queues, and then other state of the
+ * largest queue of the largest owner. An owner that uses no more than an equal share of what leases
+ * and scans leave therefore loses no event, however many queues the others create. Leases are
+ * limited in advance, since they end without help. So are the events that scans admit, since the
+ * others can wait in the log.
  */
 final class QueueMemory {
   /** The limit divided by this value is shared out for leases. */
@@ -47,13 +49,30 @@ final class QueueMemory {
   /** Each eviction affects one more queue for this many scanned states, to amortize its search. */
   private static final int STATES_PER_EVICTION = 200;
 
+  /**
+   * The percentage of the limit that job changes may take from the scanned queues' shared space.
+   */
+  private static final int CHANGE_PERCENT = 25;
+
+  /** The most that one job change adds: a page in each of three sets. */
+  private static final int MAX_CHANGE_BYTES = 800;
+
+  /** The percentage of the limit above which job changes that need memory are rejected. */
+  private static final int NEARLY_FULL_PERCENT = 90;
+
+  /** The percentage of the limit that job histories share. */
+  private static final int HISTORY_PERCENT = 20;
+
   private static final EnumSet<Eviction> REASONS =
-      EnumSet.of(Eviction.DEAD_LETTER_REASONS, Eviction.RECENT_FAILURES);
+      EnumSet.range(Eviction.JOB_HISTORY, Eviction.RECENT_FAILURES);
 
   final UsageCounter usage = new UsageCounter(StateKind.QUEUE_STATE);
   private final SortedMap<QueueKey, QueueState> states;
   private final LongSupplier clockMs;
   private final Map<Long, Integer> stateCountByOwner = new HashMap<>();
+  private final Map<Long, Long> changeBytesByOwner = new HashMap<>();
+  private long changeBytes;
+  private long historyBytes;
   private long leasedRanges;
   private long scannedStates;
   private long reservedScanBytes;
@@ -99,6 +118,7 @@ final class QueueMemory {
     usage.add(holder(key), state.heapBytes());
     leasedRanges += state.leased.size();
     countScan(state, 1);
+    countJobs(state, 1);
   }
 
   /** Stops counting a state that is about to be modified or removed. */
@@ -106,6 +126,57 @@ final class QueueMemory {
     usage.add(holder(key), -state.heapBytes());
     leasedRanges -= state.leased.size();
     countScan(state, -1);
+    countJobs(state, -1);
+  }
+
+  private void countJobs(QueueState state, int sign) {
+    historyBytes += sign * state.history.heapBytes();
+    long bytes = sign * state.changeBytes();
+    if (bytes != 0) {
+      changeBytes += bytes;
+      reservedScanBytes += bytes;
+      changeBytesByOwner.merge(state.owner, bytes, (a, b) -> a + b == 0 ? null : a + b);
+    }
+  }
+
+  /**
+   * Returns why a state has no memory for another job change, or empty if it has. Near the limit,
+   * only a state within its equal share may displace other state.
+   */
+  Optional<LimitExceeded> checkChange(QueueKey key, QueueState state) {
+    long held = changeBytesByOwner.getOrDefault(state.owner, 0L);
+    long limit =
+        Math.min(
+            percentOfLimit(CHANGE_PERCENT),
+            Math.max(changeBytes + freeScanBytes(), percentOfLimit(GUARANTEED_SCAN_PERCENT)));
+    if (FairShare.available(held, changeBytes, limit) < MAX_CHANGE_BYTES) {
+      return Optional.of(
+          new LimitExceeded(
+              StateKind.QUEUE_STATE, holder(key), held, changeBytes, MAX_CHANGE_BYTES, limit));
+    }
+    boolean isNearlyFull = usage.used() - historyBytes > percentOfLimit(NEARLY_FULL_PERCENT);
+    long untriedBytes = state.untried.heapBytes();
+    return isNearlyFull && untriedBytes > equalShare(state, percentOfLimit(CHANGE_PERCENT))
+        ? Optional.of(
+            new LimitExceeded(
+                StateKind.QUEUE_STATE,
+                holder(key),
+                untriedBytes,
+                usage.used(),
+                MAX_CHANGE_BYTES,
+                limitBytes))
+        : Optional.empty();
+  }
+
+  /** Returns how large a state's history may become: an equal share, or more if there is space. */
+  long maxHistoryBytes(QueueState state) {
+    long held = state.history.heapBytes();
+    long shared = percentOfLimit(HISTORY_PERCENT);
+    long allowed = equalShare(state, shared);
+    if (historyBytes <= shared) {
+      allowed = Math.max(allowed, held + FairShare.available(held, historyBytes, shared));
+    }
+    return Math.min(allowed, held + Math.max(0, limitBytes - usage.used()));
   }
 
   private void countScan(QueueState state, int sign) {
@@ -171,12 +242,12 @@ final class QueueMemory {
 
   boolean roundsRetryTimes(QueueState state) {
     long exactBytes = limitBytes / EXACT_DIVISOR;
-    return usage.used() > exactBytes && state.retrying.heapBytes() > equalShare(state, exactBytes);
+    return spareBytes() < 0 && state.retrying.heapBytes() > equalShare(state, exactBytes);
   }
 
   /** Returns how much state can be added without affecting any queue. May be negative. */
   long spareBytes() {
-    return limitBytes / EXACT_DIVISOR - usage.used();
+    return limitBytes / EXACT_DIVISOR - (usage.used() - historyBytes - changeBytes);
   }
 
   /**
@@ -241,6 +312,7 @@ final class QueueMemory {
       QueueState state = states.get(key);
       long irrevocable = Math.min(state.leased.size(), irrevocableRanges(state));
       bytes += state.heapBytes() - irrevocable * LeasedRangeSet.RANGE_BYTES;
+      bytes -= state.changeBytes() + state.leased.takeTimes.heapBytes();
       bytes -= state.scan == null ? 0 : state.scan.unevictableBytes();
     }
     return bytes;

@@ -116,7 +116,8 @@ final class QueueScan {
   /** Moves the cursor past events that do not match. */
   void passTo(long offset) {
     if (offset > state.cursor.nextOffset()) {
-      filtered += offset - state.cursor.nextOffset();
+      filtered += offset - state.cursor.nextOffset() - state.cursor.excluded.remove(0, offset);
+      state.rescheduled.remove(state.cursor.nextOffset(), offset);
       state.cursor.moveTo(offset);
     }
   }
@@ -132,7 +133,8 @@ final class QueueScan {
     List<Match> admitted = new ArrayList<>();
     List<DeliveryRange> cleared = new ArrayList<>();
     for (Match match : found.matches()) {
-      if (match.offset() < state.cursor.nextOffset()) {
+      if (match.offset() < state.cursor.nextOffset()
+          || state.cursor.excluded.overlaps(match.offset(), match.offset() + 1)) {
         continue;
       }
       if (match.offset() < clearedKeys.getOrDefault(match.keyHash(), 0L)) {
@@ -180,7 +182,10 @@ final class QueueScan {
     List<DeliveryRange> deliverable = new ArrayList<>();
     List<DeliveryRange> waiting = new ArrayList<>();
     for (Match match : matches) {
-      long dueMs = Math.max(match.dueMs(), nowMs - nowMs % ADMISSION_TIME_UNIT_MS);
+      long dueMs =
+          Math.max(
+              state.takeDueTime(match.offset(), match.dueMs()),
+              nowMs - nowMs % ADMISSION_TIME_UNIT_MS);
       DeliveryRange event = DeliveryRange.unleased(match.offset(), match.offset() + 1, 0, dueMs);
       if (match.dueMs() == Scan.CORRUPT) {
         state.deadLetter(event, QueueState.CORRUPTION_REASON);

@@ -38,16 +38,18 @@ import org.jspecify.annotations.Nullable;
  *   <li>An event is not delivered before it is due, while another unexpired lease holds it, after
  *       it has finished, or more often than the retry policy allows.
  *   <li>Scheduled, retrying and dead events never block a due event of an unordered queue.
- *   <li>An event that ends without being accepted or discarded is counted as expired, aborted or
- *       dropped.
+ *   <li>An event that ends without being accepted, cancelled or discarded is counted as expired,
+ *       aborted or dropped.
  * </ul>
  *
  * <h2>Checkpoint format</h2>
  *
  * <pre>{@code
- * cursor | long owner, accepted, failed, expired, aborted, dropped | boolean lastTakeBeganWithRetry
+ * cursor | long owner, accepted, failed, expired, aborted, dropped | byte flags
  * | leased | untried | retrying | dead | int count | count × the components of a Failure
+ * | if flag 2: long cancelled | excluded | rescheduled | expedited | takeTimes | JobHistory
  * cursor   long skippedFrom, nextOffset, taken.dueMs, taken.offset
+ * flags    1: lastTakeBeganWithRetry; 2: only after a command of feature level 2
  * }</pre>
  */
 public final class QueueState {
@@ -66,6 +68,9 @@ public final class QueueState {
   /** The heap usage of a {@link Failure} without the characters of its reason. */
   private static final int FAILURE_BYTES = 90;
 
+  private static final int BEGAN_WITH_RETRY = 1;
+  private static final int HAS_JOB_SECTION = 2;
+
   /** The fingerprint of the owner that this state counts against. */
   long owner;
 
@@ -81,6 +86,18 @@ public final class QueueState {
   final PackedRangeSet retrying = new PackedRangeSet();
   final PackedRangeSet dead = new PackedRangeSet();
 
+  /** The new due times of unscanned events, which take effect when a scan admits them. */
+  final PackedRangeSet rescheduled = new PackedRangeSet();
+
+  /** Events that were rescheduled to before the due time in their record, until that time. */
+  final PackedRangeSet expedited = new PackedRangeSet();
+
+  final JobHistory history = new JobHistory();
+  final QueueActivity activity = new QueueActivity();
+
+  /** See {@link JobPage#epoch}. Used only by queries, and not checkpointed. */
+  long epoch;
+
   /** Null unless the queue needs scans. {@link ScanTable} checkpoints it. */
   @Nullable QueueScan scan;
 
@@ -93,8 +110,9 @@ public final class QueueState {
   long expired;
   long aborted;
   long dropped;
+  long cancelled;
 
-  /** When an event last expired or was dropped. Used only for logging, and not checkpointed. */
+  /** When an event last expired or was dropped. Used only for monitoring, and not checkpointed. */
   long lastLossMs;
 
   /**
@@ -104,9 +122,20 @@ public final class QueueState {
    * @param staleAcks the acknowledgements that covered unfinished events not held by their lease,
    *     and the renewals of finished events
    * @param delivered the ranges assigned to the command's lease, in offset order
+   * @param expedited the delivered events for which the due time in the record no longer applies
    */
   public record AckAndTakeResult(
-      List<Long> settledCounts, List<Ack> staleAcks, List<DeliveryRange> delivered) {}
+      List<Long> settledCounts,
+      List<Ack> staleAcks,
+      List<DeliveryRange> delivered,
+      @JacksonInject(value = "empty_list", useInput = OptBoolean.TRUE)
+          List<DeliveryRange> expedited) {
+    /** Creates a result without expedited events. */
+    public AckAndTakeResult(
+        List<Long> settledCounts, List<Ack> staleAcks, List<DeliveryRange> delivered) {
+      this(settledCounts, staleAcks, delivered, List.of());
+    }
+  }
 
   /**
    * A failed delivery.
@@ -128,6 +157,7 @@ public final class QueueState {
    * @param expired the unfinished events and dead letters that were removed from the log
    * @param aborted the records of aborted transactions that were skipped or removed from the log
    * @param dropped the unfinished events and dead letters evicted at the limit on queue state
+   * @param cancelled the jobs that were cancelled
    * @param scan empty unless the queue has a filter or is ordered by key
    */
   public record QueueCounts(
@@ -141,10 +171,11 @@ public final class QueueState {
       long expired,
       long aborted,
       long dropped,
+      @JacksonInject(value = "zero", useInput = OptBoolean.TRUE) long cancelled,
       @JacksonInject(value = "empty_optional", useInput = OptBoolean.TRUE)
           Optional<ScanCounts> scan) {
     public static final QueueCounts NONE =
-        new QueueCounts(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, Optional.empty());
+        new QueueCounts(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, Optional.empty());
 
     /** Returns {@link #scan}, or zeros. */
     public ScanCounts scanOrNone() {
@@ -173,12 +204,15 @@ public final class QueueState {
           expired + other.expired,
           aborted + other.aborted,
           dropped + other.dropped,
+          cancelled + other.cancelled,
           scan.map(other.scanOrNone()::plus).or(other::scan));
     }
   }
 
   /** What can be evicted at the limit on queue state, from the least to the most valuable. */
   enum Eviction {
+    JOB_HISTORY,
+    RETRY_REASONS,
     DEAD_LETTER_REASONS,
     RECENT_FAILURES,
     /** Leases beyond the guaranteed number. Their events are delivered again. */
@@ -230,6 +264,7 @@ public final class QueueState {
 
   void recordFailure(DeliveryRange range, String reason, long nowMs) {
     failed += range.count();
+    activity.countFailed(range.count(), nowMs);
     recentFailures.removeIf(failure -> failure.reason().equals(reason));
     if (recentFailures.size() == MAX_RECENT_FAILURES) {
       recentFailures.removeFirst();
@@ -238,10 +273,73 @@ public final class QueueState {
   }
 
   void deadLetter(DeliveryRange range, String reason) {
-    // Replace unpaired surrogates now, so that reasons compare the same way after a restore.
-    String storable = new String(reason.getBytes(UTF_8), UTF_8);
-    dead.add(new DeliveryRange(range.first(), range.end(), range.deliveries(), 0, 0, storable));
+    dead.add(
+        new DeliveryRange(range.first(), range.end(), range.deliveries(), 0, 0, storable(reason)));
     onFinished(range);
+  }
+
+  /** Replaces unpaired surrogates, so that reasons compare the same way after a restore. */
+  static String storable(String reason) {
+    return new String(reason.getBytes(UTF_8), UTF_8);
+  }
+
+  /** Removes one job from the part that has it, and returns whether there was one. */
+  boolean removeJob(DueIndex index, DeliveryRange job) {
+    if (job.lease() != 0) {
+      leased.remove(job);
+      return true;
+    }
+    List<PackedRangeSet> sets =
+        scan == null
+            ? List.of(untried, retrying, dead)
+            : List.of(untried, retrying, dead, scan.blocked, scan.rescan);
+    for (PackedRangeSet ranges : sets) {
+      if (ranges.remove(job.first(), job.end()) > 0) {
+        return true;
+      }
+    }
+    return cursor.exclude(index, job.first());
+  }
+
+  /**
+   * Returns the due time of an event that a scan admits, and removes it from {@link #rescheduled}.
+   */
+  long takeDueTime(long offset, long publishedDueMs) {
+    List<DeliveryRange> changed = rescheduled.extract(new long[] {offset});
+    if (!changed.isEmpty()) {
+      return changed.getFirst().dueMs();
+    }
+    return expedited.overlaps(offset, offset + 1) ? 0 : publishedDueMs;
+  }
+
+  /** Empties {@link #rescheduled}, because the queue no longer needs scans. */
+  void applyRescheduled(DueIndex index) {
+    for (DeliveryRange range : rescheduled.within(0, NEVER, Integer.MAX_VALUE)) {
+      for (long offset = range.first(); offset < range.end(); offset++) {
+        DeliveryRange job = range.slice(offset, offset + 1);
+        if (removeJob(index, job)) {
+          untried.add(job);
+        }
+      }
+    }
+    rescheduled.remove(0, NEVER);
+  }
+
+  /** Frees the records of cancellations and new due times that can have no further effect. */
+  void removeObsoleteChanges(DueIndex index, long nowMs) {
+    for (DeliveryRange range = expedited.firstDue();
+        range != null && range.dueMs() <= nowMs;
+        range = expedited.firstDue()) {
+      expedited.remove(range.first(), range.end());
+    }
+    if (scan == null) {
+      cursor.passLeadingExclusions(index);
+    }
+  }
+
+  /** Starts a new {@link #epoch}, because finished events may have become unfinished. */
+  void advanceEpoch(long nowMs) {
+    epoch = Math.max(epoch + 1, nowMs);
   }
 
   /** Drops the events below the new log start offset, and counts them as expired. */
@@ -266,6 +364,9 @@ public final class QueueState {
       count += ranges.remove(0, offset);
     }
     recentFailures.removeIf(failure -> failure.offset() < offset);
+    rescheduled.remove(0, offset);
+    expedited.remove(0, offset);
+    history.removeBelow(offset);
     unblock();
     return count;
   }
@@ -287,6 +388,8 @@ public final class QueueState {
   boolean evict(Eviction type, long maxLeasedRanges, long nowMs) {
     boolean mayDropPending = scan == null || scan.hasUnadmittedEvents;
     return switch (type) {
+      case JOB_HISTORY -> history.shrinkTo(0);
+      case RETRY_REASONS -> retrying.evictReasons();
       case DEAD_LETTER_REASONS -> dead.evictReasons();
       case RECENT_FAILURES -> recentFailures.removeIf(_ -> true);
       case EXCESS_LEASES -> revokeLeasesBeyond(maxLeasedRanges);
@@ -320,10 +423,20 @@ public final class QueueState {
   /** Returns the heap usage beyond the fixed size, which the limit on queue partitions bounds. */
   long heapBytes() {
     long bytes = leased.heapBytes() + untried.heapBytes() + retrying.heapBytes() + dead.heapBytes();
+    bytes += changeBytes() + history.heapBytes();
     for (Failure failure : recentFailures) {
       bytes += FAILURE_BYTES + 2L * failure.reason().length();
     }
     return scan == null ? bytes : bytes + scan.heapBytes();
+  }
+
+  /** Returns the part of {@link #heapBytes} that records job changes, and is never evicted. */
+  long changeBytes() {
+    return cursor.excluded.heapBytes() + rescheduled.heapBytes() + expedited.heapBytes();
+  }
+
+  private List<PackedRangeSet> jobSectionSets() {
+    return List.of(cursor.excluded, rescheduled, expedited, leased.takeTimes);
   }
 
   void writeTo(DataOutput out) throws IOException {
@@ -332,7 +445,10 @@ public final class QueueState {
     for (long count : new long[] {accepted, failed, expired, aborted, dropped}) {
       out.writeLong(count);
     }
-    out.writeBoolean(lastTakeBeganWithRetry);
+    boolean hasJobSection =
+        cancelled > 0 || changeBytes() + history.heapBytes() + leased.takeTimes.heapBytes() > 0;
+    out.writeByte(
+        (lastTakeBeganWithRetry ? BEGAN_WITH_RETRY : 0) | (hasJobSection ? HAS_JOB_SECTION : 0));
     leased.writeTo(out);
     untried.writeTo(out);
     retrying.writeTo(out);
@@ -344,6 +460,13 @@ public final class QueueState {
       out.writeInt(failure.delivery());
       out.writeUTF(failure.reason());
     }
+    if (hasJobSection) {
+      out.writeLong(cancelled);
+      for (PackedRangeSet ranges : jobSectionSets()) {
+        ranges.writeTo(out);
+      }
+      history.writeTo(out);
+    }
   }
 
   static QueueState readFrom(DataInput in) throws IOException {
@@ -353,7 +476,8 @@ public final class QueueState {
     state.expired = in.readLong();
     state.aborted = in.readLong();
     state.dropped = in.readLong();
-    state.lastTakeBeganWithRetry = in.readBoolean();
+    int flags = in.readByte();
+    state.lastTakeBeganWithRetry = (flags & BEGAN_WITH_RETRY) != 0;
     state.leased.readFrom(in);
     state.untried.readFrom(in);
     state.retrying.readFrom(in);
@@ -361,6 +485,13 @@ public final class QueueState {
     for (int remaining = in.readInt(); remaining > 0; remaining--) {
       state.recentFailures.add(
           new Failure(in.readLong(), in.readLong(), in.readInt(), in.readUTF()));
+    }
+    if ((flags & HAS_JOB_SECTION) != 0) {
+      state.cancelled = in.readLong();
+      for (PackedRangeSet ranges : state.jobSectionSets()) {
+        ranges.readFrom(in);
+      }
+      state.history.readFrom(in);
     }
     return state;
   }

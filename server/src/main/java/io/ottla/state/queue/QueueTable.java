@@ -239,8 +239,7 @@ public final class QueueTable {
    * @param startOffset the partition's log start offset
    * @param endOffset the exclusive end of the deliverable offsets or, when opening, the highest
    *     valid start offset
-   * @return the result of an {@link AckAndTake} or a {@link QueueCommand.ClearKey}; empty for other
-   *     commands, or if the queue is not open
+   * @return empty if the command has no result, or the queue is not open
    */
   public synchronized Optional<AckAndTakeResult> apply(
       QueueKey key, QueueCommand command, long startOffset, long endOffset) {
@@ -254,6 +253,9 @@ public final class QueueTable {
       case Scan scan -> scans.apply(key, scan, nowMs);
       case QueueCommand.ClearKey(long keyHash) -> {
         return scans.clearKey(key, keyHash, endOffset);
+      }
+      case QueueCommand.ChangeJob change -> {
+        return queryJob(key, endOffset, view -> changeJob(key, view, change));
       }
       case AckAndTake ackAndTake -> {
         return query(
@@ -280,7 +282,10 @@ public final class QueueTable {
             : new DeliveryCursor(
                 startOffset, offset, Position.endOf(Math.min(open.scheduledAfterMs(), nowMs)));
     ScanRules scanRules = existing == null ? open.scanRules() : existing.scanRules();
-    add(key, new QueueState(cursor, open.owner()), scanRules);
+    QueueState state = new QueueState(cursor, open.owner());
+    state.epoch = existing == null ? 0 : existing.epoch;
+    state.advanceEpoch(nowMs);
+    add(key, state, scanRules);
     // The partition's other queues may be opened by the following entries.
     updateIndex(
         key,
@@ -312,8 +317,33 @@ public final class QueueTable {
 
   private AckAndTakeResult update(QueueKey key, QueueView view, AckAndTake command) {
     QueueUpdate update = new QueueUpdate(view, command, memory.roundsRetryTimes(view.state));
+    return modify(key, view, update::apply);
+  }
+
+  private AckAndTakeResult changeJob(QueueKey key, QueueView view, QueueCommand.ChangeJob command) {
+    long count =
+        JobUpdate.of(view, command).map(update -> modify(key, view, update::apply)).orElse(0L);
+    return new AckAndTakeResult(List.of(count), List.of(), List.of());
+  }
+
+  /** Returns why a command must not be applied for lack of memory, or empty if it may. */
+  public synchronized Optional<LimitExceeded> checkChange(
+      QueueKey key, QueueCommand.ChangeJob command, long endOffset) {
+    return queryJob(key, endOffset, view -> JobUpdate.of(view, command))
+        .flatMap(update -> update.filter(JobUpdate::needsMemory))
+        .flatMap(_ -> memory.checkChange(key, states.get(key)));
+  }
+
+  private <T> Optional<T> queryJob(QueueKey key, long endOffset, Function<QueueView, T> query) {
+    // The state of a job does not depend on the rules.
+    return query(key, new QueueRules(0, RetryPolicy.DEFAULT, false), nowMs, endOffset, query);
+  }
+
+  private <T> T modify(QueueKey key, QueueView view, Supplier<T> update) {
+    long maxHistoryBytes = memory.maxHistoryBytes(view.state);
     memory.release(key, view.state);
-    AckAndTakeResult result = update.apply();
+    T result = update.get();
+    view.state.history.shrinkTo(maxHistoryBytes);
     memory.charge(key, view.state);
     memory.enforceLimit();
     scans.onChange(view.state);
@@ -437,6 +467,7 @@ public final class QueueTable {
       state.retrying.forEach(range -> visitor.visit(range.first(), range.dueMs()));
       if (state.scan != null) {
         state.scan.blocked.forEach(range -> visitor.visit(range.first(), range.dueMs()));
+        state.rescheduled.forEach(range -> visitor.visit(range.first(), range.dueMs()));
       }
     }
   }
@@ -630,6 +661,10 @@ public final class QueueTable {
     }
     indexes.forEach((key, index) -> indexUsage.add(key.topicId().toString(), index.heapBytes()));
     scans.readFrom(in);
+    for (QueueState state : states.values()) {
+      state.activity.sinceMs = nowMs;
+      state.advanceEpoch(nowMs);
+    }
   }
 
   static DataOutputStream writeKey(QueueKey key, DataOutputStream out) throws IOException {

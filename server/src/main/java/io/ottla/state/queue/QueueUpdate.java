@@ -1,5 +1,6 @@
 package io.ottla.state.queue;
 
+import io.ottla.state.queue.JobHistory.Type;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckAndTake;
 import io.ottla.state.queue.QueueCommand.QueueRules;
@@ -28,7 +29,8 @@ final class QueueUpdate {
   /** The smallest unit to which retry times are rounded. */
   private static final long MIN_ROUNDING_MS = 1024;
 
-  private static final String LEASE_EXPIRED = "no worker finished it";
+  static final String LEASE_EXPIRED = "no worker finished it";
+  private static final String TIME_LIMIT_EXCEEDED = "it exceeded its time limit";
   private static final String NO_ATTEMPTS_LEFT = "it has no delivery attempts left";
 
   private final QueueView view;
@@ -70,20 +72,29 @@ final class QueueUpdate {
     delivered.sort(DeliveryRange.BY_OFFSET);
     delivered.forEach(state.leased::add);
     state.unblock();
-    return new AckAndTakeResult(settledCounts, staleAcks, delivered);
+    state.removeObsoleteChanges(view.index, nowMs);
+    if (command.maxEvents() > 0) {
+      view.noteWorker();
+    }
+    List<DeliveryRange> expedited = new ArrayList<>();
+    for (DeliveryRange range : delivered) {
+      expedited.addAll(state.expedited.within(range.first(), range.end(), Integer.MAX_VALUE));
+    }
+    return new AckAndTakeResult(settledCounts, staleAcks, delivered, expedited);
   }
 
   /** Applies an acknowledgement, and returns the number of events that it affected. */
   private long settle(Ack ack) {
+    if (ack.lease() != 0) {
+      view.noteWorker();
+    }
     return switch (ack.type()) {
-      case ACCEPT -> finish(ack, range -> state.accepted += range.count());
+      case ACCEPT -> finish(ack, this::accept);
       case RELEASE -> endLease(ack, range -> release(range, ack));
       case REJECT -> endLease(ack, range -> reject(range, ack.reason()));
-      case RENEW ->
-          endLease(ack, range -> state.leased.add(leased(range, range.deliveries(), ack.lease())));
+      case RENEW -> renew(ack);
       case RETURN -> endLease(ack, range -> requeue(range, range.deliveries() - 1, 0));
-      case DEFER ->
-          endLease(ack, range -> requeue(range, range.deliveries() - 1, nowMs + ack.delayMs()));
+      case DEFER -> endLease(ack, range -> postpone(range, ack));
       case SKIP -> finish(ack, range -> state.aborted += range.count());
       case REDRIVE -> redrive(ack.first(), ack.end());
       case DISCARD -> discard(ack.first(), ack.end());
@@ -106,18 +117,72 @@ final class QueueUpdate {
     return count;
   }
 
+  private void accept(DeliveryRange range) {
+    state.accepted += range.count();
+    state.activity.countAccepted(range.count(), nowMs);
+    if (range.deliveries() > 1) {
+      addHistory(Type.ACCEPTED, range, "");
+    }
+  }
+
+  /** Extends a lease, at most to the time limit. */
+  private long renew(Ack ack) {
+    long count = 0;
+    for (DeliveryRange range : state.leased.within(ack.first(), ack.end())) {
+      long deadlineMs = view.deadlineMs(range);
+      if (range.lease() == ack.lease() && nowMs < deadlineMs) {
+        long takenAtMs = view.takenAtMs(range);
+        long expiryMs = Math.min(deadlineMs, leaseExpiryMs());
+        state.leased.remove(range);
+        state.leased.add(
+            new DeliveryRange(
+                range.first(), range.end(), range.deliveries(), expiryMs, range.lease(), ""));
+        if (rules.timeLimitMs() > 0) {
+          state.leased.takeTimes.add(
+              DeliveryRange.unleased(range.first(), range.end(), 0, takenAtMs));
+        }
+        count += range.count();
+      }
+    }
+    return count;
+  }
+
+  private void postpone(DeliveryRange range, Ack ack) {
+    addHistory(Type.POSTPONED, range, ack.reason());
+    // Commands of feature level 1 must keep their exact result.
+    long dueMs = rules.recordsHistory() ? retryTimeMs(ack.delayMs()) : nowMs + ack.delayMs();
+    requeue(range, range.deliveries() - 1, dueMs);
+  }
+
   private void release(DeliveryRange range, Ack ack) {
     if (isExhausted(range)) {
       reject(range, ack.reason());
     } else {
-      state.recordFailure(range, ack.reason(), nowMs);
-      retryAfter(range, ack.delayMs() == Ack.BACK_OFF ? backoffMs(range) : ack.delayMs());
+      recordFailure(range, ack.reason());
+      retryAfter(
+          range, ack.delayMs() == Ack.BACK_OFF ? backoffMs(range) : ack.delayMs(), ack.reason());
     }
   }
 
   private void reject(DeliveryRange range, String reason) {
+    recordFailure(range, reason);
+    deadLetter(range, reason);
+  }
+
+  private void recordFailure(DeliveryRange range, String reason) {
     state.recordFailure(range, reason, nowMs);
+    addHistory(Type.FAILED, range, reason);
+  }
+
+  private void deadLetter(DeliveryRange range, String reason) {
     state.deadLetter(range, reason);
+    addHistory(Type.DEAD_LETTERED, range, "");
+  }
+
+  private void addHistory(Type type, DeliveryRange range, String reason) {
+    if (rules.recordsHistory()) {
+      state.history.add(type, range, nowMs, reason);
+    }
   }
 
   private boolean isExhausted(DeliveryRange range) {
@@ -130,9 +195,17 @@ final class QueueUpdate {
     return rules.retry().delayMs(range.deliveries(), seed);
   }
 
-  private void retryAfter(DeliveryRange range, long delayMs) {
+  private void retryAfter(DeliveryRange range, long delayMs, String reason) {
+    // Different reasons would keep adjacent ranges from coalescing.
+    String kept = rules.recordsHistory() && !roundsRetryTimes ? QueueState.storable(reason) : "";
+    state.retrying.add(
+        new DeliveryRange(
+            range.first(), range.end(), range.deliveries(), retryTimeMs(delayMs), 0, kept));
+  }
+
+  private long retryTimeMs(long delayMs) {
     long unitMs = roundsRetryTimes ? Math.max(MIN_ROUNDING_MS, Long.highestOneBit(delayMs / 2)) : 1;
-    requeue(range, range.deliveries(), Math.ceilDiv(nowMs + delayMs, unitMs) * unitMs);
+    return Math.ceilDiv(nowMs + delayMs, unitMs) * unitMs;
   }
 
   private void requeue(DeliveryRange range, int deliveries, long dueMs) {
@@ -146,6 +219,7 @@ final class QueueUpdate {
     List<DeliveryRange> ranges = state.dead.within(first, end, MAX_STEPS);
     while (!ranges.isEmpty()) {
       count += state.dead.remove(first, ranges.getLast().end());
+      ranges.forEach(range -> addHistory(Type.REDRIVEN, range, ""));
       ranges.replaceAll(range -> DeliveryRange.unleased(range.first(), range.end(), 0, 0));
       state.redriven().addAll(ranges);
       ranges = state.dead.within(first, end, MAX_STEPS);
@@ -241,8 +315,9 @@ final class QueueUpdate {
     if (range.lease() != 0 && !isExhausted(range)) {
       long delayMs = range.dueMs() - rules.leaseMs() + backoffMs(range) - nowMs;
       if (delayMs > 0) {
+        String reason = expiryReason(range);
         removeForRetry(range);
-        retryAfter(range, delayMs);
+        retryAfter(range, delayMs, reason);
         return true;
       }
     }
@@ -252,8 +327,9 @@ final class QueueUpdate {
   /** Leases a prefix of a range, or dead-letters the range. Returns whether anything changed. */
   private boolean deliver(DeliveryRange range) {
     if (isExhausted(range)) {
+      String reason = range.lease() != 0 ? expiryReason(range) : NO_ATTEMPTS_LEFT;
       removeForRetry(range);
-      state.deadLetter(range, range.lease() != 0 ? LEASE_EXPIRED : NO_ATTEMPTS_LEFT);
+      deadLetter(range, reason);
       return true;
     }
     int delivery = range.deliveries() + 1;
@@ -272,10 +348,16 @@ final class QueueUpdate {
 
   /** Removes a range. If it is still leased, that delivery has failed. */
   private void removeForRetry(DeliveryRange range) {
-    remove(range);
     if (range.lease() != 0) {
-      state.recordFailure(range, LEASE_EXPIRED, nowMs);
+      recordFailure(range, expiryReason(range));
     }
+    remove(range);
+  }
+
+  private String expiryReason(DeliveryRange range) {
+    return view.deadlineMs(range) <= Math.min(range.dueMs(), nowMs)
+        ? TIME_LIMIT_EXCEEDED
+        : LEASE_EXPIRED;
   }
 
   /** Removes a range from the set that holds it, or else from the front of the cursor. */
@@ -288,12 +370,12 @@ final class QueueUpdate {
   }
 
   private void lease(DeliveryRange range, int delivery) {
-    leased(range, delivery, command.lease()).appendTo(delivered);
+    new DeliveryRange(range.first(), range.end(), delivery, leaseExpiryMs(), command.lease(), "")
+        .appendTo(delivered);
     remaining -= range.count();
   }
 
-  private DeliveryRange leased(DeliveryRange range, int deliveries, long lease) {
-    return new DeliveryRange(
-        range.first(), range.end(), deliveries, nowMs + rules.leaseMs(), lease, "");
+  private long leaseExpiryMs() {
+    return nowMs + rules.leaseMs();
   }
 }

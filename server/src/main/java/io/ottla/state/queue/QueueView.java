@@ -15,8 +15,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link QueueState} evaluated at a given time and under given rules. No method has side effects.
- * Valid only while the lock of the {@link QueueTable} is held.
+ * A {@link QueueState} evaluated at a given time and under given rules. No method changes
+ * replicated state. Valid only while the lock of the {@link QueueTable} is held.
  */
 public final class QueueView {
   /** The maximum number of dead letter ranges that one query returns. */
@@ -75,10 +75,15 @@ public final class QueueView {
 
   /**
    * Returns whether the acknowledgement covers an unfinished event that its lease does not hold, or
-   * is a renewal with nothing left to renew. Other acknowledgements of finished events may be
-   * retries.
+   * is a renewal with nothing left to renew or past the time limit. Other acknowledgements of
+   * finished events may be retries.
    */
   boolean isStale(Ack ack) {
+    if (ack.type() == AckType.RENEW
+        && state.leased.within(ack.first(), ack.end()).stream()
+            .anyMatch(range -> deadlineMs(range) <= nowMs)) {
+      return true;
+    }
     if (leaseHoldsAll(ack)) {
       return false;
     }
@@ -197,12 +202,12 @@ public final class QueueView {
     if (taken != null) {
       offsets.add(taken.first());
     }
-    Position skipped = state.cursor.earliestSkipped(index);
-    if (skipped != null && skipped.dueMs() <= nowMs) {
+    Position skipped = state.cursor.longestDueSkipped(index, nowMs);
+    if (skipped != null) {
       offsets.add(skipped.offset());
     }
     long untaken = state.scan == null ? state.cursor.nextOffset() : state.scan.examinedOffset();
-    long next = index.skipWhile(entry -> entry.dueMs() > nowMs, untaken, stableOffset);
+    long next = state.cursor.firstDueFrom(index, untaken, stableOffset, nowMs);
     if (next < stableOffset) {
       offsets.add(next);
     }
@@ -219,6 +224,40 @@ public final class QueueView {
     return List.copyOf(state.recentFailures.reversed());
   }
 
+  /** Returns the first page of the jobs in {@code [first, end)}, in one tracked state or in all. */
+  public JobPage jobs(Optional<JobState> jobState, long first, long end) {
+    return new JobLookup(this, jobState, first, end).page();
+  }
+
+  /**
+   * Returns the last hour up to a time in epoch milliseconds, oldest interval first; empty where
+   * unknown.
+   */
+  public List<Optional<QueueActivity.Throughput>> throughput(long untilMs) {
+    return state.activity.throughput(untilMs);
+  }
+
+  public QueueActivity.LastSeen lastSeen() {
+    return new QueueActivity.LastSeen(
+        state.activity.lastWorkerMs, state.activity.lastAcceptMs, state.lastLossMs);
+  }
+
+  /** Notes, only on this replica, that a worker is asking for events. */
+  public void noteWorker() {
+    state.activity.lastWorkerMs = nowMs;
+  }
+
+  /** Returns when a leased range was taken. Renewals without a time limit count as takes. */
+  long takenAtMs(DeliveryRange range) {
+    List<DeliveryRange> renewed = state.leased.takeTimes.within(range.first(), range.end(), 1);
+    return renewed.isEmpty() ? range.dueMs() - rules.leaseMs() : renewed.getFirst().dueMs();
+  }
+
+  /** Returns when a leased range reaches the time limit, or {@link QueueState#NEVER}. */
+  long deadlineMs(DeliveryRange range) {
+    return rules.timeLimitMs() == 0 ? NEVER : takenAtMs(range) + rules.timeLimitMs();
+  }
+
   public QueueCounts counts() {
     long ready = countReady(NEVER);
     long expiredLeases = state.leased.countDue(nowMs, NEVER);
@@ -233,6 +272,7 @@ public final class QueueView {
         state.expired,
         state.aborted,
         state.dropped,
+        state.cancelled,
         scan().map(ScanView::counts));
   }
 

@@ -297,6 +297,7 @@ public final class ScanTable {
       queue.partition.unschedule(queue);
       state.untried.addAll(queue.rescan.within(0, NEVER, Integer.MAX_VALUE));
       state.scan = null;
+      state.applyRescheduled(index);
     }
   }
 

@@ -72,7 +72,10 @@ public final class ScanView {
   }
 
   ScanCounts counts() {
-    long unscanned = countUnscanned(stableOffset);
+    PackedRangeSet excluded = scan.state.cursor.excluded;
+    long excludedAhead =
+        excluded.eventCount() - excluded.countBelow(scan.examinedOffset(), Long.MIN_VALUE);
+    long unscanned = Math.max(0, countUnscanned(stableOffset) - excludedAhead);
     boolean isMostlyLeased = 2 * scan.state.leased.eventCount() >= scan.pendingEvents();
     boolean isStalled = unscanned > 0 && isFull() && !scan.hasReadyEvent(nowMs) && !isMostlyLeased;
     return new ScanCounts(

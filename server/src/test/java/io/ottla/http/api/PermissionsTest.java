@@ -114,6 +114,11 @@ class PermissionsTest {
       POST /queue/billing/take | or
       POST /queue/else/take | o
       POST /queue/billing/ack | or
+      GET /queue/billing/jobs?state=ready | or
+      GET /queue/billing/job?id=a | or
+      GET /queue/billing/history | or
+      POST /queue/billing/cancel?id=a | or
+      POST /queue/billing/reschedule?id=a&delay_ms=0 | or
       GET /queue/billing/dead | or
       DELETE /queue/billing/dead | or
       POST /queue/billing/redrive | or

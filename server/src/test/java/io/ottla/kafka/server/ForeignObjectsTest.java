@@ -106,6 +106,11 @@ class ForeignObjectsTest {
       DELETE /queue/victim-queue
       POST /queue/victim-queue/take {'id':'first'}
       POST /queue/victim-queue/ack {'accept':'$lease'}
+      GET /queue/victim-queue/jobs?state=ready
+      GET /queue/victim-queue/job?id=a
+      GET /queue/victim-queue/history
+      POST /queue/victim-queue/cancel {'id':'a'}
+      POST /queue/victim-queue/reschedule {'id':'a','delay_ms':0}
       GET /queue/victim-queue/dead
       DELETE /queue/victim-queue/dead
       POST /queue/victim-queue/redrive

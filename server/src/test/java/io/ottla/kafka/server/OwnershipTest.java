@@ -193,6 +193,8 @@ class OwnershipTest {
         List.of(
             "PATCH /queue/team-jobs {'paused':true}",
             "PATCH /queue/team-jobs {'topics':['extra']}",
+            "POST /queue/team-jobs/cancel?id=a",
+            "POST /queue/team-jobs/reschedule?id=a&delay_ms=0",
             "POST /queue/team-jobs/redrive",
             "DELETE /queue/team-jobs/dead",
             "DELETE /queue/team-jobs")) {

@@ -267,6 +267,23 @@ class DataGroupFormatsTest {
         new DataCommand.SetLimits(StateLimits.UNLIMITED.with(StateKind.EVENT_IDS, 1 << 20)));
   }
 
+  @Test
+  void jobFormatsMatchTheGoldenFile() throws IOException {
+    QueueKey key = new QueueKey(ORDERS, 0, 9);
+    var rules = new QueueRules(30_000, RetryPolicy.DEFAULT, false, 60_000, true);
+    List<Ack> acks =
+        List.of(new Ack(AckType.RENEW, 7, 0, 1), new Ack(AckType.RELEASE, 7, 1, 2, 500, "why"));
+    List<DataCommand> commands = new ArrayList<>(commandsWithQueues().subList(0, 4));
+    Stream.of(
+            new AckAndTake(rules, 7, 2, false, List.of()),
+            new AckAndTake(rules, 0, 0, false, acks),
+            new QueueCommand.ChangeJob(4, Long.MAX_VALUE, -1),
+            new QueueCommand.ChangeJob(6, 0, 60_000))
+        .forEach(command -> commands.add(new DataCommand.OfQueue(key, command)));
+
+    verify(Golden.named("jobs"), commands);
+  }
+
   private static List<DataCommand> commandsWithQueues() {
     QueueKey key = new QueueKey(ORDERS, 0, 9);
     QueueRules rules = new QueueRules(30_000, new RetryPolicy(5, 1000, 3_600_000), false);

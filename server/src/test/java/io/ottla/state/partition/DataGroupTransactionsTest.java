@@ -306,7 +306,8 @@ class DataGroupTransactionsTest {
     expected.forEach(
         (key, count) ->
             assertThat(leader.queryQueue(key, rules, nowMs, QueueView::counts))
-                .contains(new QueueCounts(0, 0, 0, 0, 0, 0, 0, count, count, 0, Optional.empty())));
+                .contains(
+                    new QueueCounts(0, 0, 0, 0, 0, 0, 0, count, count, 0, 0, Optional.empty())));
   }
 
   private QueueKey openQueueAt(long offset) throws IOException {

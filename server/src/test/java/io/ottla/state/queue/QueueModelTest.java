@@ -76,7 +76,7 @@ class QueueModelTest {
           ownership    ~ QueueUpdate ~ if (range.lease() == ack.lease()) ~ if (true)
           deliveries   ~ QueueUpdate ~ range.deliveries() >= rules ~ range.deliveries() > rules
           repetition   ~ QueueUpdate ~ if (command.mode() != TakeMode.NEW && ~ if (false &&
-          progress     ~ DeliveryCursor ~ return takeDue(index, endOffset, nowMs, maxEvents) ~ return null
+          progress     ~ DeliveryCursor ~ return nextDue(index, endOffset, nowMs, maxEvents) ~ return null
           fairness     ~ QueueUpdate ~ !state.lastTakeBeganWithRetry ~ true
           fairness     ~ QueueUpdate ~ !state.lastTakeBeganWithRetry ~ false
           bounds       ~ QueueTable ~ memory.enforceLimit(); ~ ;

@@ -51,7 +51,7 @@ class QueueStateTest {
     }
 
     assertThat(worker.counts())
-        .isEqualTo(new QueueCounts(0, 0, 0, 0, 20, 30, 100, 0, 0, 0, Optional.empty()));
+        .isEqualTo(new QueueCounts(0, 0, 0, 0, 20, 30, 100, 0, 0, 0, 0, Optional.empty()));
   }
 
   @ParameterizedTest
@@ -106,7 +106,7 @@ class QueueStateTest {
 
     assertThat(worker.apply(retry).delivered()).isEqualTo(first);
     assertThat(worker.counts())
-        .isEqualTo(new QueueCounts(7, 3, 0, 0, 0, 0, 0, 0, 0, 0, Optional.empty()));
+        .isEqualTo(new QueueCounts(7, 3, 0, 0, 0, 0, 0, 0, 0, 0, 0, Optional.empty()));
   }
 
   @Test
@@ -169,7 +169,7 @@ class QueueStateTest {
     assertThat(table.checkSchedule(TOPIC, 100)).isEmpty();
     worker.process(10, _ -> AckType.ACCEPT);
     assertThat(worker.counts())
-        .isEqualTo(new QueueCounts(0, 0, 1, 0, 0, 100, 0, 0, 0, 0, Optional.empty()));
+        .isEqualTo(new QueueCounts(0, 0, 1, 0, 0, 100, 0, 0, 0, 0, 0, Optional.empty()));
   }
 
   @Test
@@ -217,7 +217,7 @@ class QueueStateTest {
     table.trim(TOPIC, 0, endOffset);
 
     assertThat(worker.counts())
-        .isEqualTo(new QueueCounts(0, 0, 0, 0, 0, 0, 0, 2, 3, 0, Optional.empty()));
+        .isEqualTo(new QueueCounts(0, 0, 0, 0, 0, 0, 0, 2, 3, 0, 0, Optional.empty()));
     assertThat(table.heapBytes()).isZero();
   }
 
@@ -252,7 +252,7 @@ class QueueStateTest {
     assertThat(counts.accepted()).isEqualTo(3000);
     assertThat(counts.dropped()).isPositive().isEqualTo(3000 - counts.retrying());
     assertThat(small.counts())
-        .isEqualTo(new QueueCounts(0, 0, 0, 100, 0, 5900, 100, 0, 0, 0, Optional.empty()));
+        .isEqualTo(new QueueCounts(0, 0, 0, 100, 0, 5900, 100, 0, 0, 0, 0, Optional.empty()));
     assertThat(table.heapBytes()).isLessThanOrEqualTo(8000);
   }
 
@@ -296,7 +296,7 @@ class QueueStateTest {
     }
 
     assertThat(worker.counts())
-        .isEqualTo(new QueueCounts(0, 0, 0, 0, 0, 1000, 0, 0, 0, 0, Optional.empty()));
+        .isEqualTo(new QueueCounts(0, 0, 0, 0, 0, 1000, 0, 0, 0, 0, 0, Optional.empty()));
   }
 
   @Test

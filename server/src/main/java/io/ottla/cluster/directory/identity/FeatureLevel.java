@@ -26,6 +26,9 @@ public final class FeatureLevel {
   /** The command that returns a voter to its previous directory after a failed move. */
   public static final int VOTER_RETURN = 2;
 
+  /** Listing, cancelling and rescheduling jobs, their history, and time limits. */
+  public static final int JOBS = 2;
+
   /** Cursors that describe their input per partition. */
   public static final int CURSOR_INPUT = 2;
 

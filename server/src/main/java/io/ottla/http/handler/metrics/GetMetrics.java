@@ -233,6 +233,8 @@ public final class GetMetrics implements RequestHandler {
               totals.accepted(),
               "failed",
               totals.failed(),
+              "cancelled",
+              totals.cancelled(),
               "expired",
               totals.expired(),
               "aborted",

@@ -18,6 +18,7 @@ import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.service.Services;
 import io.ottla.service.fetch.reader.ReadLimits;
+import io.ottla.service.queue.Jobs;
 import io.ottla.service.queue.Lease;
 import io.ottla.service.queue.QueueEvent;
 import io.ottla.service.queue.QueuePartition;
@@ -25,6 +26,7 @@ import io.ottla.service.queue.ServedQueue;
 import io.ottla.service.queue.TakeEvents.LeaseScope;
 import io.ottla.service.queue.TakeEvents.TakeRequest;
 import io.ottla.service.queue.TakeEvents.TakeResult;
+import io.ottla.state.metadata.Queue.QueueSettings;
 import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckType;
@@ -52,7 +54,7 @@ public final class QueueEventRoutes {
   private static final int MAX_REASON_CHARS = 200;
   private static final int MAX_ACKS = 2 * Lease.MAX_EVENTS;
   private static final List<String> ACK_TYPES =
-      List.of("reject", "release", "accept", "return", "renew");
+      List.of("reject", "release", "postpone", "accept", "return", "renew");
   private static final KnownFields ACK_FIELDS = ackTypesAnd("cluster", "delay_ms", "reason");
   private static final KnownFields TAKE_FIELDS =
       ackTypesAnd("cluster", "delay_ms", "reason", "id", "max_events", "wait_ms");
@@ -128,20 +130,24 @@ public final class QueueEventRoutes {
     JsonBuffer out = new JsonBuffer(512 * (1 + result.events().size()));
     out.raw("{\"lost\":[").raw(String.join(",", lost)).raw(']');
     List<QueueEvent> events = result.events();
-    out.raw(",\"lease_ms\":")
-        .number(
-            events.isEmpty()
-                ? queue.queue().settings().leaseMs()
-                : events.getFirst().partition().rules().leaseMs());
+    writeDurations(
+        out, (events.isEmpty() ? queue.queue() : events.getFirst().partition().queue()).settings());
     if (isTake) {
       out.raw(",\"lease\":")
           .raw(events.isEmpty() ? "null" : '"' + Lease.encode(leaseId, events) + '"');
       writeEvents(
-          out,
+          out.raw(','),
           events,
           event -> out.raw(",\"lease\":\"").raw(Lease.encode(leaseId, List.of(event))).raw('"'));
     }
     return Reply.json(200, out.raw('}'));
+  }
+
+  private static void writeDurations(JsonBuffer out, QueueSettings settings) {
+    out.raw(",\"lease_ms\":").number(settings.effectiveLeaseMs());
+    if (settings.timeLimitMs() > 0) {
+      out.raw(",\"time_limit_ms\":").number(settings.timeLimitMs());
+    }
   }
 
   private static Map<QueueKey, List<Ack>> groupByPartition(
@@ -176,7 +182,7 @@ public final class QueueEventRoutes {
     return identity.toString();
   }
 
-  private static ReadLimits parseLimits(Request request, Fields fields, int defaultMaxEvents)
+  static ReadLimits parseLimits(Request request, Fields fields, int defaultMaxEvents)
       throws InvalidJsonException {
     int maxEvents = fields.integer("max_events", 1, Lease.MAX_EVENTS).orElse(defaultMaxEvents);
     return new ReadLimits(maxEvents, MAX_BYTES, fields.maxWait(), request.memory().response());
@@ -192,11 +198,17 @@ public final class QueueEventRoutes {
     if (reason.codePointCount(0, reason.length()) > MAX_REASON_CHARS) {
       throw fields.invalid("reason", "must have at most " + MAX_REASON_CHARS + " characters");
     }
+    if (delayMs == Ack.BACK_OFF && !fields.oneOrMoreTexts("postpone").isEmpty()) {
+      throw fields.invalid("delay_ms", "is required with postpone");
+    }
     List<ParsedAck> acks = new ArrayList<>();
     long eventCount = 0;
     for (String name : ACK_TYPES) {
       for (String text : fields.oneOrMoreTexts(name)) {
-        AckType ackType = AckType.valueOf(name.toUpperCase(Locale.ROOT));
+        AckType ackType =
+            name.equals("postpone")
+                ? AckType.DEFER
+                : AckType.valueOf(name.toUpperCase(Locale.ROOT));
         Lease lease =
             Lease.parse(text)
                 .orElseThrow(() -> fields.invalid(name, "must contain leases returned by /take"));
@@ -221,9 +233,9 @@ public final class QueueEventRoutes {
    * Writes the {@code events} array. Each event includes its delivery count and the fields written
    * by {@code extraFields}.
    */
-  private static void writeEvents(
+  static void writeEvents(
       JsonBuffer out, List<QueueEvent> events, Consumer<QueueEvent> extraFields) {
-    out.raw(",\"events\":[");
+    out.raw("\"events\":[");
     EventJson.Source source = null;
     for (int i = 0; i < events.size(); i++) {
       QueueEvent event = events.get(i);
@@ -240,20 +252,24 @@ public final class QueueEventRoutes {
     out.raw(']');
   }
 
-  private Reply listDeadLetters(Request request) throws InvalidJsonException, ProblemException {
-    Fields fields = request.fields(Set.of("cluster", "max_events", "cursor"));
-    ReadLimits limits = parseLimits(request, fields, 100);
+  static Jobs.Cursor parseCursor(Fields fields) throws InvalidJsonException {
     Matcher cursor = CURSOR.matcher(fields.text("cursor").orElse("0-0"));
     if (!cursor.matches()) {
       throw fields.invalid("cursor", "must be a cursor from a previous response");
     }
+    return new Jobs.Cursor(Integer.parseInt(cursor.group(1)), Long.parseLong(cursor.group(2)));
+  }
+
+  private Reply listDeadLetters(Request request) throws InvalidJsonException, ProblemException {
+    Fields fields = request.fields(Set.of("cluster", "max_events", "cursor"));
+    ReadLimits limits = parseLimits(request, fields, 100);
+    Jobs.Cursor cursor = parseCursor(fields);
     ServedQueue queue = QueueRoutes.findQueue(services, request, fields, CONSUME);
-    int partitionIndex = Integer.parseInt(cursor.group(1));
     List<QueueEvent> events =
         orProblem(
             services
                 .queueReader()
-                .readDeadLetters(queue, partitionIndex, Long.parseLong(cursor.group(2)), limits));
+                .readDeadLetters(queue, cursor.partitionIndex(), cursor.offset(), limits));
     JsonBuffer out = new JsonBuffer(512).raw("{\"cursor\":");
     if (events.isEmpty()) {
       out.raw("null");
@@ -262,7 +278,7 @@ public final class QueueEventRoutes {
       out.string(queue.partitions().indexOf(last.partition()) + "-" + (last.offset() + 1));
     }
     writeEvents(
-        out,
+        out.raw(','),
         events,
         event -> {
           TopicConfig config = event.partition().topic().config();

@@ -307,7 +307,7 @@ final class ShareFetch {
   }
 
   private int leaseMs() {
-    return queue == null ? 0 : queue.queue().settings().leaseMs();
+    return queue == null ? 0 : queue.queue().settings().effectiveLeaseMs();
   }
 
   private ShareFetchResponse fetchResponse() {

@@ -140,7 +140,8 @@ final class GroupSettings {
         current.ordered(),
         current.paused(),
         current.filter(),
-        current.orderedByKey());
+        current.orderedByKey(),
+        current.timeLimitMs());
   }
 
   private static long parseOffsetReset(String value) {

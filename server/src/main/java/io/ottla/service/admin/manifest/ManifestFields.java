@@ -74,6 +74,7 @@ final class ManifestFields {
     } else {
       fields.put("owner", queue.owner().id());
       fields.put("lease_ms", settings.leaseMs());
+      fields.put("time_limit_ms", settings.timeLimitMs());
     }
     fields.put("filter", settings.filter().orElse(""));
     fields.put("ordered", settings.orderedValue());

@@ -1,0 +1,47 @@
+package io.ottla.service.queue;
+
+import io.ottla.state.queue.DeliveryRange;
+import io.ottla.state.queue.JobHistory.Entry;
+import io.ottla.state.queue.JobHistory.Type;
+import io.ottla.state.queue.JobState;
+import io.ottla.storage.record.DueTime;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * An event together with its state in a queue. Immutable.
+ *
+ * @param history the entries that the queue still has for it, oldest first
+ */
+public record Job(QueueEvent event, JobState state, List<Entry> history) {
+  /** Returns when a waiting job is due. Empty if the queue knows only that it is due already. */
+  public Optional<Instant> dueAt() {
+    long dueMs = event.range().dueMs();
+    if (state == JobState.UNSCANNED && dueMs == 0) {
+      dueMs = DueTime.of(event.record().headers());
+    }
+    boolean isKnown = state.isWaiting() && state != JobState.READY && dueMs > 0;
+    return isKnown ? Optional.of(Instant.ofEpochMilli(dueMs)) : Optional.empty();
+  }
+
+  /** Returns when the lease of a job in flight expires, unless it is renewed. */
+  public Optional<Instant> leaseExpiresAt() {
+    return state == JobState.IN_FLIGHT
+        ? Optional.of(Instant.ofEpochMilli(event.range().dueMs()))
+        : Optional.empty();
+  }
+
+  /** Returns the reason for the last failure. Empty if none was given, or it has been evicted. */
+  public Optional<String> lastError() {
+    DeliveryRange range = event.range();
+    if (!range.reason().isEmpty()) {
+      return Optional.of(range.reason());
+    }
+    return history.reversed().stream()
+        .filter(entry -> entry.type() == Type.FAILED)
+        .findFirst()
+        .map(Entry::reason)
+        .filter(reason -> !reason.isEmpty());
+  }
+}

@@ -1,0 +1,95 @@
+package io.ottla.service.queue;
+
+import io.ottla.cluster.api.LeaderRetry;
+import io.ottla.cluster.api.QueueQuery;
+import io.ottla.content.EventContent;
+import io.ottla.content.Filter;
+import io.ottla.content.FilterThrottle;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.fetch.reader.DecodedBatch;
+import io.ottla.service.fetch.reader.RecentBatches;
+import io.ottla.state.queue.JobPage;
+import io.ottla.state.queue.JobPage.JobRange;
+import io.ottla.state.queue.JobState;
+import io.ottla.storage.record.StoredRecord;
+import java.io.IOException;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Combines the state of a queue's partition with the records in its log. Its methods block, and
+ * throw {@link IOException} if either cannot be read. Confined to one request's thread.
+ */
+final class JobReader {
+  final QueuePartition partition;
+  private final RecentBatches batchCache;
+  private final FilterThrottle throttle = new FilterThrottle();
+  private @Nullable DecodedBatch batch;
+
+  JobReader(QueuePartition partition, RecentBatches batchCache) {
+    this.partition = partition;
+    this.batchCache = batchCache;
+  }
+
+  /** Fetches the first page of the jobs in {@code [first, end)}, in one state or in all. */
+  JobPage page(Optional<JobState> state, long first, long end) throws IOException {
+    var query = new QueueQuery.ListJobs(state, first, end);
+    return orThrow(LeaderRetry.call(partition.cluster(), () -> partition.queryOrError(query)));
+  }
+
+  /** Returns the job at an offset, or empty if there is no committed event. */
+  Optional<Job> find(long offset) throws IOException {
+    JobPage page = page(Optional.empty(), offset, offset + 1);
+    if (page.nextOffset() <= offset) {
+      return Optional.empty();
+    }
+    return read(
+        page, page.jobs().isEmpty() ? page.finishedAt(offset) : page.jobs().getFirst(), offset);
+  }
+
+  /** Reads one job of a range. Empty if it has no event, or one that the filter will exclude. */
+  Optional<Job> read(JobPage page, JobRange range, long offset) throws IOException {
+    StoredRecord record = recordAt(offset);
+    if (record == null || (range.state() == JobState.UNSCANNED && !matchesFilter(record))) {
+      return Optional.empty();
+    }
+    var event = new QueueEvent(partition, record, range.range());
+    return Optional.of(new Job(event, range.state(), page.historyOf(offset)));
+  }
+
+  /** Returns null if the record was deleted or its transaction was aborted. */
+  @Nullable StoredRecord recordAt(long offset) throws IOException {
+    if (batch == null || offset < batch.baseOffset() || offset >= batch.nextOffset()) {
+      batch = batchCache.batchAt(partition.reader(offset), partition.id(), offset);
+    }
+    if (batch == null) {
+      return null;
+    }
+    int index = batch.indexOf(offset);
+    boolean exists =
+        index < batch.records().size() && batch.records().get(index).offset() == offset;
+    return exists ? batch.records().get(index) : null;
+  }
+
+  private boolean matchesFilter(StoredRecord record) throws IOException {
+    Optional<String> text = partition.queue().settings().filter();
+    if (text.isEmpty()) {
+      return true;
+    }
+    Filter filter = orThrow(Filter.compile(text.get()));
+    EventContent content = new EventContent(partition.topic().name(), record);
+    throttle.beforeEvaluating(content);
+    try {
+      return filter.evaluate(content) == Filter.Verdict.MATCH;
+    } finally {
+      throttle.release();
+    }
+  }
+
+  private static <T> T orThrow(ServiceResult<T> result) throws JobLookupException {
+    return switch (result) {
+      case ServiceResult.Ok<T>(T value) -> value;
+      case ServiceResult.Rejected<T>(var error) -> throw new JobLookupException(error);
+    };
+  }
+}

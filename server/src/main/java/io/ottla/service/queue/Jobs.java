@@ -1,0 +1,312 @@
+package io.ottla.service.queue;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.ottla.cluster.api.LeaderCallException;
+import io.ottla.cluster.api.LeaderRetry;
+import io.ottla.cluster.api.PartitionWaiters.Waiter;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.fetch.reader.ReadLimits;
+import io.ottla.service.fetch.reader.RecentBatches;
+import io.ottla.service.fetch.reader.RecordCollector;
+import io.ottla.state.queue.JobPage;
+import io.ottla.state.queue.JobPage.JobRange;
+import io.ottla.state.queue.JobState;
+import io.ottla.state.queue.QueueCommand.Ack;
+import io.ottla.state.queue.QueueCommand.AckType;
+import io.ottla.state.queue.QueueCommand.ChangeJob;
+import io.ottla.state.queue.QueueState;
+import io.ottla.storage.record.CorruptBatchException;
+import io.ottla.storage.record.DueTime;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Lists, finds, cancels and reschedules the jobs of a queue on which the caller has been
+ * authorized. All methods block, and require {@link ServedQueue#requireJobs}. Thread-safe.
+ */
+public final class Jobs {
+  /** The maximum number of jobs that one id may select. */
+  public static final int MAX_SELECTED = 1000;
+
+  /** The number of offsets after which a listing returns, even if few of them had a job. */
+  private static final int MAX_EXAMINED_OFFSETS = 50_000;
+
+  private static final Duration TRANSACTION_WAIT = Duration.ofSeconds(3);
+
+  private final RecentBatches batchCache = new RecentBatches();
+  private final JobIdIndex idIndex = new JobIdIndex();
+
+  /** Selects jobs in each partition of a {@link ServedQueue}. */
+  public sealed interface Selector {
+    /** Selects the unfinished, dead and recently cancelled jobs that were published with an id. */
+    record ById(String id) implements Selector {}
+
+    /** Selects the job at an offset, in any state. */
+    record ByOffset(long offset) implements Selector {}
+  }
+
+  /** A position in a listing: an index into the queue's partitions, and the first offset. */
+  public record Cursor(int partitionIndex, long offset) {}
+
+  /**
+   * A page of a listing, which may be short or empty.
+   *
+   * @param next where to continue; empty after the last page
+   */
+  public record Listing(List<Job> jobs, Optional<Cursor> next) {}
+
+  private interface Read<T> {
+    T from(JobReader reader) throws IOException;
+  }
+
+  /** Lists the jobs in a tracked state, by partition and offset. Corrupt events are left out. */
+  public ServiceResult<Listing> list(
+      ServedQueue queue, JobState state, Cursor from, ReadLimits limits) {
+    Lister lister = new Lister(state, limits);
+    for (int i = from.partitionIndex(); i < queue.partitions().size(); i++) {
+      long first = i == from.partitionIndex() ? from.offset() : 0;
+      switch (read(queue.partitions().get(i), reader -> lister.addFrom(reader, first))) {
+        case ServiceResult.Rejected<Long>(ServiceError error) -> {
+          return ServiceResult.rejected(error);
+        }
+        case ServiceResult.Ok<Long>(Long next) when next != QueueState.NEVER -> {
+          return lister.jobs.isEmpty() && lister.examined <= MAX_EXAMINED_OFFSETS
+              ? ServiceResult.rejected(RecordCollector.memoryExhaustedError())
+              : ServiceResult.ok(new Listing(lister.jobs, Optional.of(new Cursor(i, next))));
+        }
+        case ServiceResult.Ok<Long> _ -> {}
+      }
+    }
+    return ServiceResult.ok(new Listing(lister.jobs, Optional.empty()));
+  }
+
+  /**
+   * Returns at least one job, or fails with {@code JOB_NOT_FOUND}. If the job could be behind an
+   * open transaction, waits a few seconds for that to end, and then fails with {@code
+   * TRANSACTION_OPEN}.
+   */
+  public ServiceResult<List<Job>> find(ServedQueue queue, Selector selector, ReadLimits limits) {
+    List<Job> jobs = new ArrayList<>();
+    var collector = new RecordCollector(MAX_SELECTED, limits.maxBytes(), limits.memory());
+    ServiceResult<List<Job>> result = ServiceResult.ok(jobs);
+    for (QueuePartition partition : queue.partitions()) {
+      result =
+          result.then(_ -> read(partition, reader -> select(reader, selector, collector, jobs)));
+    }
+    for (QueuePartition partition :
+        jobs.isEmpty() ? queue.partitions() : List.<QueuePartition>of()) {
+      result =
+          result
+              .then(_ -> awaitStable(partition))
+              .then(_ -> read(partition, reader -> select(reader, selector, collector, jobs)));
+    }
+    return result.then(_ -> jobs.isEmpty() ? notFound() : ServiceResult.ok(jobs));
+  }
+
+  /** Adds the selected jobs of one partition to a list, and returns that list. */
+  private List<Job> select(
+      JobReader reader, Selector selector, RecordCollector collector, List<Job> jobs)
+      throws IOException {
+    Collection<Long> offsets =
+        switch (selector) {
+          case Selector.ById(String id) ->
+              idIndex.find(reader, id.getBytes(UTF_8), MAX_SELECTED + 1);
+          case Selector.ByOffset(long offset) -> List.of(offset);
+        };
+    ServiceError tooMany =
+        ServiceError.invalid("id", "id selects too many jobs; select them by position");
+    if (offsets.size() > MAX_SELECTED) {
+      throw new JobLookupException(tooMany);
+    }
+    for (long offset : offsets) {
+      Job job = reader.find(offset).orElse(null);
+      if (job != null
+          && (job.state() != JobState.FINISHED || selector instanceof Selector.ByOffset)) {
+        if (!collector.tryAdd(job.event().record())) {
+          throw new JobLookupException(
+              jobs.isEmpty() ? RecordCollector.memoryExhaustedError() : tooMany);
+        }
+        jobs.add(job);
+      }
+    }
+    return jobs;
+  }
+
+  /** Waits until the events that the partition has now are below its last stable offset. */
+  private static ServiceResult<Long> awaitStable(QueuePartition partition) {
+    return LeaderRetry.call(partition.cluster(), partition::offsets)
+        .then(
+            offsets ->
+                offsets.lastStableOffset() >= offsets.logEndOffset()
+                        || becomesStable(partition, offsets.logEndOffset())
+                    ? ServiceResult.ok(offsets.logEndOffset())
+                    : ServiceResult.rejected(
+                        ServiceError.of(
+                                ErrorCode.TRANSACTION_OPEN,
+                                "the job may be behind an open transaction in topic "
+                                    + partition.topic().name())
+                            .retrySoon()));
+  }
+
+  private static boolean becomesStable(QueuePartition partition, long endOffset) {
+    long deadlineNanos = System.nanoTime() + TRANSACTION_WAIT.toNanos();
+    try (Waiter waiter = partition.cluster().waiters().register(List.of(partition.id()))) {
+      while (partition
+          .offsets()
+          .toOptional()
+          .filter(now -> now.lastStableOffset() >= endOffset)
+          .isEmpty()) {
+        long remainingNanos = deadlineNanos - System.nanoTime();
+        if (remainingNanos <= 0) {
+          return false;
+        }
+        waiter.await(remainingNanos);
+      }
+      return true;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
+    }
+  }
+
+  /**
+   * Cancels waiting jobs and discards dead ones, durably. Succeeds for a job that is already
+   * cancelled.
+   *
+   * @return the jobs, or {@code JOB_NOT_WAITING} if one is in flight, or {@code JOB_NOT_FOUND} if
+   *     one has finished. The jobs before that one have then been cancelled
+   */
+  public ServiceResult<List<Job>> cancel(List<Job> jobs) {
+    ServiceResult<Job> result = ServiceResult.ok(jobs.getFirst());
+    for (Job job : jobs) {
+      result = result.then(_ -> change(job, QueueState.NEVER));
+    }
+    return result.map(_ -> jobs);
+  }
+
+  /**
+   * Sets the due time of waiting jobs, durably. Fails like {@link #cancel}, and also for a dead
+   * job, or with {@code DELAY_EXCEEDS_RETENTION}.
+   *
+   * @param dueMs in epoch milliseconds; a time in the past means now
+   * @return the jobs that were rescheduled, which excludes cancelled ones
+   */
+  public ServiceResult<List<Job>> reschedule(List<Job> selected, long dueMs) {
+    List<Job> jobs = selected.stream().filter(job -> job.state() != JobState.CANCELLED).toList();
+    ServiceResult<Job> result = jobs.isEmpty() ? notFound() : ServiceResult.ok(jobs.getFirst());
+    for (Job job : jobs) {
+      QueuePartition partition = job.event().partition();
+      long offset = job.event().offset();
+      if (job.state().isWaiting()
+          && job.event().range().deliveries() >= partition.rules().retry().maxDeliveries()) {
+        return ServiceResult.rejected(
+            ErrorCode.JOB_NOT_WAITING,
+            "the job has no attempts left; redrive it once it is a dead letter");
+      }
+      long delayMs = dueMs - partition.cluster().clock().millis();
+      Ack equivalent = new Ack(AckType.DEFER, 0, offset, offset + 1, delayMs, "");
+      result =
+          result.then(_ -> partition.validate(List.of(equivalent))).then(_ -> change(job, dueMs));
+    }
+    return result.map(_ -> jobs);
+  }
+
+  private ServiceResult<Job> change(Job job, long dueMs) {
+    QueuePartition partition = job.event().partition();
+    long offset = job.event().offset();
+    var command = new ChangeJob(offset, dueMs, DueTime.of(job.event().record().headers()));
+    return partition
+        .changeJob(command)
+        .then(
+            isChanged ->
+                isChanged
+                    ? ServiceResult.ok(job)
+                    : read(partition, reader -> reader.find(offset))
+                        .then(current -> explainUnchanged(current, command)));
+  }
+
+  private static ServiceResult<Job> explainUnchanged(Optional<Job> current, ChangeJob command) {
+    return switch (current.map(Job::state).orElse(JobState.FINISHED)) {
+      case CANCELLED -> command.isCancellation() ? ServiceResult.ok(current.get()) : notFound();
+      case FINISHED -> notFound();
+      case DEAD ->
+          ServiceResult.rejected(
+              ErrorCode.JOB_NOT_WAITING, "the job is a dead letter; redrive or discard it");
+      // A job that is waiting now was in flight when the command was applied.
+      case IN_FLIGHT, READY, SCHEDULED, RETRYING, BLOCKED, UNSCANNED ->
+          ServiceResult.rejected(
+              ErrorCode.JOB_NOT_WAITING,
+              "a worker is processing the job; try again when that attempt has ended");
+    };
+  }
+
+  private static <T> ServiceResult<T> notFound() {
+    return ServiceResult.rejected(
+        ErrorCode.JOB_NOT_FOUND,
+        "the queue has no such job: it has finished, was cancelled, or never existed");
+  }
+
+  private <T> ServiceResult<T> read(QueuePartition partition, Read<T> read) {
+    try {
+      return ServiceResult.ok(read.from(new JobReader(partition, batchCache)));
+    } catch (JobLookupException e) {
+      return ServiceResult.rejected(e.error);
+    } catch (LeaderCallException e) {
+      return ServiceResult.rejected(e.error());
+    } catch (CorruptBatchException e) {
+      return ServiceResult.rejected(ErrorCode.DAMAGED_RECORD, QueueState.CORRUPTION_REASON);
+    } catch (IOException e) {
+      return ServiceResult.rejected(
+          partition.group().readBarrierError().orElseGet(partition::unavailable));
+    }
+  }
+
+  /** Collects one page of a listing. Not thread-safe. */
+  private static final class Lister {
+    final List<Job> jobs = new ArrayList<>();
+    int examined;
+    private final JobState state;
+    private final RecordCollector collector;
+
+    Lister(JobState state, ReadLimits limits) {
+      this.state = state;
+      this.collector = new RecordCollector(limits.maxEvents(), limits.maxBytes(), limits.memory());
+    }
+
+    /** Returns the offset at which the page became full, or {@link QueueState#NEVER}. */
+    long addFrom(JobReader reader, long first) throws IOException {
+      JobPage page = null;
+      while (page == null || page.hasMore()) {
+        page =
+            reader.page(
+                Optional.of(state), page == null ? first : page.nextOffset(), QueueState.NEVER);
+        for (JobRange range : page.jobs()) {
+          for (long offset = range.range().first(); offset < range.range().end(); offset++) {
+            if (++examined > MAX_EXAMINED_OFFSETS || !tryAdd(reader, page, range, offset)) {
+              return offset;
+            }
+          }
+        }
+      }
+      return QueueState.NEVER;
+    }
+
+    private boolean tryAdd(JobReader reader, JobPage page, JobRange range, long offset)
+        throws IOException {
+      try {
+        Optional<Job> job = reader.read(page, range, offset);
+        return job.isEmpty()
+            || (collector.tryAdd(job.get().event().record()) && jobs.add(job.get()));
+      } catch (CorruptBatchException e) {
+        return true;
+      }
+    }
+  }
+}

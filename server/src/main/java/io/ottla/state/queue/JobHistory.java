@@ -1,0 +1,137 @@
+package io.ottla.state.queue;
+
+import com.fasterxml.jackson.annotation.JsonValue;
+import java.io.DataInput;
+import java.io.DataOutput;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Stream;
+
+/**
+ * The latest failures and changes of one queue's jobs in one partition. A job that is accepted at
+ * its first delivery has no entry. Not thread-safe.
+ *
+ * <h2>Checkpoint format</h2>
+ *
+ * <pre>{@code
+ * int count | count × (byte type | long first, end, timeMs | int delivery | UTF reason)
+ * }</pre>
+ */
+public final class JobHistory {
+  /** Bounds the linear searches, and the size of a query's result. */
+  public static final int MAX_ENTRIES = 1000;
+
+  private static final int ENTRY_BYTES = 56;
+
+  /** The heap usage of a non-empty reason without its characters. */
+  private static final int REASON_BYTES = 40;
+
+  /** Oldest first. */
+  private final ArrayList<Entry> entries = new ArrayList<>();
+
+  private long heapBytes;
+
+  /** What happened to a job. Ordinals are persisted, so add new constants only at the end. */
+  public enum Type {
+    FAILED,
+    DEAD_LETTERED,
+    POSTPONED,
+    RESCHEDULED,
+    CANCELLED,
+    REDRIVEN,
+    ACCEPTED;
+
+    private static final List<Type> BY_CODE = List.of(values());
+
+    /** Returns the name used in the HTTP API and between nodes. */
+    @JsonValue
+    public String publicName() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+  }
+
+  /**
+   * Something that happened to the jobs at the offsets {@code [first, end)}.
+   *
+   * @param timeMs when it was applied, in epoch milliseconds
+   * @param delivery the number of deliveries up to then
+   * @param reason empty if there is none
+   */
+  public record Entry(Type type, long first, long end, long timeMs, int delivery, String reason) {
+    /** Returns whether the entry applies to the job at this offset. */
+    public boolean covers(long offset) {
+      return first <= offset && offset < end;
+    }
+
+    private long heapBytes() {
+      return ENTRY_BYTES + (reason.isEmpty() ? 0 : REASON_BYTES + 2L * reason.length());
+    }
+  }
+
+  void add(Type type, DeliveryRange range, long nowMs, String reason) {
+    add(new Entry(type, range.first(), range.end(), nowMs, range.deliveries(), reason));
+  }
+
+  private void add(Entry entry) {
+    if (entries.size() == MAX_ENTRIES) {
+      heapBytes -= entries.removeFirst().heapBytes();
+    }
+    entries.add(entry);
+    heapBytes += entry.heapBytes();
+  }
+
+  /** Returns the entries that apply to any offset in {@code [first, end)}, oldest first. */
+  Stream<Entry> within(long first, long end) {
+    return entries.stream().filter(entry -> entry.first() < end && first < entry.end());
+  }
+
+  /** Removes the oldest entries until the rest fit, and returns whether it removed any. */
+  boolean shrinkTo(long maxBytes) {
+    int count = 0;
+    while (heapBytes > maxBytes) {
+      heapBytes -= entries.get(count++).heapBytes();
+    }
+    if (count > 0) {
+      entries.subList(0, count).clear();
+      entries.trimToSize();
+    }
+    return count > 0;
+  }
+
+  /** Removes the entries of deleted events, since a reason may quote its event. */
+  void removeBelow(long offset) {
+    if (entries.removeIf(entry -> entry.first() < offset)) {
+      heapBytes = entries.stream().mapToLong(Entry::heapBytes).sum();
+      entries.trimToSize();
+    }
+  }
+
+  long heapBytes() {
+    return heapBytes;
+  }
+
+  void writeTo(DataOutput out) throws IOException {
+    out.writeInt(entries.size());
+    for (Entry entry : entries) {
+      out.writeByte(Type.BY_CODE.indexOf(entry.type()));
+      out.writeLong(entry.first());
+      out.writeLong(entry.end());
+      out.writeLong(entry.timeMs());
+      out.writeInt(entry.delivery());
+      out.writeUTF(entry.reason());
+    }
+  }
+
+  void readFrom(DataInput in) throws IOException {
+    for (int remaining = in.readInt(); remaining > 0; remaining--) {
+      int code = in.readUnsignedByte();
+      if (code >= Type.BY_CODE.size()) {
+        throw new IOException("unknown job history type: type=" + code);
+      }
+      Type type = Type.BY_CODE.get(code);
+      add(new Entry(type, in.readLong(), in.readLong(), in.readLong(), in.readInt(), in.readUTF()));
+    }
+  }
+}

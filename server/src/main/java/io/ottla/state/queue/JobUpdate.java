@@ -1,0 +1,102 @@
+package io.ottla.state.queue;
+
+import io.ottla.state.queue.JobPage.JobRange;
+import io.ottla.state.queue.QueueCommand.ChangeJob;
+import java.util.Optional;
+
+/**
+ * Applies one {@link ChangeJob} to a {@link QueueState}. Used once, by the apply thread.
+ *
+ * <h2>Invariants</h2>
+ *
+ * <ul>
+ *   <li>A cancelled job is never delivered, and a rescheduled one not before its new due time. What
+ *       records this is never evicted, so a change that needs memory can be rejected instead.
+ *   <li>A job in flight is not changed, because its worker cannot be stopped.
+ *   <li>A rescheduled job keeps its delivery count, and its place in the order of its partition or
+ *       key.
+ * </ul>
+ */
+final class JobUpdate {
+  private final QueueView view;
+  private final QueueState state;
+  private final ChangeJob command;
+  private final JobState jobState;
+  private final DeliveryRange job;
+  private final long dueMs;
+
+  private JobUpdate(QueueView view, ChangeJob command, JobRange current) {
+    this.view = view;
+    this.state = view.state;
+    this.command = command;
+    this.jobState = current.state();
+    this.job = current.range();
+    this.dueMs = Math.max(view.nowMs, command.dueMs());
+  }
+
+  /** Returns the update, or empty if the job's state does not allow the command. */
+  static Optional<JobUpdate> of(QueueView view, ChangeJob command) {
+    return view.jobs(Optional.empty(), command.offset(), command.offset() + 1).jobs().stream()
+        .filter(
+            job ->
+                job.state().isWaiting()
+                    || (job.state() == JobState.DEAD && command.isCancellation()))
+        .findFirst()
+        .map(job -> new JobUpdate(view, command, job));
+  }
+
+  /** Returns whether the update adds state for a job that needed none of its own. */
+  boolean needsMemory() {
+    return jobState == JobState.UNSCANNED
+        || state.cursor.isUntaken(view.index, job.first())
+        || needsExpediting();
+  }
+
+  private boolean needsExpediting() {
+    return dueMs < command.publishedDueMs() && !state.expedited.overlaps(job.first(), job.end());
+  }
+
+  /** Returns the number of jobs that were changed, which is 1. */
+  long apply() {
+    if (job.lease() != 0) {
+      state.recordFailure(job, QueueUpdate.LEASE_EXPIRED, view.nowMs);
+      state.history.add(JobHistory.Type.FAILED, job, view.nowMs, QueueUpdate.LEASE_EXPIRED);
+    }
+    state.rescheduled.remove(job.first(), job.end());
+    if (command.isCancellation()) {
+      cancel();
+    } else {
+      reschedule();
+    }
+    state.removeObsoleteChanges(view.index, view.nowMs);
+    return job.count();
+  }
+
+  private void cancel() {
+    state.removeJob(view.index, job);
+    state.onFinished(job);
+    state.unblock();
+    state.cancelled++;
+    state.history.add(JobHistory.Type.CANCELLED, job, view.nowMs, "");
+  }
+
+  private void reschedule() {
+    if (needsExpediting()) {
+      state.expedited.add(
+          DeliveryRange.unleased(job.first(), job.end(), 0, command.publishedDueMs()));
+    }
+    var updated =
+        new DeliveryRange(job.first(), job.end(), job.deliveries(), dueMs, 0, job.reason());
+    if (jobState == JobState.UNSCANNED) {
+      state.rescheduled.add(updated);
+    } else {
+      state.removeJob(view.index, job);
+      if (state.scan != null && jobState == JobState.BLOCKED) {
+        state.scan.blocked.add(updated);
+      } else {
+        state.waitingAfter(job.deliveries()).add(updated);
+      }
+    }
+    state.history.add(JobHistory.Type.RESCHEDULED, job, view.nowMs, "");
+  }
+}

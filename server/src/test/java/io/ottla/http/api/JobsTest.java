@@ -1,0 +1,231 @@
+package io.ottla.http.api;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * Tests listing and changing jobs. In requests, {@code '} stands for a double quote and {@code $}
+ * for the name of the test's topic and queue.
+ */
+class JobsTest {
+  @RegisterExtension static final SharedDeployment deployment = new SharedDeployment();
+
+  private static final String IN_AN_HOUR = ",'delay_ms':3600000";
+
+  private final String name = "j-" + UUID.randomUUID();
+  private final Api api = deployment.api();
+
+  @BeforeAll
+  static void createCluster() {
+    deployment.api().post("/cluster", "{\"name\":\"c1\",\"num_brokers\":1}").ok(201);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", ",'ordered':true", ",'ordered':'key'", ",'filter':'value != 0'"})
+  void remindersCanBeCancelledRescheduledAndRunById(String settings) {
+    create(settings);
+    for (String id : List.of("cancel", "run", "move")) {
+      publish(id, IN_AN_HOUR);
+    }
+    long dueMs = deployment.clusterTimeMs() + 7_200_000;
+
+    for (int attempt = 0; attempt < 2; attempt++) {
+      assertThat(post("cancel", "'id':'cancel'").ok(200).get("jobs")).hasSize(1);
+      post("reschedule", "'id':'run','delay_ms':0").ok(200);
+      post("reschedule", "'id':'move','due_at_ms':" + dueMs).ok(200);
+    }
+
+    post("ack", "'release':" + take("run") + ",'delay_ms':0").ok(200);
+    post("ack", "'accept':" + take("run")).ok(200);
+    assertThat(job("id=move").get("due_at").asString())
+        .isEqualTo(Instant.ofEpochMilli(dueMs).toString());
+    await().until(() -> list("scheduled").equals(List.of("move")));
+    assertThat(job("id=cancel").get("state").asString()).isEqualTo("cancelled");
+    assertThat(get("").ok(200).get("cancelled").asInt()).isOne();
+    post("cancel", "'id':'run'").problem(404, "job_not_found");
+    post("reschedule", "'id':'cancel','delay_ms':0").problem(404, "job_not_found");
+  }
+
+  @Test
+  void anIdSelectsAllItsJobsOutsideTheDeduplicationWindow() {
+    create("");
+    post("cancel", "'id':'old'").problem(404, "job_not_found");
+    for (int i = 0; i < 3; i++) {
+      // An id that is sent as a header never enters the window.
+      send(
+              "POST",
+              "/events?topic=$",
+              "{'value':1,'headers':{'ottla-id':'old'},'partition':" + i % 2 + "}")
+          .ok(201);
+    }
+    publish("other", "");
+
+    assertThat(post("cancel", "'id':'old'").ok(200).get("jobs")).hasSize(3);
+
+    assertThat(list("ready")).containsExactly("other");
+    take("other");
+  }
+
+  @Test
+  void jobsAreListedByStateWithTheirLastErrorAndHistory() {
+    create("");
+    publish("retrying", "");
+    post("ack", "'release':" + take("retrying") + ",'reason':'timeout'" + IN_AN_HOUR).ok(200);
+    publish("dead", "");
+    post("ack", "'reject':" + take("dead") + ",'reason':'invalid'").ok(200);
+    publish("in_flight", "");
+    take("in_flight");
+    publish("scheduled", IN_AN_HOUR);
+    publish("a", "");
+    publish("b", "");
+    send("POST", "/events?topic=$", "{'value':'c','partition':1}").ok(201);
+
+    for (String state : List.of("retrying", "dead", "in_flight", "scheduled")) {
+      assertThat(list(state)).containsExactly(state);
+    }
+    assertThat(list("ready")).containsExactly("a", "b", "c");
+    assertThat(job("id=retrying").toString())
+        .contains("\"key\":\"retrying\"", "\"delivery\":1", "\"last_error\":\"timeout\"");
+    assertThat(job("id=in_flight").get("lease_expires_at").isString()).isTrue();
+    post("cancel", "'id':'in_flight'").problem(409, "job_not_waiting");
+    post("reschedule", "'id':'dead','delay_ms':0").problem(409, "job_not_waiting");
+    post("redrive", "").ok(200);
+    post("cancel", "'topic':'$','partition':0,'offset':1").ok(200);
+    assertThat(job("topic=$&partition=0&offset=1").get("history").findValuesAsString("type"))
+        .containsExactly("failed", "dead_lettered", "redriven", "cancelled");
+  }
+
+  @Test
+  void postponingUsesNoAttempt() {
+    create(",'max_deliveries':1");
+    publish("a", "");
+    for (int i = 0; i < 5; i++) {
+      post("ack", "'postpone':" + take("a") + ",'delay_ms':0").ok(200);
+    }
+    String postpone = "'postpone':" + take("a");
+
+    post("ack", postpone).invalid("delay_ms");
+    post("ack", postpone + ",'delay_ms':1209600000").problem(422, "delay_exceeds_retention");
+    post("ack", postpone + IN_AN_HOUR).ok(200);
+
+    assertThat(list("scheduled")).containsExactly("a");
+    assertThat(job("id=a").get("delivery").asInt()).isZero();
+  }
+
+  @Test
+  void aWorkerThatKeepsRenewingLosesItsJobAtTheTimeLimit() {
+    create(",'time_limit_ms':1000,'max_deliveries':1");
+    send("PATCH", "/queue/$", "{'paused':false}").ok(200);
+    publish("a", "");
+    String renew = "'renew':" + take("a");
+
+    await().until(() -> !post("ack", renew).ok(200).get("lost").isEmpty());
+
+    assertThat(post("take", "").ok(200).get("time_limit_ms").asInt()).isEqualTo(1000);
+    assertThat(job("id=a").get("last_error").asString()).isEqualTo("it exceeded its time limit");
+    assertThat(status()).isEqualTo("dead_letters");
+  }
+
+  @Test
+  void statusAndThroughputShowWhatWorkersDo() {
+    create("");
+    assertThat(status()).isEqualTo("ok");
+    publish("a", "");
+    assertThat(status()).isEqualTo("no_workers");
+    post("ack", "'release':" + take("a") + IN_AN_HOUR).ok(200);
+    assertThat(status()).isEqualTo("failing");
+    publish("b", "");
+    post("ack", "'accept':" + take("b")).ok(200);
+    assertThat(status()).isEqualTo("retrying");
+
+    JsonNode history = get("/history").ok(200);
+    for (String series : List.of("accepted", "failed")) {
+      assertThat(history.get(series).valueStream().mapToInt(JsonNode::asInt).sum()).isOne();
+    }
+  }
+
+  @Test
+  void invalidRequestsChangeNothing() {
+    create("");
+    publish("a", "");
+
+    get("/jobs?state=finished").invalid("state");
+    get("/jobs?state=ready&cursor=x").invalid("cursor");
+    post("cancel", "").invalid("id");
+    post("cancel", "'id':'a','offset':0").invalid("id");
+    post("cancel", "'offset':0,'topic':'$'").invalid("partition");
+    post("cancel", "'id':'a','topic':'other'").invalid("topic");
+    post("cancel", "'topic':'$','partition':0,'offset':" + Long.MAX_VALUE)
+        .problem(404, "job_not_found");
+    post("reschedule", "'id':'a'").invalid("delay_ms");
+    post("reschedule", "'id':'a','due_at_ms':" + Long.MAX_VALUE).invalid("due_at_ms");
+    post("reschedule", "'id':'a','delay_ms':1209600000").problem(422, "delay_exceeds_retention");
+    send("PATCH", "/queue/$", "{'time_limit_ms':5}").invalid("time_limit_ms");
+
+    assertThat(list("ready")).containsExactly("a");
+  }
+
+  private void create(String settings) {
+    send("POST", "/topic", "{'name':'$','partitions':2}").ok(201);
+    send("POST", "/queue", "{'name':'$','topics':['$'],'lease_ms':3600000" + settings + "}")
+        .ok(201);
+  }
+
+  private void publish(String id, String fields) {
+    send(
+            "POST",
+            "/events?topic=$",
+            "{'id':'%1$s','key':'%1$s','value':'%1$s','partition':0%2$s}".formatted(id, fields))
+        .ok(201);
+  }
+
+  /** Checks that a take returns only this job, and returns its lease. */
+  private JsonNode take(String expected) {
+    JsonNode response = post("take", "'max_events':9,'wait_ms':30000").ok(200);
+    assertThat(response.findValuesAsString("value")).containsExactly(expected);
+    return response.get("lease");
+  }
+
+  /** Returns the values of the jobs in a state, reading one per page. */
+  private List<String> list(String state) {
+    List<String> values = new ArrayList<>();
+    String cursor = "";
+    while (cursor != null) {
+      JsonNode page = get("/jobs?max_events=1&state=" + state + cursor).ok(200);
+      values.addAll(page.findValuesAsString("value"));
+      cursor = page.get("cursor").isNull() ? null : "&cursor=" + page.get("cursor").asString();
+    }
+    return values;
+  }
+
+  private JsonNode job(String selector) {
+    return get("/job?" + selector).ok(200).at("/events/0");
+  }
+
+  private String status() {
+    return get("").ok(200).path("status").asString("");
+  }
+
+  private Api.Response get(String suffix) {
+    return api.get(("/queue/$" + suffix).replace("$", name));
+  }
+
+  private Api.Response post(String action, String fields) {
+    return send("POST", "/queue/$/" + action, "{" + fields + "}");
+  }
+
+  private Api.Response send(String method, String target, String body) {
+    return api.send(method, target.replace("$", name), body.replace('\'', '"').replace("$", name));
+  }
+}

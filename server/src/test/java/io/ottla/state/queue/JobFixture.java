@@ -1,0 +1,163 @@
+package io.ottla.state.queue;
+
+import static io.ottla.state.queue.QueueState.NEVER;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.state.limit.StateKind;
+import io.ottla.state.limit.StateLimits;
+import io.ottla.state.queue.QueueCommand.Ack;
+import io.ottla.state.queue.QueueCommand.AckAndTake;
+import io.ottla.state.queue.QueueCommand.ChangeJob;
+import io.ottla.state.queue.QueueCommand.QueueRules;
+import io.ottla.state.queue.QueueState.AckAndTakeResult;
+import io.ottla.state.queue.QueueTable.QueueKey;
+import io.ottla.storage.record.Delay;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Function;
+import java.util.stream.LongStream;
+
+/** One partition on two replicas, which must agree on the result of every command. */
+final class JobFixture {
+  final QueueTable table;
+  QueueTable replica;
+
+  /** The queue that the methods use. Its source id is also its owner. */
+  QueueKey key = new QueueKey(new UUID(1, 2), 0, 7);
+
+  QueueRules rules = new QueueRules(1000, new RetryPolicy(1000, 0, 0), false, 0, true);
+  long nowMs = 6_000_000;
+
+  private final StateLimits limits;
+  private final List<Long> publishedDueTimes = new ArrayList<>();
+  private long lastLease;
+
+  JobFixture(long limitBytes) {
+    limits = StateLimits.UNLIMITED.with(StateKind.QUEUE_STATE, limitBytes);
+    table = newTable();
+    replica = newTable();
+    advance(0);
+  }
+
+  private QueueTable newTable() {
+    return new QueueTable(() -> limits, () -> 1);
+  }
+
+  static long keyOf(long offset) {
+    return 1 + offset % 5;
+  }
+
+  long endOffset() {
+    return publishedDueTimes.size();
+  }
+
+  long publishedDueMs(long offset) {
+    return offset < endOffset() ? publishedDueTimes.get((int) offset) : 0;
+  }
+
+  void open(ScanRules scanRules) {
+    apply(key, new QueueCommand.Open(0, false, NEVER, key.sourceId(), scanRules));
+  }
+
+  void advance(long ms) {
+    nowMs += ms;
+    List.of(table, replica).forEach(queues -> queues.advanceTo(nowMs));
+  }
+
+  void trim(long startOffset) {
+    List.of(table, replica).forEach(queues -> queues.trim(key.topicId(), 0, startOffset));
+  }
+
+  /** Returns the offset of the new event. */
+  long publish(long dueMs) {
+    List<Delay> delays = List.of(new Delay(0, 1, dueMs));
+    List.of(table, replica)
+        .forEach(queues -> queues.schedule(key.topicId(), 0, endOffset(), delays));
+    publishedDueTimes.add(dueMs);
+    return endOffset() - 1;
+  }
+
+  /** Scans the next events, all of which match. Does nothing if the queue needs no scans. */
+  void scan(int maxEvents) {
+    QueueScan scan = query(view -> Optional.ofNullable(view.state.scan)).orElse(null);
+    if (scan == null) {
+      return;
+    }
+    DeliveryRange rescan = scan.rescan.lowest();
+    long from = rescan == null ? scan.nextOffset() : rescan.first();
+    long end = Math.min(from + maxEvents, endOffset());
+    List<Scan.Match> matches =
+        LongStream.range(from, end)
+            .mapToObj(offset -> new Scan.Match(offset, keyOf(offset), publishedDueMs(offset)))
+            .toList();
+    var found = List.of(new Scan.QueueMatches(key.sourceId(), end, matches));
+    Scan.Scope scope = rescan == null ? Scan.Scope.SHARED : Scan.Scope.RESCAN;
+    apply(key.withSource(0), new Scan(scan.partition.revision, scope, from, end, found));
+  }
+
+  /** Returns false if the job's state or the limit does not allow the change. */
+  boolean change(long offset, long dueMs) {
+    var command = new ChangeJob(offset, dueMs, publishedDueMs(offset));
+    var exceeded = table.checkChange(key, command, endOffset());
+    assertThat(replica.checkChange(key, command, endOffset())).isEqualTo(exceeded);
+    return exceeded.isEmpty() && apply(key, command).orElseThrow().settledCounts().getFirst() == 1;
+  }
+
+  /** Takes events under a new lease. Leases are numbered from 1. */
+  AckAndTakeResult take(int maxEvents) {
+    return apply(key, new AckAndTake(rules, ++lastLease, maxEvents, false, List.of()))
+        .orElseThrow();
+  }
+
+  AckAndTakeResult ack(Ack ack) {
+    return apply(key, new AckAndTake(rules, 0, 0, false, List.of(ack))).orElseThrow();
+  }
+
+  /** Returns the offsets on all pages of a listing. */
+  List<Long> list(JobState state) {
+    List<Long> offsets = new ArrayList<>();
+    JobPage page = null;
+    while (page == null || page.hasMore()) {
+      long first = page == null ? 0 : page.nextOffset();
+      page = query(view -> view.jobs(Optional.of(state), first, NEVER));
+      assertThat(page.jobs()).hasSizeLessThanOrEqualTo(JobPage.MAX_RANGES);
+      page.jobs()
+          .forEach(
+              job ->
+                  LongStream.range(job.range().first(), job.range().end()).forEach(offsets::add));
+    }
+    return offsets;
+  }
+
+  <T> T query(Function<QueueView, T> query) {
+    return table.query(key, rules, nowMs, endOffset(), query).orElseThrow();
+  }
+
+  void restartReplica() {
+    byte[] checkpoint = replica.toBytes();
+    replica = newTable();
+    try {
+      replica.load(checkpoint);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    assertThat(replica.toBytes()).isEqualTo(table.toBytes());
+    assertThat(replica.heapBytes()).isEqualTo(table.heapBytes());
+  }
+
+  private Optional<AckAndTakeResult> apply(QueueKey target, QueueCommand command) {
+    Optional<AckAndTakeResult> result = table.apply(target, command, 0, endOffset());
+    try {
+      QueueCommand decoded = QueueCommand.read(ByteBuffer.wrap(command.toBytes()));
+      assertThat(replica.apply(target, decoded, 0, endOffset())).isEqualTo(result);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return result;
+  }
+}

@@ -1,0 +1,203 @@
+package io.ottla.state.queue;
+
+import static io.ottla.state.queue.QueueState.NEVER;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.state.queue.JobPage.JobRange;
+import io.ottla.state.queue.QueueCommand.Ack;
+import io.ottla.state.queue.QueueCommand.AckType;
+import io.ottla.state.queue.QueueCommand.QueueRules;
+import io.ottla.state.queue.QueueState.AckAndTakeResult;
+import io.ottla.state.queue.QueueState.QueueCounts;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Cancels and reschedules random jobs, and compares deliveries, listings and counts with a model. A
+ * third of the runs is ordered by key. The others switch a filter and ordering on and off.
+ */
+class JobModelTest {
+  @Test
+  void invariantsHoldForRandomSteps() {
+    runSeeds(24);
+  }
+
+  @Tag("slow")
+  @Test
+  void invariantsHoldForManyRandomSteps() {
+    runSeeds(1500);
+  }
+
+  private static void runSeeds(int count) {
+    long firstSeed = Long.getLong("ottla.seed", System.nanoTime());
+    for (long seed = firstSeed; seed < firstSeed + count; seed++) {
+      try {
+        new Model(seed).run();
+      } catch (AssertionError | RuntimeException e) {
+        throw new AssertionError("seed " + seed + ": " + e, e);
+      }
+    }
+  }
+
+  private static final class Model {
+    private final SplittableRandom random;
+    private final JobFixture queue = new JobFixture(1 << 20);
+    private final boolean isOrderedByKey;
+
+    /** For each unfinished job, its due time or the expiry of its lease. */
+    private final TreeMap<Long, Long> dueTimes = new TreeMap<>();
+
+    private final Map<Long, Long> leases = new TreeMap<>();
+    private long cancelled;
+    private long expired;
+
+    Model(long seed) {
+      random = new SplittableRandom(seed);
+      isOrderedByKey = seed % 3 == 0;
+      queue.open(new ScanRules("", isOrderedByKey));
+    }
+
+    void run() {
+      for (int step = 0; step < 400; step++) {
+        switch (random.nextInt(14)) {
+          case 0, 1, 2 -> publish();
+          case 3 -> queue.advance(random.nextInt(random.nextInt(20) == 0 ? 2_000_000 : 2000));
+          case 4, 5 -> take();
+          case 6 -> acknowledge(random.nextBoolean() ? AckType.ACCEPT : AckType.RELEASE);
+          case 7 -> queue.scan(random.nextInt(1, 12));
+          case 8, 9 -> change(NEVER);
+          case 10, 11 -> change(randomDueMs());
+          case 12 -> checkListing();
+          default -> reconfigure();
+        }
+      }
+      for (int i = 0; i < 5000 && !dueTimes.isEmpty(); i++) {
+        queue.advance(10_000);
+        queue.scan(1000);
+        take();
+        acknowledge(AckType.ACCEPT);
+      }
+      assertThat(dueTimes).as("undelivered jobs").isEmpty();
+      checkListing();
+      queue.trim(queue.endOffset());
+      assertThat(queue.table.heapBytes()).isZero();
+    }
+
+    private long randomDueMs() {
+      return random.nextBoolean() ? 0 : queue.nowMs + 1500L * random.nextInt(1, 6);
+    }
+
+    private void publish() {
+      long dueMs = randomDueMs();
+      for (int i = random.nextInt(3); i >= 0; i--) {
+        dueTimes.put(queue.publish(dueMs), dueMs);
+      }
+    }
+
+    private void change(long dueMs) {
+      long offset = Math.max(0, queue.endOffset() - random.nextInt(1 << random.nextInt(8)));
+      boolean isInFlight = leases.containsKey(offset) && dueTimes.get(offset) > queue.nowMs;
+      boolean isChanged = queue.change(offset, dueMs);
+      assertThat(isChanged).isEqualTo(dueTimes.containsKey(offset) && !isInFlight);
+      if (isChanged) {
+        leases.remove(offset);
+        dueTimes.put(offset, dueMs);
+        cancelled += dueTimes.remove(offset, NEVER) ? 1 : 0;
+      }
+    }
+
+    private void take() {
+      AckAndTakeResult result = queue.take(random.nextInt(1, 5));
+      if (result.delivered().isEmpty()
+          && !queue.rules.ordered()
+          && queue.query(QueueView::scan).isEmpty()) {
+        assertThat(dueTimes.values()).as("progress").allMatch(dueMs -> dueMs > queue.nowMs);
+      }
+      for (DeliveryRange range : result.delivered()) {
+        for (long offset = range.first(); offset < range.end(); offset++) {
+          checkDelivery(offset, range.lease(), result.expedited());
+        }
+      }
+    }
+
+    private void checkDelivery(long offset, long lease, List<DeliveryRange> expedited) {
+      assertThat(dueTimes).as("unfinished jobs").containsKey(offset);
+      long earlyMs = queue.publishedDueMs(offset) - queue.nowMs;
+      if (earlyMs > 0
+          && expedited.stream().noneMatch(range -> range.slice(offset, offset + 1).count() > 0)) {
+        // The server defers such an event when it reads it.
+        assertThat(dueTimes.get(offset)).isEqualTo(queue.publishedDueMs(offset));
+        queue.ack(new Ack(AckType.DEFER, lease, offset, offset + 1, earlyMs, ""));
+        return;
+      }
+      assertThat(dueTimes.put(offset, queue.nowMs + queue.rules.leaseMs()))
+          .isLessThanOrEqualTo(queue.nowMs);
+      leases.put(offset, lease);
+      if (isOrderedByKey) {
+        assertThat(dueTimes.headMap(offset).keySet())
+            .noneMatch(earlier -> JobFixture.keyOf(earlier) == JobFixture.keyOf(offset));
+      }
+    }
+
+    private void acknowledge(AckType type) {
+      leases.forEach(
+          (offset, lease) -> {
+            queue.ack(new Ack(type, lease, offset, offset + 1, 500, "reason " + offset % 2));
+            dueTimes.compute(offset, (_, _) -> type == AckType.ACCEPT ? null : queue.nowMs + 500);
+          });
+      leases.clear();
+    }
+
+    private void reconfigure() {
+      int action = random.nextInt(isOrderedByKey ? 2 : 5);
+      if (action == 0) {
+        queue.restartReplica();
+      } else if (action == 1) {
+        long startOffset = queue.endOffset() / 2;
+        expired += dueTimes.headMap(startOffset).size();
+        dueTimes.headMap(startOffset).clear();
+        leases.keySet().retainAll(dueTimes.keySet());
+        queue.trim(startOffset);
+      } else if (action == 2) {
+        queue.rules = new QueueRules(1000, queue.rules.retry(), random.nextInt(3) == 0, 0, true);
+      } else {
+        queue.open(new ScanRules(random.nextInt(3) == 0 ? "true" : "", false));
+      }
+    }
+
+    private void checkListing() {
+      List<Long> offsets = new ArrayList<>();
+      List<JobState> states = new ArrayList<>();
+      for (JobRange job : queue.query(view -> view.jobs(Optional.empty(), 0, NEVER)).jobs()) {
+        for (long offset = job.range().first(); offset < job.range().end(); offset++) {
+          offsets.add(offset);
+          states.add(job.state());
+        }
+      }
+      assertThat(offsets).isEqualTo(List.copyOf(dueTimes.keySet()));
+      QueueCounts counts = queue.query(QueueView::counts);
+      Map.of(
+              JobState.READY, counts.ready(),
+              JobState.SCHEDULED, counts.scheduled(),
+              JobState.IN_FLIGHT, counts.inFlight(),
+              JobState.RETRYING, counts.retrying(),
+              JobState.BLOCKED, counts.scanOrNone().blocked(),
+              JobState.UNSCANNED, counts.scanOrNone().unscanned())
+          .forEach(
+              (state, count) ->
+                  assertThat(count)
+                      .as("%s", state)
+                      .isEqualTo(Collections.frequency(states, state))
+                      .isEqualTo(queue.list(state).size()));
+      assertThat(List.of(counts.cancelled(), counts.expired(), counts.scanOrNone().filtered()))
+          .containsExactly(cancelled, expired, 0L);
+    }
+  }
+}
