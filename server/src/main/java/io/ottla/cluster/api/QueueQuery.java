@@ -138,7 +138,8 @@ public sealed interface QueueQuery<T> {
     @Override
     public List<ScanView.BlockedKey> execute(QueueView state) {
       return state.scan().map(ScanView::blockedKeys).orElse(List.of());
-}}
+    }
+  }
 
   /** Lists jobs; see {@link QueueView#jobs}. Requires feature level 2. */
   @JsonTypeName("list_jobs")

@@ -356,9 +356,9 @@ public final class Cluster implements ServingCluster {
   @Override
   public boolean supportsQueueScans() {
     return featureLevel() >= FeatureLevel.QUEUE_SCANS;
-}
+  }
 
-@Override
+  @Override
   public boolean supportsJobs() {
     return featureLevel() >= FeatureLevel.JOBS;
   }

@@ -1,8 +1,8 @@
 package io.ottla.service.queue;
 
 import io.ottla.state.queue.DeliveryRange;
+import io.ottla.state.queue.JobHistory;
 import io.ottla.state.queue.JobHistory.Entry;
-import io.ottla.state.queue.JobHistory.Type;
 import io.ottla.state.queue.JobState;
 import io.ottla.storage.record.DueTime;
 import java.time.Instant;
@@ -39,7 +39,7 @@ public record Job(QueueEvent event, JobState state, List<Entry> history) {
       return Optional.of(range.reason());
     }
     return history.reversed().stream()
-        .filter(entry -> entry.type() == Type.FAILED)
+        .filter(entry -> entry.type() == JobHistory.Type.FAILED)
         .findFirst()
         .map(Entry::reason)
         .filter(reason -> !reason.isEmpty());

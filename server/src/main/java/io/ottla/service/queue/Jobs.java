@@ -223,10 +223,15 @@ public final class Jobs {
     long offset = job.event().offset();
     var command = new ChangeJob(offset, dueMs, DueTime.of(job.event().record().headers()));
     return partition
-        .changeJob(command)
+        .submitIdempotent(command)
+        .mapError(
+            error ->
+                error.code() == ErrorCode.TOO_MANY_QUEUES
+                    ? error.withContext("too many changed jobs are waiting for their original turn")
+                    : error)
         .then(
-            isChanged ->
-                isChanged
+            result ->
+                result.settledCounts().getFirst() > 0
                     ? ServiceResult.ok(job)
                     : read(partition, reader -> reader.find(offset))
                         .then(current -> explainUnchanged(current, command)));

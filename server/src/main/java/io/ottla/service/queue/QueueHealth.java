@@ -35,12 +35,8 @@ public enum QueueHealth {
    *     depend on it
    */
   public static QueueHealth of(
-      Queue queue,
-      QueueCounts counts,
-      Optional<LastSeen> lastSeen,
-      boolean isStalled,
-      boolean isBlocked,
-      long nowMs) {
+      Queue queue, QueueCounts counts, Optional<LastSeen> lastSeen, boolean isBlocked, long nowMs) {
+
     LastSeen seen = lastSeen.orElse(new LastSeen(nowMs, nowMs, 0));
     if (queue.settings().paused()) {
       return PAUSED;
@@ -52,7 +48,7 @@ public enum QueueHealth {
     if (needsWorker && nowMs - seen.workerMs() > WORKER_PERIOD_MS) {
       return NO_WORKERS;
     }
-    if (isStalled) {
+    if (counts.scanOrNone().stalledPartitions() > 0) {
       return STALLED;
     }
     if (counts.retrying() > 0 && nowMs - seen.acceptMs() > ACCEPT_PERIOD_MS) {

@@ -193,32 +193,6 @@ public record QueuePartition(
     return ackAndTake(new AckAndTake(rules, 0, 0, false, acks), false);
   }
 
-  /**
-   * Submits a job change, retrying across leader elections, and returns whether the job's state
-   * allowed the last attempt.
-   */
-  ServiceResult<Boolean> changeJob(QueueCommand.ChangeJob command) {
-    return LeaderRetry.callAcrossCoordinators(
-        cluster,
-        () ->
-            switch (submit(command)) {
-              case CommandResult.QueueOutcome(AckAndTakeResult result) ->
-                  ServiceResult.ok(result.settledCounts().getFirst() > 0);
-              case CommandResult.OverLimit(var exceeded) ->
-                  ServiceResult.rejected(
-                      exceeded
-                          .toError()
-                          .withContext(
-                              "no more jobs can be changed until workers have passed earlier"
-                                  + " changes"));
-              case CommandResult failure ->
-                  ServiceResult.rejected(
-                      DataGroup.commandFailed(
-                          ErrorCode.NO_LEADER, unavailable().detail(), failure));
-            },
-        () -> true);
-  }
-
   /** Returns the partition's current offsets. Blocks on a read barrier. */
   ServiceResult<LogOffsets> offsets() {
     return orUnavailable(
@@ -257,6 +231,8 @@ public record QueuePartition(
         () ->
             switch (submit(nextAttempt.get())) {
               case CommandResult.QueueOutcome(AckAndTakeResult result) -> ServiceResult.ok(result);
+              case CommandResult.OverLimit(var exceeded) ->
+                  ServiceResult.rejected(exceeded.toError());
               case CommandResult failure ->
                   ServiceResult.rejected(
                       DataGroup.commandFailed(

@@ -1,7 +1,6 @@
 package io.ottla.state.queue;
 
 import io.ottla.state.queue.JobHistory.Entry;
-import io.ottla.state.queue.JobHistory.Type;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -29,7 +28,8 @@ public record JobPage(
   /** Describes a job that the queue no longer tracks, as far as its history allows. */
   public JobRange finishedAt(long offset) {
     List<Entry> entries = historyOf(offset);
-    boolean isCancelled = !entries.isEmpty() && entries.getLast().type() == Type.CANCELLED;
+    boolean isCancelled =
+        !entries.isEmpty() && entries.getLast().type() == JobHistory.Type.CANCELLED;
     int deliveries = entries.isEmpty() ? 0 : entries.getLast().delivery();
     return new JobRange(
         isCancelled ? JobState.CANCELLED : JobState.FINISHED,
@@ -40,7 +40,7 @@ public record JobPage(
   public List<DeliveryRange> trackedOrCancelled() {
     Stream<DeliveryRange> cancelled =
         history.stream()
-            .filter(entry -> entry.type() == Type.CANCELLED)
+            .filter(entry -> entry.type() == JobHistory.Type.CANCELLED)
             .map(entry -> DeliveryRange.unleased(entry.first(), entry.end(), 0, 0));
     return Stream.concat(jobs.stream().map(JobRange::range), cancelled)
         .sorted(DeliveryRange.BY_OFFSET)

@@ -226,7 +226,7 @@ public sealed interface QueueCommand
             case Resend resend -> {
               out.writeByte(20);
               resend.writeTo(out);
-}
+            }
             case ChangeJob change -> {
               out.writeByte(9);
               out.writeLong(change.offset());

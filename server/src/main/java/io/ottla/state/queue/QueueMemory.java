@@ -255,7 +255,7 @@ final class QueueMemory {
    * deliver the events of the previous one, so that resent events do not pile up and get evicted.
    */
   boolean hasSpaceToResend(QueueState state) {
-    return usage.used() < limitBytes / 2 || state.redriven().eventCount() == 0;
+    return usage.used() - historyBytes < limitBytes / 2 || state.redriven().eventCount() == 0;
   }
 
   /** Evicts state until the limit is met, or only guaranteed leases are left. */

@@ -117,7 +117,9 @@ final class QueueScan {
   void passTo(long offset) {
     if (offset > state.cursor.nextOffset()) {
       filtered += offset - state.cursor.nextOffset() - state.cursor.excluded.remove(0, offset);
-      state.rescheduled.remove(state.cursor.nextOffset(), offset);
+      if (!rescan.overlaps(state.cursor.nextOffset(), offset)) {
+        state.rescheduled.remove(state.cursor.nextOffset(), offset);
+      }
       state.cursor.moveTo(offset);
     }
   }

@@ -307,22 +307,19 @@ public final class QueueTable {
     if (!memory.hasSpaceToResend(state)) {
       return new AckAndTakeResult(List.of(), List.of(), List.of());
     }
-    memory.release(key, state);
-    AckAndTakeResult result = resend.applyTo(state, indexOf(key), startOffset);
-    memory.charge(key, state);
-    memory.enforceLimit();
-    scans.onChange(state);
-    return result;
+    return modify(key, state, () -> resend.applyTo(state, indexOf(key), startOffset, nowMs));
   }
 
   private AckAndTakeResult update(QueueKey key, QueueView view, AckAndTake command) {
     QueueUpdate update = new QueueUpdate(view, command, memory.roundsRetryTimes(view.state));
-    return modify(key, view, update::apply);
+    return modify(key, view.state, update::apply);
   }
 
   private AckAndTakeResult changeJob(QueueKey key, QueueView view, QueueCommand.ChangeJob command) {
     long count =
-        JobUpdate.of(view, command).map(update -> modify(key, view, update::apply)).orElse(0L);
+        JobUpdate.of(view, command)
+            .map(update -> modify(key, view.state, update::apply))
+            .orElse(0L);
     return new AckAndTakeResult(List.of(count), List.of(), List.of());
   }
 
@@ -339,14 +336,14 @@ public final class QueueTable {
     return query(key, new QueueRules(0, RetryPolicy.DEFAULT, false), nowMs, endOffset, query);
   }
 
-  private <T> T modify(QueueKey key, QueueView view, Supplier<T> update) {
-    long maxHistoryBytes = memory.maxHistoryBytes(view.state);
-    memory.release(key, view.state);
+  private <T> T modify(QueueKey key, QueueState state, Supplier<T> update) {
+    long maxHistoryBytes = memory.maxHistoryBytes(state);
+    memory.release(key, state);
     T result = update.get();
-    view.state.history.shrinkTo(maxHistoryBytes);
-    memory.charge(key, view.state);
+    state.history.shrinkTo(maxHistoryBytes);
+    memory.charge(key, state);
     memory.enforceLimit();
-    scans.onChange(view.state);
+    scans.onChange(state);
     return result;
   }
 

@@ -1,6 +1,5 @@
 package io.ottla.state.queue;
 
-import io.ottla.state.queue.JobHistory.Type;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckAndTake;
 import io.ottla.state.queue.QueueCommand.QueueRules;
@@ -121,7 +120,7 @@ final class QueueUpdate {
     state.accepted += range.count();
     state.activity.countAccepted(range.count(), nowMs);
     if (range.deliveries() > 1) {
-      addHistory(Type.ACCEPTED, range, "");
+      addHistory(JobHistory.Type.ACCEPTED, range, "");
     }
   }
 
@@ -148,7 +147,7 @@ final class QueueUpdate {
   }
 
   private void postpone(DeliveryRange range, Ack ack) {
-    addHistory(Type.POSTPONED, range, ack.reason());
+    addHistory(JobHistory.Type.POSTPONED, range, ack.reason());
     // Commands of feature level 1 must keep their exact result.
     long dueMs = rules.recordsHistory() ? retryTimeMs(ack.delayMs()) : nowMs + ack.delayMs();
     requeue(range, range.deliveries() - 1, dueMs);
@@ -171,15 +170,15 @@ final class QueueUpdate {
 
   private void recordFailure(DeliveryRange range, String reason) {
     state.recordFailure(range, reason, nowMs);
-    addHistory(Type.FAILED, range, reason);
+    addHistory(JobHistory.Type.FAILED, range, reason);
   }
 
   private void deadLetter(DeliveryRange range, String reason) {
     state.deadLetter(range, reason);
-    addHistory(Type.DEAD_LETTERED, range, "");
+    addHistory(JobHistory.Type.DEAD_LETTERED, range, "");
   }
 
-  private void addHistory(Type type, DeliveryRange range, String reason) {
+  private void addHistory(JobHistory.Type type, DeliveryRange range, String reason) {
     if (rules.recordsHistory()) {
       state.history.add(type, range, nowMs, reason);
     }
@@ -219,7 +218,7 @@ final class QueueUpdate {
     List<DeliveryRange> ranges = state.dead.within(first, end, MAX_STEPS);
     while (!ranges.isEmpty()) {
       count += state.dead.remove(first, ranges.getLast().end());
-      ranges.forEach(range -> addHistory(Type.REDRIVEN, range, ""));
+      ranges.forEach(range -> addHistory(JobHistory.Type.REDRIVEN, range, ""));
       ranges.replaceAll(range -> DeliveryRange.unleased(range.first(), range.end(), 0, 0));
       state.redriven().addAll(ranges);
       ranges = state.dead.within(first, end, MAX_STEPS);

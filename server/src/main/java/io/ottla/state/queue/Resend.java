@@ -1,6 +1,5 @@
 package io.ottla.state.queue;
 
-import io.ottla.state.queue.DueIndex.Position;
 import io.ottla.state.queue.QueueState.AckAndTakeResult;
 import java.io.DataInput;
 import java.io.DataOutput;
@@ -20,7 +19,7 @@ import java.util.List;
 public record Resend(List<Long> offsets) implements QueueCommand {
   public static final int MAX_OFFSETS = 1000;
 
-  AckAndTakeResult applyTo(QueueState state, DueIndex index, long startOffset) {
+  AckAndTakeResult applyTo(QueueState state, DueIndex index, long startOffset, long nowMs) {
     List<DeliveryRange> ranges = new ArrayList<>();
     long returned = 0;
     long unfinished = 0;
@@ -34,15 +33,15 @@ public record Resend(List<Long> offsets) implements QueueCommand {
     }
     ranges.forEach(range -> state.dead.remove(range.first(), range.end()));
     state.redriven().addAll(ranges);
+    state.advanceEpoch(nowMs);
+    ranges.forEach(range -> state.history.add(JobHistory.Type.REDRIVEN, range, nowMs, ""));
     return new AckAndTakeResult(List.of(returned, unfinished), List.of(), List.of());
   }
 
   private static boolean isUnfinished(QueueState state, DueIndex index, long offset) {
     QueueScan scan = state.scan;
     long end = offset + 1;
-    Position scheduled = index.lowestAfter(Position.START, offset, end);
-    return offset >= (scan == null ? state.cursor.nextOffset() : scan.nextOffset())
-        || (scheduled != null && state.cursor.isSkipped(scheduled))
+    return ((scan == null || offset >= scan.nextOffset()) && state.cursor.isUntaken(index, offset))
         || !state.leased.within(offset, end).isEmpty()
         || state.untried.overlaps(offset, end)
         || state.retrying.overlaps(offset, end)

@@ -20,6 +20,11 @@ public interface FakeServingCluster extends ServingCluster {
   }
 
   @Override
+  default boolean supportsJobs() {
+    return true;
+  }
+
+  @Override
   default int featureLevel() {
     return FeatureLevel.LATEST;
   }

@@ -10,8 +10,13 @@ import io.ottla.platform.disk.SystemDisk;
 import io.ottla.service.admin.AdministerFeatures;
 import io.ottla.service.admin.RejectedCreations;
 import io.ottla.service.admin.Topics;
+import io.ottla.service.queue.Queues;
+import io.ottla.service.queue.ServedQueue;
+import io.ottla.state.metadata.Queue.QueueSettings;
 import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.metadata.TopicSetting;
+import io.ottla.state.queue.QueueCommand.QueueRules;
+import io.ottla.state.queue.RetryPolicy;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -86,6 +91,40 @@ class SingleNodeFeatureLevelTest {
 
       TestDeployment.value(new AdministerFeatures(deployment).upgrade(FeatureLevel.LATEST));
       changes.forEach(change -> TestDeployment.value(topics.alter(change)));
+    }
+  }
+
+  @Test
+  void jobsKeepTheOldFormatUntilTheLevelIsRaised() throws IOException {
+    files().setFeatureLevel(FeatureLevel.V1_0);
+    try (TestDeployment fixture = TestDeployment.open(data)) {
+      fixture.createCluster("c1", 1);
+      Deployment deployment = fixture.deployment();
+      TestDeployment.value(
+          new Topics(deployment).create(request(TopicSetting.RETENTION_MS, "3600000")));
+      Queues queues = new Queues(deployment);
+      ServedQueue queue =
+          TestDeployment.value(
+              queues.create(
+                  Optional.empty(),
+                  "q",
+                  List.of("t"),
+                  QueueSettings.defaults(0),
+                  Optional.empty()));
+      var limited =
+          new QueueSettings(
+              0, 1000, RetryPolicy.DEFAULT, false, false, Optional.empty(), false, 5000);
+
+      assertThat(queue.partitions().getFirst().rules())
+          .isEqualTo(new QueueRules(30_000, RetryPolicy.DEFAULT, false));
+      assertThat(TestDeployment.value(queue.lastSeen())).isEmpty();
+      for (var result :
+          List.of(queue.requireJobs(), queues.alter(queue, current -> current.with(limited)))) {
+        assertThat(TestDeployment.error(result).detail()).contains("ottla feature upgrade");
+      }
+
+      TestDeployment.value(new AdministerFeatures(deployment).upgrade(FeatureLevel.LATEST));
+      TestDeployment.value(queues.alter(queue, current -> current.with(limited)));
     }
   }
 

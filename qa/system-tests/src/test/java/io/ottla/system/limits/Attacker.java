@@ -139,7 +139,8 @@ final class Attacker implements AutoCloseable {
               .rejectedWith("GROUP_MAX_SIZE_REACHED")
               .freedBy(this::deleteGroups);
       case QUEUE_STATE ->
-          new Attack(_ -> rejectJobs(), 1).freedBy(() -> delete("/queue/" + JOBS + "/dead"));
+          new Attack(this::changeAndRejectJobs, 1)
+              .freedBy(() -> delete("/queue/" + JOBS + "/dead"));
       case SCHEDULED_EVENTS ->
           new Attack(this::schedule, 2 * DATA_GROUPS)
               .rejectedWith("too_many_delayed")
@@ -237,6 +238,24 @@ final class Attacker implements AutoCloseable {
         post("/queue/" + JOBS + "/ack", request);
       }
     }
+  }
+
+  /** Adds cancellations, which cannot be evicted, and their histories to the dead letters. */
+  private void changeAndRejectJobs(int number) throws Exception {
+    int count = 60;
+    long dayMs = Duration.ofDays(1).toMillis();
+    if (number == 0) {
+      post(
+          "/events",
+          batch(
+              JOBS,
+              count,
+              i -> event(i % DATA_GROUPS).put("id", "reminder-" + i).put("delay_ms", dayMs + i)));
+      for (int i = DATA_GROUPS; i < count; i++) {
+        post("/queue/" + JOBS + "/cancel", Api.object().put("id", "reminder-" + i));
+      }
+    }
+    rejectJobs();
   }
 
   /** Two such transactions do not fit into one outbox at the same time. */

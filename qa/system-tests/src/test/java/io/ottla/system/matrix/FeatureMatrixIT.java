@@ -37,6 +37,7 @@ class FeatureMatrixIT {
   enum Column {
     QUEUE(QueueFeature::new),
     SCHEDULED_EVENT(ScheduledEventFeature::new),
+    CHANGED_JOB(ChangedJobFeature::new),
     DEAD_LETTER(DeadLetterFeature::new),
     WEBHOOK(WebhookFeature::new),
     EVENT_ID(EventIdFeature::new),

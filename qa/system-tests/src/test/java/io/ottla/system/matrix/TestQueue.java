@@ -21,6 +21,7 @@ record TestQueue(Caller caller, String name) {
           "retrying",
           "dead",
           "accepted",
+          "cancelled",
           "expired",
           "aborted",
           "dropped");

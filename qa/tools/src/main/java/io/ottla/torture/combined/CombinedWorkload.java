@@ -78,6 +78,7 @@ final class CombinedWorkload implements AutoCloseable {
               () -> isPublishing));
       startClient("http-processor-" + i, HttpProcessor::new, () -> isRunning);
     }
+    startReminders();
     String servers = deployment.bootstrapServers();
     publishers.add(
         startClient(
@@ -107,6 +108,21 @@ final class CombinedWorkload implements AutoCloseable {
       startClient(
           queue.id() + "-" + i, context -> new QueueWorker(context, queue), () -> isRunning);
     }
+  }
+
+  private void startReminders() throws IOException, InterruptedException {
+    deployment.create(
+        "/topic",
+        Api.object().put("name", ReminderClient.NAME).put("partitions", Event.PARTITIONS));
+    ObjectNode queue =
+        Api.object()
+            .put("name", ReminderClient.NAME)
+            .put("lease_ms", QueueWorker.LEASE.toMillis())
+            .put("retry_backoff_ms", 0)
+            .put("max_deliveries", 1000);
+    queue.putArray("topics").add(ReminderClient.NAME);
+    deployment.create("/queue", queue);
+    publishers.add(startClient(ReminderClient.NAME, ReminderClient::new, () -> isPublishing));
   }
 
   private void startWebhook(Subscriber webhook, HttpServer server)

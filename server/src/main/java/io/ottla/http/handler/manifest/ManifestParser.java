@@ -32,7 +32,8 @@ final class ManifestParser {
   private static final KnownFields DELIVERY_FIELDS =
       KnownFields.of(
           QueueRoutes.withRetryFields("name", "topics", "from", "filter", "ordered", "paused"));
-  private static final KnownFields QUEUE_FIELDS = DELIVERY_FIELDS.and(Set.of("lease_ms", "time_limit_ms", "owner"));
+  private static final KnownFields QUEUE_FIELDS =
+      DELIVERY_FIELDS.and(Set.of("lease_ms", "time_limit_ms", "owner"));
   private static final KnownFields WEBHOOK_FIELDS =
       DELIVERY_FIELDS.and(WebhookRoutes.ENDPOINT_FIELDS);
 

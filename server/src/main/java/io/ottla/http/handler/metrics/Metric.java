@@ -49,7 +49,8 @@ enum Metric {
   WEBHOOK_REQUESTS(
       COUNTER,
       "ottla_webhook_requests_total",
-      "Webhook requests, by outcome: accepted, rejected, throttled, unavailable or gone.",
+      "Webhook requests, by outcome: accepted, cancelled, rejected, throttled, unavailable or"
+          + " gone.",
       "outcome"),
   WEBHOOK_REQUESTS_IN_FLIGHT(
       GAUGE,

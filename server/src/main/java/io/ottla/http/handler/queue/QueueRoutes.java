@@ -17,6 +17,7 @@ import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Owner;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
+import io.ottla.service.queue.QueueHealth;
 import io.ottla.service.queue.Queues;
 import io.ottla.service.queue.ServedQueue;
 import io.ottla.state.group.model.StartFrom;
@@ -24,6 +25,7 @@ import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Queue.QueueSettings;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.metadata.Webhook;
+import io.ottla.state.queue.QueueActivity.LastSeen;
 import io.ottla.state.queue.QueueState.QueueCounts;
 import io.ottla.state.queue.RetryPolicy;
 import java.time.Instant;
@@ -61,6 +63,7 @@ public final class QueueRoutes {
       String cluster,
       List<String> topics,
       int leaseMs,
+      int timeLimitMs,
       int maxDeliveries,
       int retryBackoffMs,
       int retryBackoffMaxMs,
@@ -69,6 +72,8 @@ public final class QueueRoutes {
       boolean paused,
       boolean webhook,
       String owner,
+      QueueHealth status,
+      Optional<Instant> lastWorkerAt,
       @JsonUnwrapped CountsJson sums,
       @JsonUnwrapped FailuresJson failures,
       List<QueueKeyRoutes.BlockedKeyJson> blockedKeys,
@@ -81,11 +86,16 @@ public final class QueueRoutes {
         byTopic.put(topic.name(), CountsJson.of(servedQueue.forTopic(topic)));
       }
       QueueSettings settings = queue.settings();
+      QueueCounts counts = orProblem(servedQueue.counts());
+      FailuresJson failures = FailuresJson.of(servedQueue);
+      Optional<LastSeen> lastSeen = orProblem(servedQueue.lastSeen());
+      long nowMs = servedQueue.cluster().clock().millis();
       return new QueueJson(
           queue.name(),
           servedQueue.cluster().name(),
           List.copyOf(byTopic.keySet()),
           settings.leaseMs(),
+          settings.timeLimitMs(),
           settings.retry().maxDeliveries(),
           settings.retry().backoffMs(),
           settings.retry().backoffMaxMs(),
@@ -94,8 +104,13 @@ public final class QueueRoutes {
           settings.paused(),
           queue.webhook().isPresent(),
           queue.owner().id(),
-          CountsJson.of(servedQueue),
-          FailuresJson.of(servedQueue),
+          QueueHealth.of(queue, counts, lastSeen, !failures.blockedBy().isEmpty(), nowMs),
+          lastSeen
+              .map(LastSeen::workerMs)
+              .filter(timeMs -> timeMs > 0 && queue.webhook().isEmpty())
+              .map(Instant::ofEpochMilli),
+          CountsJson.of(servedQueue, counts),
+          failures,
           QueueKeyRoutes.blockedKeys(services, permissions, servedQueue),
           byTopic);
     }
@@ -110,6 +125,7 @@ public final class QueueRoutes {
       long unscanned,
       long dead,
       long accepted,
+      long cancelled,
       long expired,
       long aborted,
       long dropped,
@@ -117,7 +133,10 @@ public final class QueueRoutes {
       boolean stalled,
       Optional<Instant> oldestAt) {
     static CountsJson of(ServedQueue queue) throws ProblemException {
-      QueueCounts counts = orProblem(queue.counts());
+      return of(queue, orProblem(queue.counts()));
+    }
+
+    static CountsJson of(ServedQueue queue, QueueCounts counts) {
       return new CountsJson(
           counts.ready(),
           counts.inFlight(),
@@ -127,6 +146,7 @@ public final class QueueRoutes {
           counts.scanOrNone().unscanned(),
           counts.dead(),
           counts.accepted(),
+          counts.cancelled(),
           counts.expired(),
           counts.aborted(),
           counts.dropped(),
@@ -139,7 +159,15 @@ public final class QueueRoutes {
   private Reply create(Request request) throws InvalidJsonException, ProblemException {
     Fields fields =
         request.fields(
-            withRetryFields("name", "cluster", "topics", "from", "lease_ms", "filter", "ordered"));
+            withRetryFields(
+                "name",
+                "cluster",
+                "topics",
+                "from",
+                "lease_ms",
+                "time_limit_ms",
+                "filter",
+                "ordered"));
     QueueSettings defaults = QueueSettings.defaults(QueueSettings.EARLIEST);
     return Reply.json(
         201,
@@ -171,6 +199,10 @@ public final class QueueRoutes {
     Optional<Long> fromMs = fields.startFrom("from").map(QueueRoutes::fromMs);
     var leaseMs =
         fields.integer("lease_ms", QueueSettings.MIN_LEASE_MS, QueueSettings.MAX_LEASE_MS);
+    var timeLimitMs = fields.integer("time_limit_ms", 0, QueueSettings.MAX_TIME_LIMIT_MS);
+    if (timeLimitMs.orElse(0) > 0 && timeLimitMs.getAsInt() < QueueSettings.MIN_LEASE_MS) {
+      throw fields.invalid("time_limit_ms", "must be at least 1000, or 0 for no limit");
+    }
     var maxDeliveries = fields.integer("max_deliveries", 1, RetryPolicy.MAX_DELIVERIES_LIMIT);
     var backoffMs = fields.integer("retry_backoff_ms", 0, RetryPolicy.BACKOFF_LIMIT_MS);
     var backoffMaxMs = fields.integer("retry_backoff_max_ms", 0, RetryPolicy.BACKOFF_LIMIT_MS);
@@ -191,7 +223,8 @@ public final class QueueRoutes {
           isOrdered,
           paused.orElse(current.paused()),
           filter.or(current::filter).filter(text -> !text.isEmpty()),
-          ordered.map(QueueSettings.ORDERED_BY_KEY::equals).orElse(current.orderedByKey()));
+          ordered.map(QueueSettings.ORDERED_BY_KEY::equals).orElse(current.orderedByKey()),
+          timeLimitMs.orElse(current.timeLimitMs()));
     };
   }
 
@@ -251,11 +284,20 @@ public final class QueueRoutes {
     Fields fields =
         request.fields(
             withRetryFields(
-                "cluster", "lease_ms", "filter", "ordered", "paused", "topics", "owner"));
+                "cluster",
+                "lease_ms",
+                "time_limit_ms",
+                "filter",
+                "ordered",
+                "paused",
+                "topics",
+                "owner"));
     UnaryOperator<QueueSettings> update = parseSettingsUpdate(fields);
     ServedQueue queue = findQueue(services, request, fields, MANAGE_QUEUE);
-    if (fields.has("lease_ms") && queue.queue().webhook().isPresent()) {
-      throw fields.invalid("lease_ms", "cannot be changed for a webhook");
+    for (String field : List.of("lease_ms", "time_limit_ms")) {
+      if (fields.has(field) && queue.queue().webhook().isPresent()) {
+        throw fields.invalid(field, "cannot be changed for a webhook");
+      }
     }
     Queues queues = services.queues(request.permissions(), MANAGE_QUEUE);
     Optional<Owner> owner = parseOwner(fields);

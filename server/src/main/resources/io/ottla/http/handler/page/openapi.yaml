@@ -2324,6 +2324,174 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
 
+  /queue/{name}/reschedule:
+    parameters:
+      - $ref: '#/components/parameters/QueueName'
+      - $ref: '#/components/parameters/Cluster'
+    post:
+      operationId: rescheduleJob
+      tags: [Queues]
+      summary: Change the due time of a waiting job, or run it now
+      description: The job keeps its delivery count and its order. The request is safe to repeat.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/JobSchedule'}
+            example: {topic: liked, partition: 0, offset: 0, delay_ms: 60000}
+      responses:
+        '200':
+          description: The change is durable on a majority of replicas
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/ChangedJobs'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/JobNotFound'}
+        '409': {$ref: '#/components/responses/JobConflict'}
+        '422': {$ref: '#/components/responses/DelayExceedsRetention'}
+        '429': {$ref: '#/components/responses/TooManyJobChanges'}
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
+  /queue/{name}/jobs:
+    parameters:
+      - $ref: '#/components/parameters/QueueName'
+      - $ref: '#/components/parameters/Cluster'
+    get:
+      operationId: listJobs
+      tags: [Queues]
+      summary: List the jobs in a state
+      description: Jobs are sorted by partition and offset. A page may be short or empty, so continue until `cursor` is null.
+      parameters:
+        - name: state
+          in: query
+          required: true
+          description: The state of the jobs
+          schema: {type: string, enum: [ready, scheduled, in_flight, retrying, blocked, unscanned, dead]}
+          example: scheduled
+        - name: max_events
+          in: query
+          description: Maximum number of jobs per response
+          schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
+        - name: cursor
+          in: query
+          description: The `cursor` of the previous response
+          schema: {type: string}
+      responses:
+        '200':
+          description: The next page of jobs
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Jobs'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/QueueNotFound'}
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
+  /queue/{name}/job:
+    parameters:
+      - $ref: '#/components/parameters/QueueName'
+      - $ref: '#/components/parameters/Cluster'
+    get:
+      operationId: describeJob
+      tags: [Queues]
+      summary: Read a job and its history
+      description: An id selects all unfinished, dead and recently cancelled jobs that have it. A position also selects a finished job.
+      parameters:
+        - name: id
+          in: query
+          description: The id with which the job was published
+          schema: {type: string}
+        - name: topic
+          in: query
+          description: Required with `offset`
+          schema: {type: string}
+          example: liked
+        - name: partition
+          in: query
+          description: Required with `offset`
+          schema: {type: integer, minimum: 0, maximum: 1000000}
+          example: 0
+        - name: offset
+          in: query
+          description: Alternative to `id`
+          schema: {type: integer, format: int64, minimum: 0}
+          example: 0
+      responses:
+        '200':
+          description: At least one job
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Jobs'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/JobNotFound'}
+        '409': {$ref: '#/components/responses/JobConflict'}
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
+  /queue/{name}/cancel:
+    parameters:
+      - $ref: '#/components/parameters/QueueName'
+      - $ref: '#/components/parameters/Cluster'
+    post:
+      operationId: cancelJob
+      tags: [Queues]
+      summary: Cancel a waiting job, or discard a dead letter
+      description: The event stays in its topic, and other queues still deliver it. The request is safe to repeat.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/JobSelection'}
+            example: {topic: liked, partition: 0, offset: 0}
+      responses:
+        '200':
+          description: The queue will not deliver these jobs
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/ChangedJobs'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/JobNotFound'}
+        '409': {$ref: '#/components/responses/JobConflict'}
+        '429': {$ref: '#/components/responses/TooManyJobChanges'}
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
+  /queue/{name}/history:
+    parameters:
+      - $ref: '#/components/parameters/QueueName'
+      - $ref: '#/components/parameters/Cluster'
+    get:
+      operationId: getQueueHistory
+      tags: [Queues]
+      summary: Get a queue's throughput in the last hour
+      description: The counts are kept in memory, so those from before a restart may be unknown.
+      responses:
+        '200':
+          description: One count per minute
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/QueueHistory'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/QueueNotFound'}
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
   /queue/{name}/take:
     parameters:
       - $ref: '#/components/parameters/QueueName'
@@ -3604,6 +3772,24 @@ components:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
           x-codes: [cluster_not_found, queue_not_found, topic_not_found]
+    JobNotFound:
+      description: '`job_not_found`, `queue_not_found` or `cluster_not_found`'
+      content:
+        application/problem+json:
+          schema: {$ref: '#/components/schemas/Problem'}
+          x-codes: [cluster_not_found, job_not_found, queue_not_found]
+    JobConflict:
+      description: '`job_not_waiting`: the job is in flight or has no attempts left. `transaction_open`: it may be behind an open transaction.'
+      content:
+        application/problem+json:
+          schema: {$ref: '#/components/schemas/Problem'}
+          x-codes: [job_not_waiting, transaction_open]
+    TooManyJobChanges:
+      description: '`too_many_queues`: changed jobs have reached their share of the `queue_state` limit'
+      content:
+        application/problem+json:
+          schema: {$ref: '#/components/schemas/Problem'}
+          x-codes: [too_many_queues]
     QueueConflict:
       description: |
         `queue_exists`, or `group_protocol`: the name belongs to a consumer group or a webhook, which share a namespace with queues
@@ -3612,7 +3798,7 @@ components:
           schema: {$ref: '#/components/schemas/Problem'}
           x-codes: [group_protocol, queue_exists]
     DelayExceedsRetention:
-      description: '`delay_exceeds_retention`: retention would delete a released event before `delay_ms` has passed. Nothing was acknowledged.'
+      description: '`delay_exceeds_retention`: retention would delete the event before it is due again. It was not changed or acknowledged.'
       content:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
@@ -4637,6 +4823,11 @@ components:
           format: int64
         delivery: {description: 'In a queue: the delivery count', type: integer}
         lease: {description: 'In a queue: the lease for this individual event', type: string}
+        state: {description: For a job, type: string, enum: [ready, scheduled, in_flight, retrying, blocked, unscanned, dead, cancelled, finished]}
+        due_at: {description: 'For a waiting job that is not ready: its current due time', type: [string, 'null']}
+        lease_expires_at: {description: For a job in flight, type: [string, 'null']}
+        last_error: {description: 'For a job: the reason for its last failure, if known', type: [string, 'null']}
+        history: {$ref: '#/components/schemas/JobHistory'}
         reason: {description: 'For a dead letter: why it was dead-lettered', type: string}
         expires_at: {description: 'For a dead letter: the approximate time from which retention may delete it', type: [string, 'null']}
         key: {description: '`null` if the event has no key', type: [string, 'null']}
@@ -5122,6 +5313,7 @@ components:
           type: integer
           minimum: 1000
           maximum: 43200000
+        time_limit_ms: {$ref: '#/components/schemas/TimeLimitMs'}
         max_deliveries: {$ref: '#/components/schemas/MaxDeliveries'}
         retry_backoff_ms: {$ref: '#/components/schemas/RetryBackoffMs'}
         retry_backoff_max_ms: {$ref: '#/components/schemas/RetryBackoffMaxMs'}
@@ -5162,6 +5354,7 @@ components:
           type: integer
           minimum: 1000
           maximum: 43200000
+        time_limit_ms: {$ref: '#/components/schemas/TimeLimitMs'}
         max_deliveries: {$ref: '#/components/schemas/MaxDeliveries'}
         retry_backoff_ms: {$ref: '#/components/schemas/RetryBackoffMs'}
         retry_backoff_max_ms: {$ref: '#/components/schemas/RetryBackoffMaxMs'}
@@ -5203,6 +5396,7 @@ components:
         retrying: {description: Events that have failed and await redelivery, type: integer, format: int64}
         dead: {description: Dead letters, type: integer, format: int64}
         accepted: {description: Total number of accepted events, type: integer, format: int64}
+        cancelled: {description: Total number of cancelled jobs, type: integer, format: int64}
         expired: {description: Unfinished events and dead letters removed by retention or deletion, type: integer, format: int64}
         aborted: {description: Skipped records of aborted transactions, type: integer, format: int64}
         dropped: {description: Unfinished events and dead letters evicted at the `queue_state` limit, type: integer, format: int64}
@@ -5211,6 +5405,9 @@ components:
         filtered: {description: Events that were passed over because they did not match or were aborted, type: integer, format: int64}
         stalled: {description: Whether undeliverable events fill the queue's memory so that unscanned events must wait, type: boolean}
         oldest_at: {description: Approximately when the oldest unfinished event became due, type: [string, 'null']}
+        time_limit_ms: {$ref: '#/components/schemas/TimeLimitMs'}
+        status: {$ref: '#/components/schemas/QueueStatus'}
+        last_worker_at: {description: 'When a worker last asked for events or acknowledged any, if known', type: [string, 'null']}
         recent_failures: {$ref: '#/components/schemas/RecentFailures'}
         blocked_by: {$ref: '#/components/schemas/BlockingEvents'}
         blocked_keys: {$ref: '#/components/schemas/BlockedKeys'}
@@ -5233,6 +5430,7 @@ components:
         retrying: {description: Events that have failed and await redelivery, type: integer, format: int64}
         dead: {description: Dead letters, type: integer, format: int64}
         accepted: {description: Total number of accepted events, type: integer, format: int64}
+        cancelled: {description: Total number of cancelled jobs, type: integer, format: int64}
         expired: {description: Unfinished events and dead letters removed by retention or deletion, type: integer, format: int64}
         aborted: {description: Skipped records of aborted transactions, type: integer, format: int64}
         dropped: {description: Unfinished events and dead letters evicted at the `queue_state` limit, type: integer, format: int64}
@@ -5328,12 +5526,14 @@ components:
           type: string
         accept: {description: Leases of events that were processed successfully, $ref: '#/components/schemas/Leases'}
         release: {description: Leases of events to redeliver later, $ref: '#/components/schemas/Leases'}
+        postpone: {description: Leases of events to redeliver after `delay_ms` without using an attempt, $ref: '#/components/schemas/Leases'}
         reject: {description: Leases of events to dead-letter, $ref: '#/components/schemas/Leases'}
         return: {description: Leases of events to give back without using a delivery attempt, $ref: '#/components/schemas/Leases'}
         renew: {description: Leases to extend, $ref: '#/components/schemas/Leases'}
         delay_ms:
           description: |
             The delay before released events are redelivered, in milliseconds. Default: the delay of the queue's retry policy.
+            Required with `postpone`.
           type: integer
           format: int64
           minimum: 0
@@ -5346,12 +5546,14 @@ components:
       properties:
         accept: {description: Leases of events that were processed successfully, $ref: '#/components/schemas/Leases'}
         release: {description: Leases of events to redeliver later, $ref: '#/components/schemas/Leases'}
+        postpone: {description: Leases of events to redeliver after `delay_ms` without using an attempt, $ref: '#/components/schemas/Leases'}
         reject: {description: Leases of events to dead-letter, $ref: '#/components/schemas/Leases'}
         return: {description: Leases of events to give back without using a delivery attempt, $ref: '#/components/schemas/Leases'}
         renew: {description: Leases to extend, $ref: '#/components/schemas/Leases'}
         delay_ms:
           description: |
             The delay before released events are redelivered, in milliseconds. Default: the delay of the queue's retry policy.
+            Required with `postpone`.
           type: integer
           format: int64
           minimum: 0
@@ -5364,6 +5566,7 @@ components:
       properties:
         lost: {description: Leases that were lost. Their events have been or will be redelivered. A renewal of finished events is also listed., type: array, items: {type: string}}
         lease_ms: {description: 'The duration of new and renewed leases, in milliseconds', type: integer}
+        time_limit_ms: {$ref: '#/components/schemas/TimeLimitMs'}
 
     TakeResponse:
       type: object
@@ -5371,8 +5574,83 @@ components:
       properties:
         lost: {description: Leases that were lost. Their events have been or will be redelivered. A renewal of finished events is also listed., type: array, items: {type: string}}
         lease_ms: {description: 'The duration of new and renewed leases, in milliseconds', type: integer}
+        time_limit_ms: {$ref: '#/components/schemas/TimeLimitMs'}
         lease: {description: The lease for the entire batch, type: [string, 'null']}
         events: {type: array, items: {$ref: '#/components/schemas/Event'}}
+
+    JobSelection:
+      type: object
+      additionalProperties: false
+      properties:
+        id: {description: 'The id with which the job was published', type: string}
+        topic: {description: 'Required with `offset`', type: string}
+        partition: {description: 'Required with `offset`', type: integer, minimum: 0, maximum: 1000000}
+        offset: {description: 'Alternative to `id`', type: integer, format: int64, minimum: 0}
+
+    JobSchedule:
+      type: object
+      additionalProperties: false
+      properties:
+        id: {description: 'The id with which the job was published', type: string}
+        topic: {description: 'Required with `offset`', type: string}
+        partition: {description: 'Required with `offset`', type: integer, minimum: 0, maximum: 1000000}
+        offset: {description: 'Alternative to `id`', type: integer, format: int64, minimum: 0}
+        delay_ms: {description: 'The new delay in milliseconds, or 0 to run the job now', type: integer, format: int64, minimum: 0, maximum: 2592000000}
+        due_at_ms: {description: 'Alternative to `delay_ms`: milliseconds since the Unix epoch', type: integer, format: int64, minimum: 0}
+
+    ChangedJobs:
+      type: object
+      required: [jobs]
+      properties:
+        jobs:
+          type: array
+          items:
+            type: object
+            required: [topic, partition, offset]
+            properties:
+              topic: {type: string}
+              partition: {type: integer}
+              offset: {type: integer, format: int64}
+        due_at: {description: The new due time of rescheduled jobs, type: string}
+
+    Jobs:
+      type: object
+      required: [events]
+      properties:
+        cursor: {description: 'In a listing: where to continue, or null after the last page', type: [string, 'null']}
+        events: {type: array, items: {$ref: '#/components/schemas/Event'}}
+
+    JobHistory:
+      description: 'For a single job: its recent failures and changes, oldest first'
+      type: array
+      items:
+        type: object
+        required: [at, type, delivery, reason]
+        properties:
+          at: {type: string}
+          type: {type: string, enum: [failed, dead_lettered, postponed, rescheduled, cancelled, redriven, accepted]}
+          delivery: {description: The number of deliveries up to then, type: integer}
+          reason: {type: [string, 'null']}
+
+    QueueHistory:
+      type: object
+      required: [interval_ms, until, accepted, failed]
+      properties:
+        interval_ms: {type: integer}
+        until: {description: 'The current time, which is within the last interval', type: string}
+        accepted: {description: 'Accepted events per interval, oldest first; null if unknown', type: array, items: {type: [integer, 'null']}}
+        failed: {description: 'Failed deliveries per interval, oldest first; null if unknown', type: array, items: {type: [integer, 'null']}}
+
+    TimeLimitMs:
+      description: 'How long one delivery may last despite renewals, in milliseconds: at least 1000, or 0 for no limit. Default: 0.'
+      type: integer
+      minimum: 0
+      maximum: 604800000
+
+    QueueStatus:
+      description: The first of these conditions that applies
+      type: string
+      enum: [paused, losing_events, no_workers, stalled, failing, blocked, dead_letters, retrying, ok]
 
     DeadLetters:
       type: object
@@ -5493,6 +5771,7 @@ components:
         retrying: {description: Events that have failed and await redelivery, type: integer, format: int64}
         dead: {description: Dead letters, type: integer, format: int64}
         accepted: {description: Total number of accepted events, type: integer, format: int64}
+        cancelled: {description: Total number of cancelled jobs, type: integer, format: int64}
         expired: {description: Unfinished events and dead letters removed by retention or deletion, type: integer, format: int64}
         aborted: {description: Skipped records of aborted transactions, type: integer, format: int64}
         dropped: {description: Unfinished events and dead letters evicted at the `queue_state` limit, type: integer, format: int64}
@@ -5501,6 +5780,9 @@ components:
         filtered: {description: Events that were passed over because they did not match or were aborted, type: integer, format: int64}
         stalled: {description: Whether undeliverable events fill the queue's memory so that unscanned events must wait, type: boolean}
         oldest_at: {description: Approximately when the oldest unfinished event became due, type: [string, 'null']}
+        time_limit_ms: {$ref: '#/components/schemas/TimeLimitMs'}
+        status: {$ref: '#/components/schemas/QueueStatus'}
+        last_worker_at: {description: 'When a worker last asked for events or acknowledged any, if known', type: [string, 'null']}
         recent_failures: {$ref: '#/components/schemas/RecentFailures'}
         blocked_by: {$ref: '#/components/schemas/BlockingEvents'}
         blocked_keys: {$ref: '#/components/schemas/BlockedKeys'}
