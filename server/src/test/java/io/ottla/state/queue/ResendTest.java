@@ -1,0 +1,78 @@
+package io.ottla.state.queue;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.state.limit.StateKind;
+import io.ottla.state.limit.StateLimits;
+import io.ottla.state.queue.QueueCommand.Ack;
+import io.ottla.state.queue.QueueCommand.AckAndTake;
+import io.ottla.state.queue.QueueCommand.AckType;
+import io.ottla.state.queue.QueueCommand.QueueRules;
+import io.ottla.state.queue.QueueState.QueueCounts;
+import io.ottla.state.queue.QueueTable.QueueKey;
+import io.ottla.storage.record.Delay;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+
+class ResendTest {
+  private static final QueueKey KEY = new QueueKey(new UUID(1, 2), 0, 3);
+  private static final QueueRules RULES = new QueueRules(1000, RetryPolicy.DEFAULT, false);
+  private static final long END_OFFSET = 1_000_000;
+  private static final long LEASE = 7;
+
+  private final QueueTable table =
+      new QueueTable(() -> StateLimits.UNLIMITED.with(StateKind.QUEUE_STATE, 100_000), () -> 1);
+
+  @Test
+  void returnsOnlyAcceptedAndDeadEvents() {
+    open(0);
+    table.schedule(KEY.topicId(), 0, 0, List.of(new Delay(0, 1, 60_000)));
+    apply(new AckAndTake(RULES, LEASE, 5, false, List.of()));
+    long offset = 1;
+    for (AckType type : List.of(AckType.ACCEPT, AckType.REJECT, AckType.RELEASE, AckType.RETURN)) {
+      apply(new AckAndTake(RULES, 0, 0, false, List.of(new Ack(type, LEASE, offset, offset + 1))));
+      offset++;
+    }
+    // Offset 0 is scheduled, 5 is leased, and 6 is ahead of the cursor.
+    Resend resend = new Resend(LongStream.rangeClosed(0, 6).boxed().toList());
+
+    assertThat(apply(resend)).containsExactly(2L, 5L);
+    assertThat(apply(resend)).containsExactly(0L, 7L);
+
+    assertThat(counts().unfinished()).isEqualTo(END_OFFSET);
+    assertThat(counts().dead()).isZero();
+  }
+
+  @Test
+  void isRejectedBeforeItCausesAnEviction() {
+    open(END_OFFSET);
+    long returned = 0;
+
+    while (!apply(everyOtherOffsetFrom(2 * returned)).isEmpty()) {
+      returned += Resend.MAX_OFFSETS;
+      assertThat(counts().unfinished()).isEqualTo(returned);
+    }
+
+    assertThat(counts().unfinished()).isPositive().isEqualTo(returned);
+  }
+
+  private static Resend everyOtherOffsetFrom(long first) {
+    return new Resend(
+        LongStream.range(0, Resend.MAX_OFFSETS).mapToObj(i -> first + 2 * i).toList());
+  }
+
+  private void open(long offset) {
+    table.advanceTo(1);
+    table.apply(KEY, new QueueCommand.Open(offset, false, 1), 0, END_OFFSET);
+  }
+
+  private List<Long> apply(QueueCommand command) {
+    return table.apply(KEY, command, 0, END_OFFSET).orElseThrow().settledCounts();
+  }
+
+  private QueueCounts counts() {
+    return table.query(KEY, RULES, 1, END_OFFSET, QueueView::counts).orElseThrow();
+  }
+}
