@@ -105,7 +105,7 @@ final class WebhookSender {
   /** Starts requests for a batch of events, and returns the milliseconds until the next run. */
   private long runOnce() {
     ServedQueue queue = localQueue().orElse(null);
-    if (queue == null || queue.queue().settings().paused() || !webhooks.isActiveFor(cluster)) {
+    if (queue == null || queue.queue().settings().paused() || !webhooks.isActive(this)) {
       return OnDemandTask.IDLE;
     }
     if (queue.partitions().isEmpty()) {
@@ -166,7 +166,7 @@ final class WebhookSender {
     try {
       // The webhook may have changed during the wait for capacity.
       ServedQueue queue = localQueue().orElse(null);
-      if (queue != null && permits > 0 && webhooks.isActiveFor(cluster)) {
+      if (queue != null && permits > 0 && webhooks.isActive(this)) {
         TakeResult result = webhooks.takeEvents.take(queue, nextTake(permits, memory));
         hasFailed = result.error().isPresent();
         for (QueueEvent event : result.events()) {

@@ -36,6 +36,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -129,20 +130,22 @@ public final class Webhooks implements AutoCloseable {
     return reconciler.isClosed();
   }
 
-  boolean isActiveFor(ServingCluster cluster) {
-    return !isStopped() && resolver.serves(cluster);
+  /** Returns whether a sender may start requests. Once false, this never becomes true again. */
+  boolean isActive(WebhookSender sender) {
+    return !isStopped() && findSender(sender.id()).filter(sender::equals).isPresent();
   }
 
   private void startSenders() {
+    List<ServingCluster> served = resolver.clusters();
     clusters.forEach(
         (cluster, senders) -> {
-          if (!resolver.serves(cluster)) {
+          if (!served.contains(cluster)) {
             cluster.queueSignals().remove(senders);
             clusters.remove(cluster);
           }
         });
-    for (ServingCluster cluster : resolver.clusters()) {
-      if (isActiveFor(cluster) && !clusters.containsKey(cluster)) {
+    for (ServingCluster cluster : served) {
+      if (!clusters.containsKey(cluster)) {
         var senders = new ClusterSenders(this, cluster);
         clusters.put(cluster, senders);
         cluster.queueSignals().add(senders);
@@ -216,12 +219,12 @@ public final class Webhooks implements AutoCloseable {
   }
 
   /**
-   * Returns the {@link #state} of many webhooks, in the same order. From feature level 2, this
-   * queries each node only once.
+   * Returns the {@link #state} of many webhooks, by id. From feature level 2, this queries each
+   * node only once.
    */
-  public List<WebhookState> states(List<ServedQueue> webhooks) {
+  public Map<UUID, WebhookState> states(List<ServedQueue> webhooks) {
     if (webhooks.isEmpty() || !isUpgraded(webhooks.getFirst().cluster())) {
-      return webhooks.stream().map(this::state).toList();
+      return webhooks.stream().collect(Collectors.toMap(queue -> queue.queue().id(), this::state));
     }
     Map<UUID, WebhookState> remote = new HashMap<>();
     for (NotSending response : resolver.peerQueries().queryAll(new NotSendingQuery()).values()) {
@@ -229,10 +232,12 @@ public final class Webhooks implements AutoCloseable {
     }
     return webhooks.stream()
         .map(ServedQueue::queue)
-        .map(
-            queue ->
-                stateOnThisNode(queue).max(remote.getOrDefault(queue.id(), WebhookState.SENDING)))
-        .toList();
+        .collect(
+            Collectors.toMap(
+                Queue::id,
+                queue ->
+                    stateOnThisNode(queue)
+                        .max(remote.getOrDefault(queue.id(), WebhookState.SENDING))));
   }
 
   /** Returns the {@link #state} according to this node alone. Does not block. */

@@ -8,6 +8,7 @@ import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.membership.Build;
 import io.ottla.platform.memory.MemoryBudget;
 import io.ottla.replication.RaftBroker;
+import io.ottla.security.authorization.Permissions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -178,6 +179,7 @@ class UpgradeTest {
 
     assertThat(post("/webhook/hook/resend", "{\"since\":0}").text()).contains("feature upgrade");
     assertThat(nodes.api(1).get("/limits").text()).doesNotContain("webhook_attempts");
+    assertThat(FeatureLevel.requiredBy(Permissions.parse("webhook:t"))).isGreaterThan(OLD_LEVEL);
   }
 
   private static RaftBroker raftBroker(int node) {

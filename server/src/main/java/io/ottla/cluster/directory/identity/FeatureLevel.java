@@ -2,6 +2,7 @@ package io.ottla.cluster.directory.identity;
 
 import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Permissions;
+import io.ottla.state.metadata.Webhook;
 
 /**
  * Feature levels, which determine the formats that a deployment may write. Each level includes the
@@ -41,6 +42,9 @@ public final class FeatureLevel {
   /** Filters of consumers, and read grants in the token file. */
   public static final int FILTERS = 2;
 
+  /** Webhook grants in the token file, endpoint settings, attempt logs and resending. */
+  public static final int WEBHOOK_MANAGEMENT = Webhook.FEATURE_LEVEL;
+
   /** The highest level that this build supports. */
   public static final int LATEST = TOPIC_SETTINGS;
 
@@ -48,6 +52,9 @@ public final class FeatureLevel {
 
   /** Returns the lowest level at which a token with these permissions may be stored. */
   public static int requiredBy(Permissions permissions) {
+    if (permissions.hasGrant(Action.MANAGE_WEBHOOK)) {
+      return WEBHOOK_MANAGEMENT;
+    }
     return permissions.hasGrant(Action.READ) ? FILTERS : V1_0;
   }
 }

@@ -39,9 +39,12 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.UUID;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -178,23 +181,23 @@ public final class WebhookRoutes {
     }
 
     List<ServedQueue> matches = search(request, fields);
-    List<WebhookState> states = services.webhooks().states(matches);
-    states.forEach(state -> counts.merge(state.text(), 1, Integer::sum));
+    Map<UUID, WebhookState> states = services.webhooks().states(matches);
+    Function<ServedQueue, WebhookState> stateOf =
+        queue -> Objects.requireNonNull(states.get(queue.queue().id()));
+    states.values().forEach(state -> counts.merge(state.text(), 1, Integer::sum));
+    List<ServedQueue> remaining =
+        matches.stream()
+            .filter(queue -> wantedState.map(stateOf.apply(queue).text()::equals).orElse(true))
+            .filter(queue -> cursorOf(queue).compareTo(after) > 0)
+            .toList();
     List<WebhookJson> page = new ArrayList<>();
-    Optional<String> next = Optional.empty();
-    for (int i = 0; i < matches.size() && limit > 0 && next.isEmpty(); i++) {
-      ServedQueue queue = matches.get(i);
-      if (cursorOf(queue).compareTo(after) <= 0
-          || !wantedState.map(states.get(i).text()::equals).orElse(true)) {
-        continue;
-      }
-      if (page.size() == limit) {
-        next = Optional.of(after);
-      } else {
-        toJsonUnlessDeleted(request, queue, states.get(i)).ifPresent(page::add);
-        after = cursorOf(queue);
-      }
+    for (ServedQueue queue : ServedQueue.batched(remaining.stream().limit(limit).toList())) {
+      toJsonUnlessDeleted(request, queue, stateOf.apply(queue)).ifPresent(page::add);
     }
+    Optional<String> next =
+        limit > 0 && remaining.size() > limit
+            ? Optional.of(cursorOf(remaining.get(limit - 1)))
+            : Optional.empty();
     int total = wantedState.map(counts::get).orElse(matches.size());
     return Reply.json(200, new WebhookListJson(page, total, counts, next));
   }
