@@ -23,6 +23,9 @@ public final class Filter implements EventPredicate {
   /** The maximum cost of one evaluation. A unit takes about a nanosecond in the worst case. */
   private static final long MAX_COST = 200_000_000;
 
+  private static final int OVERHEAD_BYTES = 1_024;
+  private static final int COMPILED_BYTES_PER_CHAR = 96;
+
   private final String text;
   private final CelRuntime.Program program;
   private final FilterAnalysis analysis;
@@ -81,6 +84,11 @@ public final class Filter implements EventPredicate {
    */
   public Filter withClaims(Map<String, ?> newClaims) {
     return new Filter(text, program, analysis, CelValues.ofClaims(newClaims));
+  }
+
+  /** Returns the estimated heap size of this filter. */
+  public int memoryBytes() {
+    return OVERHEAD_BYTES + COMPILED_BYTES_PER_CHAR * text.length();
   }
 
   /** Returns the text from which this filter was compiled. */

@@ -30,11 +30,6 @@ final class FilterCompiler {
   private static final int MAX_NESTING_DEPTH = 32;
   private static final long CACHE_BYTES = 16 * 1024 * 1024;
 
-  /** Estimated heap size of a compiled filter, excluding the part that grows with its text. */
-  private static final int FILTER_OVERHEAD_BYTES = 1_024;
-
-  private static final int COMPILED_BYTES_PER_CHAR = 96;
-
   private static final CelOptions OPTIONS =
       CelOptions.current()
           .enableHeterogeneousNumericComparisons(true)
@@ -62,8 +57,7 @@ final class FilterCompiler {
   private static final Cache<String, Filter> CACHE =
       Caffeine.newBuilder()
           .maximumWeight(CACHE_BYTES)
-          .<String, Filter>weigher(
-              (text, _) -> FILTER_OVERHEAD_BYTES + COMPILED_BYTES_PER_CHAR * text.length())
+          .<String, Filter>weigher((_, filter) -> filter.memoryBytes())
           .executor(Runnable::run)
           .build();
 

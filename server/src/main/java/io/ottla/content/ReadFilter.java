@@ -25,6 +25,11 @@ public record ReadFilter(Optional<List<Filter>> granted, Optional<Filter> reques
     return new ReadFilter(Optional.empty(), requested);
   }
 
+  /** Returns the estimated heap size of the requested filter. Those of grants are shared. */
+  public int memoryBytes() {
+    return requested.map(Filter::memoryBytes).orElse(0);
+  }
+
   /** Returns whether there is nothing to evaluate. */
   public boolean selectsAll() {
     return granted.isEmpty() && requested.isEmpty();

@@ -43,7 +43,7 @@ public final class AuthenticationFilter implements AutoCloseable {
   private final AuthenticatorChain authenticators;
   private final Map<MonitoredClient, Session> sessions = new ConcurrentHashMap<>();
 
-  /** The number of in-flight requests by credential id, for principals with a concurrency limit. */
+  /** The number of in-flight requests of each principal with a concurrency limit. */
   private final PerOwnerLimiter<String> inFlight = new PerOwnerLimiter<>();
 
   private final RecurringTask revalidationTask =
@@ -103,7 +103,7 @@ public final class AuthenticationFilter implements AutoCloseable {
     }
     OptionalLong maxConcurrent = principal.limits().concurrentRequests();
     if (maxConcurrent.isPresent()
-        && !inFlight.tryAcquire(principal.credentialId(), maxConcurrent.getAsLong())) {
+        && !inFlight.tryAcquire(principal.concurrencyKey(), maxConcurrent.getAsLong())) {
       throw rateLimited(
           principal.name()
               + " has reached the limit of "
@@ -237,7 +237,7 @@ public final class AuthenticationFilter implements AutoCloseable {
   public void onRequestComplete(MonitoredClient client) {
     Session session = sessions.remove(client);
     if (session != null && session.principal().limits().concurrentRequests().isPresent()) {
-      inFlight.release(session.principal().credentialId());
+      inFlight.release(session.principal().concurrencyKey());
     }
   }
 

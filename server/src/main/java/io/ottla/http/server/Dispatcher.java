@@ -72,6 +72,8 @@ final class Dispatcher {
   private static final Permission DEFAULT_PERMISSION =
       new Permission.AllResources(Action.ADMINISTER);
 
+  private static final int MAX_END_USER_BODY_BYTES = 16 * 1024;
+
   private final HostCheck hostCheck;
   private final AuthenticationFilter authFilter;
   private final SlowClientMonitor slowClients;
@@ -442,7 +444,7 @@ final class Dispatcher {
       BodyHandler bodyHandler = selectHandler(found.route(), headers.all(), body);
       if (bodyHandler instanceof BodyHandler.Buffered(RequestHandler _, int maxBytes)
           && body.exists()) {
-        reader.read(body, Math.min(maxBytes, maxBodyBytes));
+        reader.read(body, Math.min(maxBytes, maxBodyBytesFor(exchange.principal)));
       }
       markReceived(client);
       Request parsed =
@@ -473,6 +475,13 @@ final class Dispatcher {
       LOG.error("request failed: path={}", RequestErrors.sanitize(request.target().path()), e);
       return RequestErrors.toReply(INTERNAL_ERROR, isProduce, handlerStarted);
     }
+  }
+
+  /** A stream retains its request body, so end users may send only small ones. */
+  private int maxBodyBytesFor(@Nullable Principal principal) {
+    return principal != null && principal.permissions().hasOnlyReadGrants()
+        ? Math.min(maxBodyBytes, MAX_END_USER_BODY_BYTES)
+        : maxBodyBytes;
   }
 
   private static Reply invoke(BodyHandler bodyHandler, Request request, StreamingRequestBody body)

@@ -73,4 +73,9 @@ public final class MemoryPool {
   public long reservedBytes() {
     return reservedBytes.get();
   }
+
+  /** Returns whether at least half of the pool would remain free after a reservation. */
+  boolean leavesHalfFree(long bytes) {
+    return reservedBytes.get() + bytes <= limitBytes / 2;
+  }
 }

@@ -60,6 +60,15 @@ public final class MemoryReservation implements AutoCloseable {
     return missingBytes <= 0 || reserve(missingBytes, timeout);
   }
 
+  /**
+   * Grows the reservation to at least the given size without blocking, unless less than half of the
+   * pool would remain. For memory that is held indefinitely, and must not starve short requests.
+   */
+  public boolean tryEnsureLongLived(long bytes) {
+    long missingBytes = bytes - reservedBytes();
+    return missingBytes <= 0 || (pool.leavesHalfFree(missingBytes) && tryReserve(missingBytes));
+  }
+
   /** Returns the current size of the reservation. */
   public synchronized long reservedBytes() {
     return reservedBytes;

@@ -39,4 +39,12 @@ public record Principal(
     }
     name = CONTROL_CHARS.matcher(name).replaceAll("?");
   }
+
+  /**
+   * Returns the key under which concurrent requests are counted. All JWTs of a subject share one,
+   * because it can obtain any number of them.
+   */
+  public String concurrencyKey() {
+    return authentication == Authentication.PROVIDER ? permissions.owner().id() : credentialId;
+  }
 }

@@ -91,6 +91,16 @@ public record Grant(
         filter);
   }
 
+  /**
+   * Parses a grant in the token file. At feature level 1, a question mark was an ordinary character
+   * of a name, and such tokens must still load.
+   */
+  public static Grant parseStored(String text) {
+    return text.toLowerCase(Locale.ROOT).startsWith(Action.READ.text())
+        ? parse(text)
+        : parse(text, Optional.empty());
+  }
+
   private static Action parseAction(String name) {
     List<Action> grantable = Arrays.stream(Action.values()).filter(Action::isGrantable).toList();
     return grantable.stream()
@@ -99,10 +109,9 @@ public record Grant(
         .orElseThrow(
             () ->
                 new IllegalArgumentException(
-                    "a grant must start with %s, not \"%s\""
-                        .formatted(
-                            String.join(" or ", grantable.stream().map(Action::text).toList()),
-                            name)));
+                    "a grant must start with describe, read, consume, produce or webhook, not \""
+                        + name
+                        + "\""));
   }
 
   /**

@@ -98,6 +98,13 @@ public record Permissions(
     return grants.stream().flatMap(grant -> grant.filter().stream()).toList();
   }
 
+  /** Returns whether there are read grants and nothing else, as for an application's end user. */
+  public boolean hasOnlyReadGrants() {
+    return role.isEmpty()
+        && !grants.isEmpty()
+        && grants.stream().allMatch(grant -> grant.action() == Action.READ);
+  }
+
   /** Returns whether a grant has exactly this action. */
   public boolean hasGrant(Action action) {
     return grants.stream().anyMatch(grant -> grant.action() == action);

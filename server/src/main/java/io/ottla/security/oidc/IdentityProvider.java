@@ -16,7 +16,6 @@ import io.ottla.security.authentication.Authentication;
 import io.ottla.security.authentication.Authenticator;
 import io.ottla.security.authentication.Principal;
 import io.ottla.security.authentication.RateLimits;
-import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Permissions;
 import java.text.ParseException;
 import java.time.Duration;
@@ -30,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -48,6 +48,11 @@ public final class IdentityProvider implements Authenticator {
 
   /** One hour, and a minute for the clock skew of the issuer. */
   private static final Duration MAX_LIFETIME_IN_URL = Duration.ofMinutes(61);
+
+  /** Keeps one end user of an application from taking the streams and memory of the others. */
+  private static final RateLimits END_USER_LIMITS =
+      new RateLimits(
+          OptionalLong.empty(), OptionalLong.empty(), OptionalLong.empty(), OptionalLong.of(32));
 
   private static final int MAX_CACHED_TOKENS = 10_000;
   private static final int MAX_TOKEN_CHARS = 16 * 1024;
@@ -119,11 +124,12 @@ public final class IdentityProvider implements Authenticator {
     Instant expiresAt = claims.getExpirationTime().toInstant();
     Map<String, Object> json = new HashMap<>(claims.toJSONObject());
     json.values().removeIf(Objects::isNull);
+    Permissions permissions =
+        Permissions.ofNames(claimValues(claims.getClaim(config.claim())), config.permissions());
     return new Principal(
         claims.getSubject(),
-        Permissions.ofNames(claimValues(claims.getClaim(config.claim())), config.permissions())
-            .withClaims(json),
-        RateLimits.NONE,
+        permissions.withClaims(json),
+        permissions.hasOnlyReadGrants() ? END_USER_LIMITS : RateLimits.NONE,
         Long.toString(expiresAt.getEpochSecond()),
         Authentication.PROVIDER);
   }
@@ -139,10 +145,9 @@ public final class IdentityProvider implements Authenticator {
 
   @Override
   public boolean isAllowedInUrl(Principal principal) {
-    Permissions permissions = principal.permissions();
+
     return principal.authentication() == Authentication.PROVIDER
-        && permissions.role().isEmpty()
-        && permissions.grants().stream().allMatch(grant -> grant.action() == Action.READ)
+        && principal.permissions().hasOnlyReadGrants()
         && !isValidAt(principal, clock.instant().plus(MAX_LIFETIME_IN_URL));
   }
 

@@ -101,7 +101,10 @@ public final class PartitionTailer implements AutoCloseable {
                                   topicRef.topic(), request.partition()));
               return error.isPresent()
                   ? ServiceResult.rejected(error.get())
-                  : ServiceResult.ok(new PartitionTailer(resolver, topicRef, request, batchReader));
+                  : request
+                      .limits()
+                      .reserveReaderMemory(topicRef.filter().memoryBytes())
+                      .map(_ -> new PartitionTailer(resolver, topicRef, request, batchReader));
             });
   }
 

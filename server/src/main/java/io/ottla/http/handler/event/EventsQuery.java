@@ -222,6 +222,7 @@ final class EventsQuery {
         isStreaming ? Math.min(maxBytes, DEFAULT_MAX_BYTES) : maxBytes,
         fields.maxWait(),
         request.memory().response(),
+        request.memory().request(),
         request.quota());
   }
 

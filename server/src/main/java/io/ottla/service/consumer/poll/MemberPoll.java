@@ -145,10 +145,11 @@ public final class MemberPoll implements AutoCloseable {
       BatchReader batchReader,
       ReadLimits limits) {
     return Filter.compileIfPresent(grantedPlan.value().filter())
+        .map(ReadFilter::of)
+        .then(filter -> limits.reserveReaderMemory(filter.memoryBytes()).map(_ -> filter))
         .map(
             filter ->
-                new MemberPoll(
-                    consumerRef, runtime, grantedPlan, batchReader, limits, ReadFilter.of(filter)));
+                new MemberPoll(consumerRef, runtime, grantedPlan, batchReader, limits, filter));
   }
 
   /** Rejects the poll if the principal may not read one of the assigned topics. */

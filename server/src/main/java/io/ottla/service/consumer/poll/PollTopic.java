@@ -29,6 +29,9 @@ import java.util.function.Predicate;
  * so these reads change no replicated state, and any node serves them. Thread-safe.
  */
 public final class PollTopic {
+  /** Estimated heap size of a tailer's position and wakeup registration in one partition. */
+  private static final long PARTITION_BYTES = 320;
+
   private final ReadResolver resolver;
   private final BatchReader batchReader;
   private final TopicWatchers watchers;
@@ -86,6 +89,7 @@ public final class PollTopic {
   public ServiceResult<TopicTailer> open(TopicRequest request) {
     return resolver
         .topic(request.cluster(), request.topic(), request.filter())
+        .then(source -> request.limits().reserveReaderMemory(memoryBytes(source)).map(_ -> source))
         .then(
             source ->
                 firstFetcher(source, request)
@@ -93,6 +97,10 @@ public final class PollTopic {
                         fetcher ->
                             new TopicTailer(
                                 resolver, source, fetcher, request.limits(), watchers)));
+  }
+
+  private static long memoryBytes(ReadableTopic source) {
+    return source.filter().memoryBytes() + PARTITION_BYTES * source.topic().partitions();
   }
 
   private ServiceResult<PollFetcher> firstFetcher(ReadableTopic source, TopicRequest request) {

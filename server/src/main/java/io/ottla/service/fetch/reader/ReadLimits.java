@@ -1,6 +1,10 @@
 package io.ottla.service.fetch.reader;
 
 import io.ottla.platform.memory.MemoryReservation;
+import io.ottla.platform.result.Done;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authentication.QuotaTracker;
 import java.time.Duration;
 
@@ -12,13 +16,28 @@ import java.time.Duration;
  * @param maxWait the maximum time to wait for the first event
  * @param memory the reservation for the encoded response; under memory pressure, fewer events are
  *     returned
+ * @param readerMemory the reservation for what the reader retains while it waits
  * @param quota is charged for the events that a filter skips
  */
 public record ReadLimits(
-    int maxEvents, int maxBytes, Duration maxWait, MemoryReservation memory, QuotaTracker quota) {
+    int maxEvents,
+    int maxBytes,
+    Duration maxWait,
+    MemoryReservation memory,
+    MemoryReservation readerMemory,
+    QuotaTracker quota) {
+  /** A reader of this size counts as part of its connection. */
+  private static final long UNRESERVED_READER_BYTES = 6 * 1024;
+
   /** Creates limits for a read without a filter. */
   public ReadLimits(int maxEvents, int maxBytes, Duration maxWait, MemoryReservation memory) {
-    this(maxEvents, maxBytes, maxWait, memory, QuotaTracker.UNLIMITED);
+    this(
+        maxEvents,
+        maxBytes,
+        maxWait,
+        memory,
+        MemoryReservation.unbounded(),
+        QuotaTracker.UNLIMITED);
   }
 
   /**
@@ -26,5 +45,20 @@ public record ReadLimits(
    */
   public ReadLimits(int maxEvents, int maxBytes, Duration maxWait) {
     this(maxEvents, maxBytes, maxWait, MemoryReservation.unbounded());
+  }
+
+  /**
+   * Reserves memory for a reader's filter and positions until its request ends. Idempotent.
+   *
+   * @return a retriable error if there is not enough
+   */
+  public ServiceResult<Done> reserveReaderMemory(long bytes) {
+    return readerMemory.tryEnsureLongLived(bytes - UNRESERVED_READER_BYTES)
+        ? ServiceResult.ok(Done.DONE)
+        : ServiceResult.rejected(
+            ServiceError.of(
+                    ErrorCode.OVERLOADED,
+                    "the memory for the filters and positions of waiting readers is exhausted")
+                .retrySoon());
   }
 }
