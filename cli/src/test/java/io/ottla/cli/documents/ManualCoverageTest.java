@@ -30,6 +30,9 @@ class ManualCoverageTest {
           entry(
               "docs/from-kafka.md",
               "qa/system-tests/src/test/java/io/ottla/compatibility/FromKafkaPageIT.java"),
+          entry(
+              "docs/filters.md",
+              "server/src/test/java/io/ottla/server/config/ConfigurationTest.java"),
           entry("docs/install.md", ".ci/installing.sh"),
           entry("docs/integrations.md", "cli/src/test/java/io/ottla/cli/network/ProxiesIT.java"),
           entry(

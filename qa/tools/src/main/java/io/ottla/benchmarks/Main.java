@@ -37,6 +37,7 @@ import picocli.CommandLine.ScopeType;
       ReadBench.class,
       TailBench.class,
       IdleBench.class,
+      FilterBench.class,
       ProducersBench.class,
       TransactBench.class,
       RestartBench.class,

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.testkit.EventSource;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -12,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -72,6 +74,38 @@ class AnyNodeTest {
         .ids()
         .forEach(
             _ -> send("POST", "/events?topic=$", "{'value':1}").problem(404, "topic_not_found"));
+  }
+
+  @Test
+  void filteredTopicStreamResumesOnEveryNode() throws IOException {
+    String path = "/events?partition=all&filter=key=='a'&topic=" + name;
+    String lastId = "";
+    for (int node : nodes.ids()) {
+      try (var stream =
+          EventSource.open(URI.create("http://127.0.0.1:" + nodes.port(node)), path, lastId)) {
+        for (int partition = 0; partition < 3; partition++) {
+          String value = node + "-" + partition;
+          for (String key : List.of("b", "a")) {
+            send(
+                    "POST",
+                    "/events?topic=$",
+                    "{'id':'%s','key':'%s','partition':%s,'value':'%s'}"
+                        .formatted(key + value, key, partition, key + value))
+                .ok(201);
+          }
+
+          assertThat(
+                  stream
+                      .readEvent(EmbeddedNodes.TIMEOUT)
+                      .orElseThrow()
+                      .json()
+                      .required("value")
+                      .asString())
+              .isEqualTo("a" + value);
+        }
+        lastId = stream.lastId();
+      }
+    }
   }
 
   @Test

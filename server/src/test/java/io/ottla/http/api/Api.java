@@ -77,6 +77,10 @@ final class Api {
     return exchange(request("GET", path, null).header("Accept", accept));
   }
 
+  Response getWithToken(String token, String path) {
+    return exchange(request("GET", path, null).header("Authorization", "Bearer " + token));
+  }
+
   Response post(String path, String body) {
     return send("POST", path, body);
   }

@@ -6,6 +6,7 @@ import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.cluster.listener.ServerAddress;
 import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.cluster.runtime.Deployment;
+import io.ottla.content.Filter;
 import io.ottla.http.handler.metrics.KafkaStats;
 import io.ottla.http.server.HttpServer;
 import io.ottla.http.wire.head.AllowedOrigins;
@@ -33,14 +34,15 @@ final class EmbeddedDeployment implements AutoCloseable {
   private final Services services;
   private final HttpServer server;
 
-  private EmbeddedDeployment(Deployment deployment, HttpServer.Config config) {
+  private EmbeddedDeployment(
+      Deployment deployment, HttpServer.Config config, Map<String, Filter> namedFilters) {
     this.deployment = deployment;
     this.services =
         Services.of(
             deployment,
             InstantSource.system(),
             new WebhookClient(new EndpointPolicy(true, List.of())),
-            Map.of());
+            namedFilters);
     this.server = HttpServer.start(config);
     server.serve(services);
   }
@@ -119,7 +121,8 @@ final class EmbeddedDeployment implements AutoCloseable {
                 InstantSource.system(),
                 settings,
                 reserve)),
-        config);
+        config,
+        config.security().authenticators().isOpen() ? Map.of() : namedFilters());
   }
 
   /**
@@ -144,6 +147,19 @@ final class EmbeddedDeployment implements AutoCloseable {
         tests.stallTimeout(),
         tests.leaderBalanceInterval(),
         tests.erasureDeadline());
+  }
+
+  /** Returns the filters that the read grants of a secured deployment can refer to. */
+  private static Map<String, Filter> namedFilters() {
+    return Map.of(
+        "mine",
+        Filter.compileForGrant("key == auth.sub").toOptional().orElseThrow(),
+        "team",
+        Filter.compileForGrant("value.team in auth.teams").toOptional().orElseThrow());
+  }
+
+  Services services() {
+    return services;
   }
 
   Deployment deployment() {

@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.concurrent.Callable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -150,6 +151,15 @@ class UpgradeTest {
     }
 
     post("/transaction", "{\"events\":[{\"topic\":\"t\",\"value\":1}]}").ok(201);
+    assertThat(
+            post("/consumer", "{\"topics\":[\"t\"],\"filter\":\"true\"}")
+                .invalid("filter")
+                .toString())
+        .contains("ottla feature upgrade");
+    for (String grant : List.of("read:t", "webhook:t")) {
+      assertThat(nodes.services(2).validateGrants(Permissions.parse(grant)).toString())
+          .contains("ottla feature upgrade");
+    }
 
     assertThat(features(nodes.controllerId()).required("level").asInt()).isEqualTo(OLD_LEVEL);
   }

@@ -41,6 +41,10 @@ class ForeignObjectsTest {
       Map.of(
           "root",
           "admin",
+          "reader",
+          "read:*?mine",
+          "reader-and-more",
+          "read:*?mine produce:mine@mine-* consume:mine@mine-*",
           "victim",
           "produce:*@victim-* consume:*@victim-*",
           "other-topic",
@@ -82,6 +86,9 @@ class ForeignObjectsTest {
       GET /manifest
       POST /feature/upgrade {'level':2}
       GET /events?topic=victim-topic&partition=0&offset=0
+      GET /events?topic=victim-topic&partition=all&filter=true
+      GET /events?topic=victim-topic
+      GET /events?topic=victim-topic&group=mine-group
       GET /events?wait_ms=0&consumer_id=$standalone
       GET /events?wait_ms=0&consumer_id=$member
       GET /events?wait_ms=0&topic=orders&cursor=$cursor
@@ -169,6 +176,10 @@ class ForeignObjectsTest {
       GET /health/ready
       """;
 
+  /** The requests that a read grant may make. Its filter must hide the victim's events. */
+  private static final Pattern STATELESS_READ =
+      Pattern.compile("GET /(search|events)\\?.*topic=.*");
+
   private static final Pattern VICTIM_NAME = Pattern.compile("victim[\\w-]*");
   private static final Map<String, String> IDS = new HashMap<>();
 
@@ -213,7 +224,7 @@ class ForeignObjectsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"other-topic", "same-topic", "any-group"})
+  @ValueSource(strings = {"other-topic", "same-topic", "any-group", "reader", "reader-and-more"})
   void httpRoutesNeitherChangeNorRevealForeignObjects(String attacker) throws Exception {
     List<String> before = victimState();
     List<String> violations = new ArrayList<>();
@@ -221,7 +232,9 @@ class ForeignObjectsTest {
     for (String line : (FORBIDDEN + UNRESTRICTED).lines().toList()) {
       String request = withIds(line);
       HttpResponse<String> response = server.http(attacker, request);
-      boolean mustFail = FORBIDDEN.lines().anyMatch(line::equals);
+      boolean mustFail =
+          FORBIDDEN.lines().anyMatch(line::equals)
+              && !(attacker.startsWith("reader") && STATELESS_READ.matcher(line).matches());
       if ((mustFail && response.statusCode() != 403)
           || reveals(attacker, request, response.body())) {
         violations.add(request + ": " + response.body());
@@ -233,7 +246,7 @@ class ForeignObjectsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"other-topic", "same-topic", "any-group"})
+  @ValueSource(strings = {"other-topic", "same-topic", "any-group", "reader", "reader-and-more"})
   void kafkaApisNeitherChangeNorRevealForeignObjects(String attacker) throws Exception {
     List<String> violations = new ArrayList<>();
     for (SampleRequests samples :

@@ -2,6 +2,7 @@ package io.ottla.kafka.server;
 
 import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.cluster.runtime.Deployment;
+import io.ottla.content.Filter;
 import io.ottla.kafka.request.ListenerBroker;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ServiceResult;
@@ -52,7 +53,7 @@ final class KafkaClusterFixture implements AutoCloseable {
             deployment,
             InstantSource.system(),
             new WebhookClient(new EndpointPolicy(true, List.of())),
-            Map.of());
+            Map.of("mine", Filter.compileForGrant("key == auth.sub").toOptional().orElseThrow()));
     unwrap(
         services
             .clusters()

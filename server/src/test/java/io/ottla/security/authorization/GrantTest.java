@@ -35,6 +35,9 @@ class GrantTest {
   @CsvSource({
     "produce, must have the format",
     "drink:tea, must start with describe",
+    "read:t@g, cannot name a group",
+    "read:t?key==1, name of a configured filter",
+    "consume:t?mine, only a read grant",
     "operate:*, must start with describe",
     "produce:, a pattern must be a name",
     "produce:a*b, a pattern must be a name",
@@ -110,5 +113,21 @@ class GrantTest {
     assertThat(permissions.allowsTransactionalId("c1", "shop-1")).isTrue();
     assertThat(permissions.allowsTransactionalId("c2", "shop-1")).isFalse();
     assertThat(permissions.allowsTransactionalId("c1", "billing")).isFalse();
+  }
+
+  @Test
+  void readGrantImpliesNothingElse() {
+    Permissions reader = Permissions.parse("read:c1/orders-*?mine");
+
+    assertThat(reader).hasToString("read:c1/orders-*?mine");
+    assertThat(Action.values()).filteredOn(reader::allows).containsExactly(Action.READ);
+    assertThat(reader.readFilters("c1", "orders-1")).contains(List.of("mine"));
+    assertThat(reader.readFilters("c2", "orders-1")).contains(List.of());
+    assertThat(Permissions.parse("produce:* describe:* webhook:*").allows(Action.READ)).isFalse();
+  }
+
+  @Test
+  void storedGrantMayHaveAQuestionMarkInAName() {
+    assertThat(Grant.parseStored("consume:t@why?").group().text()).isEqualTo("why?");
   }
 }

@@ -62,6 +62,32 @@ class ConfigurationTest {
   }
 
   @Test
+  void namedFiltersMayContainCommasAndEqualsSigns() throws Exception {
+    String text = "key in [auth.sub, 'all'] && topic == 't'";
+
+    assertThat(read(Map.of(), "--filters", "mine=" + text).find(Settings.FILTERS))
+        .contains(Map.of("mine", text));
+    assertThat(read(Map.of("OTTLA_FILTERS", "mine=" + text + "\nall=true")).find(Settings.FILTERS))
+        .contains(Map.of("mine", text, "all", "true"));
+  }
+
+  @Test
+  void invalidOrUnknownFilterIsRejected() {
+    assertRejected("--filters", "mine=key == sub").hasMessageContaining("column 8");
+    assertRejected("--oidc-rights", "customer=read:orders?mine")
+        .hasMessageContaining("uses filter mine");
+  }
+
+  @Test
+  void configurationInTheFiltersGuideIsValid() throws Exception {
+    String guide = Files.readString(Path.of("../docs/filters.md"));
+    Path file = writeFile(guide.replaceFirst("(?s).*?```yaml\n(.*?)```.*", "$1"));
+
+    assertThat(read(Map.of(), "--config", file.toString()).find(Settings.FILTERS))
+        .contains(Map.of("mine", "key == auth.sub"));
+  }
+
+  @Test
   void configFlagOverridesConfigVariable() throws Exception {
     Path file = writeFile("port: 1");
 

@@ -186,7 +186,10 @@ final class Attacker implements AutoCloseable {
     String group = label("consumers", number / CONSUMERS_PER_GROUP);
     post(
         "/consumer",
-        subscription(NARROW_TOPIC).put("group", group).put("session_timeout_ms", 3_600_000));
+        subscription(NARROW_TOPIC)
+            .put("group", group)
+            .put("session_timeout_ms", 3_600_000)
+            .put("filter", "size(key) > 0"));
   }
 
   private void createQueue(int number) throws Exception {

@@ -41,6 +41,7 @@ class FeatureMatrixIT {
     DEAD_LETTER(DeadLetterFeature::new),
     WEBHOOK(WebhookFeature::new),
     EVENT_ID(EventIdFeature::new),
+    FILTERED_READ(FilteredReadFeature::new),
     HTTP_TRANSACTION(HttpTransactionFeature::new),
     OPEN_TRANSACTION(OpenTransactionFeature::new),
     ABORTED_TRANSACTION(AbortedTransactionFeature::new);

@@ -79,6 +79,7 @@ final class CombinedWorkload implements AutoCloseable {
       startClient("http-processor-" + i, HttpProcessor::new, () -> isRunning);
     }
     startReminders();
+    startClient("filtered-reader", FilteredReader::new, () -> isRunning);
     String servers = deployment.bootstrapServers();
     publishers.add(
         startClient(

@@ -1,0 +1,296 @@
+package io.ottla.http.api;
+
+import static io.ottla.testkit.Api.urlEncode;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.nimbusds.jose.JWSAlgorithm;
+import com.nimbusds.jose.JWSHeader;
+import com.nimbusds.jose.crypto.ECDSASigner;
+import com.nimbusds.jose.jwk.Curve;
+import com.nimbusds.jose.jwk.ECKey;
+import com.nimbusds.jose.jwk.JWKSet;
+import com.nimbusds.jose.jwk.gen.ECKeyGenerator;
+import com.nimbusds.jwt.JWTClaimsSet;
+import com.nimbusds.jwt.SignedJWT;
+import io.ottla.http.server.HttpServer;
+import io.ottla.http.wire.head.AllowedOrigins;
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.security.authentication.AuthenticatorChain;
+import io.ottla.security.authentication.RateLimits;
+import io.ottla.security.authorization.Permissions;
+import io.ottla.security.oidc.IdentityProvider;
+import io.ottla.security.oidc.ProviderConfig;
+import io.ottla.security.token.TokenFile;
+import io.ottla.security.token.TokenRegistry;
+import io.ottla.security.token.Tokens;
+import io.ottla.testkit.EventSource;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Date;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.JsonNode;
+
+/** Tests what the browser of an end user can see with a JWT that has read grants. */
+class ReadGrantTest {
+  private static final String ISSUER = "https://app.example.org";
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final Map<String, String> RIGHTS =
+      Map.of(
+          "admin",
+          "admin",
+          "mine",
+          "read:orders?mine read:live?mine",
+          "team",
+          "read:orders?team",
+          "all",
+          "read:orders",
+          "typo",
+          "read:orders?unknown",
+          "writer",
+          "produce:orders");
+
+  private static volatile Instant now = Instant.parse("2026-01-01T00:00:00Z");
+  private static ECKey key;
+  @AutoClose private static EmbeddedDeployment server;
+  @AutoClose private static TokenRegistry registry;
+  private static Api api;
+  private static String storedToken;
+  private static String limitedToken;
+
+  @BeforeAll
+  static void start(@TempDir Path directory) throws Exception {
+    key = new ECKeyGenerator(Curve.P_256).generate();
+    Path keys = Files.writeString(directory.resolve("keys.json"), new JWKSet(key).toString());
+    Map<String, Permissions> rights = new HashMap<>();
+    RIGHTS.forEach((name, text) -> rights.put(name, Permissions.parse(text)));
+    var provider =
+        new IdentityProvider(
+            new ProviderConfig(ISSUER, "ottla", Optional.of(keys.toString()), "groups", rights),
+            () -> now);
+    var tokens =
+        new Tokens(
+            new TokenFile(new SystemDisk(), directory.resolve("tokens.json")),
+            InstantSource.system());
+    storedToken =
+        tokens
+            .create("ada", Permissions.parse("read:orders?mine"), Optional.empty())
+            .secret()
+            .reveal();
+    var limits = new RateLimits(OptionalLong.empty(), OptionalLong.empty(), OptionalLong.of(1024));
+    limitedToken =
+        tokens
+            .create("limited", Permissions.parse("read:large?mine"), limits, Optional.empty())
+            .secret()
+            .reveal();
+    registry = TokenRegistry.start(tokens.file(), InstantSource.system());
+    server =
+        EmbeddedDeployment.open(
+            directory.resolve("data"),
+            new HttpServer.Security(
+                AuthenticatorChain.of(List.of(registry, provider)),
+                Optional.of(tokens),
+                Optional.empty(),
+                AllowedOrigins.of("127.0.0.1")));
+    api = server.api();
+
+    post("/cluster", "{'name':'c1','num_brokers':1}").ok(201);
+    for (String topic : List.of("orders", "live", "large")) {
+      post("/topic", "{'name':'" + topic + "','partitions':1}").ok(201);
+    }
+    post(
+            "/events?topic=orders",
+            """
+            {'events':[{'key':'ada','value':{'name':'own'}},
+                       {'key':'bob','value':{'name':'foreign','pin':1234}},
+                       {'key':'bob','value':{'name':'shared','team':'red'}},
+                       {'value':{'name':'keyless'}}]}\
+            """)
+        .ok(201);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "mine, own",
+    "team, shared",
+    "mine team typo, own shared",
+    "mine all, own foreign shared keyless"
+  })
+  void grantsAreAlternatives(String groups, String expected) throws Exception {
+    String query = "topic=orders&filter=true&access_token=" + jwt("ada", groups, 60);
+
+    for (String route : List.of("/events?", "/search?")) {
+      List<String> names = new ArrayList<>();
+      JsonNode page = api.get(route + query).ok(200);
+      names.addAll(page.findValuesAsString("name"));
+      while (page.has("scan_limit_reached") || page.path("remaining_events").asInt(0) > 0) {
+        page = api.get(route + query + "&cursor=" + page.required("cursor").asString()).ok(200);
+        names.addAll(page.findValuesAsString("name"));
+      }
+      assertThat(names).as(route).containsExactlyInAnyOrder(expected.split(" "));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"/events?", "/events?partition=0&", "/search?"})
+  void errorCountsRevealNothingAboutForeignEvents(String route) throws Exception {
+    String probe = urlEncode("has(value.pin) && value.pin > 1000 && value.missing");
+
+    JsonNode page =
+        api.get(
+                route
+                    + "topic=orders&filter="
+                    + probe
+                    + "&access_token="
+                    + jwt("ada", "mine team", 60))
+            .ok(200);
+
+    assertThat(page.has("filter_errors")).isFalse();
+  }
+
+  @Test
+  void unknownFilterAllowsNothing() throws Exception {
+    api.get("/events?topic=orders&access_token=" + jwt("ada", "typo", 60))
+        .problem(403, "forbidden");
+    post("/token", "{'name':'x','grants':['read:orders?unknown']}").invalid("grants");
+    post("/token", "{'name':'x','grants':['consume:orders@g?mine']}").invalid("grants");
+    assertThat(post("/token", "{'name':'x','grants':['read:orders?mine']}").ok(201).toString())
+        .contains("read:orders?mine");
+  }
+
+  @Test
+  void cursorDoesNotOpenAnotherTopic() throws Exception {
+    String token = "&access_token=" + jwt("ada", "mine all", 60);
+    String cursor = api.get("/events?topic=live" + token).ok(200).required("cursor").asString();
+
+    api.get("/events?topic=orders&cursor=" + cursor + token).problem(404, "topic_not_found");
+  }
+
+  @Test
+  void onlyShortLivedReadOnlyJwtsAreAcceptedInUrls() throws Exception {
+    for (String token :
+        List.of(
+            storedToken,
+            jwt("ada", "mine", 90),
+            jwt("ada", "mine writer", 5),
+            jwt("ada", "mine admin", 5))) {
+      assertThat(
+              api.get("/events?topic=orders&access_token=" + token)
+                  .problem(401, "unauthenticated")
+                  .toString())
+          .doesNotContain(token);
+      assertThat(api.getWithToken(jwt("root", "admin", 5), "/audit").ok(200).toString())
+          .contains("/events")
+          .doesNotContain(token);
+    }
+    assertThat(
+            api.getWithToken(storedToken, "/events?topic=orders")
+                .ok(200)
+                .findValuesAsString("name"))
+        .containsExactly("own");
+  }
+
+  @Test
+  void skippedBytesCountAgainstTheRateLimit() throws Exception {
+    post("/events?topic=large", "{'value':'" + "x".repeat(900_000) + "'}").ok(201);
+
+    assertThat(api.getWithToken(limitedToken, "/events?topic=large").ok(200).required("events"))
+        .isEmpty();
+    api.getWithToken(limitedToken, "/events?topic=large").problem(429, "rate_limited");
+  }
+
+  @Test
+  void streamEndsWithItsTokenAndResumesWithTheNext() throws Exception {
+    String lastId;
+    try (EventSource stream = open("ada", "")) {
+      post("/events?topic=live", "{'events':[{'key':'bob','value':1},{'key':'ada','value':2}]}")
+          .ok(201);
+      assertThat(stream.readEvent(TIMEOUT).orElseThrow().json().required("value").asInt())
+          .isEqualTo(2);
+      lastId = stream.lastId();
+
+      now = now.plus(Duration.ofHours(2));
+      await().atMost(TIMEOUT).until(() -> server.inFlightRequests() == 0);
+    }
+    post("/events?topic=live", "{'events':[{'key':'bob','value':3},{'key':'ada','value':4}]}")
+        .ok(201);
+
+    try (EventSource stream = open("ada", lastId)) {
+      assertThat(stream.readEvent(TIMEOUT).orElseThrow().json().required("value").asInt())
+          .isEqualTo(4);
+      assertThat(
+              api.getWithToken(jwt("root", "admin", 5), "/consumer").ok(200).required("consumers"))
+          .isEmpty();
+    }
+  }
+
+  @Test
+  void oneUserCannotTakeTheStreamsOrMemoryOfOthers() throws Exception {
+    String path = "/events?topic=live&access_token=";
+    String token = jwt("eve", "mine", 60);
+    List<EventSource> streams = new ArrayList<>();
+    try {
+      for (int i = 0; i < 32; i++) {
+        streams.add(EventSource.open(url(), path + token, ""));
+      }
+
+      api.get(path + jwt("eve", "mine", 30)).problem(429, "rate_limited");
+      api.get(path + jwt("bob", "mine", 60)).ok(200);
+      assertThat(api.send("GET", path + jwt("bob", "mine", 60), "{}" + " ".repeat(20_000)).status())
+          .isEqualTo(413);
+    } finally {
+      for (EventSource stream : streams) {
+        stream.close();
+      }
+    }
+  }
+
+  private static URI url() {
+    return URI.create("http://127.0.0.1:" + server.port());
+  }
+
+  private static EventSource open(String user, String lastId) throws Exception {
+    return EventSource.open(
+        url(), "/events?topic=live&access_token=" + jwt(user, "mine", 60), lastId);
+  }
+
+  private static Api.Response post(String path, String body) throws Exception {
+    return api.post(
+        path,
+        body.replace('\'', '"').getBytes(UTF_8),
+        "Authorization",
+        "Bearer " + jwt("root", "admin", 5));
+  }
+
+  private static String jwt(String user, String groups, int lifetimeMinutes) throws Exception {
+    JWTClaimsSet claims =
+        new JWTClaimsSet.Builder()
+            .issuer(ISSUER)
+            .audience("ottla")
+            .subject(user)
+            .expirationTime(Date.from(now.plus(Duration.ofMinutes(lifetimeMinutes))))
+            .claim("groups", groups)
+            .claim("teams", List.of("red"))
+            .build();
+    var token = new SignedJWT(new JWSHeader(JWSAlgorithm.ES256), claims);
+    token.sign(new ECDSASigner(key));
+    return token.serialize();
+  }
+}
