@@ -230,6 +230,29 @@ class AnyNodeTest {
   }
 
   @Test
+  void jobChangesTakeEffectOnEveryNode() {
+    send("POST", "/queue", "{'name':'$','topics':['$'],'time_limit_ms':3600000}");
+    for (int i = 0; i < 6; i++) {
+      send("POST", "/events?topic=$", "{'id':'%1$s','value':%1$s,'delay_ms':3600000}".formatted(i))
+          .ok(201);
+    }
+    send("POST", "/queue/$/cancel", "{'id':'4'}").ok(200);
+
+    for (int i = 0; i < 4; i++) {
+      send("POST", "/queue/$/reschedule", "{'id':'" + i + "','delay_ms':0}").ok(200);
+      JsonNode taken = send("POST", "/queue/$/take", "{'id':'r" + i + "','wait_ms':50000}").ok(200);
+      assertThat(taken.findValuesAsString("value")).containsExactly("" + i);
+      send("POST", "/queue/$/ack", "{'accept':" + taken.get("lease") + "}").ok(200);
+    }
+
+    assertThat(get("/queue/$/jobs?state=scheduled").findValuesAsString("value"))
+        .containsExactly("5");
+    assertThat(get("/queue/$/job?id=4").findValuesAsString("type")).containsExactly("cancelled");
+    assertThat(get("/queue/$/history").get("accepted")).hasSize(60);
+    assertThat(get("/queue/$").get("cancelled").asInt()).isOne();
+  }
+
+  @Test
   void drainMovesBrokerAndVoterAndDeletesLocalData() throws IOException {
     IntStream.range(0, 3).forEach(this::publish);
     nodes.ids().forEach(AnyNodeTest::awaitFourthNodeUnused);
