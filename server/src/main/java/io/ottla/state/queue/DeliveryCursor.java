@@ -34,6 +34,9 @@ final class DeliveryCursor {
   /** The number of excluded ranges that a search decodes at once. */
   private static final int EXCLUDED_PER_READ = 128;
 
+  /** The number of exclusions after which a search for monitoring settles for an excluded event. */
+  private static final int MAX_SEARCH_STEPS = 1000;
+
   /** The excluded events, with their due times in the index. {@link QueueState} checkpoints it. */
   final PackedRangeSet excluded = new PackedRangeSet();
 
@@ -181,8 +184,8 @@ final class DeliveryCursor {
   /** Returns the untaken skipped event that has been due the longest, or null. */
   @Nullable Position longestDueSkipped(DueIndex index, long nowMs) {
     Position entry = earliestSkipped(index);
-    while (entry != null && entry.dueMs() <= nowMs) {
-      if (!excluded.overlaps(entry.offset(), entry.offset() + 1)) {
+    for (int step = 0; entry != null && entry.dueMs() <= nowMs; step++) {
+      if (step == MAX_SEARCH_STEPS || !excluded.overlaps(entry.offset(), entry.offset() + 1)) {
         return entry;
       }
       entry = index.earliestAfter(entry, skippedFrom, nextOffset);
@@ -196,7 +199,7 @@ final class DeliveryCursor {
    */
   long firstDueFrom(DueIndex index, long from, long to, long nowMs) {
     long offset = from;
-    while (true) {
+    for (int step = 0; step < MAX_SEARCH_STEPS; step++) {
       offset = index.skipWhile(entry -> entry.dueMs() > nowMs, offset, to);
       List<DeliveryRange> exclusion = excluded.within(offset, to, 1);
       if (exclusion.isEmpty() || exclusion.getFirst().first() > offset) {
@@ -204,6 +207,7 @@ final class DeliveryCursor {
       }
       offset = exclusion.getFirst().end();
     }
+    return offset;
   }
 
   /**
