@@ -184,6 +184,8 @@ class UpgradeTest {
     String webhook = "{\"name\":\"hook\",\"topics\":[\"t\"],\"url\":\"http://127.0.0.1:1\"%s}";
 
     post("/webhook", webhook.formatted(",\"headers\":{\"a\":\"b\"}")).invalid("headers");
+    post("/webhook", webhook.formatted(",\"filter\":\"value > 1\"")).invalid("filter");
+    post("/webhook", webhook.formatted(",\"ordered\":\"key\"")).invalid("ordered");
     assertThat(post("/webhook", webhook.formatted("")).status()).isIn(201, 409);
     post("/webhook/hook/test", "{}").ok(200);
 

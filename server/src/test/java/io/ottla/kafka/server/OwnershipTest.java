@@ -1,6 +1,7 @@
 package io.ottla.kafka.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -49,6 +50,8 @@ class OwnershipTest {
                 "consume:*",
                 "app",
                 "webhook:*@customer-* consume:extra",
+                "monitor",
+                "describe:*",
                 "clerk",
                 "consume:orders"));
     server.ok("root", "POST /topic {'name':'extra','partitions':1}");
@@ -182,6 +185,20 @@ class OwnershipTest {
     assertOnlyOwnerMay(0, new AlterShareGroupOffsetsRequestData().setGroupId("team-shared"));
     assertOnlyOwnerMay(0, extra.deleteShareOffsets());
     assertOnlyOwnerMay(2, new DeleteGroupsRequestData().setGroupsNames(List.of("team-shared")));
+  }
+
+  @Test
+  void blockedKeyIsShownOnlyToThoseWhoMayConsumeIt() throws Exception {
+    server.ok("root", "POST /topic {'name':'keyed','partitions':1}");
+    server.ok("root", "POST /queue {'name':'keyed','topics':['keyed'],'ordered':'key'}");
+    server.ok("root", "POST /events?topic=keyed [{'key':'k','value':1},{'key':'k','value':2}]");
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> server.ok("reader", "GET /queue/keyed").at("/blocked_keys/0").has("key"));
+
+    assertThat(server.ok("monitor", "GET /queue/keyed").at("/blocked_keys/0").propertyNames())
+        .contains("offset")
+        .doesNotContain("key", "key_base64");
   }
 
   @Test

@@ -35,6 +35,8 @@ import io.ottla.state.queue.QueueCommand.QueueRules;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.state.queue.Resend;
 import io.ottla.state.queue.RetryPolicy;
+import io.ottla.state.queue.Scan;
+import io.ottla.state.queue.ScanRules;
 import io.ottla.state.transaction.OpenTransactions.PendingOffsets;
 import io.ottla.state.transaction.TransactionCommand;
 import io.ottla.state.transaction.TransactionCommand.AcknowledgeParts;
@@ -151,6 +153,25 @@ class DataGroupFormatsTest {
   @Test
   void queuesMatchGoldenFile() throws IOException {
     verify(Golden.named("queues"), commandsWithQueues());
+  }
+
+  @Test
+  void queueScansMatchGoldenFile() throws IOException {
+    QueueKey key = new QueueKey(ORDERS, 0, 9);
+    long keyHash = Scan.hashKey(ByteBuffer.wrap(new byte[] {'k'}));
+    var open = new QueueCommand.Open(0, false, Long.MAX_VALUE, 1, new ScanRules("value > 1", true));
+    var matches = List.of(new Scan.Match(0, keyHash, 0), new Scan.Match(2, keyHash, 60_000));
+    var scan = new Scan(1, Scan.Scope.SHARED, 0, 3, List.of(new Scan.QueueMatches(9, 3, matches)));
+
+    verify(
+        Golden.named("queue-scans"),
+        List.of(
+            new CreatePartition(ORDERS, "orders", 0, WITH_RETENTION),
+            new Append(
+                ORDERS, 0, KafkaBatches.batch(8, 0, 0, "a", "b", "c", "d"), Optional.empty()),
+            new DataCommand.OfQueue(key, open),
+            new DataCommand.OfQueue(key.withSource(0), scan),
+            new DataCommand.OfQueue(key, new QueueCommand.ClearKey(5))));
   }
 
   @Test

@@ -34,6 +34,7 @@ final class Attacker implements AutoCloseable {
   private static final String NARROW_TOPIC = padded("attacker-narrow", "x");
   private static final String ID_TOPIC = "attacker-ids";
   private static final String SCHEDULED_TOPIC = "attacker-scheduled";
+  private static final String KEYED_JOBS = "attacker-keyed-jobs";
   private static final String JOBS = "attacker-jobs";
   private static final int CONSUMERS_PER_GROUP = 40;
 
@@ -89,7 +90,7 @@ final class Attacker implements AutoCloseable {
     server.createTopic(NARROW_TOPIC, 1).expect(201);
     server.createTopic(WIDE_TOPIC, WIDE_PARTITIONS).expect(201);
     server.createTopic(ABORTED_TOPIC, WIDE_PARTITIONS).expect(201);
-    for (String topic : List.of(ID_TOPIC, SCHEDULED_TOPIC, JOBS, LARGE_TOPIC)) {
+    for (String topic : List.of(ID_TOPIC, SCHEDULED_TOPIC, JOBS, KEYED_JOBS, LARGE_TOPIC)) {
       server.createTopic(topic, DATA_GROUPS).expect(201);
     }
     server
@@ -99,6 +100,8 @@ final class Attacker implements AutoCloseable {
     var attacker =
         new Attacker(server, server.createToken("attacker"), AttemptLogFiller.create(server));
     attacker.post("/queue", subscription(JOBS).put("name", JOBS));
+    attacker.post("/queue", subscription(KEYED_JOBS).put("name", KEYED_JOBS).put("ordered", "key"));
+    attacker.stallKeyedQueue();
     return attacker;
   }
 
@@ -190,6 +193,21 @@ final class Attacker implements AutoCloseable {
             .put("group", group)
             .put("session_timeout_ms", 3_600_000)
             .put("filter", "size(key) > 0"));
+  }
+
+  /** Fills the part of the queue state that scanned queues share, with delayed keys. */
+  private void stallKeyedQueue() throws Exception {
+    long dayMs = Duration.ofDays(1).toMillis();
+    for (int round = 0; round < 2 * DATA_GROUPS; round++) {
+      String prefix = round + "-";
+      int partition = round % DATA_GROUPS;
+      post(
+          "/events",
+          batch(
+              KEYED_JOBS,
+              6000,
+              i -> event(partition).put("key", prefix + i).put("delay_ms", dayMs)));
+    }
   }
 
   private void createQueue(int number) throws Exception {

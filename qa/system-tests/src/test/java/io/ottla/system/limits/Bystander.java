@@ -55,6 +55,8 @@ final class Bystander implements AutoCloseable {
     ObjectNode queue = Api.object().put("name", name).put("from", "latest");
     queue.putArray("topics").add(TOPIC);
     api.post("/queue", queue).expect(201);
+    String scanned = name + "-scanned";
+    api.post("/queue", queue.put("name", scanned).put("ordered", "key")).expect(201);
 
     publishOverHttp(name);
     publishOverKafka(name);
@@ -68,6 +70,9 @@ final class Bystander implements AutoCloseable {
     api.post("/queue/" + name + "/redrive", Api.object()).expect(200);
     assertThat(take(name, expected.size(), "accept")).containsExactlyInAnyOrderElementsOf(expected);
     api.delete("/queue/" + name).expect(204);
+    assertThat(take(scanned, expected.size(), "accept"))
+        .containsExactlyInAnyOrderElementsOf(expected);
+    api.delete("/queue/" + scanned).expect(204);
   }
 
   private void publishOverHttp(String name) throws Exception {

@@ -36,6 +36,7 @@ class FeatureMatrixIT {
 
   enum Column {
     QUEUE(QueueFeature::new),
+    SCANNED_QUEUE(ScannedQueueFeature::new),
     SCHEDULED_EVENT(ScheduledEventFeature::new),
     CHANGED_JOB(ChangedJobFeature::new),
     DEAD_LETTER(DeadLetterFeature::new),

@@ -104,7 +104,16 @@ final class CombinedWorkload implements AutoCloseable {
   }
 
   private void startQueue(Subscriber queue) throws IOException, InterruptedException {
-    deployment.create("/queue", settings(queue).put("lease_ms", QueueWorker.LEASE.toMillis()));
+    ObjectNode settings = settings(queue).put("lease_ms", QueueWorker.LEASE.toMillis());
+    if (queue == Subscriber.KEYED_QUEUE
+        && deployment.newClient().get("/feature").expect(200).required("level").asInt() >= 2) {
+      settings
+          .put("ordered", "key")
+          .put("filter", "key.startsWith('key-')")
+          .put("retry_backoff_max_ms", 100);
+      ledger.expectKeyOrder();
+    }
+    deployment.create("/queue", settings);
     for (int i = 0; i < WORKERS_PER_QUEUE; i++) {
       startClient(
           queue.id() + "-" + i, context -> new QueueWorker(context, queue), () -> isRunning);

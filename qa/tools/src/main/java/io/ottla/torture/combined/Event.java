@@ -17,6 +17,12 @@ record Event(String name, String topic, int partition, long dueAtMs, boolean isP
   static final List<String> TOPICS = List.of(JOBS, RESULTS);
   static final int PARTITIONS = 3;
 
+  private static final int KEYS = 8;
+
+  String key() {
+    return "key-" + Math.floorMod(name.hashCode(), KEYS);
+  }
+
   boolean isJob() {
     return topic.equals(JOBS);
   }
@@ -28,7 +34,11 @@ record Event(String name, String topic, int partition, long dueAtMs, boolean isP
   /** Returns the event as HTTP requests contain it. */
   ObjectNode toJson() {
     ObjectNode json =
-        Api.object().put("topic", topic).put("partition", partition).put("value", name);
+        Api.object()
+            .put("topic", topic)
+            .put("partition", partition)
+            .put("key", key())
+            .put("value", name);
     return isDelayed() ? json.put("due_at_ms", dueAtMs) : json;
   }
 }

@@ -22,7 +22,7 @@ record FinalState(List<Observation> log, Map<Subscriber, QueueState> queues) {
   /**
    * The state of a queue or webhook.
    *
-   * @param unfinished the number of new, leased, scheduled and retrying events
+   * @param unfinished the number of events that are neither finished nor dead
    * @param lost the number of expired and dropped events
    */
   record QueueState(long accepted, long unfinished, long lost, List<Observation> deadLetters) {}
@@ -70,9 +70,11 @@ record FinalState(List<Observation> log, Map<Subscriber, QueueState> queues) {
       String cursor = Api.urlEncode(page.required("cursor").asString());
       page = client.get(path + "/dead?cursor=" + cursor).expect(200);
     }
+    // Older builds do not have these counts.
+    long waitingForScans = status.path("blocked").asLong(0) + status.path("unscanned").asLong(0);
     return new QueueState(
         sum(status, "accepted"),
-        sum(status, "new", "in_flight", "scheduled", "retrying"),
+        sum(status, "new", "in_flight", "scheduled", "retrying") + waitingForScans,
         sum(status, "expired", "dropped"),
         deadLetters);
   }

@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>A queue delivers no event before it is due, or after it has been accepted.
  *   <li>The deliveries of an event have distinct counts, from 1 to {@code max_deliveries}.
  *   <li>Once a batch of an ordered queue has begun at an offset, no lower offset is delivered.
+ *   <li>The same holds for each key of a queue that is ordered by key.
  * </ul>
  *
  * <p>Responses to concurrent requests are recorded in any order. A delivery therefore counts as
@@ -44,10 +45,16 @@ final class Ledger {
   private final Map<Position, String> namesByPosition = new HashMap<>();
   private final Map<String, String> namesByUid = new HashMap<>();
 
-  /** For each partition of the ordered queue, the highest first offset of a batch, by tick. */
-  private final Map<Integer, NavigableMap<Long, Long>> orderedOffsets = new HashMap<>();
+  /** For each ordered sequence of events, the highest first offset of a batch, by tick. */
+  private final Map<OrderScope, NavigableMap<Long, Long>> orderedOffsets = new HashMap<>();
 
   private long ticks;
+  private boolean expectsKeyOrder;
+
+  /**
+   * A key in a partition of the keyed queue or, with an empty key, a partition of the ordered one.
+   */
+  private record OrderScope(int partition, String key) {}
 
   /** What is known about one event. */
   private static final class Entry {
@@ -167,9 +174,14 @@ final class Ledger {
         findings.add(Anomaly.DUPLICATE, delivery + " after it was accepted");
       }
       updateCoverage(subscriber, entry.event, counts.size());
+      if (subscriber == Subscriber.KEYED_QUEUE && expectsKeyOrder) {
+        checkOrder(
+            entry.event.key(), List.of(Objects.requireNonNull(observed.position())), requestTick);
+      }
     }
     if (subscriber == Subscriber.ORDERED_QUEUE && !batch.isEmpty()) {
       checkOrder(
+          "",
           batch.stream().map(observed -> Objects.requireNonNull(observed.position())).toList(),
           requestTick);
     }
@@ -184,15 +196,20 @@ final class Ledger {
         case UNORDERED_QUEUE -> coverage.add(Feature.UNORDERED_RETRIES_EXHAUSTED);
         case ORDERED_QUEUE -> coverage.add(Feature.ORDERED_RETRIES_EXHAUSTED);
         case HEALTHY_WEBHOOK -> coverage.add(Feature.WEBHOOK_RETRIES_EXHAUSTED);
-        case DEAD_WEBHOOK, HTTP_GROUP, KAFKA_GROUP -> {}
+        case KEYED_QUEUE, DEAD_WEBHOOK, HTTP_GROUP, KAFKA_GROUP -> {}
       }
     }
   }
 
-  private void checkOrder(List<Position> batch, long requestTick) {
+  synchronized void expectKeyOrder() {
+    expectsKeyOrder = true;
+  }
+
+  private void checkOrder(String key, List<Position> batch, long requestTick) {
     Position first = batch.getFirst();
     NavigableMap<Long, Long> offsets =
-        orderedOffsets.computeIfAbsent(first.partition(), _ -> new TreeMap<>(Map.of(0L, 0L)));
+        orderedOffsets.computeIfAbsent(
+            new OrderScope(first.partition(), key), _ -> new TreeMap<>(Map.of(0L, 0L)));
     long previousOffset = offsets.floorEntry(requestTick).getValue();
     for (Position position : batch) {
       if (position.offset() < previousOffset) {

@@ -70,7 +70,8 @@ final class TransactionalProducer implements AutoCloseable {
     List<Future<?>> sends = new ArrayList<>();
     for (Event event : write.events()) {
       ProducerRecord<String, String> record =
-          new ProducerRecord<>(event.topic(), event.partition(), null, '"' + event.name() + '"');
+          new ProducerRecord<>(
+              event.topic(), event.partition(), event.key(), '"' + event.name() + '"');
       if (event.isDelayed()) {
         record
             .headers()

@@ -11,7 +11,9 @@ import static org.awaitility.Awaitility.await;
 import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.queue.ServedQueue;
+import io.ottla.state.metadata.Queue.QueueSettings;
 import io.ottla.state.queue.QueueState.QueueCounts;
+import io.ottla.state.queue.RetryPolicy;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -85,6 +87,31 @@ class ShareConsumersTest {
           .extracting(record -> record.value() + "@" + record.deliveryCount().orElseThrow())
           .containsExactly("0@2", "3@2");
       assertThat(List.of(counts().accepted(), counts().dead())).containsExactly(1L, 1L);
+    }
+  }
+
+  @Test
+  void filterAppliesToShareConsumersAndSurvivesAConfigChange() throws Exception {
+    var settings =
+        new QueueSettings(
+            QueueSettings.EARLIEST,
+            30_000,
+            RetryPolicy.SHARE_GROUP,
+            false,
+            false,
+            Optional.of("value in [1, 3]"),
+            false,
+            0);
+    GroupClusterFixture.unwrap(
+        fixture
+            .services
+            .queues(Permissions.ALL, Action.MANAGE_QUEUE)
+            .createOrUpdate(fixture.cluster(), name, List.of(name), queue -> queue.with(settings)));
+    setGroupConfig("share.record.lock.duration.ms", "3600000");
+    await().atMost(Duration.ofMinutes(1)).until(() -> counts().ready() == 2);
+
+    try (var consumer = consumer()) {
+      assertThat(poll(consumer)).extracting(ConsumerRecord::value).containsExactly("1", "3");
     }
   }
 

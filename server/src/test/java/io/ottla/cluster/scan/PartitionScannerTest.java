@@ -1,0 +1,153 @@
+package io.ottla.cluster.scan;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.state.queue.QueueCommand;
+import io.ottla.state.queue.QueueCommand.AckType;
+import io.ottla.state.queue.Scan;
+import io.ottla.state.queue.ScanView.BlockedKey;
+import java.io.IOException;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class PartitionScannerTest {
+  private static final long LIMIT_BYTES = 20_000;
+
+  private final ScannedPartition partition = new ScannedPartition(LIMIT_BYTES);
+
+  @Test
+  void eventInvolvesOnlyTheQueuesThatItMatches() throws IOException {
+    for (int queue = 1; queue <= 1500; queue++) {
+      partition.open(queue, queue == 7 ? "key == 'a'" : "key == 'b'", false);
+    }
+    partition.scan();
+    partition.signalled.clear();
+
+    partition.publish("nobody");
+    assertThat(partition.planScans(false)).isEmpty();
+    partition.publish("a");
+    List<Scan> scans = partition.planScans(false);
+
+    assertThat(scans).singleElement().satisfies(scan -> assertThat(scan.queues()).hasSize(1));
+    partition.apply(0, scans.getFirst());
+    assertThat(partition.signalled).containsExactly(7L);
+    assertThat(partition.counts(8).scanOrNone().filtered()).isEqualTo(2);
+  }
+
+  @Test
+  void lateScanDoesNotAdvanceAQueueThatAttachedAfterIt() throws IOException {
+    partition.open(1, "key == 'a'", false);
+    partition.scan();
+    partition.open(2, "key == 'b'", false);
+    Scan attach = partition.planScans(true).getFirst();
+    partition.publish("b");
+
+    partition.apply(0, attach);
+    partition.apply(0, new Scan(attach.revision(), Scan.Scope.SHARED, 0, 1, List.of()));
+
+    assertThat(partition.drain(2)).containsExactly(0L);
+  }
+
+  @Test
+  void hotKeyIsReportedStallsOnlyItsQueueAndCanBeCleared() throws IOException {
+    partition.open(1, "", true);
+    partition.open(2, "key == 'other'", true);
+    partition.schedule("hot", partition.nowMs + 60_000);
+    for (int i = 1; i < 2000; i++) {
+      partition.publish("hot");
+    }
+    partition.publish("other");
+
+    assertThat(partition.drain(1)).isEmpty();
+    assertThat(partition.drain(2)).containsExactly(2000L);
+    var counts = partition.counts(1).scanOrNone();
+    List<BlockedKey> keys = partition.query(1, view -> view.scan().orElseThrow().blockedKeys());
+    assertThat(counts.stalledPartitions()).isOne();
+    assertThat(keys).containsExactly(new BlockedKey(0, counts.blocked()));
+
+    partition.apply(1, new QueueCommand.ClearKey(Scan.hashKey(UTF_8.encode("hot"))));
+    partition.failOver(false);
+    partition.publish("hot");
+
+    assertThat(partition.drain(1)).containsExactly(2000L, 2001L);
+    assertThat(partition.counts(1).dead()).isEqualTo(2000);
+  }
+
+  @Test
+  void queuesWithoutWorkersLeaveSpaceForOthersAndLoseNothing() throws IOException {
+    for (int queue = 1; queue <= 4; queue++) {
+      partition.open(queue, "key == 'idle'", false);
+    }
+    partition.open(5, "key != 'idle'", true);
+    for (int i = 0; i < 600; i++) {
+      partition.publish("idle");
+    }
+    partition.schedule("late", partition.nowMs + 60_000);
+    partition.publish("late", "late", "now");
+
+    assertThat(partition.drain(5)).containsExactly(603L);
+    assertThat(partition.counts(1).scanOrNone().unscanned()).isPositive();
+    assertThat(partition.counts(1).scanOrNone().stalledPartitions()).isZero();
+    assertThat(partition.drain(1)).hasSize(600).isSorted();
+  }
+
+  @Test
+  void everyQueueGetsItsEventEvenIfTogetherTheyExceedTheLimit() throws IOException {
+    for (int queue = 1; queue <= 200; queue++) {
+      partition.open(queue, "key == 'a'", false);
+    }
+    partition.publish("a", "a");
+
+    for (int queue = 1; queue <= 200; queue++) {
+      assertThat(partition.drain(queue)).containsExactly(0L, 1L);
+    }
+  }
+
+  @Test
+  void repairedEventIsRedrivenOnlyToTheQueuesThatItMatches() throws IOException {
+    partition.open(1, "key == 'a'", false);
+    partition.open(2, "key == 'b'", false);
+    partition.publish("a", "b");
+    partition.corruptOffsets.add(0L);
+    assertThat(partition.drain(2)).containsExactly(1L);
+
+    partition.corruptOffsets.clear();
+    assertThat(partition.ack(1, AckType.REDRIVE, 0)).isTrue();
+    assertThat(partition.ack(2, AckType.REDRIVE, 0)).isTrue();
+
+    assertThat(partition.drain(1)).containsExactly(0L);
+    assertThat(partition.drain(2)).isEmpty();
+  }
+
+  @Test
+  void scheduledEventsSurviveAddingAndRemovingAFilter() throws IOException {
+    partition.open(1, "", false);
+    partition.schedule("a", partition.nowMs + 60_000);
+    partition.schedule("b", partition.nowMs + 60_000);
+    assertThat(partition.drain(1)).isEmpty();
+
+    partition.open(1, "key == 'a'", false);
+    partition.publish("b");
+    assertThat(partition.drain(1)).isEmpty();
+    partition.open(1, "", false);
+    partition.publish("b");
+    assertThat(partition.drain(1)).containsExactly(3L);
+
+    partition.nowMs += 60_000;
+    assertThat(partition.drain(1)).containsExactly(0L);
+  }
+
+  @Test
+  void dueEventIsNotStarvedByNewerEvents() throws IOException {
+    partition.open(1, "", true);
+    partition.schedule("a", partition.nowMs + 1000);
+    partition.scan();
+
+    partition.nowMs += 60_000;
+    partition.publish("b");
+    partition.scan();
+
+    assertThat(partition.take(1, 1)).containsExactly(0L);
+  }
+}
