@@ -85,10 +85,15 @@ public final class QueueReader {
     return reader.toResult();
   }
 
+  private @Nullable DecodedBatch batchAt(QueuePartition partition, long offset) throws IOException {
+    boolean isScattered = partition.queue().settings().orderedByKey();
+    return batchCache.batchAt(partition.reader(offset), partition.id(), offset, isScattered);
+  }
+
   /** Returns the key of an event, or empty if it has none or cannot be read. */
   public Optional<byte[]> readKey(QueuePartition partition, long offset) {
     try {
-      DecodedBatch batch = batchCache.batchAt(partition.reader(offset), partition.id(), offset);
+      DecodedBatch batch = batchAt(partition, offset);
       for (StoredRecord record : batch == null ? List.<StoredRecord>of() : batch.records()) {
         ByteBuffer key = record.key();
         if (record.offset() == offset && key != null) {
@@ -159,8 +164,7 @@ public final class QueueReader {
      */
     private long readBatch(QueuePartition partition, DeliveryRange range, long firstOffset)
         throws IOException {
-      DecodedBatch batch =
-          batchCache.batchAt(partition.reader(firstOffset), partition.id(), firstOffset);
+      DecodedBatch batch = batchAt(partition, firstOffset);
       List<StoredRecord> records = batch == null ? List.of() : batch.records();
       long offset = firstOffset;
       int index = batch == null ? 0 : batch.indexOf(firstOffset);

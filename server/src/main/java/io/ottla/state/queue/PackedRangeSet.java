@@ -138,6 +138,31 @@ final class PackedRangeSet {
     return removed;
   }
 
+  /**
+   * Removes {@link #firstDue}, which must exist, and the following ranges of its page that have the
+   * same due time, up to the given limits.
+   */
+  List<DeliveryRange> removeFirstDue(long maxEvents, long maxRanges) {
+    Page page = unlink(byDue.firstEntry().getValue());
+    List<DeliveryRange> removed = new ArrayList<>();
+    List<DeliveryRange> kept = new ArrayList<>();
+    long remaining = maxEvents;
+    for (DeliveryRange range : page.ranges()) {
+      if (remaining == 0 || removed.size() == maxRanges || range.dueMs() != page.firstDue.dueMs()) {
+        kept.add(range);
+        continue;
+      }
+      DeliveryRange prefix = range.slice(0, range.first() + remaining);
+      removed.add(prefix);
+      remaining -= prefix.count();
+      if (prefix.end() < range.end()) {
+        kept.add(range.slice(prefix.end(), range.end()));
+      }
+    }
+    store(kept);
+    return removed;
+  }
+
   /** Counts how many of the given distinct, ascending offsets are in the set. */
   long countAmong(long[] offsets) {
     long count = 0;

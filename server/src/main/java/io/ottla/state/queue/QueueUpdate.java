@@ -296,6 +296,16 @@ final class QueueUpdate {
       return false;
     }
     DeliveryRange requeued = view.ifDue(state.untried.firstDue());
+    if (requeued != null && state.scan != null) {
+      // Scans leave many short ranges, so they are removed together.
+      long maxRanges =
+          Math.min(QueueState.MAX_RANGES_PER_TAKE, view.maxLeasedRanges - state.leased.size());
+      state
+          .untried
+          .removeFirstDue(remaining, maxRanges - delivered.size())
+          .forEach(range -> lease(range, 1));
+      return true;
+    }
     if (requeued != null) {
       return deliver(requeued);
     }

@@ -13,7 +13,6 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,31 +23,53 @@ import org.jspecify.annotations.Nullable;
 public final class RecentBatches {
   private static final int READ_BYTES = 32 * 1024;
   private static final long MAX_DECODED_BYTES = 512 * 1024;
-  private static final int CACHED_READS_PER_PARTITION = 4;
+  private static final int MAX_PARTITIONS = 100;
 
-  /** The batches of each partition's latest reads, newest read first. */
-  private final Cache<PartitionId, List<List<DecodedBatch>>> cache =
+  /** A partition keeps this many reads, whatever their size. */
+  private static final int MIN_READS = 4;
+
+  private static final int MAX_SCATTERED_READS = 256;
+
+  /** The memory for the further reads of all partitions, of which each may use a quarter. */
+  private static final long MAX_SCATTERED_BYTES =
+      Math.min(Runtime.getRuntime().maxMemory() / 8, 1 << 30);
+
+  /** The latest reads of each partition, newest first. */
+  private final Cache<PartitionId, List<Read>> cache =
       Caffeine.newBuilder()
           .softValues()
-          .maximumSize(100)
+          .maximumWeight(MAX_SCATTERED_BYTES)
+          .weigher((PartitionId _, List<Read> reads) -> weightOf(reads))
           .expireAfterWrite(Duration.ofSeconds(30))
           .scheduler(Scheduler.systemScheduler())
           .executor(Runnable::run)
           .build();
 
+  /** Consecutive batches that cover the offsets {@code [baseOffset, nextOffset)}. */
+  private record Read(
+      long baseOffset, long nextOffset, long memoryBytes, List<DecodedBatch> batches) {}
+
+  private static int weightOf(List<Read> reads) {
+    long scatteredBytes = reads.stream().skip(MIN_READS).mapToLong(Read::memoryBytes).sum();
+    return (int) Math.max(scatteredBytes, MAX_SCATTERED_BYTES / MAX_PARTITIONS);
+  }
+
   /**
    * Returns the batch that contains an offset, or the next batch if the offset is in a gap.
    *
+   * @param isScattered whether the caller is likely to return to earlier batches, as the workers of
+   *     a queue that is ordered by key do
    * @return null if retention has deleted the offset
    * @throws IOException if the read fails or the replica does not have the offset yet
    */
-  public @Nullable DecodedBatch batchAt(PartitionReader reader, PartitionId id, long offset)
-      throws IOException {
-    List<List<DecodedBatch>> cachedReads = cache.asMap().getOrDefault(id, List.of());
-    for (List<DecodedBatch> batches : cachedReads) {
-      for (DecodedBatch batch : batches) {
-        if (batch.baseOffset() <= offset && offset < batch.nextOffset()) {
-          return batch;
+  public @Nullable DecodedBatch batchAt(
+      PartitionReader reader, PartitionId id, long offset, boolean isScattered) throws IOException {
+    for (Read read : cache.asMap().getOrDefault(id, List.of())) {
+      if (read.baseOffset() <= offset && offset < read.nextOffset()) {
+        for (DecodedBatch batch : read.batches()) {
+          if (offset < batch.nextOffset()) {
+            return batch;
+          }
         }
       }
     }
@@ -68,11 +89,26 @@ public final class RecentBatches {
         decodedBytes += batches.getLast().memoryBytes();
       }
     }
-    cache.put(
-        id,
-        Stream.concat(Stream.of(batches), cachedReads.stream())
-            .limit(CACHED_READS_PER_PARTITION)
-            .toList());
+    Read read =
+        new Read(
+            batches.getFirst().baseOffset(), batches.getLast().nextOffset(), decodedBytes, batches);
+    cache.asMap().merge(id, List.of(read), (older, _) -> prepend(read, older, isScattered));
     return batches.getFirst();
+  }
+
+  /** A sequential read replaces the oldest one, and does not discard those of scattered readers. */
+  private static List<Read> prepend(Read newest, List<Read> older, boolean isScattered) {
+    int maxReads = isScattered ? MAX_SCATTERED_READS : Math.max(MIN_READS, older.size());
+    List<Read> reads = new ArrayList<>(List.of(newest));
+    long bytes = newest.memoryBytes();
+    for (Read read : older) {
+      bytes += read.memoryBytes();
+      if (reads.size() == maxReads
+          || (reads.size() >= MIN_READS && bytes > MAX_SCATTERED_BYTES / 4)) {
+        break;
+      }
+      reads.add(read);
+    }
+    return reads;
   }
 }
