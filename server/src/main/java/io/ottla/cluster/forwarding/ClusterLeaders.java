@@ -12,6 +12,7 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.replication.api.Entry;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.replica.LocalReplicationGroup;
+import io.ottla.replication.transport.BrokerLink;
 import io.ottla.replication.transport.ClusterNetwork;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.partition.PartitionReader;
@@ -83,6 +84,7 @@ public final class ClusterLeaders implements AutoCloseable {
             local,
             (sinceNanos, timeout) ->
                 LocalReplicationGroup.confirmLeaders(List.of(local), sinceNanos, timeout),
+            broker -> network.broker(broker).filter(BrokerLink::isUnresponsive).isPresent(),
             transport,
             "leader/" + spec.id());
     groups.add(group);

@@ -15,6 +15,7 @@ import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 public final class ForwardingReplicationGroup implements ReplicationGroup {
   private final ReplicationGroup local;
   private final LeadershipCheck check;
+  private final IntPredicate isBrokerUnresponsive;
   private final PeerTransport transport;
   private final String serviceName;
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
@@ -55,9 +57,14 @@ public final class ForwardingReplicationGroup implements ReplicationGroup {
   }
 
   ForwardingReplicationGroup(
-      ReplicationGroup local, LeadershipCheck check, PeerTransport transport, String serviceName) {
+      ReplicationGroup local,
+      LeadershipCheck check,
+      IntPredicate isBrokerUnresponsive,
+      PeerTransport transport,
+      String serviceName) {
     this.local = local;
     this.check = check;
+    this.isBrokerUnresponsive = isBrokerUnresponsive;
     this.transport = transport;
     this.serviceName = serviceName;
     local.onLeadershipChange(this::onLocalLeadershipChange);
@@ -66,7 +73,7 @@ public final class ForwardingReplicationGroup implements ReplicationGroup {
   private synchronized void onLocalLeadershipChange() {
     LeaderClient previous = leaderClient;
     if (localLeadership().isPresent() && previous != null) {
-      previous.close();
+      closeDeposed(previous);
       leaderClient = null;
     }
     notifyListeners();
@@ -91,13 +98,24 @@ public final class ForwardingReplicationGroup implements ReplicationGroup {
                   new Leadership(reported.broker(), reported.term()),
                   () -> transport.open(node, serviceName));
           highestTerm.accumulateAndGet(reported.term(), Math::max);
-          Optional.ofNullable(previous).ifPresent(LeaderClient::close);
+          Optional.ofNullable(previous).ifPresent(this::closeDeposed);
         }
       }
     }
     remoteStatus = Optional.ofNullable(newest);
     if (!before.equals(leadership())) {
       notifyListeners();
+    }
+  }
+
+  /**
+   * Closes the client of a leader whose successor is ready. Only a responsive leader gets time to
+   * report its outcomes, because a proposal in flight delays all later ones from this node.
+   */
+  private void closeDeposed(LeaderClient client) {
+    client.close();
+    if (isBrokerUnresponsive.test(client.leadership().brokerId())) {
+      client.abortCalls();
     }
   }
 

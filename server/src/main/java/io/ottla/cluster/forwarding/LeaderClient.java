@@ -233,6 +233,11 @@ final class LeaderClient {
     pendingConnects.values().forEach(future -> future.cancel(false));
     CompletableFuture.delayedExecutor(
             CLOSE_GRACE_MILLIS, TimeUnit.MILLISECONDS, Thread::startVirtualThread)
-        .execute(() -> connections.forEach(PeerConnection::close));
+        .execute(this::abortCalls);
+  }
+
+  /** Ends the grace period of a closed client. Never blocks. */
+  void abortCalls() {
+    connections.forEach(PeerConnection::close);
   }
 }

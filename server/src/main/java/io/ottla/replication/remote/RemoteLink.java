@@ -293,6 +293,11 @@ public final class RemoteLink
   }
 
   @Override
+  public boolean isUnresponsive() {
+    return System.nanoTime() - cachedReport.expiresAtNanos() >= 0;
+  }
+
+  @Override
   public Duration responseLatency() {
     long now = System.nanoTime();
     return Collections.max(List.of(reportLatency.estimate(now), voteLatency.estimate(now)));

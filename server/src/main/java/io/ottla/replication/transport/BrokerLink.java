@@ -22,6 +22,13 @@ public interface BrokerLink {
     return false;
   }
 
+  /**
+   * Returns whether the broker is remote and has not responded for about a second. Never blocks.
+   */
+  default boolean isUnresponsive() {
+    return false;
+  }
+
   /** Returns the broker's recent sustained response latency, or zero if it responds quickly. */
   default Duration responseLatency() {
     return Duration.ZERO;

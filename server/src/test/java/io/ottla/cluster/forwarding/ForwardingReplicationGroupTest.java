@@ -8,11 +8,16 @@ import io.ottla.cluster.membership.PeerTransport;
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
+import io.ottla.replication.rpc.Frame;
 import io.ottla.replication.rpc.PeerConnection;
+import io.ottla.replication.rpc.PeerServer;
 import io.ottla.replication.rpc.PeerService;
 import io.ottla.replication.rpc.SocketService;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -26,14 +31,19 @@ import org.junit.jupiter.api.Test;
 
 class ForwardingReplicationGroupTest {
   private static final int GROUP = 1;
+  private static final int UNRESPONSIVE_BROKER = 2;
   private static final ProposalOutcome APPLIED = new ProposalOutcome.Applied(1, "local");
 
   private final LocalReplica localReplica = new LocalReplica();
-  private final UnreachablePeers peers = new UnreachablePeers();
+  private final FakePeers peers = new FakePeers();
   private ForwardingReplicationGroup.LeadershipCheck leadershipCheck = (_, _) -> true;
   private final ForwardingReplicationGroup group =
       new ForwardingReplicationGroup(
-          localReplica, (since, timeout) -> leadershipCheck.await(since, timeout), peers, "leader");
+          localReplica,
+          (since, timeout) -> leadershipCheck.await(since, timeout),
+          broker -> broker == UNRESPONSIVE_BROKER,
+          peers,
+          "leader");
 
   @Test
   void localLeaderReceivesProposalsDirectly() throws Exception {
@@ -122,6 +132,46 @@ class ForwardingReplicationGroupTest {
     assertThat(notified.await(30, TimeUnit.SECONDS)).isTrue();
   }
 
+  @Test
+  void localSuccessorAbortsProposalToUnresponsiveLeader() throws Exception {
+    assertAbortsForwardedProposal(() -> localReplica.elect(2));
+  }
+
+  @Test
+  void remoteSuccessorAbortsProposalToUnresponsiveLeader() throws Exception {
+    assertAbortsForwardedProposal(() -> group.onStatuses(Map.of(3, leaderStatus(3, 2))));
+  }
+
+  private void assertAbortsForwardedProposal(Runnable electSuccessor) throws Exception {
+    var received = new CountDownLatch(1);
+    var response = new CompletableFuture<Frame>();
+    var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+    try (PeerServer server = PeerServer.start(address, Optional.empty())) {
+      server.register(
+          "leader",
+          () ->
+              _ -> {
+                received.countDown();
+                return response.join();
+              });
+      try (PeerConnection connection =
+          PeerConnection.open(
+              server.address(), Optional.empty(), "leader", Duration.ofSeconds(30))) {
+        peers.connection = Optional.of(connection);
+        group.onStatuses(Map.of(2, leaderStatus(UNRESPONSIVE_BROKER, 1)));
+        CompletableFuture<ProposalOutcome> outcome = group.submit(1, ByteBuffer.allocate(1));
+        assertThat(received.await(30, TimeUnit.SECONDS)).isTrue();
+
+        electSuccessor.run();
+
+        assertThat(connection.isOpen()).isFalse();
+        assertThat(outcome.get(30, TimeUnit.SECONDS)).isInstanceOf(ProposalOutcome.Unknown.class);
+      } finally {
+        response.complete(Frame.allocate(1, 0));
+      }
+    }
+  }
+
   private ProposalOutcome submit(long term) throws Exception {
     return group.submit(term, ByteBuffer.allocate(1)).get(30, TimeUnit.SECONDS);
   }
@@ -168,8 +218,9 @@ class ForwardingReplicationGroupTest {
     }
   }
 
-  private static final class UnreachablePeers implements PeerTransport {
+  private static final class FakePeers implements PeerTransport {
     final List<String> attempts = new CopyOnWriteArrayList<>();
+    volatile Optional<PeerConnection> connection = Optional.empty();
 
     @Override
     public int id() {
@@ -179,7 +230,7 @@ class ForwardingReplicationGroupTest {
     @Override
     public PeerConnection open(int node, String name) throws IOException {
       attempts.add(node + "/" + name);
-      throw new IOException("unreachable");
+      return connection.orElseThrow(() -> new IOException("unreachable"));
     }
 
     @Override

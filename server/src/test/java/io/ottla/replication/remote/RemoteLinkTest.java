@@ -8,6 +8,7 @@ import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.replication.remote.RemoteTestCluster.TestNode;
+import io.ottla.replication.transport.BrokerLink;
 import io.ottla.replication.transport.FirstElection;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -84,6 +85,18 @@ class RemoteLinkTest {
         .network
         .group(RemoteTestCluster.GROUP)
         .submit(term, RemoteTestCluster.bytes(payload));
+  }
+
+  @Test
+  void isolatedBrokerBecomesUnresponsive() throws Exception {
+    try (RemoteTestCluster cluster = startWithElectionTimeout(Duration.ofSeconds(5))) {
+      BrokerLink link = cluster.node(1).network.broker(2).orElseThrow();
+      Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> !link.isUnresponsive());
+
+      cluster.setIsolated(2, true);
+
+      Awaitility.await().atMost(Duration.ofMinutes(1)).until(link::isUnresponsive);
+    }
   }
 
   @Test
