@@ -194,7 +194,17 @@ class ClusterCommandsTest {
 
     assertThat(shell.run("restore", "-").err()).contains("skip the restored events", ": q\n");
     assertThat(shell.run("restore", "-", "--replay-queues").err())
-        .contains("deliver all restored events: q\n");
+        .contains("deliver all restored events, including cancelled jobs: q\n");
+  }
+
+  @Test
+  void restoreWarnsThatCancelledJobsAreScheduledAgain() {
+    shell.server.stub(
+        "POST /restore?commits=true",
+        201,
+        "{\"cluster\":\"c1\",\"topics\":[],\"groups\":0,\"scheduled_events\":2}");
+
+    assertThat(shell.run("restore", "-").err()).contains("warning: 2 delayed jobs", "cancelled");
   }
 
   @Test

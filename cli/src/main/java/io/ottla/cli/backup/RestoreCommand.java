@@ -97,11 +97,20 @@ public final class RestoreCommand extends AdminCommand {
     printNames(
         "these queues skip the restored events, except those that are not due yet",
         restored.continuedQueues());
-    printNames("these queues deliver all restored events", restored.replayedQueues());
+    printNames(
+        "these queues deliver all restored events, including cancelled jobs",
+        restored.replayedQueues());
     printNames(
         "backups do not include queues or webhooks. Recreate these queues (an early start"
             + " time redelivers completed jobs, a late one skips unfinished jobs)",
         restored.missingQueues());
+    if (restored.scheduledEvents() > 0) {
+      console()
+          .printMessage(
+              ("warning: %s delayed jobs are due at their original times, even if they were"
+                      + " cancelled or rescheduled. Pause their queues, and repeat those changes")
+                  .formatted(restored.scheduledEvents()));
+    }
     printNames("skipped topics that were deleted during the backup", restored.skippedTopics());
     if (json()) {
       console().printLine(restored.json());

@@ -14,7 +14,7 @@ import java.util.Map;
 public enum Deduplication {
   IDEMPOTENCY_KEY(List.of("Idempotency-Key"), List.of()),
 
-  /** The id of an event or of a take request. */
+  /** The id of an event or of a take request. Idempotent routes may also select events by it. */
   ID(List.of(), List.of("id")),
 
   PRODUCER_SEQUENCE(

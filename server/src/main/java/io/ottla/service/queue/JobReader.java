@@ -43,14 +43,22 @@ final class JobReader {
     if (page.nextOffset() <= offset) {
       return Optional.empty();
     }
-    return read(
-        page, page.jobs().isEmpty() ? page.finishedAt(offset) : page.jobs().getFirst(), offset);
+    if (!page.jobs().isEmpty()) {
+      return read(page, page.jobs().getFirst(), offset);
+    }
+    // A deleted record can still be in the cache, or share its batch with remaining ones.
+    long startOffset =
+        orThrow(LeaderRetry.call(partition.cluster(), partition::offsets)).logStartOffset();
+    return offset < startOffset ? Optional.empty() : read(page, page.finishedAt(offset), offset);
   }
 
-  /** Reads one job of a range. Empty if it has no event, or one that the filter will exclude. */
+  /** Reads one job of a range. Empty if it has no event, or one that the filter excludes. */
   Optional<Job> read(JobPage page, JobRange range, long offset) throws IOException {
     StoredRecord record = recordAt(offset);
-    if (record == null || (range.state() == JobState.UNSCANNED && !matchesFilter(record))) {
+    boolean mayBeFiltered =
+        range.state() == JobState.UNSCANNED
+            || (range.state() == JobState.FINISHED && page.historyOf(offset).isEmpty());
+    if (record == null || (mayBeFiltered && !matchesFilter(record))) {
       return Optional.empty();
     }
     var event = new QueueEvent(partition, record, range.range());

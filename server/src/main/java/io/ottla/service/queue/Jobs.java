@@ -93,6 +93,25 @@ public final class Jobs {
    * TRANSACTION_OPEN}.
    */
   public ServiceResult<List<Job>> find(ServedQueue queue, Selector selector, ReadLimits limits) {
+    return selectAll(queue, selector, limits)
+        .then(
+            jobs -> {
+              // An id may have been used again since its earlier job was cancelled or
+              // dead-lettered.
+              boolean isFound =
+                  jobs.stream()
+                      .anyMatch(
+                          job ->
+                              job.state().isUnfinished() || selector instanceof Selector.ByOffset);
+              return isFound
+                  ? ServiceResult.ok(jobs)
+                  : awaitAllStable(queue).then(_ -> selectAll(queue, selector, limits));
+            })
+        .then(jobs -> jobs.isEmpty() ? notFound() : ServiceResult.ok(jobs));
+  }
+
+  private ServiceResult<List<Job>> selectAll(
+      ServedQueue queue, Selector selector, ReadLimits limits) {
     List<Job> jobs = new ArrayList<>();
     var collector = new RecordCollector(MAX_SELECTED, limits.maxBytes(), limits.memory());
     ServiceResult<List<Job>> result = ServiceResult.ok(jobs);
@@ -100,14 +119,7 @@ public final class Jobs {
       result =
           result.then(_ -> read(partition, reader -> select(reader, selector, collector, jobs)));
     }
-    for (QueuePartition partition :
-        jobs.isEmpty() ? queue.partitions() : List.<QueuePartition>of()) {
-      result =
-          result
-              .then(_ -> awaitStable(partition))
-              .then(_ -> read(partition, reader -> select(reader, selector, collector, jobs)));
-    }
-    return result.then(_ -> jobs.isEmpty() ? notFound() : ServiceResult.ok(jobs));
+    return result;
   }
 
   /** Adds the selected jobs of one partition to a list, and returns that list. */
@@ -137,6 +149,14 @@ public final class Jobs {
       }
     }
     return jobs;
+  }
+
+  private static ServiceResult<?> awaitAllStable(ServedQueue queue) {
+    ServiceResult<?> result = ServiceResult.ok(queue);
+    for (QueuePartition partition : queue.partitions()) {
+      result = result.then(_ -> awaitStable(partition));
+    }
+    return result;
   }
 
   /** Waits until the events that the partition has now are below its last stable offset. */
@@ -180,42 +200,69 @@ public final class Jobs {
    * Cancels waiting jobs and discards dead ones, durably. Succeeds for a job that is already
    * cancelled.
    *
-   * @return the jobs, or {@code JOB_NOT_WAITING} if one is in flight, or {@code JOB_NOT_FOUND} if
-   *     one has finished. The jobs before that one have then been cancelled
+   * @return the jobs that had not finished, or {@code JOB_NOT_FOUND} if all had. If one is in
+   *     flight, the others are cancelled, and the result is {@code JOB_NOT_WAITING}
    */
   public ServiceResult<List<Job>> cancel(List<Job> jobs) {
-    ServiceResult<Job> result = ServiceResult.ok(jobs.getFirst());
-    for (Job job : jobs) {
-      result = result.then(_ -> change(job, QueueState.NEVER));
-    }
-    return result.map(_ -> jobs);
+    return changeAll(jobs, QueueState.NEVER);
   }
 
   /**
-   * Sets the due time of waiting jobs, durably. Fails like {@link #cancel}, and also for a dead
-   * job, or with {@code DELAY_EXCEEDS_RETENTION}.
+   * Sets the due time of waiting jobs, durably. Fails like {@link #cancel}, or with {@code
+   * DELAY_EXCEEDS_RETENTION} before any change. Jobs that will not be delivered again are passed
+   * over, unless there are no others.
    *
    * @param dueMs in epoch milliseconds; a time in the past means now
-   * @return the jobs that were rescheduled, which excludes cancelled ones
+   * @return the jobs that were rescheduled
    */
   public ServiceResult<List<Job>> reschedule(List<Job> selected, long dueMs) {
-    List<Job> jobs = selected.stream().filter(job -> job.state() != JobState.CANCELLED).toList();
-    ServiceResult<Job> result = jobs.isEmpty() ? notFound() : ServiceResult.ok(jobs.getFirst());
-    for (Job job : jobs) {
-      QueuePartition partition = job.event().partition();
-      long offset = job.event().offset();
-      if (job.state().isWaiting()
-          && job.event().range().deliveries() >= partition.rules().retry().maxDeliveries()) {
-        return ServiceResult.rejected(
-            ErrorCode.JOB_NOT_WAITING,
-            "the job has no attempts left; redrive it once it is a dead letter");
-      }
-      long delayMs = dueMs - partition.cluster().clock().millis();
-      Ack equivalent = new Ack(AckType.DEFER, 0, offset, offset + 1, delayMs, "");
-      result =
-          result.then(_ -> partition.validate(List.of(equivalent))).then(_ -> change(job, dueMs));
+    List<Job> tracked = selected.stream().filter(job -> job.state().isTracked()).toList();
+    List<Job> jobs = tracked.stream().filter(job -> !isExhausted(job)).toList();
+    if (jobs.isEmpty()) {
+      return tracked.isEmpty() ? notFound() : exhausted();
     }
-    return result.map(_ -> jobs);
+    ServiceResult<?> checked = ServiceResult.ok(jobs);
+    for (Job job : jobs) {
+      checked = checked.then(_ -> checkRetention(job, dueMs));
+    }
+    return checked.then(_ -> changeAll(jobs, dueMs));
+  }
+
+  /** Returns whether a job is a dead letter, or becomes one instead of its next delivery. */
+  private static boolean isExhausted(Job job) {
+    int maxDeliveries = job.event().partition().rules().retry().maxDeliveries();
+    return job.state() == JobState.DEAD
+        || (job.state().isWaiting() && job.event().range().deliveries() >= maxDeliveries);
+  }
+
+  private static ServiceResult<List<Ack>> checkRetention(Job job, long dueMs) {
+    QueuePartition partition = job.event().partition();
+    long offset = job.event().offset();
+    long delayMs = dueMs - partition.cluster().clock().millis();
+    return partition.validate(
+        List.of(new Ack(AckType.POSTPONE, 0, offset, offset + 1, delayMs, "")));
+  }
+
+  /** The state of one job does not keep the others from being changed. */
+  private ServiceResult<List<Job>> changeAll(List<Job> jobs, long dueMs) {
+    List<Job> changed = new ArrayList<>();
+    ServiceError conflict = null;
+    for (Job job : jobs) {
+      if (!(change(job, dueMs) instanceof ServiceResult.Rejected<Job>(ServiceError error))) {
+        changed.add(job);
+      } else if (error.code() == ErrorCode.JOB_NOT_WAITING) {
+        conflict = error;
+      } else if (error.code() != ErrorCode.JOB_NOT_FOUND) {
+        return ServiceResult.rejected(error);
+      }
+    }
+    if (conflict != null) {
+      return ServiceResult.rejected(
+          changed.isEmpty()
+              ? conflict
+              : conflict.withContext("only some of the jobs with this id were changed"));
+    }
+    return changed.isEmpty() ? notFound() : ServiceResult.ok(changed);
   }
 
   private ServiceResult<Job> change(Job job, long dueMs) {
@@ -241,15 +288,19 @@ public final class Jobs {
     return switch (current.map(Job::state).orElse(JobState.FINISHED)) {
       case CANCELLED -> command.isCancellation() ? ServiceResult.ok(current.get()) : notFound();
       case FINISHED -> notFound();
-      case DEAD ->
-          ServiceResult.rejected(
-              ErrorCode.JOB_NOT_WAITING, "the job is a dead letter; redrive or discard it");
+      case DEAD -> exhausted();
       // A job that is waiting now was in flight when the command was applied.
       case IN_FLIGHT, READY, SCHEDULED, RETRYING, BLOCKED, UNSCANNED ->
           ServiceResult.rejected(
               ErrorCode.JOB_NOT_WAITING,
               "a worker is processing the job; try again when that attempt has ended");
     };
+  }
+
+  private static <T> ServiceResult<T> exhausted() {
+    return ServiceResult.rejected(
+        ErrorCode.JOB_NOT_WAITING,
+        "the job is a dead letter, or has no attempts left; redrive or discard it");
   }
 
   private static <T> ServiceResult<T> notFound() {

@@ -156,7 +156,7 @@ public record QueuePartition(
             .filter(
                 ack ->
                     ack.type() == QueueCommand.AckType.RELEASE
-                        || ack.type() == QueueCommand.AckType.DEFER)
+                        || ack.type() == QueueCommand.AckType.POSTPONE)
             .filter(ack -> ack.delayMs() > 0)
             .toList();
     if (delayed.isEmpty()) {

@@ -164,8 +164,8 @@ public record ServedQueue(
   }
 
   /**
-   * Returns this queue, or an error if the feature level is too low for {@link Jobs} and {@link
-   * #throughput}.
+   * Returns this queue, or an error if the feature level is too low for postponing, {@link Jobs}
+   * and {@link #throughput}.
    */
   public ServiceResult<ServedQueue> requireJobs() {
     return cluster.supportsJobs()

@@ -10,8 +10,8 @@ import java.util.Locale;
 import java.util.stream.Stream;
 
 /**
- * The latest failures and changes of one queue's jobs in one partition. A job that is accepted at
- * its first delivery has no entry. Not thread-safe.
+ * The latest failures and changes of one queue's jobs in one partition. An unchanged job that is
+ * accepted at its first delivery has no entry. Not thread-safe.
  *
  * <h2>Checkpoint format</h2>
  *
@@ -32,6 +32,9 @@ public final class JobHistory {
   private final ArrayList<Entry> entries = new ArrayList<>();
 
   private long heapBytes;
+
+  /** No entry ends above this offset, which spares the search for new jobs. */
+  private long maxEnd;
 
   /** What happened to a job. Ordinals are persisted, so add new constants only at the end. */
   public enum Type {
@@ -79,12 +82,18 @@ public final class JobHistory {
       heapBytes -= entries.removeFirst().heapBytes();
     }
     entries.add(entry);
+    maxEnd = Math.max(maxEnd, entry.end());
     heapBytes += entry.heapBytes();
   }
 
   /** Returns the entries that apply to any offset in {@code [first, end)}, oldest first. */
   Stream<Entry> within(long first, long end) {
     return entries.stream().filter(entry -> entry.first() < end && first < entry.end());
+  }
+
+  /** Returns whether any entry applies to an offset in {@code [first, end)}. */
+  boolean overlaps(long first, long end) {
+    return first < maxEnd && within(first, end).findAny().isPresent();
   }
 
   /** Removes the oldest entries until the rest fit, and returns whether it removed any. */

@@ -31,6 +31,11 @@ public enum JobState {
     };
   }
 
+  /** Returns whether the job is waiting or in flight. */
+  public boolean isUnfinished() {
+    return isWaiting() || this == IN_FLIGHT;
+  }
+
   /** Returns whether the queue knows all jobs in this state, so that they can be listed. */
   public boolean isTracked() {
     return this != CANCELLED && this != FINISHED;

@@ -29,7 +29,7 @@ final class LeasedRangeSet {
   private Map<Long, Integer> rangeCountByLease = Map.of();
   private long eventCount;
 
-  /** For ranges that were renewed under a time limit, the time of their take as {@code dueMs}. */
+  /** For ranges under a time limit, the time of their take as {@code dueMs}. */
   final PackedRangeSet takeTimes = new PackedRangeSet();
 
   void add(DeliveryRange range) {

@@ -200,10 +200,16 @@ public sealed interface QueueCommand
     DISCARD,
 
     /**
-     * Postpones events, and does not count the delivery. Either their worker asks for this, or they
-     * turn out not to be due when they are read, because their due times did not fit in the index.
+     * Postpones events that turned out not to be due when they were read, and does not count the
+     * delivery. This happens if their due times did not fit in the index.
      */
-    DEFER;
+    DEFER,
+
+    /**
+     * Like {@link #DEFER}, but at a worker's request, so that the delay may be rounded up like that
+     * of a retry. Requires feature level 2.
+     */
+    POSTPONE;
 
     private static final List<AckType> BY_CODE = List.of(values());
   }

@@ -54,6 +54,11 @@ final class QueueMemory {
    */
   private static final int CHANGE_PERCENT = 25;
 
+  /**
+   * Each owner may use an equal share of this percentage for job changes, however much scans use.
+   */
+  private static final int GUARANTEED_CHANGE_PERCENT = 10;
+
   /** The most that one job change adds: a page in each of three sets. */
   private static final int MAX_CHANGE_BYTES = 800;
 
@@ -145,10 +150,10 @@ final class QueueMemory {
    */
   Optional<LimitExceeded> checkChange(QueueKey key, QueueState state) {
     long held = changeBytesByOwner.getOrDefault(state.owner, 0L);
-    long limit =
-        Math.min(
-            percentOfLimit(CHANGE_PERCENT),
-            Math.max(changeBytes + freeScanBytes(), percentOfLimit(GUARANTEED_SCAN_PERCENT)));
+    long limit = percentOfLimit(CHANGE_PERCENT);
+    if (held > percentOfLimit(GUARANTEED_CHANGE_PERCENT) / stateCountByOwner.size()) {
+      limit = Math.clamp(changeBytes + freeScanBytes(), 0, limit);
+    }
     if (FairShare.available(held, changeBytes, limit) < MAX_CHANGE_BYTES) {
       return Optional.of(
           new LimitExceeded(
@@ -240,9 +245,9 @@ final class QueueMemory {
     return Math.max(1, equalShare(state, sharedLeasedRanges()));
   }
 
-  boolean roundsRetryTimes(QueueState state) {
-    long exactBytes = limitBytes / EXACT_DIVISOR;
-    return spareBytes() < 0 && state.retrying.heapBytes() > equalShare(state, exactBytes);
+  /** Returns the size of a state's range set above which its new due times must be rounded. */
+  long maxExactBytes(QueueState state) {
+    return spareBytes() < 0 ? equalShare(state, limitBytes / EXACT_DIVISOR) : Long.MAX_VALUE;
   }
 
   /** Returns how much state can be added without affecting any queue. May be negative. */

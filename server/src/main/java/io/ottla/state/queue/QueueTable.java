@@ -311,7 +311,7 @@ public final class QueueTable {
   }
 
   private AckAndTakeResult update(QueueKey key, QueueView view, AckAndTake command) {
-    QueueUpdate update = new QueueUpdate(view, command, memory.roundsRetryTimes(view.state));
+    QueueUpdate update = new QueueUpdate(view, command, memory.maxExactBytes(view.state));
     return modify(key, view.state, update::apply);
   }
 

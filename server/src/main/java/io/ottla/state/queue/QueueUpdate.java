@@ -41,19 +41,28 @@ final class QueueUpdate {
   /** Whether retry times are rounded up, so that the ranges of adjacent events coalesce. */
   private final boolean roundsRetryTimes;
 
+  /** The same for postponed events that have no counted delivery. */
+  private final boolean roundsUntriedTimes;
+
   /** The ranges leased by this take. They belong to no range set until it completes. */
   private final List<DeliveryRange> delivered = new ArrayList<>();
 
   /** The number of events that this take may still deliver. */
   private long remaining;
 
-  QueueUpdate(QueueView view, AckAndTake command, boolean roundsRetryTimes) {
+  /**
+   * Creates an update.
+   *
+   * @param maxExactBytes the size of a range set above which its new due times are rounded
+   */
+  QueueUpdate(QueueView view, AckAndTake command, long maxExactBytes) {
     this.view = view;
     this.state = view.state;
     this.rules = view.rules;
     this.nowMs = view.nowMs;
     this.command = command;
-    this.roundsRetryTimes = roundsRetryTimes;
+    this.roundsRetryTimes = state.retrying.heapBytes() > maxExactBytes;
+    this.roundsUntriedTimes = state.untried.heapBytes() > maxExactBytes;
     this.remaining = command.maxEvents();
   }
 
@@ -70,6 +79,7 @@ final class QueueUpdate {
     }
     delivered.sort(DeliveryRange.BY_OFFSET);
     delivered.forEach(state.leased::add);
+    recordTakeTime(delivered, nowMs);
     state.unblock();
     state.removeObsoleteChanges(view.index, nowMs);
     if (command.maxEvents() > 0) {
@@ -93,7 +103,9 @@ final class QueueUpdate {
       case REJECT -> endLease(ack, range -> reject(range, ack.reason()));
       case RENEW -> renew(ack);
       case RETURN -> endLease(ack, range -> requeue(range, range.deliveries() - 1, 0));
-      case DEFER -> endLease(ack, range -> postpone(range, ack));
+      case DEFER ->
+          endLease(ack, range -> requeue(range, range.deliveries() - 1, nowMs + ack.delayMs()));
+      case POSTPONE -> endLease(ack, range -> postpone(range, ack));
       case SKIP -> finish(ack, range -> state.aborted += range.count());
       case REDRIVE -> redrive(ack.first(), ack.end());
       case DISCARD -> discard(ack.first(), ack.end());
@@ -119,7 +131,7 @@ final class QueueUpdate {
   private void accept(DeliveryRange range) {
     state.accepted += range.count();
     state.activity.countAccepted(range.count(), nowMs);
-    if (range.deliveries() > 1) {
+    if (range.deliveries() > 1 || state.history.overlaps(range.first(), range.end())) {
       addHistory(JobHistory.Type.ACCEPTED, range, "");
     }
   }
@@ -136,21 +148,27 @@ final class QueueUpdate {
         state.leased.add(
             new DeliveryRange(
                 range.first(), range.end(), range.deliveries(), expiryMs, range.lease(), ""));
-        if (rules.timeLimitMs() > 0) {
-          state.leased.takeTimes.add(
-              DeliveryRange.unleased(range.first(), range.end(), 0, takenAtMs));
-        }
+        recordTakeTime(List.of(range), takenAtMs);
         count += range.count();
       }
     }
     return count;
   }
 
+  private void recordTakeTime(List<DeliveryRange> ranges, long takenAtMs) {
+    if (rules.timeLimitMs() > 0) {
+      state.leased.takeTimes.addAll(
+          ranges.stream()
+              .map(range -> DeliveryRange.unleased(range.first(), range.end(), 0, takenAtMs))
+              .toList());
+    }
+  }
+
   private void postpone(DeliveryRange range, Ack ack) {
     addHistory(JobHistory.Type.POSTPONED, range, ack.reason());
-    // Commands of feature level 1 must keep their exact result.
-    long dueMs = rules.recordsHistory() ? retryTimeMs(ack.delayMs()) : nowMs + ack.delayMs();
-    requeue(range, range.deliveries() - 1, dueMs);
+    int deliveries = range.deliveries() - 1;
+    boolean isRounded = deliveries == 0 ? roundsUntriedTimes : roundsRetryTimes;
+    requeue(range, deliveries, dueTimeMs(ack.delayMs(), isRounded));
   }
 
   private void release(DeliveryRange range, Ack ack) {
@@ -199,11 +217,16 @@ final class QueueUpdate {
     String kept = rules.recordsHistory() && !roundsRetryTimes ? QueueState.storable(reason) : "";
     state.retrying.add(
         new DeliveryRange(
-            range.first(), range.end(), range.deliveries(), retryTimeMs(delayMs), 0, kept));
+            range.first(),
+            range.end(),
+            range.deliveries(),
+            dueTimeMs(delayMs, roundsRetryTimes),
+            0,
+            kept));
   }
 
-  private long retryTimeMs(long delayMs) {
-    long unitMs = roundsRetryTimes ? Math.max(MIN_ROUNDING_MS, Long.highestOneBit(delayMs / 2)) : 1;
+  private long dueTimeMs(long delayMs, boolean isRounded) {
+    long unitMs = isRounded ? Math.max(MIN_ROUNDING_MS, Long.highestOneBit(delayMs / 2)) : 1;
     return Math.ceilDiv(nowMs + delayMs, unitMs) * unitMs;
   }
 

@@ -247,10 +247,13 @@ public final class QueueView {
     state.activity.lastWorkerMs = nowMs;
   }
 
-  /** Returns when a leased range was taken. Renewals without a time limit count as takes. */
+  /**
+   * Returns when a leased range was taken. A time limit that was set later counts from the next
+   * renewal, so until then this is the current time.
+   */
   long takenAtMs(DeliveryRange range) {
-    List<DeliveryRange> renewed = state.leased.takeTimes.within(range.first(), range.end(), 1);
-    return renewed.isEmpty() ? range.dueMs() - rules.leaseMs() : renewed.getFirst().dueMs();
+    List<DeliveryRange> recorded = state.leased.takeTimes.within(range.first(), range.end(), 1);
+    return recorded.isEmpty() ? nowMs : recorded.getFirst().dueMs();
   }
 
   /** Returns when a leased range reaches the time limit, or {@link QueueState#NEVER}. */

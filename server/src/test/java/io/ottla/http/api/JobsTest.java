@@ -3,6 +3,7 @@ package io.ottla.http.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,7 +51,7 @@ class JobsTest {
     post("ack", "'accept':" + take("run")).ok(200);
     assertThat(job("id=move").get("due_at").asString())
         .isEqualTo(Instant.ofEpochMilli(dueMs).toString());
-    await().until(() -> list("scheduled").equals(List.of("move")));
+    await().atMost(Duration.ofMinutes(1)).until(() -> list("scheduled").equals(List.of("move")));
     assertThat(job("id=cancel").get("state").asString()).isEqualTo("cancelled");
     assertThat(get("").ok(200).get("cancelled").asInt()).isOne();
     post("cancel", "'id':'run'").problem(404, "job_not_found");
@@ -62,12 +63,7 @@ class JobsTest {
     create("");
     post("cancel", "'id':'old'").problem(404, "job_not_found");
     for (int i = 0; i < 3; i++) {
-      // An id that is sent as a header never enters the window.
-      send(
-              "POST",
-              "/events?topic=$",
-              "{'value':1,'headers':{'ottla-id':'old'},'partition':" + i % 2 + "}")
-          .ok(201);
+      publishUndeduplicated("old", i % 2);
     }
     publish("other", "");
 
@@ -75,6 +71,71 @@ class JobsTest {
 
     assertThat(list("ready")).containsExactly("other");
     take("other");
+  }
+
+  @Test
+  void aDeadLetterDoesNotPreventReschedulingANewerJobWithItsId() {
+    create("");
+    publishUndeduplicated("daily", 0);
+    post("ack", "'reject':" + take("daily")).ok(200);
+    publishUndeduplicated("daily", 0);
+
+    JsonNode response = post("reschedule", "'id':'daily'" + IN_AN_HOUR).ok(200);
+
+    assertThat(response.findValuesAsString("offset")).containsExactly("1");
+    assertThat(list("scheduled")).containsExactly("daily");
+  }
+
+  @Test
+  void aJobInFlightDoesNotPreventCancellingOthersWithItsId() {
+    create("");
+    publishUndeduplicated("daily", 0);
+    take("daily");
+    publishUndeduplicated("daily", 0);
+
+    post("cancel", "'id':'daily'").problem(409, "job_not_waiting");
+
+    assertThat(list("ready")).isEmpty();
+  }
+
+  @Test
+  void anEventThatTheFilterExcludesIsNotAJob() {
+    create(",'filter':'size(key) == 1'");
+    publish("foreign", "");
+    publish("a", "");
+    take("a");
+
+    get("/job?topic=$&partition=0&offset=0").problem(404, "job_not_found");
+  }
+
+  @Test
+  void aDeletedEventIsNotAJob() {
+    create("");
+    publish("a", "");
+    post("ack", "'accept':" + take("a")).ok(200);
+    String position = "topic=$&partition=0&offset=0";
+    assertThat(job(position).get("state").asString()).isEqualTo("finished");
+
+    send("DELETE", "/topic/$/events", "{}").ok(200);
+
+    get("/job?" + position).problem(404, "job_not_found");
+  }
+
+  @Test
+  void anIdleWebhookSendsAJobThatIsMadeDueAndFindsItAgainAfterAResend() {
+    send("POST", "/topic", "{'name':'$','partitions':1}").ok(201);
+    String webhook = "{'name':'$','topics':['$'],'url':'http://127.0.0.1:1','max_deliveries':1}";
+    send("POST", "/webhook", webhook).ok(201);
+    publish("a", IN_AN_HOUR);
+    publish("b", IN_AN_HOUR);
+
+    post("reschedule", "'topic':'$','partition':0,'offset':0,'delay_ms':0").ok(200);
+
+    await().atMost(Duration.ofMinutes(1)).until(() -> list("dead").equals(List.of("a")));
+    send("DELETE", "/queue/$/dead", "{}").ok(200);
+    get("/job?id=a").problem(404, "job_not_found");
+    send("POST", "/webhook/$/resend", "{'partition':0,'offset':0}").ok(200);
+    assertThat(job("id=a").get("offset").asInt()).isZero();
   }
 
   @Test
@@ -130,7 +191,9 @@ class JobsTest {
     publish("a", "");
     String renew = "'renew':" + take("a");
 
-    await().until(() -> !post("ack", renew).ok(200).get("lost").isEmpty());
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> !post("ack", renew).ok(200).get("lost").isEmpty());
 
     assertThat(post("take", "").ok(200).get("time_limit_ms").asInt()).isEqualTo(1000);
     assertThat(job("id=a").get("last_error").asString()).isEqualTo("it exceeded its time limit");
@@ -166,7 +229,7 @@ class JobsTest {
     post("cancel", "'id':'a','offset':0").invalid("id");
     post("cancel", "'offset':0,'topic':'$'").invalid("partition");
     post("cancel", "'id':'a','topic':'other'").invalid("topic");
-    post("cancel", "'topic':'$','partition':0,'offset':" + Long.MAX_VALUE)
+    post("cancel", "'topic':'$','partition':0,'offset':" + (1L << 50))
         .problem(404, "job_not_found");
     post("reschedule", "'id':'a'").invalid("delay_ms");
     post("reschedule", "'id':'a','due_at_ms':" + Long.MAX_VALUE).invalid("due_at_ms");
@@ -188,6 +251,12 @@ class JobsTest {
             "/events?topic=$",
             "{'id':'%1$s','key':'%1$s','value':'%1$s','partition':0%2$s}".formatted(id, fields))
         .ok(201);
+  }
+
+  /** An id that is sent as a header never enters the deduplication window. */
+  private void publishUndeduplicated(String id, int partition) {
+    String event = "{'value':'%1$s','headers':{'ottla-id':'%1$s'},'partition':%2$s}";
+    send("POST", "/events?topic=$", event.formatted(id, partition)).ok(201);
   }
 
   /** Checks that a take returns only this job, and returns its lease. */

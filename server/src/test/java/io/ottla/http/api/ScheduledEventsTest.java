@@ -211,6 +211,7 @@ class ScheduledEventsTest {
 
     assertThat(values(take())).containsExactly(4);
     assertThat(api.get("/queue/" + name).ok(200).get("scheduled").asInt()).isOne();
+    assertThat(restored.path("scheduled_events").asInt(0)).isOne();
     assertThat(restored.at("/continued_queues/0").asString()).isEqualTo(name);
     assertThat(restored.propertyNames()).doesNotContain("missing_queues", "replayed_queues");
   }

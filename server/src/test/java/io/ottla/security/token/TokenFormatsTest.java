@@ -20,28 +20,29 @@ import org.junit.jupiter.api.io.TempDir;
 class TokenFormatsTest {
   @Test
   void tokenFileFormatIsStable(@TempDir Path directory) throws Exception {
-    Token token =
-        new Token(
-            "k3F9x2ab",
-            "shop",
-            "0123456789abcdef".repeat(4),
-            Arrays.stream(ScramMechanism.values())
-                .map(mechanism -> ScramVerifier.of(mechanism, "shop", "a secret"))
-                .toList(),
-            Permissions.parse("operator produce:orders-*"),
-            new RateLimits(
-                OptionalLong.of(10),
-                OptionalLong.of(2048),
-                OptionalLong.empty(),
-                OptionalLong.of(3)),
-            Instant.parse("2026-01-01T00:00:00Z"),
-            Optional.of(Instant.parse("2027-01-01T00:00:00Z")));
     TokenFile file = new TokenFile(new SystemDisk(), directory.resolve("tokens.json"));
-
-    file.update(_ -> List.of(token));
-
     Golden golden = Golden.named("tokens");
+
+    file.update(_ -> List.of(token("operator produce:orders-*")));
     golden.add("tokens.json", Files.readAllBytes(file.path()));
+    file.update(_ -> List.of(token("read:orders?mine webhook:orders@shop-*")));
+    golden.add("tokens.json with grants of feature level 2", Files.readAllBytes(file.path()));
+
     golden.verify();
+  }
+
+  private static Token token(String permissions) {
+    return new Token(
+        "k3F9x2ab",
+        "shop",
+        "0123456789abcdef".repeat(4),
+        Arrays.stream(ScramMechanism.values())
+            .map(mechanism -> ScramVerifier.of(mechanism, "shop", "a secret"))
+            .toList(),
+        Permissions.parse(permissions),
+        new RateLimits(
+            OptionalLong.of(10), OptionalLong.of(2048), OptionalLong.empty(), OptionalLong.of(3)),
+        Instant.parse("2026-01-01T00:00:00Z"),
+        Optional.of(Instant.parse("2027-01-01T00:00:00Z")));
   }
 }

@@ -11,7 +11,9 @@ import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.GroupRecord;
 import io.ottla.state.group.model.GroupRecordJson;
 import io.ottla.state.group.model.GroupTable;
+import io.ottla.state.group.model.Member.Subscription;
 import io.ottla.state.group.model.MemberClient;
+import io.ottla.state.group.model.StartFrom;
 import io.ottla.testkit.Golden;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -36,6 +38,7 @@ class GroupFormatsTest {
     addRecords("a group of Kafka's consumer protocol", consumerProtocolGroup());
     golden.add("the first group in a checkpoint", httpGroup().capture().toBytes());
     addRecords("a member over HTTP with its name and address", httpGroupWithNamedMember());
+    addRecords("a member over HTTP with a filter", httpGroupWithFilter());
 
     golden.verify();
   }
@@ -53,6 +56,17 @@ class GroupFormatsTest {
     var join =
         new GroupRequest.Join(
             KafkaGroupTestContext.GROUP, "7", HttpGroupTestContext.subscription("t"), client);
+    context.applyNow(context.coordinator.join(join, context, context.nowMs));
+    context.apply();
+    return context.table;
+  }
+
+  private static GroupTable httpGroupWithFilter() {
+    HttpGroupTestContext context = new HttpGroupTestContext().withTopic("t", 1);
+    var subscription =
+        new Subscription(List.of("t"), StartFrom.EARLIEST, 45_000, true, Optional.of("value > 1"));
+    var join =
+        new GroupRequest.Join(KafkaGroupTestContext.GROUP, "7", subscription, MemberClient.UNKNOWN);
     context.applyNow(context.coordinator.join(join, context, context.nowMs));
     context.apply();
     return context.table;

@@ -293,10 +293,13 @@ class DataGroupFormatsTest {
     QueueKey key = new QueueKey(ORDERS, 0, 9);
     var rules = new QueueRules(30_000, RetryPolicy.DEFAULT, false, 60_000, true);
     List<Ack> acks =
-        List.of(new Ack(AckType.RENEW, 7, 0, 1), new Ack(AckType.RELEASE, 7, 1, 2, 500, "why"));
+        List.of(
+            new Ack(AckType.RENEW, 7, 0, 1),
+            new Ack(AckType.RELEASE, 7, 1, 2, 500, "why"),
+            new Ack(AckType.POSTPONE, 7, 2, 3, 500, "later"));
     List<DataCommand> commands = new ArrayList<>(commandsWithQueues().subList(0, 4));
     Stream.of(
-            new AckAndTake(rules, 7, 2, false, List.of()),
+            new AckAndTake(rules, 7, 3, false, List.of()),
             new AckAndTake(rules, 0, 0, false, acks),
             new QueueCommand.ChangeJob(4, Long.MAX_VALUE, -1),
             new QueueCommand.ChangeJob(6, 0, 60_000))

@@ -108,6 +108,11 @@ final class JobFixture {
     return exceeded.isEmpty() && apply(key, command).orElseThrow().settledCounts().getFirst() == 1;
   }
 
+  /** Returns false if the job is unfinished. */
+  boolean resend(long offset) {
+    return apply(key, new Resend(List.of(offset))).orElseThrow().settledCounts().getFirst() == 1;
+  }
+
   /** Takes events under a new lease. Leases are numbered from 1. */
   AckAndTakeResult take(int maxEvents) {
     return apply(key, new AckAndTake(rules, ++lastLease, maxEvents, false, List.of()))
@@ -139,7 +144,17 @@ final class JobFixture {
   }
 
   void restartReplica() {
-    byte[] checkpoint = replica.toBytes();
+    restoreReplica(replica.toBytes());
+  }
+
+  /** Replaces the replica with that of a child group, to which a split has moved the partition. */
+  void splitReplica() {
+    byte[] moved = replica.splitOff(_ -> true);
+    assertThat(replica.heapBytes()).isZero();
+    restoreReplica(moved);
+  }
+
+  private void restoreReplica(byte[] checkpoint) {
     replica = newTable();
     try {
       replica.load(checkpoint);

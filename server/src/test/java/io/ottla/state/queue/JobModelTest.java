@@ -11,19 +11,24 @@ import io.ottla.state.queue.QueueState.AckAndTakeResult;
 import io.ottla.state.queue.QueueState.QueueCounts;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Cancels and reschedules random jobs, and compares deliveries, listings and counts with a model. A
- * third of the runs is ordered by key. The others switch a filter and ordering on and off.
+ * Cancels, reschedules and resends random jobs, and compares deliveries, listings and counts with a
+ * model. A third of the runs is ordered by key. The others switch a filter and ordering on and off.
  */
 class JobModelTest {
+  private static final List<AckType> ACK_TYPES =
+      List.of(AckType.ACCEPT, AckType.RELEASE, AckType.POSTPONE);
+
   @Test
   void invariantsHoldForRandomSteps() {
     runSeeds(24);
@@ -55,6 +60,11 @@ class JobModelTest {
     private final TreeMap<Long, Long> dueTimes = new TreeMap<>();
 
     private final Map<Long, Long> leases = new TreeMap<>();
+
+    /** Resent jobs lose their place in the order of their key. */
+    private final Set<Long> resent = new HashSet<>();
+
+    private long startOffset;
     private long cancelled;
     private long expired;
 
@@ -66,15 +76,16 @@ class JobModelTest {
 
     void run() {
       for (int step = 0; step < 400; step++) {
-        switch (random.nextInt(14)) {
+        switch (random.nextInt(15)) {
           case 0, 1, 2 -> publish();
           case 3 -> queue.advance(random.nextInt(random.nextInt(20) == 0 ? 2_000_000 : 2000));
           case 4, 5 -> take();
-          case 6 -> acknowledge(random.nextBoolean() ? AckType.ACCEPT : AckType.RELEASE);
+          case 6 -> acknowledge(ACK_TYPES.get(random.nextInt(ACK_TYPES.size())));
           case 7 -> queue.scan(random.nextInt(1, 12));
           case 8, 9 -> change(NEVER);
           case 10, 11 -> change(randomDueMs());
           case 12 -> checkListing();
+          case 13 -> resend();
           default -> reconfigure();
         }
       }
@@ -113,12 +124,25 @@ class JobModelTest {
       }
     }
 
+    private void resend() {
+      if (startOffset < queue.endOffset()) {
+        long offset = random.nextLong(startOffset, queue.endOffset());
+        boolean wasFinished = dueTimes.putIfAbsent(offset, 0L) == null;
+        assertThat(queue.resend(offset)).isEqualTo(wasFinished);
+        if (wasFinished) {
+          resent.add(offset);
+        }
+      }
+    }
+
     private void take() {
       AckAndTakeResult result = queue.take(random.nextInt(1, 5));
       if (result.delivered().isEmpty()
           && !queue.rules.ordered()
           && queue.query(QueueView::scan).isEmpty()) {
-        assertThat(dueTimes.values()).as("progress").allMatch(dueMs -> dueMs > queue.nowMs);
+        assertThat(dueTimes.keySet())
+            .as("progress")
+            .allMatch(offset -> latestDueMs(offset) > queue.nowMs);
       }
       for (DeliveryRange range : result.delivered()) {
         for (long offset = range.first(); offset < range.end(); offset++) {
@@ -127,12 +151,21 @@ class JobModelTest {
       }
     }
 
+    /** A resent job may have to wait for the due time in its record. */
+    private long latestDueMs(long offset) {
+      return Math.max(
+          dueTimes.get(offset), resent.contains(offset) ? queue.publishedDueMs(offset) : 0);
+    }
+
     private void checkDelivery(long offset, long lease, List<DeliveryRange> expedited) {
       assertThat(dueTimes).as("unfinished jobs").containsKey(offset);
       long earlyMs = queue.publishedDueMs(offset) - queue.nowMs;
       if (earlyMs > 0
           && expedited.stream().noneMatch(range -> range.slice(offset, offset + 1).count() > 0)) {
         // The server defers such an event when it reads it.
+        if (resent.contains(offset)) {
+          dueTimes.put(offset, queue.publishedDueMs(offset));
+        }
         assertThat(dueTimes.get(offset)).isEqualTo(queue.publishedDueMs(offset));
         queue.ack(new Ack(AckType.DEFER, lease, offset, offset + 1, earlyMs, ""));
         return;
@@ -140,8 +173,9 @@ class JobModelTest {
       assertThat(dueTimes.put(offset, queue.nowMs + queue.rules.leaseMs()))
           .isLessThanOrEqualTo(queue.nowMs);
       leases.put(offset, lease);
-      if (isOrderedByKey) {
+      if (isOrderedByKey && !resent.contains(offset)) {
         assertThat(dueTimes.headMap(offset).keySet())
+            .filteredOn(earlier -> !resent.contains(earlier))
             .noneMatch(earlier -> JobFixture.keyOf(earlier) == JobFixture.keyOf(offset));
       }
     }
@@ -157,16 +191,20 @@ class JobModelTest {
 
     private void reconfigure() {
       int action = random.nextInt(isOrderedByKey ? 2 : 5);
-      if (action == 0) {
+      if (action == 0 && random.nextBoolean()) {
+        queue.splitReplica();
+      } else if (action == 0) {
         queue.restartReplica();
       } else if (action == 1) {
-        long startOffset = queue.endOffset() / 2;
+        startOffset = queue.endOffset() / 2;
         expired += dueTimes.headMap(startOffset).size();
         dueTimes.headMap(startOffset).clear();
         leases.keySet().retainAll(dueTimes.keySet());
         queue.trim(startOffset);
       } else if (action == 2) {
-        queue.rules = new QueueRules(1000, queue.rules.retry(), random.nextInt(3) == 0, 0, true);
+        queue.rules =
+            new QueueRules(
+                1000, queue.rules.retry(), random.nextInt(3) == 0, 1000 * random.nextInt(2), true);
       } else {
         queue.open(new ScanRules(random.nextInt(3) == 0 ? "true" : "", false));
       }

@@ -50,6 +50,80 @@ class JobUpdateTest {
   }
 
   @Test
+  void aLongerLeaseDoesNotShortenTheTimeLimitOfAJobInFlight() {
+    queue.rules = new QueueRules(1000, queue.rules.retry(), false, 60_000, true);
+    queue.publish(0);
+    queue.take(1);
+
+    queue.rules = new QueueRules(60_000, queue.rules.retry(), false, 60_000, true);
+    queue.advance(500);
+    queue.ack(RENEW);
+
+    assertThat(queue.query(QueueView::timeUntilDueMs)).isEqualTo(59_500);
+  }
+
+  @Test
+  void aNewTimeLimitCountsFromTheNextRenewal() {
+    queue.rules = new QueueRules(3_600_000, queue.rules.retry(), false, 0, true);
+    queue.publish(0);
+    queue.take(1);
+
+    queue.rules = new QueueRules(1000, queue.rules.retry(), false, 1000, true);
+    assertThat(queue.ack(RENEW).staleAcks()).isEmpty();
+    queue.advance(1000);
+
+    assertThat(queue.ack(RENEW).staleAcks()).containsExactly(RENEW);
+  }
+
+  @Test
+  void postponingABacklogJobByJobDropsNothing() {
+    int count = 5000;
+    for (long offset = 0; offset < count; offset++) {
+      queue.publish(0);
+      queue.advance(1);
+      queue.take(1);
+      queue.ack(new Ack(AckType.POSTPONE, offset + 1, offset, offset + 1, 60_000, ""));
+    }
+
+    assertThat(queue.query(QueueView::counts).scheduled()).isEqualTo(count);
+  }
+
+  @Test
+  void historyEndsWithTheAcceptanceOfARedrivenJob() {
+    queue.publish(0);
+    queue.take(1);
+    queue.ack(new Ack(AckType.REJECT, 1, 0, 1));
+    queue.ack(new Ack(AckType.REDRIVE, 0, 0, 1));
+    queue.take(1);
+
+    queue.ack(new Ack(AckType.ACCEPT, 2, 0, 1));
+
+    assertThat(history())
+        .extracting(entry -> entry.type().publicName())
+        .containsExactly("failed", "dead_lettered", "redriven", "accepted");
+  }
+
+  @Test
+  void changesAndScansOfOneOwnerLeaveSpaceForTheChangesOfAnother() {
+    JobFixture shared = new JobFixture(5 * LIMIT_BYTES);
+    QueueKey first = shared.key;
+    shared.open(ScanRules.NONE);
+    LongStream.range(0, 6000).forEach(i -> shared.publish(shared.nowMs + 1000 * (i + 1)));
+    assertThat(LongStream.range(1, 6000).allMatch(offset -> shared.change(offset, NEVER)))
+        .isFalse();
+    for (int partition = 1; partition < 10; partition++) {
+      shared.key = new QueueKey(first.topicId(), partition, first.sourceId());
+      shared.open(new ScanRules("true", false));
+      shared.scan(6000);
+    }
+
+    shared.key = first.withSource(8);
+    shared.open(ScanRules.NONE);
+
+    assertThat(shared.change(5, NEVER)).isTrue();
+  }
+
+  @Test
   void cancellationsAreRejectedAtTheLimitAndNeverEvicted() {
     LongStream.range(0, 4000).forEach(i -> queue.publish(queue.nowMs + 1000 + i));
     int cancelled = 0;

@@ -239,8 +239,10 @@ public final class QueueModel implements Runnable {
     boolean targetsDeadLetters = ackType == AckType.REDRIVE || ackType == AckType.DISCARD;
     long lease = targetsDeadLetters ? 0 : range.lease();
     long delayMs = random.nextInt(3) * 500L;
-    boolean isDelayed = ackType == AckType.RELEASE || ackType == AckType.DEFER;
-    boolean isUncounted = ackType == AckType.RETURN || ackType == AckType.DEFER;
+    boolean isDelayed =
+        ackType == AckType.RELEASE || ackType == AckType.DEFER || ackType == AckType.POSTPONE;
+    boolean isUncounted =
+        ackType == AckType.RETURN || ackType == AckType.DEFER || ackType == AckType.POSTPONE;
     boolean discardsBlocking =
         ackType == AckType.DISCARD
             && range.count() == 1

@@ -15,6 +15,8 @@ import java.util.List;
  * @param replayedQueues the existing queues and webhooks that deliver all restored events
  * @param missingQueues the queues and webhooks that existed at the time of the backup, but do not
  *     exist in the cluster
+ * @param scheduledEvents the number of restored events that are not due yet. Queues deliver them at
+ *     their original due times, even if they were cancelled or rescheduled
  * @param json the JSON returned by the server
  */
 public record RestoredBackup(
@@ -25,6 +27,7 @@ public record RestoredBackup(
     List<String> continuedQueues,
     List<String> replayedQueues,
     List<String> missingQueues,
+    long scheduledEvents,
     String json) {
 
   static RestoredBackup of(Fields fields) {
@@ -36,6 +39,7 @@ public record RestoredBackup(
         fields.texts("continued_queues"),
         fields.texts("replayed_queues"),
         fields.texts("missing_queues"),
+        fields.number("scheduled_events"),
         fields.json());
   }
 }

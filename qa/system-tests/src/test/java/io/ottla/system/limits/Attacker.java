@@ -142,8 +142,7 @@ final class Attacker implements AutoCloseable {
               .rejectedWith("GROUP_MAX_SIZE_REACHED")
               .freedBy(this::deleteGroups);
       case QUEUE_STATE ->
-          new Attack(this::changeAndRejectJobs, 1)
-              .freedBy(() -> delete("/queue/" + JOBS + "/dead"));
+          new Attack(_ -> rejectJobs(), 1).freedBy(() -> delete("/queue/" + JOBS + "/dead"));
       case SCHEDULED_EVENTS ->
           new Attack(this::schedule, 2 * DATA_GROUPS)
               .rejectedWith("too_many_delayed")
@@ -261,22 +260,23 @@ final class Attacker implements AutoCloseable {
     }
   }
 
-  /** Adds cancellations, which cannot be evicted, and their histories to the dead letters. */
-  private void changeAndRejectJobs(int number) throws Exception {
-    int count = 60;
+  /** Publishes more reminders than can be cancelled, as the first events of their partition. */
+  void publishReminders() throws Exception {
     long dayMs = Duration.ofDays(1).toMillis();
-    if (number == 0) {
-      post(
-          "/events",
-          batch(
-              JOBS,
-              count,
-              i -> event(i % DATA_GROUPS).put("id", "reminder-" + i).put("delay_ms", dayMs + i)));
-      for (int i = DATA_GROUPS; i < count; i++) {
-        post("/queue/" + JOBS + "/cancel", Api.object().put("id", "reminder-" + i));
-      }
+    for (int round = 0; round < 5; round++) {
+      post("/events", batch(JOBS, 10_000, i -> event(0).put("delay_ms", (1 + i % 2) * dayMs)));
     }
-    rejectJobs();
+  }
+
+  /** Leaves the first reminder, so that the queue has to remember each cancellation. */
+  void cancelReminder(int number) throws Exception {
+    post(
+        "/queue/" + JOBS + "/cancel",
+        Api.object().put("topic", JOBS).put("partition", 0).put("offset", number + 1));
+  }
+
+  long scheduledReminders() throws Exception {
+    return check(api.get("/queue/" + JOBS)).required("scheduled").asLong();
   }
 
   /** Two such transactions do not fit into one outbox at the same time. */

@@ -69,10 +69,18 @@ final class Bystander implements AutoCloseable {
     assertThat(take(name, expected.size(), "reject")).containsExactlyInAnyOrderElementsOf(expected);
     api.post("/queue/" + name + "/redrive", Api.object()).expect(200);
     assertThat(take(name, expected.size(), "accept")).containsExactlyInAnyOrderElementsOf(expected);
+    cancelReminder(name);
     api.delete("/queue/" + name).expect(204);
     assertThat(take(scanned, expected.size(), "accept"))
         .containsExactlyInAnyOrderElementsOf(expected);
     api.delete("/queue/" + scanned).expect(204);
+  }
+
+  private void cancelReminder(String queue) throws Exception {
+    ObjectNode reminder =
+        event("reminder", 0).put("id", queue).put("delay_ms", Duration.ofDays(1).toMillis());
+    api.post("/events", reminder).expect(201);
+    api.post("/queue/" + queue + "/cancel", Api.object().put("id", queue)).expect(200);
   }
 
   private void publishOverHttp(String name) throws Exception {

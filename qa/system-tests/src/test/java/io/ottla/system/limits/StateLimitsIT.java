@@ -117,6 +117,20 @@ class StateLimitsIT {
     bystander.assertUnaffected();
   }
 
+  @Test
+  @Order(1)
+  void cancellationsAtTheirLimitDoNotAffectAnotherToken() throws Exception {
+    attacker.publishReminders();
+    var count = new AtomicInteger();
+    List<RejectedException> errors = List.of();
+    while (errors.stream().allMatch(RejectedException::isTemporary)) {
+      errors = run(attacker::cancelReminder, 4 * CONNECTIONS, count);
+    }
+
+    assertThat(errors).extracting(RejectedException::code).contains("too_many_queues");
+    bystander.assertUnaffected();
+  }
+
   @ParameterizedTest
   @MethodSource("kinds")
   @Order(2)
@@ -135,12 +149,14 @@ class StateLimitsIT {
   @Order(3)
   void theServerRestartsWithAllKindsFull() throws Exception {
     assertAllKindsAreFull();
+    long scheduledReminders = attacker.scheduledReminders();
 
     killWhileAnOutboxIsFull();
     server.restart();
 
     bystander.assertUnaffected();
     assertAllKindsAreFull();
+    assertThat(attacker.scheduledReminders()).isEqualTo(scheduledReminders);
     await()
         .atMost(SecuredServer.TIMEOUT)
         .until(() -> distinctEndOffsets(Attacker.LARGE_TOPIC) == 1);

@@ -70,6 +70,7 @@ final class OpenTransactionFeature extends KafkaTransactionFeature {
       case SEARCH ->
           List.of(
               searchFinds("old", "stable"),
+              this::blockedJobIsNotReportedAsMissing,
               this::commit,
               searchFinds("old", "stable", "open", "blocked"));
       case STREAM ->
@@ -111,6 +112,12 @@ final class OpenTransactionFeature extends KafkaTransactionFeature {
 
     assertReadable("old", "stable", "open", "blocked");
     queue.assertDelivers("open", "blocked");
+  }
+
+  private void blockedJobIsNotReportedAsMissing() throws Exception {
+    String cancel = "POST %s/cancel {'topic':'%s','partition':0,'offset':3}";
+    assertProblem(
+        admin.send(cancel.formatted(queue.path(), topic.name())), 409, "transaction_open");
   }
 
   private void retentionStopsAtTransaction() throws Exception {

@@ -54,6 +54,7 @@ final class ReminderClient implements Client {
     }
     process(due);
     expectOnly(UNCHANGED, context.http.get(PATH + "/jobs?state=scheduled").expect(200));
+    context.coverage.add(Coverage.Feature.CHANGED_REMINDER);
   }
 
   private void process(String id) throws IOException, InterruptedException {

@@ -86,7 +86,8 @@ public final class BackupRoutes {
       List<String> leftOut,
       @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> continuedQueues,
       @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> replayedQueues,
-      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> missingQueues) {}
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> missingQueues,
+      @JsonInclude(JsonInclude.Include.NON_DEFAULT) long scheduledEvents) {}
 
   /** {@code POST /restore}: restores topics from a backup that is streamed in the request body. */
   private Reply restore(Request request, StreamingRequestBody body)
@@ -111,7 +112,8 @@ public final class BackupRoutes {
             restored.skippedTopics(),
             restoreRequest.replaysQueues() ? List.of() : restored.existingQueues(),
             restoreRequest.replaysQueues() ? restored.existingQueues() : List.of(),
-            restored.missingQueues()));
+            restored.missingQueues(),
+            restored.scheduledEvents()));
   }
 
   private static boolean parseReplaysQueues(Fields fields) throws InvalidJsonException {

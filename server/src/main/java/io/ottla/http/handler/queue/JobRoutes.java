@@ -11,6 +11,7 @@ import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.JsonBuffer;
 import io.ottla.http.json.KnownFields;
 import io.ottla.http.problem.ProblemException;
+import io.ottla.http.routing.Deduplication;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
@@ -52,9 +53,15 @@ public final class JobRoutes {
   public List<Route> routes() {
     return List.of(
         Route.of("GET", "/queue/{name}/jobs", this::list).requires(CONSUME),
-        Route.of("GET", "/queue/{name}/job", this::describe).requires(CONSUME),
-        Route.of("POST", "/queue/{name}/cancel", this::cancel).requires(MANAGE_QUEUE),
-        Route.of("POST", "/queue/{name}/reschedule", this::reschedule).requires(MANAGE_QUEUE),
+        Route.of("GET", "/queue/{name}/job", this::describe)
+            .deduplicatesBy(Deduplication.ID)
+            .requires(CONSUME),
+        Route.of("POST", "/queue/{name}/cancel", this::cancel)
+            .deduplicatesBy(Deduplication.ID)
+            .requires(MANAGE_QUEUE),
+        Route.of("POST", "/queue/{name}/reschedule", this::reschedule)
+            .deduplicatesBy(Deduplication.ID)
+            .requires(MANAGE_QUEUE),
         Route.listing("/queue/{name}/history", this::throughput).requires(DESCRIBE));
   }
 

@@ -106,6 +106,9 @@ public final class QueueEventRoutes {
         .forEach(
             partition -> keysByHash.put(Lease.partitionHashOf(partition.key()), partition.key()));
     Map<QueueKey, List<Ack>> acks = groupByPartition(parsed, keysByHash);
+    if (parsed.stream().anyMatch(item -> item.ack.type() == AckType.POSTPONE)) {
+      orProblem(queue.requireJobs());
+    }
     checkReleaseDelays(queue, acks);
     long leaseId =
         identity.isEmpty()
@@ -205,10 +208,7 @@ public final class QueueEventRoutes {
     long eventCount = 0;
     for (String name : ACK_TYPES) {
       for (String text : fields.oneOrMoreTexts(name)) {
-        AckType ackType =
-            name.equals("postpone")
-                ? AckType.DEFER
-                : AckType.valueOf(name.toUpperCase(Locale.ROOT));
+        AckType ackType = AckType.valueOf(name.toUpperCase(Locale.ROOT));
         Lease lease =
             Lease.parse(text)
                 .orElseThrow(() -> fields.invalid(name, "must contain leases returned by /take"));

@@ -72,6 +72,7 @@ public final class RestoreBackup {
    * @param existingQueues the queues and webhooks in the cluster that consume the restored topics
    * @param missingQueues the queues and webhooks named in the backup that do not exist in the
    *     cluster; they are not restored
+   * @param scheduledEvents the number of restored events that are not due yet
    */
   public record RestoreResult(
       String cluster,
@@ -79,7 +80,8 @@ public final class RestoreBackup {
       long groups,
       List<String> skippedTopics,
       List<String> existingQueues,
-      List<String> missingQueues) {}
+      List<String> missingQueues,
+      long scheduledEvents) {}
 
   /**
    * Reads an entire backup and restores it. If the restore is rejected, no topic becomes visible. A

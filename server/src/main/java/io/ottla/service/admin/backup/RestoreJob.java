@@ -81,6 +81,9 @@ final class RestoreJob implements BackupVisitor, AutoCloseable {
   /** The state of the restore; null until the backup header has been read. */
   private @Nullable RestoreTarget target;
 
+  /** The number of events that are not due yet, by topic id. */
+  private final Map<UUID, Long> scheduledCounts = new HashMap<>();
+
   private record RestoreTarget(
       Cluster cluster,
       BackupHeader header,
@@ -216,6 +219,9 @@ final class RestoreJob implements BackupVisitor, AutoCloseable {
               batch.baseOffset(),
               batch.bytes(),
               pendingDelays(topic, batch));
+      for (Delay delay : append.delays()) {
+        scheduledCounts.merge(topic.id(), (long) delay.end() - delay.first(), Long::sum);
+      }
       int appendBytes = DataEntryCodec.sizeBytes(append);
       if (appends.size() == MAX_COMMANDS_PER_ENTRY
           || (!appends.isEmpty()
@@ -369,13 +375,23 @@ final class RestoreJob implements BackupVisitor, AutoCloseable {
         groups,
         existingQueues.size(),
         request.replaysQueues());
+    long scheduledEvents =
+        published.stream().mapToLong(topic -> scheduledCounts.getOrDefault(topic.id(), 0L)).sum();
+    if (scheduledEvents > 0) {
+      LOG.warn(
+          "restored jobs are due at their original times, even if they were cancelled or"
+              + " rescheduled: cluster={} events={}",
+          cluster.name(),
+          scheduledEvents);
+    }
     return new RestoreBackup.RestoreResult(
         cluster.name(),
         published.stream().map(Topic::name).toList(),
         groups,
         skippedTopics,
         existingQueues,
-        target().header().queues().stream().filter(name -> view.queue(name).isEmpty()).toList());
+        target().header().queues().stream().filter(name -> view.queue(name).isEmpty()).toList(),
+        scheduledEvents);
   }
 
   private void publish(MetadataCommand.FinishRestore command) throws RestoreRejectedException {

@@ -330,6 +330,7 @@ paths:
                   continued_queues: {type: array, items: {type: string}, description: 'With `queues=continue`: the existing queues of the restored topics'}
                   replayed_queues: {type: array, items: {type: string}, description: 'With `queues=replay`: the existing queues of the restored topics'}
                   missing_queues: {type: array, items: {type: string}, description: 'Queues that existed at the time of the backup, but do not exist in the cluster. Backups do not include queues.'}
+                  scheduled_events: {type: integer, format: int64, description: 'The number of restored events that are not due yet, if any. They have their original due times, even if they were cancelled or rescheduled.'}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}

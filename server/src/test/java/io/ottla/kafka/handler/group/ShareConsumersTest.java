@@ -116,6 +116,28 @@ class ShareConsumersTest {
   }
 
   @Test
+  void renewalFailsAfterTheTimeLimit() {
+    var retry = new RetryPolicy(5, 3_600_000, 3_600_000);
+    var settings =
+        new QueueSettings(
+            QueueSettings.EARLIEST, 3_600_000, retry, false, false, Optional.empty(), false, 1000);
+    GroupClusterFixture.unwrap(
+        fixture
+            .services
+            .queues(Permissions.ALL, Action.MANAGE_QUEUE)
+            .createOrUpdate(fixture.cluster(), name, List.of(name), queue -> queue.with(settings)));
+
+    try (var consumer = consumer()) {
+      poll(consumer).forEach(record -> consumer.acknowledge(record, RENEW));
+      assertThat(consumer.acquisitionLockTimeoutMs()).contains(1000);
+      await().atMost(Duration.ofMinutes(1)).until(() -> counts().inFlight() == 0);
+
+      assertThat(consumer.commitSync().values().iterator().next())
+          .containsInstanceOf(InvalidRecordStateException.class);
+    }
+  }
+
+  @Test
   void lateAcknowledgementFailsIfAnotherMemberAcquiredRecord() throws Exception {
     setGroupConfig("share.record.lock.duration.ms", "1000");
     try (var slow = consumer();
