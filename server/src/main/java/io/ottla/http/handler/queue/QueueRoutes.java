@@ -262,11 +262,17 @@ public final class QueueRoutes {
   }
 
   private Reply list(Request request) throws InvalidJsonException, ProblemException {
-    Optional<String> cluster = request.fields(Set.of("cluster")).text("cluster");
+    Fields fields = request.fields(Set.of("cluster", "topic", "webhooks"));
+    Optional<String> topic = fields.text("topic");
+    boolean includesWebhooks = fields.bool("webhooks").orElse(true);
+    List<ServedQueue> selected =
+        orProblem(services.queues(request.permissions(), DESCRIBE).list(fields.text("cluster")))
+            .stream()
+            .filter(queue -> includesWebhooks || queue.queue().webhook().isEmpty())
+            .filter(queue -> topic.isEmpty() || queue.partition(topic.get(), 0).isPresent())
+            .toList();
     List<QueueJson> queues = new ArrayList<>();
-    for (ServedQueue queue :
-        ServedQueue.batched(
-            orProblem(services.queues(request.permissions(), DESCRIBE).list(cluster)))) {
+    for (ServedQueue queue : ServedQueue.batched(selected)) {
       queues.add(QueueJson.of(services, request.permissions(), queue));
     }
     return Reply.json(200, new QueueListJson(queues));

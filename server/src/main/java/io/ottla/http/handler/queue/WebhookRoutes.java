@@ -59,6 +59,8 @@ public final class WebhookRoutes {
       Set.of("url", "secret", "headers", "forward_headers", "ca_certificate", "restricted");
 
   private static final Set<String> CLUSTER_FIELD = Set.of("cluster");
+  private static final Set<String> LIST_FIELDS =
+      Set.of("cluster", "search", "topic", "state", "condition", "with_summary", "limit", "after");
   private static final int DEFAULT_WEBHOOKS_PER_PAGE = 100;
   private static final int MAX_WEBHOOKS_PER_PAGE = 1000;
   private static final int DEFAULT_ATTEMPTS_PER_PAGE = 50;
@@ -167,11 +169,17 @@ public final class WebhookRoutes {
   }
 
   record WebhookListJson(
-      List<WebhookJson> webhooks, int total, Map<String, Integer> states, Optional<String> next) {}
+      List<WebhookJson> webhooks,
+      int total,
+      Map<String, Integer> states,
+      Optional<WebhookSummary.SummaryJson> summary,
+      Optional<String> next) {}
 
   private Reply list(Request request) throws InvalidJsonException, ProblemException {
-    Fields fields = request.fields(Set.of("cluster", "search", "topic", "state", "limit", "after"));
+    Fields fields = request.fields(LIST_FIELDS);
     Optional<String> wantedState = fields.text("state");
+    Optional<String> condition = WebhookSummary.parseCondition(fields);
+    boolean needsSummary = fields.bool("with_summary").orElse(false) || condition.isPresent();
     int limit = fields.integer("limit", 0, MAX_WEBHOOKS_PER_PAGE).orElse(DEFAULT_WEBHOOKS_PER_PAGE);
     String after = fields.text("after").orElse("");
     Map<String, Integer> counts = new LinkedHashMap<>();
@@ -185,11 +193,18 @@ public final class WebhookRoutes {
     Function<ServedQueue, WebhookState> stateOf =
         queue -> Objects.requireNonNull(states.get(queue.queue().id()));
     states.values().forEach(state -> counts.merge(state.text(), 1, Integer::sum));
-    List<ServedQueue> remaining =
+    Optional<WebhookSummary> summary =
+        needsSummary ? Optional.of(WebhookSummary.query(matches, stateOf)) : Optional.empty();
+    List<ServedQueue> selected =
         matches.stream()
             .filter(queue -> wantedState.map(stateOf.apply(queue).text()::equals).orElse(true))
-            .filter(queue -> cursorOf(queue).compareTo(after) > 0)
+            .filter(
+                queue ->
+                    condition.isEmpty()
+                        || summary.orElseThrow().hasCondition(queue, condition.get()))
             .toList();
+    List<ServedQueue> remaining =
+        selected.stream().filter(queue -> cursorOf(queue).compareTo(after) > 0).toList();
     List<WebhookJson> page = new ArrayList<>();
     for (ServedQueue queue : ServedQueue.batched(remaining.stream().limit(limit).toList())) {
       toJsonUnlessDeleted(request, queue, stateOf.apply(queue)).ifPresent(page::add);
@@ -198,8 +213,10 @@ public final class WebhookRoutes {
         limit > 0 && remaining.size() > limit
             ? Optional.of(cursorOf(remaining.get(limit - 1)))
             : Optional.empty();
-    int total = wantedState.map(counts::get).orElse(matches.size());
-    return Reply.json(200, new WebhookListJson(page, total, counts, next));
+    return Reply.json(
+        200,
+        new WebhookListJson(
+            page, selected.size(), counts, summary.map(WebhookSummary::toJson), next));
   }
 
   private Optional<WebhookJson> toJsonUnlessDeleted(

@@ -2250,6 +2250,14 @@ paths:
       summary: List queues, including webhooks
       parameters:
         - $ref: '#/components/parameters/Cluster'
+        - name: topic
+          in: query
+          description: Only queues that read this topic
+          schema: {type: string}
+        - name: webhooks
+          in: query
+          description: Whether to include webhooks
+          schema: {type: boolean, default: true}
       responses:
         '200':
           description: The queues
@@ -2728,6 +2736,14 @@ paths:
           in: query
           description: Only webhooks in this state
           schema: {type: string, enum: [sending, throttled, down, paused]}
+        - name: condition
+          in: query
+          description: Only webhooks in this condition, which is their `state`, or their `status` while they are sending. Implies `with_summary`.
+          schema: {type: string, enum: [down, throttled, paused, losing_events, stalled, failing, blocked, dead_letters, retrying, ok]}
+        - name: with_summary
+          in: query
+          description: Whether to return `summary`, for which the server examines the partitions of every matching webhook
+          schema: {type: boolean, default: false}
         - name: limit
           in: query
           description: The page size; 0 returns only the counts
@@ -5808,7 +5824,18 @@ components:
       properties:
         webhooks: {description: Sorted by cluster and name, type: array, items: {$ref: '#/components/schemas/Webhook'}}
         total: {description: The number of matches on all pages, type: integer}
-        states: {description: The number of webhooks in each state that match the other conditions, type: object, additionalProperties: {type: integer}}
+        states: {description: The number of webhooks in each state that match `search` and `topic`, type: object, additionalProperties: {type: integer}}
+        summary:
+          description: Covers all webhooks that match `search` and `topic`. Null unless it was requested.
+          type: [object, 'null']
+          required: [conditions, backlog, lag_by_topic]
+          properties:
+            conditions: {description: The number of webhooks in each condition that occurs, type: object, additionalProperties: {type: integer}}
+            backlog: {description: The sum of their unfinished events without scheduled events and dead letters, type: integer, format: int64}
+            lag_by_topic:
+              description: The largest backlog of one webhook in each topic, by `CLUSTER/TOPIC`
+              type: object
+              additionalProperties: {type: integer, format: int64}
         next: {description: Null on the last page, type: [string, 'null']}
 
     Resend:
