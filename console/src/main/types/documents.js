@@ -50,7 +50,7 @@ var Partition;
  * @typedef {{topic_id: string, name: string, cluster: string, internal: boolean, num_partitions: number, retention_hours: number,
  *   retention_ms: number, retention_bytes: number, segment_bytes: number, compression: string, cleanup_policy: string,
  *   max_record_bytes: number, timestamp_type: string, replication_factor: ?number, configs: !Object<string, string>,
- *   created_at: string, queues: !Array<string>, partitions: !Array<Partition>}}
+ *   created_at: string, partitions: !Array<Partition>}}
  */
 var TopicDocument;
 
@@ -76,7 +76,7 @@ var EventDocument;
 /**
  * @typedef {{events: !Array<EventDocument>, cursor: (string|undefined), scanned_events: number, remaining_events: number,
  *   next_offset: number, end_offset: number, last_stable_offset: number, topic_id: (string|undefined), consumer_id: (number|undefined),
- *   skipped: (!Array<SkippedRange>|undefined)}}
+ *   skipped: (!Array<SkippedRange>|undefined), filter_errors: (number|undefined), scan_limit_reached: (boolean|undefined)}}
  */
 var EventsResponse;
 
@@ -155,7 +155,7 @@ var OpenApiPart;
 
 /**
  * @typedef {{code: (string|undefined), detail: (string|undefined), retriable: (boolean|undefined), reasons: (!Array<string>|undefined),
- *   status: (number|undefined)}}
+ *   status: (number|undefined), field: (string|undefined)}}
  */
 var ProblemDocument;
 
@@ -172,11 +172,63 @@ var ProblemDocument;
 var Lists;
 
 /**
- * @typedef {{name: string, cluster: string, topics: !Array<string>, paused: boolean, webhook: boolean, retrying: number, dead: number,
- *   oldest_at: ?string, max_deliveries: number, retry_backoff_ms: number, retry_backoff_max_ms: number,
- *   blocked_by: !Array<{deliveries: number, due_at: ?string}>, recent_failures: !Array<{at: string, reason: string}>}}
+ * @typedef {{new: number, in_flight: number, scheduled: number, retrying: number, blocked: number, unscanned: number, dead: number,
+ *   accepted: number, cancelled: number, filtered: number, expired: number, dropped: number, stalled: boolean, oldest_at: ?string}}
+ */
+var QueueCounts;
+
+/**
+ * A queue, which also has the fields of `QueueCounts`.
+ *
+ * @typedef {{name: string, cluster: string, topics: !Array<string>, paused: boolean, webhook: boolean, status: string, filter: ?string,
+ *   ordered: (boolean|string), lease_ms: number, time_limit_ms: number, max_deliveries: number, retry_backoff_ms: number,
+ *   retry_backoff_max_ms: number, last_worker_at: ?string, by_topic: !Object<string, QueueCounts>,
+ *   blocked_keys: !Array<{blocked: number}>, blocked_by: !Array<{deliveries: number, due_at: ?string}>,
+ *   recent_failures: !Array<{at: string, reason: string}>}}
  */
 var QueueDocument;
+
+/** @typedef {{until: string, interval_ms: number, accepted: !Array<?number>, failed: !Array<?number>}} */
+var ThroughputDocument;
+
+/**
+ * A job, which also has the fields of `EventDocument`.
+ *
+ * @typedef {{state: string, delivery: number, due_at: ?string, lease_expires_at: ?string, last_error: ?string,
+ *   history: !Array<{at: string, type: string, delivery: number, reason: ?string}>}}
+ */
+var JobDocument;
+
+/** @typedef {{at: string, succeeded: boolean, status: number, duration_ms: number, test: boolean, id: ?string, response: ?string, error: ?string}} */
+var AttemptDocument;
+
+/** @typedef {{attempts: !Array<AttemptDocument>, next: ?string}} */
+var AttemptList;
+
+/**
+ * An outgoing webhook, which also has the fields of `QueueDocument`.
+ *
+ * @typedef {{state: string, url: ?string, secret: ?string, headers: ?Object<string, string>, ca_certificate: ?string, restricted: boolean,
+ *   forward_headers: !Array<string>, logged_attempts: number, success_rate: ?number, last_attempt: ?AttemptDocument}}
+ */
+var WebhookDocument;
+
+/**
+ * @typedef {{webhooks: !Array<WebhookDocument>, total: number, next: ?string,
+ *   summary: ?{conditions: !Object<string, number>, backlog: number, lag_by_topic: !Object<string, number>}}}
+ */
+var WebhookPage;
+
+/**
+ * @typedef {{name: string, cluster: string, topic: string, topic_exists: boolean, path: string, verification: string, id_from: ?string,
+ *   key_from: ?string, keep_headers: !Array<string>, tolerance_ms: ?number, previous_secret_expires_at: ?string, accepted: number,
+ *   repeated: number, rejected: number, last_accepted_at: ?string,
+ *   recent_rejections: !Array<{at: string, status: number, code: string, detail: string}>}}
+ */
+var IncomingWebhookDocument;
+
+/** @typedef {{incoming_webhooks: !Array<IncomingWebhookDocument>}} */
+var IncomingWebhookList;
 
 /** @typedef {{queues: !Array<QueueDocument>}} */
 var QueueList;

@@ -92,14 +92,15 @@ export async function fetchDisks(signal) {
 /**
  * Shows one line per alert, or a single healthy status. Polls less often than other views, because metrics are computed per request.
  *
- * @param {{about: (string|undefined)}} properties `about` restricts the list to alerts that contain this text
+ * @param {{about: (string|undefined), isEmpty: (boolean|undefined)}} properties `about` restricts the list to alerts that contain this text;
+ *   `isEmpty` means that there are no topics
  */
-export function Alerts({ about = '' }) {
+export function Alerts({ about = '', isEmpty = false }) {
   const live = useLive(fetchAlerts, [], 10_000);
   return h(Loaded, { live }, (all) => {
     const alerts = all.filter(({ text }) => text.includes(about));
     return alerts.length === 0
-      ? !live.problem && h(HealthStatus, { tone: 'good' }, 'All topics are available.')
+      ? !live.problem && h(HealthStatus, { tone: 'good' }, isEmpty ? 'The server is ready.' : 'All topics are available.')
       : alerts.map(({ text, isError }) => h(Notice, { key: text, kind: isError ? 'error' : 'warning' }, text));
   });
 }

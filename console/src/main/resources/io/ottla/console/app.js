@@ -5,21 +5,26 @@ import { isSignedIn, onUnauthorized, signIn } from './api.js';
 import { Cluster } from './cluster.js';
 import { Group } from './group.js';
 import { Groups } from './groups.js';
+import { IncomingWebhook } from './incoming.js';
 import { Overview } from './overview.js';
 import { isReadOnly, loadPermissions, principalName, setReadOnly } from './permissions.js';
 import { h, render, useEffect, useErrorBoundary, useState } from './preact.js';
-import { Queue, Queues } from './queues.js';
+import { Queue } from './queue.js';
+import { Queues } from './queues.js';
 import { Reference } from './reference.js';
 import { link, updateQuery, useRoute } from './route.js';
 import { Topic } from './topic.js';
 import { Topics } from './topics.js';
 import { Checkbox, Field, Form, Icon, Notice, View } from './ui.js';
+import { Webhook } from './webhook.js';
+import { Webhooks } from './webhooks.js';
 
 const SECTIONS = [
   ['', 'Overview'],
   ['topics', 'Topics'],
   ['groups', 'Groups'],
   ['queues', 'Queues'],
+  ['webhooks', 'Webhooks'],
   ['access', 'Access'],
   ['api', 'API'],
 ];
@@ -43,7 +48,13 @@ function viewOf([section = '', ...names]) {
     case 'queues':
       return h(Queues, { key });
     case 'queue':
-      return h(Queue, { key, cluster: names[0], name: names[1] });
+      return h(Queue, { key, cluster: names[0], name: names[1], tab: names[2] });
+    case 'webhooks':
+      return h(Webhooks, { key: section, tab: names[0] });
+    case 'webhook':
+      return h(Webhook, { key, cluster: names[0], name: names[1], tab: names[2] });
+    case 'incoming':
+      return h(IncomingWebhook, { key, cluster: names[0], name: names[1] });
     case 'access':
       return h(Access, { key: section, tab: names[0] });
     case 'api':
@@ -109,7 +120,8 @@ function ErrorBoundary({ children }) {
 
 /** Returns whether a route belongs to a navigation section, such as `topic` to `topics`, or `cluster` to the overview. */
 function isInSection([first = ''], section) {
-  return section === '' ? first === '' || first === 'cluster' : first === section || `${first}s` === section;
+  const parent = { cluster: '', incoming: 'webhooks' }[first] ?? `${first}s`;
+  return first === section || parent === section;
 }
 
 function skipToView(event) {

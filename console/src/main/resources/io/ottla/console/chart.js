@@ -14,8 +14,8 @@ const POINT_MARKER_THRESHOLD = 12;
 /**
  * A line or bar chart over time. The caption shows the legend and the values under the pointer.
  *
- * @param {{label: string, times: !Array<number>, series: !Array<{name: string, values: !Array<?number>}>, format: function(number): string,
- *   bars: (boolean|undefined), onPick: ((function(number, number): void)|undefined)}} properties
+ * @param {{label: string, times: !Array<number>, series: !Array<{name: string, values: !Array<?number>, isFailure: (boolean|undefined)}>,
+ *   format: function(number): string, bars: (boolean|undefined), onPick: ((function(number, number): void)|undefined)}} properties
  *   `times` are evenly spaced epoch milliseconds. `onPick` receives the time range of a drag selection or of a clicked bar.
  */
 export function Chart({ label, times, series, format, bars = false, onPick }) {
@@ -51,11 +51,15 @@ export function Chart({ label, times, series, format, bars = false, onPick }) {
       'figcaption',
       null,
       label,
-      series.length > 1 && h('span', null, series.map((each, index) => h('span', { key: each.name, class: `line ${COLOURS[index].slice(2)}` }, each.name))),
+      series.length > 1 && h('span', null, series.map((each, index) => h('span', { key: each.name, class: `line ${colourOf(each, index).slice(2)}` }, each.name))),
       h('span', { class: 'readout', ref: readout }),
     ),
     h('div', { ref: container, role: 'img', 'aria-label': `${label}. ${highest}` }),
   );
+}
+
+function colourOf(series, index) {
+  return series.isFailure ? '--bad' : COLOURS[index];
 }
 
 /** Creates the chart in `container`. Event handlers read the current properties from the ref `latestProps`. */
@@ -80,8 +84,8 @@ function draw(container, data, latestProps, readout) {
         {},
         ...series.map((each, index) => ({
           label: each.name,
-          stroke: colour(COLOURS[index]),
-          fill: bars ? colour(COLOURS[index]) : colour(COLOURS[index]).replace(')', ', 0.07)'),
+          stroke: colour(colourOf(each, index)),
+          fill: bars ? colour(colourOf(each, index)) : colour(colourOf(each, index)).replace(')', ', 0.07)'),
           width: bars ? 0 : 1.5,
           points: { show: (self, line) => !bars && self.data[line].filter((value) => value !== null).length < POINT_MARKER_THRESHOLD, size: 5 },
           paths: bars ? uPlot.paths.bars({ size: [0.75, 64], align: 1 }) : undefined,

@@ -1,15 +1,20 @@
 /** The event table. */
 
 import { eventRef, isTombstone, Tombstone } from './event.js';
-import { textOf, time } from './format.js';
+import { pluralize, textOf, time } from './format.js';
+import { prettyPrint } from './json.js';
 import { h } from './preact.js';
-import { updateQuery } from './route.js';
+import { updateQuery, useRoute } from './route.js';
+import { Notice } from './ui.js';
 
 /** Keys and values are truncated to this length. */
 const MAX_DISPLAY_CHARACTERS = 300;
 
+/** An expanded value is truncated to this length. */
+const MAX_EXPANDED_CHARACTERS = 3000;
+
 /** Returns a single-line preview of the event's value. */
-function preview(event) {
+export function preview(event) {
   if (isTombstone(event)) {
     return h(Tombstone);
   }
@@ -22,12 +27,21 @@ function preview(event) {
   return parts.map((part, index) => (index % 2 === 0 ? part : h('span', { class: 'muted' }, part))); // dim the field names
 }
 
-function truncate(text) {
-  return text.length > MAX_DISPLAY_CHARACTERS ? `${text.slice(0, MAX_DISPLAY_CHARACTERS)}…` : text;
+/** Returns the event's value on several lines. */
+function expanded(event) {
+  if (isTombstone(event) || event.value === undefined) {
+    return preview(event);
+  }
+  return event.value.length > MAX_EXPANDED_CHARACTERS ? truncate(event.value, MAX_EXPANDED_CHARACTERS) : truncate(prettyPrint(event.value), MAX_EXPANDED_CHARACTERS);
+}
+
+function truncate(text, maxLength = MAX_DISPLAY_CHARACTERS) {
+  return text.length > maxLength ? `${text.slice(0, maxLength)}…` : text;
 }
 
 /** A table of events; clicking a row opens its details. The header shows the first date, and a row shows a date only when it changes. */
 export function EventList({ events, label }) {
+  const isExpanded = useRoute().query.expand === 'true';
   if (events.length === 0) {
     return null;
   }
@@ -38,21 +52,26 @@ export function EventList({ events, label }) {
     { class: 'rows', tabIndex: 0, role: 'group', 'aria-label': label },
     h(
       'table',
-      { class: 'events', 'aria-label': label },
+      { class: isExpanded ? 'events expanded' : 'events', 'aria-label': label },
       h('thead', null, h('tr', null, headings.map((name, index) => h('th', { scope: 'col', class: index === 3 ? 'number' : '' }, name)))),
-      h('tbody', null, events.map((event, index) => h(Row, { key: eventRef(event), event, previousDay: dayAt(index - 1) }))),
+      h('tbody', null, events.map((event, index) => h(Row, { key: eventRef(event), event, isExpanded, previousDay: dayAt(index - 1) }))),
     ),
   );
 }
 
-function Row({ event, previousDay }) {
+function Row({ event, isExpanded, previousDay }) {
   const [day, clock] = time(event.timestamp).split(' ');
   return h(
     'tr',
     { onClick: () => updateQuery({ event: eventRef(event) }) },
     h('td', { class: 'time' }, h('span', { class: day === previousDay ? 'visually-hidden' : 'day' }, `${day} `), clock),
     h('td', { class: 'text key', dir: 'auto' }, event.key_base64 === undefined ? truncate(event.key ?? '') : h('i', null, `bytes ${event.key_base64}`)),
-    h('td', { class: 'text value', dir: 'auto' }, preview(event)),
+    h('td', { class: 'text value', dir: 'auto' }, isExpanded ? expanded(event) : preview(event)),
     h('td', { class: 'number' }, h('button', { type: 'button', class: 'plain link', 'aria-label': `Open event ${event.partition} / ${event.offset}` }, `${event.partition} / ${event.offset}`)),
   );
+}
+
+/** Warns about events that are not shown because the filter expression failed on them. */
+export function FilterErrors({ count }) {
+  return count > 0 && h(Notice, { kind: 'warning' }, `The filter failed on ${pluralize(count, 'event')}, for example because a field is missing. Such events do not match.`);
 }

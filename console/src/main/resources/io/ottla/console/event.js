@@ -39,20 +39,25 @@ export function eventRef(event) {
   return `${event.partition}-${event.offset}`;
 }
 
-/** Shows the event that `reference` identifies. If it was deleted, shows an error rather than the next event. */
+/** Returns an event's key as text, or null if it has none. */
+export function keyText(event) {
+  return event.key_base64 === undefined ? (event.key ?? null) : `bytes ${event.key_base64}`;
+}
+
+/** Fetches the event that `reference` identifies. If it was deleted, throws an error rather than returning the next event. */
+export async function fetchEvent(cluster, topic, reference, signal) {
+  const [partition, offset] = reference.split('-');
+  const { events } = await searchPage({ cluster, topic, filters: { partition, offset }, cursor: null, limit: 1 }, signal);
+  if (events.length === 0 || eventRef(events[0]) !== reference) {
+    throw new Error('There is no event at this offset. Retention or compaction may have removed it.');
+  }
+  return events[0];
+}
+
+/** Shows the event that `reference` identifies. */
 export function EventDialog({ reference, cluster, topic, onClose }) {
   const [partition, offset] = reference.split('-');
-  const live = useLive(
-    async (signal) => {
-      const { events } = await searchPage({ cluster, topic, filters: { partition, offset }, cursor: null, limit: 1 }, signal);
-      if (events.length === 0 || eventRef(events[0]) !== reference) {
-        throw new Error('There is no event at this offset. Retention or compaction may have removed it.');
-      }
-      return events[0];
-    },
-    [reference],
-    0,
-  );
+  const live = useLive((signal) => fetchEvent(cluster, topic, reference, signal), [reference], 0);
   return h(Dialog, { title: `${topic} · partition ${partition} · offset ${offset}`, onClose, isWide: true }, h(Loaded, { live }, (event) => h(Details, { event, cluster, topic })));
 }
 
@@ -69,7 +74,7 @@ function Details({ event, cluster, topic }) {
         ['Time', `${time(event.timestamp)} (${event.timestamp})`],
         ['UID', event.uid],
         ...(event.due_at_ms === undefined ? [] : [['Due', `${time(event.due_at_ms)} (${event.due_at_ms})`]]),
-        ['Key', event.key_base64 !== undefined ? h('code', null, `bytes ${event.key_base64}`) : event.key === null || event.key === undefined ? h('i', null, 'none') : h('code', { dir: 'auto' }, event.key)],
+        ['Key', keyText(event) === null ? h('i', null, 'none') : h('code', { dir: 'auto' }, keyText(event))],
         ...headers.map((header) => [`Header ${header.name}`, header.value === null ? h('i', null, 'none') : h('code', { dir: 'auto' }, header.value ?? `bytes ${header.value_base64}`)]),
         ...(isTombstone(event) ? [['Value', h(Tombstone)]] : []),
       ],
@@ -88,7 +93,7 @@ function Details({ event, cluster, topic }) {
 }
 
 /** Shows the value as a JSON tree, text or a hex dump. */
-function Value({ event }) {
+export function Value({ event }) {
   const isJson = event.value !== undefined && event.value_base64 === undefined && event.value_text === undefined;
   const formats = isJson ? ['tree', 'text', 'hex'] : ['text', 'hex'];
   const [format, setFormat] = useState(formats[0]);

@@ -2,7 +2,7 @@
 
 import { get, pathOf } from './api.js';
 import { Chart } from './chart.js';
-import { EventList } from './event-list.js';
+import { EventList, FilterErrors } from './event-list.js';
 import { EventDialog } from './event.js';
 import { number, time, withTimeZone } from './format.js';
 import { useLive } from './live.js';
@@ -12,10 +12,11 @@ import { exportEvents, searchPage } from './search.js';
 import { Tail } from './tail.js';
 import { Checkbox, ErrorNotice, Field, Notice } from './ui.js';
 
-const FILTERS = ['key', 'text', 'header', 'pointer', 'equals', 'partition', 'offset', 'since', 'until'];
+const FILTERS = ['key', 'text', 'filter', 'header', 'pointer', 'equals', 'partition', 'offset', 'since', 'until'];
 const LABELS = {
   key: 'Key',
   text: 'Text in the value',
+  filter: 'Filter expression',
   header: 'Header',
   pointer: 'Field in the value',
   equals: 'Field equals',
@@ -39,7 +40,7 @@ function pointerOf(field) {
   return field === '' || field.startsWith('/') ? field : `/${field.replaceAll('~', '~0').replaceAll('/', '~1').replaceAll('.', '/')}`;
 }
 
-/** The event browser. The URL parameter `tail` enables live tail, `event` opens an event, and the others are filters. */
+/** The event browser. The URL parameter `tail` enables live tail, `expand` expands values, `event` opens an event, and the others are filters. */
 export function Events({ cluster, topic }) {
   const { query } = useRoute();
   const urlFilters = Object.fromEntries(FILTERS.map((name) => [name, query[name] ?? '']));
@@ -47,11 +48,13 @@ export function Events({ cluster, topic }) {
   const recent = useMemo(() => last && new Date(Date.now() - Number(last) * 60_000).toISOString(), [last]);
   const filters = { ...urlFilters, pointer: pointerOf(urlFilters.pointer), since: urlFilters.since || recent };
   const isTail = query.tail === 'true';
+  const hasSearchFilters = ['key', 'text', 'header', 'pointer'].some((name) => filters[name]);
   return [
     h(Volume, { cluster, topic, filters }),
-    h(Filters, { key: JSON.stringify([urlFilters, query.utc]), filters: urlFilters, last, isTail }),
+    h(Filters, { key: JSON.stringify([urlFilters, query.utc]), filters: urlFilters, last, isTail, isExpanded: query.expand === 'true' }),
+    (isTail || filters.offset) && hasSearchFilters && h(Notice, { kind: 'warning' }, `Only the partition and the filter expression apply ${isTail ? 'to new events' : 'from an offset'}.`),
     isTail
-      ? h(Tail, { key: 'tail', cluster, topic, partition: filters.partition })
+      ? h(Tail, { key: `tail ${filters.partition} ${filters.filter}`, cluster, topic, partition: filters.partition, filter: filters.filter })
       : h(SearchResults, { key: `found ${JSON.stringify(filters)}`, cluster, topic, filters }),
     query.event && h(EventDialog, { key: query.event, reference: query.event, cluster, topic, onClose: () => updateQuery({ event: '' }) }),
   ];
@@ -97,7 +100,7 @@ function Volume({ cluster, topic, filters }) {
   });
 }
 
-function Filters({ filters, last, isTail }) {
+function Filters({ filters, last, isTail, isExpanded }) {
   const local = (text) => (/T.*Z$/.test(text) && Date.parse(text) ? time(Date.parse(text)) : text);
   const [typed, setTyped] = useState({ ...filters, since: local(filters.since), until: local(filters.until) });
   const [showsMore, setShowsMore] = useState(FILTERS.slice(2).some((name) => filters[name]));
@@ -125,10 +128,12 @@ function Filters({ filters, last, isTail }) {
     hasFilters && h('button', { type: 'button', onClick: clear }, 'Clear'),
     h('button', { type: 'button', class: 'plain link', 'aria-expanded': showsMore, onClick: () => setShowsMore(!showsMore) }, 'More filters'),
     h(Checkbox, { label: 'Follow new events', checked: isTail, onInput: (checked) => updateQuery({ tail: checked ? 'true' : '' }) }),
+    h(Checkbox, { label: 'Expand values', checked: isExpanded, onInput: (checked) => updateQuery({ expand: checked ? 'true' : '' }) }),
     showsMore &&
       h(
         'div',
         { class: 'fields card' },
+        h('div', { class: 'full' }, field('filter', { class: 'text', placeholder: 'value.total > 100 && key.startsWith("eu-")', hint: 'A CEL expression over topic, key, headers, timestamp and value.' })),
         field('header', { placeholder: 'name or name:value' }),
         field('pointer', { placeholder: 'customer.id' }),
         typed.pointer && field('equals'),
@@ -142,13 +147,13 @@ function Filters({ filters, last, isTail }) {
 
 /** Search results. They are fetched page by page, so that the search can report progress and be cancelled. */
 function SearchResults({ cluster, topic, filters }) {
-  const [state, setState] = useState({ events: [], cursor: undefined, scanned: 0, remaining: null, isRunning: true, problem: null });
+  const [state, setState] = useState({ events: [], cursor: undefined, scanned: 0, filterErrors: 0, remaining: null, isRunning: true, problem: null });
   const abortController = useRef(new AbortController());
 
   const search = async (from, targetCount) => {
     abortController.current = new AbortController();
     const { signal } = abortController.current;
-    let { events, cursor, scanned } = from;
+    let { events, cursor, scanned, filterErrors } = from;
     setState({ ...from, isRunning: true, problem: null });
     try {
       do {
@@ -156,7 +161,8 @@ function SearchResults({ cluster, topic, filters }) {
         events = [...events, ...page.events];
         cursor = page.cursor ?? null;
         scanned += page.scanned_events;
-        setState({ events, cursor, scanned, remaining: page.remaining_events, isRunning: cursor !== null && events.length < targetCount, problem: null });
+        filterErrors += page.filter_errors ?? 0;
+        setState({ events, cursor, scanned, filterErrors, remaining: page.remaining_events, isRunning: cursor !== null && events.length < targetCount, problem: null });
       } while (cursor !== null && events.length < targetCount && !signal.aborted);
     } catch (problem) {
       if (problem.name !== 'AbortError') {
@@ -173,7 +179,7 @@ function SearchResults({ cluster, topic, filters }) {
     return () => abortController.current.abort();
   }, []);
 
-  const { events, cursor, scanned, remaining, isRunning, problem } = state;
+  const { events, cursor, scanned, filterErrors, remaining, isRunning, problem } = state;
   return [
     isRunning &&
       h(
@@ -184,6 +190,7 @@ function SearchResults({ cluster, topic, filters }) {
         h('button', { type: 'button', onClick: stop }, 'Stop'),
       ),
     h(ErrorNotice, { problem, retry: () => search(state, events.length + 50) }),
+    h(FilterErrors, { count: filterErrors }),
     h(EventList, { events, label: filters.offset ? 'Events in offset order' : 'Events, newest first' }),
     !isRunning && !problem && events.length === 0 && h('p', { class: 'empty' }, cursor === null ? 'No events.' : 'Nothing found so far.'),
     !isRunning &&

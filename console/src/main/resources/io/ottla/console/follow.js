@@ -15,27 +15,27 @@ const LARGE_RESPONSE_CHARACTERS = 100_000;
 /**
  * Tails a topic or one partition. A failed poll is retried from the same position, so no event is missed.
  *
- * @param {{cluster: string, topic: string, partition: string, position: ?Object}} start `position` is the last position passed to a
- *   listener, or null to start at the end
+ * @param {{cluster: string, topic: string, partition: string, filter: string, position: ?Object}} start `position` is the last position
+ *   passed to a listener, or null to start at the end
  * @param {{onResponse: function(!EventsResponse, !Object): void, onError: function(!Error): void}} listener receives each response with the
  *   position after it, and each error
  * @param {!AbortSignal} signal stops polling
  */
 export async function follow(start, listener, signal) {
-  const { cluster, topic, partition } = start;
+  const { cluster, topic, partition, filter } = start;
   const source = partition === '' ? { cluster, topic, auto_commit: 'false' } : { cluster, topic, partition };
   let position = start.position ?? { from: 'latest' };
   while (!signal.aborted) {
     let delayMs = RETRY_DELAY_MS;
     try {
-      const text = await (await send('GET', '/events', { query: { ...source, ...position, max_events: 10_000 }, signal })).text();
+      const text = await (await send('GET', '/events', { query: { ...source, ...position, filter, max_events: 10_000 }, signal })).text();
       if (signal.aborted) {
         return;
       }
       const response = /** @type {!EventsResponse} */ (parseEvents(text, 2));
       position = partition === '' ? { cursor: response.cursor } : { offset: response.next_offset, topic_id: response.topic_id };
       listener.onResponse(response, position);
-      delayMs = text.length < LARGE_RESPONSE_CHARACTERS ? POLL_INTERVAL_MS : 0;
+      delayMs = text.length < LARGE_RESPONSE_CHARACTERS && !response.scan_limit_reached ? POLL_INTERVAL_MS : 0;
     } catch (problem) {
       if (signal.aborted) {
         return;

@@ -59,6 +59,30 @@ export function time(ms) {
   return (isInUtc() || Number.isNaN(local.getTime()) ? date : local).toISOString().slice(0, -1).replace('T', ' ');
 }
 
+/** Like `time`, but without the milliseconds. `at` is in epoch milliseconds or ISO 8601. */
+export function timeToSecond(at) {
+  return time(typeof at === 'string' ? Date.parse(at) : at).replace(/\.\d+$/, '');
+}
+
+/** Returns the milliseconds since a time in epoch milliseconds or ISO 8601: negative for a future time, and null for a missing one. */
+export function msSince(at) {
+  return at === null || at === undefined ? null : Date.now() - (typeof at === 'string' ? Date.parse(at) : at);
+}
+
+/** Returns a sentence that names the zone in which times are entered. */
+export function timeZoneHint() {
+  return isInUtc() ? 'In UTC.' : 'In local time.';
+}
+
+/** Converts a user-entered time to epoch milliseconds. Throws an error if it is invalid. */
+export function parseTime(text) {
+  const ms = Date.parse(withTimeZone(text));
+  if (Number.isNaN(ms)) {
+    throw new Error(`"${text}" is not a valid time.`);
+  }
+  return ms;
+}
+
 /** Interprets a user-entered time without a zone in the display time zone. Other input is returned unchanged. */
 export function withTimeZone(text) {
   const lacksZone = /^\s*\d{4}-\d\d-\d\d[ T]\d\d:\d\d(:\d\d([.,]\d+)?)?\s*$/.test(text);
@@ -101,4 +125,21 @@ export function duration(ms) {
     }
   }
   return `${ms} ms`;
+}
+
+/** Formats a fraction from 0 to 1 as a percentage, or a missing value as a dash. Only 0 and 1 are shown as 0% and 100%. */
+export function percent(fraction) {
+  if (fraction === null || fraction === undefined) {
+    return '–';
+  }
+  const rounded = Math.round(fraction * 1000) / 10;
+  if (rounded === 0 && fraction > 0) {
+    return '<0.1%';
+  }
+  return rounded === 100 && fraction < 1 ? '>99.9%' : `${rounded}%`;
+}
+
+/** Returns the text with its first letter in upper case. */
+export function capitalize(text) {
+  return text.charAt(0).toUpperCase() + text.slice(1);
 }

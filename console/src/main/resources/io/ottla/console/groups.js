@@ -83,7 +83,7 @@ export function GroupList({ cluster, topic = '' }) {
         rows: byUrgency(groups),
         keyOf: (group) => `${group.cluster}/${group.group}`,
         search: (group) => `${group.group} ${group.topics.join(' ')}`,
-        empty: topic ? 'No group reads this topic.' : 'No consumer groups yet. A group is created when its first consumer joins.',
+        empty: topic ? 'No consumer groups.' : 'No consumer groups yet. A group is created when its first consumer joins.',
       },
       h(Checkbox, { label: 'Show inactive consumers without a group', checked: all === 'true', onInput: (checked) => updateQuery({ all: checked ? 'true' : '' }) }),
     ),

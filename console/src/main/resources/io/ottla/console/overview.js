@@ -1,4 +1,4 @@
-/** The landing page: health, throughput and consumer lag. */
+/** The landing page: health, throughput, consumer lag and backlogs. */
 
 import { Alerts, fetchDisks } from './alerts.js';
 import { get, pathOf, sendJson } from './api.js';
@@ -6,18 +6,22 @@ import { Durability } from './cluster.js';
 import { Features } from './features.js';
 import { bytes, duration, number, pluralize, rate } from './format.js';
 import { byUrgency, GROUP_COLUMNS, statusOf } from './groups.js';
+import { IncomingHealth } from './incoming.js';
 import { useAction, useLive } from './live.js';
 import { canOperate } from './permissions.js';
 import { h, useState } from './preact.js';
 import { QuarantinedDirectories } from './quarantine.js';
+import { backlogOf, QueueHealth, useQueueHealth, withQueueLag } from './queue-health.js';
+import { QUEUE_COLUMNS } from './queues.js';
 import { QuorumStatus } from './quorum.js';
 import { link, navigate } from './route.js';
 import { Rows } from './table.js';
 import { CreateTopic, TOPIC_COLUMNS } from './topics.js';
 import { TotalTraffic } from './traffic.js';
 import { Badge, Dialog, ErrorNotice, Field, Form, HealthStatus, LimitField, Loaded, Notice, PropertyList, Section, Stats, View } from './ui.js';
+import { WebhookConditions } from './webhooks.js';
 
-/** The maximum number of groups and of topics listed. */
+/** The maximum number of groups, of topics and of queues listed. */
 const MAX_ROWS = 6;
 
 /** A group without consumers for a day is considered abandoned and is no longer reported. Matches the Prometheus alert rule. */
@@ -31,16 +35,24 @@ export function Overview() {
   const hasSeveralNodes = deployment.value?.nodes.length > 1;
   const topics = useLive(async (signal) => (await get('/topic', { view: 'summary' }, signal)).topics.filter((topic) => !topic.internal), []);
   const groups = useLive(async (signal) => byUrgency((await get('/group', { view: 'summary' }, signal)).groups), []);
+  const queueHealth = useQueueHealth();
   const create = (resource, kind) => canOperate() && h('button', { type: 'button', class: kind, onClick: () => setDialog(resource) }, `Create a ${resource}`);
   return h(
     View,
     { title: 'Overview', actions: create('topic', 'main') },
-    h('div', { class: 'health-summary' }, h(Alerts), h(GroupHealth, { groups: groups.value ?? [] })),
+    h(
+      'div',
+      { class: 'health-summary' },
+      h(Alerts, { isEmpty: topics.value?.length === 0 }),
+      h(QueueHealth, { live: queueHealth }),
+      h(IncomingHealth),
+      h(GroupHealth, { groups: groups.value ?? [] }),
+    ),
     hasSeveralNodes && h(QuorumStatus, { nodes: deployment.value.nodes, onRecovered: deployment.reload }),
     h(Loaded, { live }, ({ clusters, offline = [] }) => [
       offline.map((cluster) => h(Notice, { kind: 'error', key: cluster.log_directory }, `The cluster ${cluster.name ?? `in ${cluster.log_directory}`} is offline (${cluster.state}). ${cluster.reason ?? ''}`)),
       clusters.map((cluster) => h(Durability, { key: cluster.name, cluster })),
-      clusters.length > 0 && h(Loaded, { live: topics }, (all) => h(Activity, { clusters, topics: all, groups })),
+      clusters.length > 0 && h(Loaded, { live: topics }, (all) => h(Activity, { clusters, topics: withQueueLag(all, queueHealth.value), groups, ...queueHealth.value })),
       h(
         Section,
         { title: 'Clusters', actions: create('cluster', 'plain link') },
@@ -65,12 +77,13 @@ function GroupHealth({ groups }) {
   ];
 }
 
-function Activity({ clusters, topics, groups }) {
+function Activity({ clusters, topics, groups, queues = [], webhooks = { total: 0, backlog: 0 } }) {
   if (topics.length === 0) {
     return h('p', { class: 'empty' }, 'No topics yet. Create one, and publish the first event.');
   }
   const sum = (rows, field) => rows?.reduce((total, row) => total + row[field], 0);
   const busiest = [...topics].sort((one, other) => other.published_per_second - one.published_per_second || other.events - one.events);
+  const backlog = queues.reduce((total, queue) => total + backlogOf(queue), webhooks.backlog);
   const top = (label, columns, rows) => h(Rows, { label, columns, rows: rows.slice(0, MAX_ROWS), keyOf: (row) => `${row.cluster}/${row.group ?? row.name}` });
   return [
     h(Stats, {
@@ -78,6 +91,7 @@ function Activity({ clusters, topics, groups }) {
         ['Published', rate(sum(topics, 'published_per_second')), 'events/s'],
         ['Read', rate(sum(topics, 'read_per_second')), 'events/s'],
         ['Lag of active groups', number(sum(groups.value?.filter((group) => group.members > 0), 'lag')), 'events'],
+        ...(queues.length + webhooks.total > 0 ? [['Queue and webhook backlog', number(backlog), 'events']] : []),
         ['Stored', bytes(sum(topics, 'size_bytes'))],
       ],
     }),
@@ -91,6 +105,12 @@ function Activity({ clusters, topics, groups }) {
         h(Loaded, { live: groups }, (all) => (all.length > 0 ? top('Slowest groups', GROUP_COLUMNS, all) : h('p', { class: 'empty' }, 'No consumer groups yet.'))),
       ),
       h(Section, { title: 'Busiest topics', actions: h('a', { href: link(['topics']) }, 'All topics') }, top('Busiest topics', TOPIC_COLUMNS, busiest)),
+    ),
+    h(
+      'div',
+      { class: 'columns' },
+      queues.length > 0 && h(Section, { title: 'Queues', actions: h('a', { href: link(['queues']) }, 'All queues') }, top('Queues by status', QUEUE_COLUMNS, queues)),
+      webhooks.total > 0 && h(Section, { title: 'Webhooks', actions: h('a', { href: link(['webhooks']) }, 'All webhooks') }, h(WebhookConditions, webhooks)),
     ),
   ];
 }

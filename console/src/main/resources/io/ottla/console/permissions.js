@@ -47,9 +47,19 @@ export function canOperate() {
   return !isReadOnly() && (isUnrestricted || permissions.includes('admin') || permissions.includes('operator'));
 }
 
-/** Returns whether the user may change a queue, and redrive or discard its dead letters. */
+/** Returns whether the user may change a queue or webhook, and its jobs. The server reveals a webhook's URL only to those who may. */
 export function canManageQueue(queue) {
-  return canOperate() || (!isReadOnly() && !queue.webhook && queue.owner === owner);
+  return canOperate() || (!isReadOnly() && (queue.webhook ? Boolean(queue.url) : queue.owner === owner));
+}
+
+/** Returns whether the user may create a queue with some name, which requires a grant that names it. */
+export function canCreateQueue() {
+  return canOperate() || (!isReadOnly() && permissions.some((grant) => grant.startsWith('consume:') && grant.includes('@')));
+}
+
+/** Returns whether the user may create an outgoing webhook with some name. */
+export function canCreateWebhook() {
+  return canOperate() || (!isReadOnly() && permissions.some((grant) => grant.startsWith('webhook:')));
 }
 
 /** Returns whether the user may manage tokens. */

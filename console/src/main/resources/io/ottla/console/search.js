@@ -17,13 +17,13 @@ export async function searchPage(search, signal) {
   return search.filters.offset ? pageFrom(search, signal) : parseEvents(await page(search, signal), 2);
 }
 
-/** Reads the next page of one partition, ignoring all other filters. */
-async function pageFrom({ cluster, topic, filters: { partition, offset }, cursor, limit }, signal) {
+/** Reads the next page of one partition, ignoring all other filters except the filter expression. */
+async function pageFrom({ cluster, topic, filters: { partition, offset, filter }, cursor, limit }, signal) {
   const from = Number(cursor ?? offset);
-  const query = { cluster, topic, partition, offset: from, max_events: limit };
+  const query = { cluster, topic, partition, offset: from, filter, max_events: limit };
   const found = parseEvents(await (await send('GET', '/events', { query, signal })).text(), 2);
   const remaining = Math.max(0, found.last_stable_offset - found.next_offset);
-  return { events: found.events, cursor: remaining > 0 ? String(found.next_offset) : undefined, scanned_events: found.next_offset - from, remaining_events: remaining };
+  return { ...found, cursor: remaining > 0 ? String(found.next_offset) : undefined, scanned_events: found.next_offset - from, remaining_events: remaining };
 }
 
 async function page({ cluster, topic, filters, cursor, limit }, signal = undefined) {

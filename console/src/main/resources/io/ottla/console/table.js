@@ -13,9 +13,10 @@ const COLLATOR = new Intl.Collator('en', { numeric: true });
 /**
  * A column definition. `name` identifies it in URLs, and is the default for `title`. `value` returns the sort key: a number, a string or
  * null. `show` optionally renders the cell. Numeric columns sort in descending order first. Minor columns are hidden on narrow screens.
+ * A flexible column takes the remaining width. A column of actions holds buttons, and has no visible heading. Only sorting requires `value`.
  *
- * @typedef {{name: string, title: (string|undefined), value: function(?): ?, show: ((function(?): ?)|undefined), isNumber: (boolean|undefined),
- *   isMinor: (boolean|undefined)}}
+ * @typedef {{name: string, title: (string|undefined), value: ((function(?): ?)|undefined), show: ((function(?): ?)|undefined),
+ *   isNumber: (boolean|undefined), isMinor: (boolean|undefined), isFlexible: (boolean|undefined), isActions: (boolean|undefined)}}
  */
 let Column;
 
@@ -61,7 +62,7 @@ function filtered(rows, search, find) {
 
 function sorted(rows, columns, sort) {
   const column = columns.find((each) => each.name === sort.replace(/^-/, ''));
-  if (!column) {
+  if (!column?.value) {
     return rows;
   }
   const direction = sort.startsWith('-') ? -1 : 1;
@@ -81,19 +82,22 @@ export function clusterColumn(rows) {
 }
 
 function classOf(column) {
-  return `${column.isNumber ? 'number' : ''} ${column.isMinor ? 'minor' : ''}`;
+  return [column.isNumber && 'number', column.isMinor && 'minor', column.isFlexible && 'flexible', column.isActions && 'buttons'].filter(Boolean).join(' ');
 }
 
-/** Renders rows in the given order. Without `sort`, the headers are not clickable, and a view can contain several such tables. */
-export function Rows({ label, columns, rows, keyOf, sort }) {
+/**
+ * Renders rows in the given order. Without `sort`, the headers are not clickable, and a view can contain several such tables. With `isShort`,
+ * all rows are rendered, so their height may vary, and narrow screens show each row on several lines.
+ */
+export function Rows({ label, columns, rows, keyOf, sort, isShort }) {
   const [top, setTop] = useState(0);
   const container = useRef(null);
   const height = container.current?.clientHeight || 800;
   const from = Math.max(0, Math.floor(top / ROW_PIXELS) - OVERSCAN_ROWS);
-  const to = Math.min(rows.length, Math.ceil((top + height) / ROW_PIXELS) + OVERSCAN_ROWS);
+  const to = isShort ? rows.length : Math.min(rows.length, Math.ceil((top + height) / ROW_PIXELS) + OVERSCAN_ROWS);
   return h(
     'div',
-    { class: 'rows', ref: container, tabIndex: 0, role: 'group', 'aria-label': label, onScroll: (event) => setTop(event.currentTarget.scrollTop) },
+    { class: isShort ? 'rows short' : 'rows', ref: container, tabIndex: 0, role: 'group', 'aria-label': label, onScroll: (event) => setTop(event.currentTarget.scrollTop) },
     h(
       'table',
       { 'aria-rowcount': rows.length + 1, 'aria-label': label },
@@ -109,7 +113,7 @@ export function Rows({ label, columns, rows, keyOf, sort }) {
               'tr',
               { key: keyOf(row), 'aria-rowindex': from + index + 2 },
               columns.map((column) =>
-                h('td', { key: column.name, class: classOf(column) }, column.show ? column.show(row) : column.value(row)),
+                h('td', { key: column.name, class: classOf(column), 'data-label': column.title ?? column.name }, column.show ? column.show(row) : column.value(row)),
               ),
             ),
           ),
@@ -125,6 +129,9 @@ function Spacer({ rows }) {
 }
 
 function Heading({ column, sort }) {
+  if (column.isActions) {
+    return h('th', { scope: 'col', class: classOf(column) }, h('span', { class: 'visually-hidden' }, column.name));
+  }
   if (sort === undefined) {
     return h('th', { scope: 'col', class: classOf(column) }, column.title ?? column.name);
   }

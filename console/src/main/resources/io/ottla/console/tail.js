@@ -1,7 +1,7 @@
 /** Live tail. It resumes without gaps after a pause or a lost connection, and counts any missing offsets. */
 
 import { pathOf, send } from './api.js';
-import { EventList } from './event-list.js';
+import { EventList, FilterErrors } from './event-list.js';
 import { follow } from './follow.js';
 import { number } from './format.js';
 import { h, useEffect, useRef, useState } from './preact.js';
@@ -36,9 +36,9 @@ class TailBuffer {
 /**
  * Follows a topic, or one partition of it.
  *
- * @param {{cluster: string, topic: string, partition: string}} properties `partition` is empty for all of them
+ * @param {{cluster: string, topic: string, partition: string, filter: string}} properties `partition` and `filter` may be empty
  */
-export function Tail({ cluster, topic, partition }) {
+export function Tail({ cluster, topic, partition, filter }) {
   const received = useRef(new TailBuffer());
   const consumer = useRef('');
   const polls = useRef(new AbortController());
@@ -46,6 +46,7 @@ export function Tail({ cluster, topic, partition }) {
   const [isConnected, setConnected] = useState(false);
   const [problem, setProblem] = useState(null);
   const [skipped, setSkipped] = useState([]);
+  const [filterErrors, setFilterErrors] = useState(0);
   const [, rerender] = useState(0);
 
   useEffect(() => {
@@ -61,6 +62,7 @@ export function Tail({ cluster, topic, partition }) {
         received.current.add(response.events, position);
         setProblem(null);
         setConnected(true);
+        setFilterErrors((before) => before + (response.filter_errors ?? 0));
         if (response.skipped) {
           setSkipped((before) => [...before, ...response.skipped].slice(-20));
         }
@@ -76,7 +78,7 @@ export function Tail({ cluster, topic, partition }) {
         setConnected(false);
       },
     };
-    follow({ cluster, topic, partition, position: received.current.position }, listener, abortController.signal);
+    follow({ cluster, topic, partition, filter, position: received.current.position }, listener, abortController.signal);
     return () => {
       abortController.abort();
       cancelAnimationFrame(frame);
@@ -96,13 +98,14 @@ export function Tail({ cluster, topic, partition }) {
       { class: 'progress', role: 'status' },
       h('span', { class: isConnected ? 'dot live' : 'dot', 'aria-hidden': true }),
       isPaused ? 'Paused. ' : isConnected ? 'Live. ' : 'Connecting… ',
-      `${number(count)} events received, ${missing === 0 ? 'none missing' : `${number(missing)} offsets without an event`}.`,
+      filter ? `${number(count)} matching events received.` : `${number(count)} events received, ${missing === 0 ? 'none missing' : `${number(missing)} offsets without an event`}.`,
       h('button', { type: 'button', onClick: pause }, isPaused ? 'Resume' : 'Pause'),
     ),
     h(ErrorNotice, { problem }),
     skipped.map((range) =>
       h(Notice, { kind: 'warning', key: `${range.partition}-${range.from}` }, `Partition ${range.partition}: the offsets ${range.from} to ${range.to} were deleted before they were read.`),
     ),
+    h(FilterErrors, { count: filterErrors }),
     h(EventList, { events, label: 'New events' }),
     count === 0 && !problem && h('p', { class: 'empty' }, 'Waiting for new events.'),
   ];

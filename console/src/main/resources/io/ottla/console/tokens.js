@@ -26,7 +26,7 @@ export function Tokens() {
     { name: 'name', value: (token) => token.name },
     { name: 'permissions', value: (token) => [token.role, ...token.grants].filter(Boolean).join(', ') },
     { name: 'expires', value: (token) => token.expires_at, show: (token) => (token.expires_at ? time(Date.parse(token.expires_at)) : 'never') },
-    { name: 'revoke', title: '', value: () => null, show: (token) => canAdminister() && h('button', { type: 'button', onClick: () => setDialog(token) }, `Revoke ${token.name}`) },
+    { name: 'actions', isActions: true, show: (token) => canAdminister() && h('button', { type: 'button', onClick: () => setDialog(token) }, `Revoke ${token.name}`) },
   ];
   return [
     h(
@@ -57,7 +57,7 @@ function CreateToken({ onClose }) {
           { submitLabel: 'Create', run: create, state },
           h(Field, { label: 'Name', required: true, value: fields.name, onInput: set('name') }),
           h(Field, { label: 'Role', options: ROLES, value: fields.role, onInput: set('role') }),
-          h(Field, { label: 'Grants', rows: 3, hint: 'One per line, such as produce:orders or consume:orders-*', value: fields.grants, onInput: set('grants') }),
+          h(Field, { label: 'Grants', rows: 3, hint: 'One per line, such as produce:orders, consume:orders-*, read:orders?mine or webhook:orders@customer-*', value: fields.grants, onInput: set('grants') }),
         ),
   );
 }

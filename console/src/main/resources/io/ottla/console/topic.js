@@ -2,12 +2,12 @@
 
 import { get, pathOf, sendJson } from './api.js';
 import { Events } from './events.js';
-import { bytes, duration, number, time } from './format.js';
-import { GroupList } from './groups.js';
+import { bytes, duration, number, pluralize, time } from './format.js';
 import { useAction, useLive } from './live.js';
 import { canOperate, canProduce } from './permissions.js';
 import { h, useState } from './preact.js';
 import { Produce } from './produce.js';
+import { ReaderLosses, Readers } from './readers.js';
 import { link, navigate } from './route.js';
 import { Table } from './table.js';
 import { Traffic } from './traffic.js';
@@ -16,7 +16,7 @@ import { DeleteDialog, DeleteSection, Field, Form, LimitField, Loaded, PropertyL
 
 const TABS = [
   ['', 'Events'],
-  ['groups', 'Groups'],
+  ['readers', 'Readers'],
   ['produce', 'Publish'],
   ['partitions', 'Partitions'],
   ['settings', 'Settings'],
@@ -26,15 +26,22 @@ const TABS = [
 export function Topic({ cluster, name, tab = '' }) {
   return h(
     View,
-    { title: name, actions: h('a', { class: 'muted', href: link(['cluster', cluster]) }, `Cluster ${cluster}`) },
+    { title: name, actions: [tab === '' && h(StorageSummary, { cluster, name }), h('a', { href: link(['cluster', cluster]) }, `Cluster ${cluster}`)] },
     h(OpenTransactions, { cluster, topic: name }),
     h(Tabs, { label: `Topic ${name}`, base: ['topic', cluster, name], tabs: TABS.filter(([path]) => path !== 'produce' || canProduce(cluster, name)), current: tab }),
     tab === '' && h(Events, { cluster, topic: name }),
-    tab === 'groups' && h(GroupList, { cluster, topic: name }),
+    tab === 'readers' && h(Readers, { cluster, topic: name }),
     tab === 'produce' && canProduce(cluster, name) && h(Produce, { cluster, topic: name }),
     tab === 'partitions' && [h(Partitions, { key: 'partitions', cluster, name }), h(Traffic, { key: 'traffic', query: { cluster, topic: name } })],
     tab === 'settings' && h(Settings, { cluster, name }),
   );
+}
+
+/** The size and retention of a topic. If the request fails, the event list shows the error. */
+function StorageSummary({ cluster, name }) {
+  const topic = useLive((signal) => get(pathOf('topic', name), { cluster }, signal), [], 30_000).value;
+  const size = topic?.partitions.reduce((sum, partition) => sum + sizeOf(partition), 0);
+  return topic && h('span', { class: 'muted' }, `${bytes(size)} in ${pluralize(topic.num_partitions, 'partition')} · Retention: ${retentionOf(topic)} ·`);
 }
 
 /** Returns a replica's lag behind the partition leader, in events; null if the replica is offline. */
@@ -100,7 +107,6 @@ function propertiesOf(topic) {
     ['Id', h('code', null, topic.topic_id)],
     ['Created', time(Date.parse(topic.created_at))],
     ['Retention', retentionOf(topic)],
-    ['Queues', topic.queues.length === 0 ? h('i', null, 'none') : topic.queues.map((queue) => h('div', { key: queue }, h('a', { href: link(['queue', topic.cluster, queue]) }, queue)))],
     ['Maximum event size', bytes(topic.max_record_bytes)],
     ['Segment size', bytes(topic.segment_bytes)],
     ['Timestamp type', topic.timestamp_type === 'log_append_time' ? 'Log append time' : 'Producer timestamp'],
@@ -156,5 +162,5 @@ function DeleteTopic({ cluster, topic, onClose }) {
     onClose();
     navigate(['topics'], { cluster });
   });
-  return h(DeleteDialog, { resource: 'topic', name: topic.name, run: remove, state, onClose }, h('p', null, `${number(count)} events in ${topic.partitions.length} partitions will be deleted, along with the committed offsets for this topic.`), topic.queues.length > 0 && h('p', null, `These queues will lose their unfinished events: ${topic.queues.join(', ')}.`));
+  return h(DeleteDialog, { resource: 'topic', name: topic.name, run: remove, state, onClose }, h('p', null, `${number(count)} events in ${topic.partitions.length} partitions will be deleted, along with the committed offsets for this topic.`), h(ReaderLosses, { cluster, topic: topic.name }));
 }

@@ -5,6 +5,7 @@ import { bytes, duration, number, rate } from './format.js';
 import { useAction, useLive } from './live.js';
 import { canOperate } from './permissions.js';
 import { h, useState } from './preact.js';
+import { useQueueHealth, withQueueLag } from './queue-health.js';
 import { link, navigate, updateQuery, useRoute } from './route.js';
 import { clusterColumn, Table } from './table.js';
 import { Checkbox, Dialog, Field, Form, LimitField, Loaded, View } from './ui.js';
@@ -37,11 +38,12 @@ export function Topics() {
   const { cluster = '' } = query;
   const [isCreating, setCreating] = useState(false);
   const live = useLive((signal) => get('/topic', { cluster, view: 'summary' }, signal), [cluster]);
+  const queueHealth = useQueueHealth(cluster);
   return h(
     View,
     { title: cluster ? `Topics of ${cluster}` : 'Topics', actions: canOperate() && h('button', { type: 'button', class: 'main', onClick: () => setCreating(true) }, 'Create a topic') },
     h(Loaded, { live }, ({ topics }) => {
-      const shown = query.internal === 'true' ? topics : topics.filter((topic) => !topic.internal);
+      const shown = withQueueLag(topics, queueHealth.value).filter((topic) => !topic.internal || query.internal === 'true');
       return h(
         Table,
         { label: 'Topics', columns: [...TOPIC_COLUMNS, ...DETAILS, ...clusterColumn(shown)], rows: shown, keyOf: (topic) => topic.topic_id, defaultSort: 'name', search: (topic) => topic.name, empty: 'No topics yet.' },

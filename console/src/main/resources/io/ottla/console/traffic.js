@@ -1,6 +1,6 @@
 /** Charts of throughput and consumer lag over the last hour. */
 
-import { get } from './api.js';
+import { get, pathOf } from './api.js';
 import { Chart } from './chart.js';
 import { bytes, rate } from './format.js';
 import { useLive } from './live.js';
@@ -14,7 +14,7 @@ const MIN_INTERVALS = 30;
  * Builds the chart properties for the last hour, starting at the first available sample.
  *
  * @param {string} title the displayed time span is appended to it
- * @param {!HistoryDocument} history
+ * @param {{until: number, interval_ms: number}} history
  * @param {!Array<{name: string, values: !Array<?number>}>} series
  */
 function chartOf(title, history, series) {
@@ -26,7 +26,7 @@ function chartOf(title, history, series) {
   return {
     label: `${title}, last ${minutes === 60 ? 'hour' : `${minutes} minutes`}`,
     times: Array.from({ length: count - first }, (_, index) => until - (count - 1 - first - index) * history.interval_ms),
-    series: series.map(({ name, values }) => ({ name, values: values.slice(first) })),
+    series: series.map((each) => ({ ...each, values: each.values.slice(first) })),
   };
 }
 
@@ -73,4 +73,17 @@ export function TotalTraffic({ clusters }) {
 export function LagHistory({ cluster, group }) {
   const live = useLive((signal) => get('/history', { cluster, group }, signal), [cluster, group], 10_000);
   return h(Loaded, { live }, (history) => h(Chart, { format: rate, ...chartOf('Lag', history, [{ name: 'lag', values: history.lag }]) }));
+}
+
+/** A chart of the successful and failed attempts of a queue or webhook over the last hour. The last minute is incomplete. */
+export function QueueThroughput({ cluster, name }) {
+  const live = useLive((signal) => get(pathOf('queue', name, 'history'), { cluster }, signal), [cluster, name], 10_000);
+  return h(Loaded, { live }, ({ until, interval_ms, accepted, failed }) => {
+    const lastStartMs = Math.floor(Date.parse(until) / interval_ms) * interval_ms;
+    const series = [
+      { name: 'succeeded', values: accepted },
+      { name: 'failed', values: failed, isFailure: true },
+    ];
+    return h(Chart, { format: rate, ...chartOf('Attempts per minute', { until: lastStartMs, interval_ms }, series) });
+  });
 }

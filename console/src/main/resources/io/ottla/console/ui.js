@@ -1,13 +1,14 @@
 /** Shared UI components. */
 
+import { age, capitalize, msSince, timeToSecond } from './format.js';
 import { h, useEffect, useId, useRef, useState } from './preact.js';
 import { link } from './route.js';
 
 /** True until the first view is mounted. On page load, focus stays at the top of the page instead of moving to the heading. */
 let isFirstView = true;
 
-/** A view with a heading and actions. The heading receives focus if navigation removed the focused element. */
-export function View({ title, actions, children }) {
+/** A view with a heading, a status badge and actions. The heading receives focus if navigation removed the focused element. */
+export function View({ title, status, actions, children }) {
   const heading = useRef(null);
   useEffect(() => {
     document.title = `${title} · Ottla`;
@@ -22,7 +23,7 @@ export function View({ title, actions, children }) {
   return h(
     'main',
     { id: 'view', tabIndex: -1 },
-    h('header', { class: 'title' }, h('h1', { ref: heading, tabIndex: -1 }, title), actions && h('div', { class: 'actions' }, actions)),
+    h('header', { class: 'title' }, h('h1', { ref: heading, tabIndex: -1 }, title), status, actions && h('div', { class: 'actions' }, actions)),
     children,
   );
 }
@@ -58,10 +59,12 @@ const ICONS = {
   topics: 'M4 5h16v5H4zM4 14h16v5H4z',
   groups: 'M3 12h7M10 12l4-6h7M10 12h11M10 12l4 6h7',
   queues: 'M4 7v10M9 7v10M13 12h8M17 8l4 4-4 4',
+  webhooks: 'M21 3L10 14M21 3l-7 18-4-7-7-4z',
   access: 'M5 11h14v9H5zM8 11V8a4 4 0 0 1 8 0v3',
   api: 'M8 7l-5 5 5 5M16 7l5 5-5 5',
   good: 'M6 13l4 4 8-9',
   warning: 'M12 6v7M12 18v.1',
+  error: 'M7 7l10 10M17 7L7 17',
   idle: 'M9 7v10M15 7v10',
 };
 
@@ -70,17 +73,17 @@ export function Icon({ name }) {
   return h('svg', { class: 'icon', viewBox: '0 0 24 24', 'aria-hidden': true }, h('path', { d: ICONS[name] }));
 }
 
-/** A short status label. `tone` is `good`, `warning`, `error`, `idle` or a broker state. */
+/** A short status label. `tone` is `good`, `warning`, `error`, `active`, `idle` or a broker state. */
 export function Badge({ tone, text }) {
   return h('span', { class: `badge ${tone}` }, text);
 }
 
-/** A health message at the top of a view. `tone` is `good`, `warning` or `idle`. */
+/** A health message at the top of a view. `tone` is `good`, `warning`, `error` or `idle`. */
 export function HealthStatus({ tone, children }) {
   return h('p', { class: `health ${tone}`, role: 'status' }, h(Icon, { name: tone }), children);
 }
 
-/** The four key statistics of a view, each with a name, a value and an optional unit. */
+/** The key statistics of a view, each with a name, a value and an optional unit. */
 export function Stats({ stats }) {
   return h('dl', { class: 'stats' }, stats.map(([name, value, unit]) => h('div', { key: name }, h('dt', null, name), h('dd', null, value, unit && h('small', null, ` ${unit}`)))));
 }
@@ -90,7 +93,7 @@ export function DeleteSection({ resource, onClick, children }) {
   return h(Section, { title: 'Danger zone' }, h('div', { class: 'card title' }, h('span', { class: 'muted' }, children), h('button', { type: 'button', class: 'danger', onClick }, `Delete this ${resource}`)));
 }
 
-/** A message. `kind` is `error`, `warning` or `info`. */
+/** A message. `kind` is `error`, `warning`, `idle` or `info`. */
 export function Notice({ kind = 'info', children }) {
   return h('p', { class: `notice ${kind}`, role: kind === 'error' ? 'alert' : 'status' }, children);
 }
@@ -102,7 +105,7 @@ export function ErrorNotice({ problem, retry }) {
     h(
       Notice,
       { kind: 'error' },
-      problem.message.charAt(0).toUpperCase() + problem.message.slice(1),
+      capitalize(problem.message),
       problem.code && h('code', null, problem.code),
       retry && h('button', { type: 'button', onClick: retry }, 'Try again'),
     )
@@ -229,6 +232,16 @@ export function DeleteDialog({ resource, name, run, state, onClose, children }) 
       h(Field, { label: `Type ${name} to confirm`, value: typed, onInput: setTyped }),
     ),
   );
+}
+
+/** A time such as “5 min ago” or “in 3 days”, with the exact time as a tooltip. `at` is in epoch milliseconds or ISO 8601, or missing. */
+export function RelativeTime({ at }) {
+  const ms = msSince(at);
+  if (ms === null) {
+    return '–';
+  }
+  const text = ms > 0 ? `${age(ms)} ago` : `in ${age(-ms)}`;
+  return h('span', { title: timeToSecond(at) }, Math.abs(ms) < 1000 ? 'now' : text);
 }
 
 /** A list of name-value pairs. */

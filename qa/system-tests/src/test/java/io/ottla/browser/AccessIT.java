@@ -34,7 +34,8 @@ class AccessIT {
       Path file = directory.resolve("tokens.json");
       tokens = new Tokens(new TokenFile(new SystemDisk(), file), InstantSource.system());
       adminToken = createToken("boss", "admin");
-      return ConsoleServer.start(List.of(), "--tokens", file.toString());
+      return ConsoleServer.start(
+          List.of(), "--tokens", file.toString(), "--restricted-webhook-hosts", "127.0.0.1:1");
     } catch (Exception e) {
       throw new IllegalStateException(e);
     }
@@ -86,7 +87,7 @@ class AccessIT {
     console.link("You").click();
     assertThat(console.text("Signed in as shop. Permissions: describe:*")).isVisible();
     console.link("Topics").click();
-    assertThat(console.text("No topics yet.").or(console.link("orders"))).isVisible();
+    assertThat(console.text("No topics yet.").or(console.rows("Topics").first())).isVisible();
     assertThat(console.button("Create a topic")).hasCount(0);
 
     tokens.revoke("shop");
@@ -110,6 +111,45 @@ class AccessIT {
 
     assertThat(console.rows("Tokens").filter(withText("leaver"))).hasCount(0);
     assertThat(console.button("Create a token")).isVisible();
+  }
+
+  @Test
+  void tokenListAndSignInFormAreAccessible() {
+    console.open("access");
+    assertThat(console.button("Revoke boss")).isVisible();
+    assertThat(console.axe().analyze().getViolations()).isEmpty();
+
+    console.click("Sign out");
+
+    assertThat(console.field("Token")).isVisible();
+    assertThat(console.axe().analyze().getViolations()).isEmpty();
+  }
+
+  @Test
+  void webhookGrantEnablesOnlyTheWebhooksThatItCovers() throws Exception {
+    console.click("Create a topic");
+    console.field("Name").fill("outbox");
+    console.click("Create");
+    assertThat(console.button("Publish")).isVisible();
+    createWebhook("internal");
+    console.click("Sign out");
+    signIn(createToken("portal", "webhook:outbox@customer-* consume:outbox"));
+
+    assertThat(console.text("visible only to those who manage")).isVisible();
+    assertThat(console.button("Edit")).hasCount(0);
+    createWebhook("customer-1");
+    console.click("Pause customer-1");
+    assertThat(console.status()).hasText("Paused");
+  }
+
+  private static void createWebhook(String name) {
+    console.open("webhooks");
+    console.click("Create a webhook");
+    console.field("Name").fill(name);
+    console.field("Endpoint URL").fill("https://127.0.0.1:1");
+    console.field("Topics").fill("outbox");
+    console.click("Create");
+    assertThat(console.button("Send a test")).isVisible();
   }
 
   @Test

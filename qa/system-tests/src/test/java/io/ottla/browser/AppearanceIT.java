@@ -50,13 +50,21 @@ class AppearanceIT {
               Map.entry("topic/c1/quakes/produce", "Number of copies"),
               Map.entry("topic/c1/quakes/partitions", "Events per second"),
               Map.entry("topic/c1/quakes/settings", "Delete this topic"),
-              Map.entry("topic/c1/quakes/groups", "readers"),
+              Map.entry("topic/c1/quakes/readers", "Success rate"),
               Map.entry("api", "/health/live"),
               Map.entry("api/createTopic", "Try it"),
               Map.entry("groups", "readers"),
               Map.entry("group/c1/readers", "Members"),
               Map.entry("queues", "mappers"),
-              Map.entry("queue/c1/mappers", "no such place"),
+              Map.entry("queue/c1/mappers", "Page 1"),
+              Map.entry("queue/c1/mappers/dead", "1 of 40"),
+              Map.entry("queue/c1/mappers/settings", "Delete this queue"),
+              Map.entry("queue/c1/by-network/blocked", "Clear key"),
+              Map.entry("webhooks", "127.0.0.1:1"),
+              Map.entry("webhook/c1/alarms", "Test message"),
+              Map.entry("webhook/c1/alarms/settings", "Delete this webhook"),
+              Map.entry("webhooks/incoming", "Rejecting"),
+              Map.entry("incoming/c1/sensors", "invalid_signature"),
               Map.entry("access", "Authentication is off."),
               Map.entry("access/consumers", "readers"),
               Map.entry("access/producers", "web-1"),
@@ -76,11 +84,22 @@ class AppearanceIT {
     console.api().get("/events?topic=quakes&group=readers&max_events=900").expect(200);
     console.api().post("/producer", Api.object().put("name", "web-1")).expect(201);
     QueuePageIT.createWithDeadLetters(console.api(), "mappers", "no such place");
+    console.post("/queue", "{'name':'by-network','topics':['quakes'],'ordered':'key'}", 201);
+    console.post("/queue/by-network/take", "{'wait_ms':20000}", 200);
+    console.post(
+        "/webhook", "{'name':'alarms','topics':['quakes'],'url':'http://127.0.0.1:1'}", 201);
+    console.post("/webhook/alarms/test", "{}", 200);
+    console.post(
+        "/incoming-webhook",
+        "{'name':'sensors','topic':'orders','verification':'github','secret':'0123456789abcdef'}",
+        201);
+    console.post("/ingest/sensors", "{}", 401);
   }
 
   private static void openView(String view) {
     console.open(view);
     assertThat(console.text(VIEWS.get(view)).first()).isVisible();
+    assertThat(console.page().locator(".loading")).hasCount(0);
     Locator charts = console.page().locator("figure");
     console.page().waitForCondition(() -> charts.count() == charts.locator("canvas").count());
   }
@@ -104,8 +123,7 @@ class AppearanceIT {
    * there.
    */
   private static void assertAccessible(String description, ColorScheme scheme) {
-    // The default mode opens an extra page per check, which only pages with frames need.
-    AxeBuilder axe = new AxeBuilder(console.page()).setLegacyMode(true);
+    AxeBuilder axe = console.axe();
     if (scheme == ColorScheme.DARK) {
       axe.withRules(List.of("color-contrast"));
     }
@@ -148,13 +166,27 @@ class AppearanceIT {
   void lagIsVisibleOnPhoneWithoutHorizontalScrolling() {
     console.page().setViewportSize(360, 2000);
     for (String view :
-        List.of("", "topics", "groups", "group/c1/readers", "topic/c1/quakes/groups")) {
+        List.of("", "topics", "groups", "group/c1/readers", "topic/c1/quakes/readers")) {
       openView("nowhere");
       openView(view);
 
       assertThat(console.page().locator("th:has-text('lag')").last())
           .isInViewport(new IsInViewportOptions().setRatio(0.99));
     }
+    console.page().setViewportSize(1400, 900);
+  }
+
+  @Test
+  void navigationAndDeadLetterButtonsFitOnPhone() {
+    console.page().setViewportSize(360, 2000);
+
+    openView("queue/c1/mappers/dead");
+
+    var completely = new IsInViewportOptions().setRatio(0.99);
+    assertThat(console.button("Discard").first()).isInViewport(completely);
+    assertThat(console.link("API")).isInViewport(completely);
+    assertThat(console.link("API").boundingBox().y)
+        .isEqualTo(console.link("Overview").boundingBox().y);
     console.page().setViewportSize(1400, 900);
   }
 
@@ -179,6 +211,16 @@ class AppearanceIT {
     assertThat(console.button("Copy link")).isVisible();
     checkAndCloseDialog("event");
     openAndCheckDialog("topic/c1/quakes?event=0-0&group=idle", "Skip for a group…");
+    openAndCheckDialog("queues", "Create a queue");
+    openAndCheckDialog("queue/c1/mappers/dead", "Redrive all");
+    openAndCheckDialog("webhooks", "Create a webhook");
+    openAndCheckDialog("webhook/c1/alarms", "Test message");
+    openAndCheckDialog("webhook/c1/alarms", "Resend a time range");
+    openAndCheckDialog("webhooks/incoming", "Create an incoming webhook");
+    console.open("queue/c1/mappers/dead");
+    console.rows("Dead jobs").locator(".link").first().click();
+    assertThat(console.field("History")).isVisible();
+    checkAndCloseDialog("job");
   }
 
   /** Opens a dialog by clicking the given buttons in order, and checks its accessibility. */
@@ -193,6 +235,7 @@ class AppearanceIT {
   private static void checkAndCloseDialog(String dialog) {
     assertThat(console.dialog()).isVisible();
     assertThat(console.button("Working…")).hasCount(0);
+    console.dialog().locator(".advanced summary").all().forEach(Locator::click);
     saveScreenshot("dialog-" + dialog);
     assertAccessible(dialog, ColorScheme.LIGHT);
     console.click("Close");
@@ -206,6 +249,18 @@ class AppearanceIT {
     checkStubbedView("**/topic?*", route -> {}, "loading", "topics", "Loading…");
     checkStubbedView(
         "**/topic?*", jsonResponse(200, "{\"topics\":[]}"), "no-topics", "topics", "No topics");
+    checkStubbedView(
+        "**/topic?*",
+        jsonResponse(200, "{\"topics\":[]}"),
+        "empty-server",
+        "",
+        "The server is ready.");
+    checkStubbedView(
+        "**/webhook?*",
+        jsonResponse(503, "{}"),
+        "no-webhook-health",
+        "",
+        "queues and webhooks is unknown");
     checkStubbedView(
         "**/group?*",
         jsonResponse(200, "{\"groups\":[]}"),

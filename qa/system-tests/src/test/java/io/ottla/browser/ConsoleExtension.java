@@ -2,6 +2,7 @@ package io.ottla.browser;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.deque.html.axecore.playwright.AxeBuilder;
 import com.microsoft.playwright.Browser;
 import com.microsoft.playwright.BrowserContext;
 import com.microsoft.playwright.Locator;
@@ -9,6 +10,7 @@ import com.microsoft.playwright.Page;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import com.microsoft.playwright.options.AriaRole;
 import io.ottla.testkit.Api;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,6 +22,7 @@ import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
 import org.junit.jupiter.api.extension.ExtensionContext.Store;
+import tools.jackson.databind.JsonNode;
 
 /**
  * A JUnit extension that opens the web console in a browser. Register it as a static field with
@@ -152,6 +155,24 @@ final class ConsoleExtension
     return api;
   }
 
+  /**
+   * Posts JSON that is written with single quotes, bypassing the browser, and checks the status.
+   */
+  JsonNode post(String path, String json, int status) throws IOException, InterruptedException {
+    return api.post(path, Api.parse(json.replace('\'', '"'))).expect(status);
+  }
+
+  /** Creates a topic with one partition in the cluster {@code c1}. */
+  void createTopic(String name) throws IOException, InterruptedException {
+    post("/topic", "{'cluster':'c1','name':'%s','partitions':1}".formatted(name), 201);
+  }
+
+  /** Returns an axe-core check of the current page with all rules. */
+  AxeBuilder axe() {
+    // The default mode opens an extra page per check, which only pages with frames need.
+    return new AxeBuilder(page).setLegacyMode(true);
+  }
+
   ConsoleServer server() {
     return server;
   }
@@ -167,6 +188,26 @@ final class ConsoleExtension
 
   void click(String button) {
     button(button).click();
+  }
+
+  /** Submits the search box with the given label. */
+  void search(String label, String text) {
+    Locator box = page.getByRole(AriaRole.SEARCHBOX, new Page.GetByRoleOptions().setName(label));
+    box.fill(text);
+    box.press("Enter");
+  }
+
+  /** Deletes the resource of the current view. A poll may fail before the view closes. */
+  void deleteResource(String noun, String name) {
+    allowFailedRequests();
+    click("Delete this " + noun);
+    field("Type " + name + " to confirm").fill(name);
+    click("Delete " + noun);
+  }
+
+  /** Locates the badge next to the heading of a view. */
+  Locator status() {
+    return page.locator("h1 + .badge");
   }
 
   Locator button(String name) {

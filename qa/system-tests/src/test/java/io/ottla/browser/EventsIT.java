@@ -339,6 +339,26 @@ class EventsIT {
   }
 
   @Test
+  void filterExpressionAppliesToSearchAndTail() throws IOException, InterruptedException {
+    String events = "[{'value':{'total':5}},{'value':{'total':500}},{'value':{}}]";
+    console.createTopic("totals");
+    console.post("/events?topic=totals", events, 201);
+    console.open("topic/c1/totals");
+    console.click("More filters");
+    console.field("Filter expression").fill("value.total > 100");
+
+    console.click("Search");
+
+    assertThat(console.text("The filter failed on 1 event")).isVisible();
+    console.field("Expand values").check();
+    assertThat(console.rows(EVENTS_TABLE)).containsText("\"total\": 500");
+    console.field("Follow new events").check();
+    assertThat(console.text("Live.")).isVisible();
+    console.post("/events?topic=totals", events, 201);
+    assertThat(console.rows("New events")).containsText("500");
+  }
+
+  @Test
   void timeFilterAcceptsDisplayedTimestampFormat() throws IOException, InterruptedException {
     createTopic("times");
     publish("times", "\"value\":1,\"timestamp\":1767225600000");

@@ -76,7 +76,7 @@ class EverydayTasksIT {
     assertThat(console.text("Consumer group \"warehouse\" is lagging.")).isVisible();
     assertThat(console.stat("Lag of active groups")).hasText("6 events");
     console.link("orders").click();
-    console.page().locator(".tabs").getByText("Groups").click();
+    console.page().locator(".tabs").getByText("Readers").click();
     assertThat(console.rows("Groups")).containsText(new String[] {"warehouse", "abandoned"});
     console.link("warehouse").click();
     assertThat(console.rows("Members")).hasCount(1);

@@ -1,11 +1,15 @@
 package io.ottla.browser;
 
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.testkit.Api;
 import java.io.IOException;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import tools.jackson.databind.JsonNode;
 
 /** Tests managing a queue from the console. */
 class QueuePageIT {
@@ -29,17 +33,110 @@ class QueuePageIT {
     console.open("queues");
 
     console.click("Pause steered");
-    assertThat(console.rows("Queues")).containsText("Paused");
+    assertThat(console.button("Resume steered")).isVisible();
     console.link("steered").click();
+    assertThat(console.status()).hasText("Paused");
+    console.link("Dead 4").click();
     assertThat(console.text("<b>no markup</b>")).hasCount(5);
     assertThat(console.rows("Recent failures")).hasCount(1);
 
     console.button("Redrive").first().click();
-    assertThat(console.rows("Dead letters")).hasCount(3);
+    assertThat(console.rows("Dead jobs")).hasCount(3);
     console.button("Discard").first().click();
     console.click("Discard permanently");
-    assertThat(console.stat("Dead")).hasText("2");
+    assertThat(console.stat("Dead letters")).hasText("2");
     console.click("Redrive all");
+    console.click("Redrive now");
+    assertThat(console.text("Redrove 2 dead letters.")).isVisible();
     assertThat(console.text("No dead letters.")).isVisible();
+  }
+
+  @Test
+  void createsEditsAndDeletesAQueue() throws Exception {
+    console.allowFailedRequests();
+    console.open("queues");
+    console.click("Create a queue");
+    console.field("Name").fill("strong");
+    console.field("Topics").fill("quakes");
+    console.field("Order").selectOption("key");
+    console.field("Filter").fill("value.mag >");
+    console.click("Create");
+    assertThat(console.field("Filter")).hasAttribute("aria-invalid", "true");
+    assertThat(console.dialog()).containsText("column");
+    console.field("Filter").fill("value.mag > 5");
+    console.click("Create");
+
+    console.click("Edit");
+    assertThat(console.field("Filter")).hasValue("value.mag > 5");
+    console.field("Filter").clear();
+    console.text("Advanced settings").click();
+    console.field("Time limit in seconds").fill("90");
+    console.click("Save");
+
+    assertThat(console.text("The settings were saved.")).isVisible();
+    JsonNode queue = console.api().get("/queue/strong").expect(200);
+    assertThat(queue.required("ordered").asString()).isEqualTo("key");
+    assertThat(queue.required("filter").isNull()).isTrue();
+    assertThat(queue.required("time_limit_ms").asInt()).isEqualTo(90_000);
+    console.link("Settings").click();
+    console.deleteResource("queue", "strong");
+    assertThat(console.button("Create a queue")).isVisible();
+    console.api().get("/queue/strong").expect(404);
+  }
+
+  @Test
+  void scheduledJobIsRescheduledRunAndCancelled() throws Exception {
+    console.createTopic("reminders");
+    console.post("/queue", "{'name':'remind','topics':['reminders']}", 201);
+    console.post("/events?topic=reminders", "{'id':'trial-7','value':1,'delay_ms':259200000}", 201);
+    console.open("topic/c1/reminders/settings");
+    console.click("Delete this topic");
+    assertThat(console.dialog())
+        .containsText("1 queue (remind) will lose 0 pending jobs, 1 scheduled job");
+    console.open("queue/c1/remind/scheduled?utc=true");
+    assertThat(console.rows("Scheduled jobs")).containsText("in 3 days");
+    LocalDate day = LocalDate.now(ZoneOffset.UTC).plusDays(2);
+
+    console.click("Reschedule");
+    console.field("Due time").fill(day + "T08:30");
+    console.click("Save");
+    assertThat(console.text("trial-7 is due at " + day + " 08:30:00.")).isVisible();
+    console.click("Run now");
+    assertThat(console.text("Nothing is scheduled")).isVisible();
+    assertThat(console.link("Ready 1")).isVisible();
+    console.search("Job id", "trial-7");
+    console.click("Cancel");
+    console.click("Cancel permanently");
+
+    assertThat(console.field("History").locator("strong"))
+        .hasText(new String[] {"Published", "Rescheduled", "Rescheduled", "Cancelled"});
+  }
+
+  @Test
+  void failingQueueIsFoundFromTheOverviewAndItsBlockedKeyIsCleared() throws Exception {
+    console.createTopic("syncs");
+    console.post(
+        "/queue",
+        "{'name':'sync','topics':['syncs'],'ordered':'key','retry_backoff_ms':3600000}",
+        201);
+    console.post("/events?topic=syncs", "[{'key':'acme','value':1},{'key':'acme','value':2}]", 201);
+    String lease =
+        console.post("/queue/sync/take", "{'wait_ms':20000}", 200).required("lease").asString();
+    console.post("/queue/sync/ack", "{'release':'%s','reason':'revoked'}".formatted(lease), 200);
+    console.open("topics?find=syncs");
+    assertThat(console.rows("Topics").locator("[data-label=lag]")).hasText("2");
+    console.open("topic/c1/syncs/readers");
+    assertThat(console.rows("Queues")).containsText("Failing");
+    console.open("");
+
+    console.link("Queue \"sync\" is failing.").click();
+    console.link("Blocked 1").click();
+    console.click("syncs 0 / 0");
+    assertThat(console.field("History")).containsText("revoked");
+    console.click("Close");
+    console.click("Clear key");
+    console.click("Move to dead letters");
+
+    assertThat(console.stat("Dead letters")).hasText("2");
   }
 }

@@ -1,0 +1,124 @@
+/** The attempt log of a webhook, and resending events. */
+
+import { get, pathOf, sendJson } from './api.js';
+import { useCommands } from './commands.js';
+import { eventRef, fetchEvent, isTombstone, Value } from './event.js';
+import { number, parseTime, pluralize, time, timeToSecond, timeZoneHint } from './format.js';
+import { JobLink, jobName, jobRef } from './job.js';
+import { useLive } from './live.js';
+import { PAGE_SIZE, PagedTable, SearchForm } from './pages.js';
+import { canManageQueue } from './permissions.js';
+import { h, useState } from './preact.js';
+import { updateQuery, useRoute } from './route.js';
+import { Badge, Dialog, Loaded, PropertyList } from './ui.js';
+
+const OUTCOMES = [
+  ['', 'All'],
+  ['succeeded', 'Succeeded'],
+  ['failed', 'Failed'],
+];
+
+const resend = (webhook, fields) => sendJson('POST', pathOf('webhook', webhook.name, 'resend'), { cluster: webhook.cluster, ...fields });
+
+function resendButton(commands, webhook, attempt) {
+  const { topic, partition, offset } = attempt;
+  const perform = async () => {
+    const { count } = await resend(webhook, { topic, partition, offset });
+    return count > 0 ? `${jobName(attempt)} will be sent again.` : `${jobName(attempt)} is already waiting to be sent.`;
+  };
+  return !attempt.test && canManageQueue(webhook) && commands.button('Resend', { perform });
+}
+
+function resendRangeCommand(webhook) {
+  const timeField = (name, label, input) => ({ name, label, isHalfWidth: true, parse: parseTime, input: { type: 'datetime-local', ...input } });
+  // After an error, submitting the same range continues it, so that its first events are not sent a third time.
+  const progressByRange = new Map();
+  const perform = async (range) => {
+    const progress = progressByRange.get(JSON.stringify(range)) ?? { count: 0, pending: 0, next: undefined };
+    progressByRange.set(JSON.stringify(range), progress);
+    do {
+      const { count, pending, next } = await resend(webhook, { ...range, after: progress.next });
+      Object.assign(progress, { count: progress.count + count, pending: progress.pending + pending, next });
+    } while (progress.next);
+    return `${pluralize(progress.count, 'event')} will be sent again${progress.pending > 0 ? `, in addition to ${number(progress.pending)} already waiting` : ''}.`;
+  };
+  return {
+    title: 'Resend a time range',
+    text: 'The stored events in this range that match the filter are sent again, even if they were delivered. They keep their webhook-id.',
+    submitLabel: 'Resend events',
+    fields: [timeField('since', 'Since', { required: true, hint: timeZoneHint() }), timeField('until', 'Until', { hint: 'Optional and exclusive.' })],
+    perform,
+  };
+}
+
+function Result({ attempt }) {
+  return h(Badge, { tone: attempt.succeeded ? 'good' : 'error', text: attempt.status === 0 ? 'No response' : `${attempt.status} ${attempt.succeeded ? 'Succeeded' : 'Failed'}` });
+}
+
+function columnsOf(webhook, commands, open) {
+  return [
+    { name: 'event', show: (attempt) => h('button', { type: 'button', class: 'plain link', onClick: () => open(attempt) }, attempt.test ? 'Test message' : jobName(attempt)) },
+    { name: 'result', show: (attempt) => h(Result, { attempt }) },
+    { name: 'response', isFlexible: true, show: ({ error, response }) => (error || response) && h('code', { class: 'muted' }, error || response) },
+    { name: 'attempt', isNumber: true, isMinor: true, show: (attempt) => number(attempt.delivery) },
+    { name: 'duration', isNumber: true, isMinor: true, show: (attempt) => `${number(attempt.duration_ms)} ms` },
+    { name: 'time', show: (attempt) => timeToSecond(attempt.at) },
+    { name: 'actions', isActions: true, show: (attempt) => resendButton(commands, webhook, attempt) },
+  ];
+}
+
+/** Lists a webhook's attempts, newest first. The URL parameters `outcome` and `search`, an event id, select among them. */
+export function Attempts({ webhook, onChange }) {
+  const { outcome = '', search = '' } = useRoute().query;
+  const [opened, setOpened] = useState(null);
+  const commands = useCommands(onChange);
+  const load = async (after, signal) => {
+    const { attempts, next } = await get(pathOf('webhook', webhook.name, 'attempts'), { cluster: webhook.cluster, outcome, id: search, after, limit: PAGE_SIZE }, signal);
+    return { rows: attempts, next };
+  };
+  const outcomeButton = ([name, text]) => h('button', { key: name, type: 'button', 'aria-pressed': name === outcome, onClick: () => updateQuery({ outcome: name }) }, text);
+  const buttons = [
+    h('div', { class: 'choices', role: 'group', 'aria-label': 'Outcome' }, OUTCOMES.map(outcomeButton)),
+    canManageQueue(webhook) && commands.button('Resend a time range', resendRangeCommand(webhook)),
+  ];
+  return [
+    // Like the URL, event ids are visible only to those who manage the webhook.
+    webhook.url ? h(SearchForm, { label: 'Event id', value: search, onSearch: (id) => updateQuery({ search: id }) }, buttons) : h('div', { class: 'toolbar' }, buttons),
+    commands.output,
+    h(PagedTable, {
+      key: `${outcome} ${search}`,
+      label: 'Attempts',
+      columns: columnsOf(webhook, commands, setOpened),
+      keyOf: (attempt) => `${attempt.at} ${jobRef(attempt)}`,
+      empty: `No ${outcome || search ? 'matching ' : ''}attempts in the log, which keeps only recent ones.`,
+      revision: webhook.last_attempt?.at,
+      load,
+    }),
+    opened && h(AttemptDialog, { webhook, attempt: opened, onChange, onClose: () => setOpened(null) }),
+  ];
+}
+
+function AttemptDialog({ webhook, attempt, onChange, onClose }) {
+  const commands = useCommands(onChange);
+  const items = [
+    ['Result', h(Result, { attempt })],
+    ['Time', time(Date.parse(attempt.at))],
+    ['Duration', `${number(attempt.duration_ms)} ms`],
+    !attempt.test && ['Event history', h(JobLink, { job: attempt })],
+    attempt.error && ['Error', attempt.error],
+  ];
+  return h(
+    Dialog,
+    { title: attempt.test ? 'Test message' : `Attempt ${attempt.delivery} of ${jobName(attempt)}`, onClose },
+    commands.output,
+    h(PropertyList, { items }),
+    attempt.response && h('section', null, h('h3', { class: 'title' }, 'Start of the response'), h('pre', { tabIndex: 0 }, attempt.response)),
+    !attempt.test && webhook.url && h(SentValue, { cluster: webhook.cluster, attempt }),
+    h('div', { class: 'actions' }, resendButton(commands, webhook, attempt)),
+  );
+}
+
+function SentValue({ cluster, attempt }) {
+  const live = useLive((signal) => fetchEvent(cluster, attempt.topic, eventRef(attempt), signal), [], 0);
+  return h(Loaded, { live }, (event) => !isTombstone(event) && h(Value, { event }));
+}

@@ -1,0 +1,186 @@
+/** Incoming webhooks, through which a provider posts events into a topic. */
+
+import { get, pathOf, sendJson, urlOf } from './api.js';
+import { AS_LIST, AS_SECONDS, useCommands } from './commands.js';
+import { duration, msSince, number, pluralize, timeToSecond } from './format.js';
+import { useLive } from './live.js';
+import { canOperate } from './permissions.js';
+import { h } from './preact.js';
+import { DeleteResource } from './queue-settings.js';
+import { link, navigate } from './route.js';
+import { clusterColumn, Rows, Table } from './table.js';
+import { Badge, CopyButton, HealthStatus, Loaded, PropertyList, RelativeTime, Section, Stats, View } from './ui.js';
+
+const RESOURCE = 'incoming-webhook';
+
+/** A rejection affects the status for this long, unless a later request is accepted. */
+const REJECTION_PERIOD_MS = 3_600_000;
+
+const VERIFICATIONS = [
+  { value: 'standard_webhooks', label: 'Standard Webhooks' },
+  { value: 'github', label: 'GitHub' },
+  { value: 'stripe', label: 'Stripe' },
+  { value: 'password', label: 'Password' },
+];
+
+const SECRET_FIELD = { name: 'secret', label: 'Secret', input: { type: 'password', required: true, autocomplete: 'new-password', hint: 'The one that the provider uses. It is not shown again.' } };
+const TOPIC_FIELD = { name: 'topic', label: 'Topic', input: { required: true } };
+
+const verificationOf = (webhook) => VERIFICATIONS.find(({ value }) => value === webhook.verification)?.label ?? webhook.verification;
+
+function isRejecting(webhook) {
+  const sinceRejectionMs = msSince(webhook.recent_rejections[0]?.at) ?? Infinity;
+  return sinceRejectionMs < Math.min(REJECTION_PERIOD_MS, msSince(webhook.last_accepted_at) ?? Infinity);
+}
+
+function statusOf(webhook) {
+  if (!webhook.topic_exists) {
+    return { tone: 'error', text: 'Topic missing' };
+  }
+  if (isRejecting(webhook)) {
+    return { tone: 'warning', text: 'Rejecting' };
+  }
+  return webhook.last_accepted_at ? { tone: 'good', text: 'Healthy' } : { tone: 'idle', text: 'Idle' };
+}
+
+function useIncomingWebhooks(intervalMs) {
+  return useLive(async (signal) => (await get(pathOf(RESOURCE), {}, signal)).incoming_webhooks, [], intervalMs);
+}
+
+/** Reports the incoming webhooks whose topic is missing, or whose latest request was rejected. */
+export function IncomingHealth() {
+  const count = useIncomingWebhooks(10_000).value?.filter((webhook) => !webhook.topic_exists || isRejecting(webhook)).length;
+  return count > 0 && h(HealthStatus, { tone: 'warning' }, h('a', { href: link(['webhooks', 'incoming']) }, `${pluralize(count, 'incoming webhook')} ${count === 1 ? 'is' : 'are'} rejecting requests.`));
+}
+
+/** Returns the inputs for the optional settings of `webhook`, or of a new one if it is null. */
+function optionalFields(webhook) {
+  const placeholder = webhook ? 'None' : 'Default';
+  const hint = 'A header name, or a JSON Pointer such as /id.';
+  return [
+    { name: 'id_from', label: 'Event id from', isHalfWidth: true, input: { placeholder, hint } },
+    { name: 'key_from', label: 'Key from', isHalfWidth: true, input: { placeholder: 'None', hint } },
+    { name: 'keep_headers', label: 'Request headers to keep', ...AS_LIST, input: { placeholder, hint: 'Names, separated by commas.' } },
+    {
+      name: 'tolerance_ms',
+      label: 'Timestamp tolerance in seconds',
+      ...AS_SECONDS,
+      isShown: (texts) => ['standard_webhooks', 'stripe'].includes((webhook ?? texts).verification),
+      input: { type: 'number', min: 1, step: 'any', required: Boolean(webhook), placeholder },
+    },
+  ].map((field) => ({ ...field, isAdvanced: !webhook }));
+}
+
+/** Returns the command that creates an incoming webhook, and opens its page. */
+export function createIncomingCommand(nameFields) {
+  const values = { verification: VERIFICATIONS[0].value };
+  return {
+    title: 'Create an incoming webhook',
+    submitLabel: 'Create',
+    fields: [...nameFields, TOPIC_FIELD, { name: 'verification', label: 'Verification', input: { options: VERIFICATIONS } }, SECRET_FIELD, ...optionalFields(null)],
+    values,
+    perform: async (settings) => {
+      const created = await sendJson('POST', pathOf(RESOURCE), { ...values, ...settings });
+      navigate(['incoming', created.cluster, created.name]);
+    },
+  };
+}
+
+function changeButtons(commands, webhook) {
+  const alter = (changes) => sendJson('PATCH', pathOf(RESOURCE, webhook.name), { cluster: webhook.cluster, ...changes });
+  const overlap = {
+    name: 'previous_secret_ttl_ms',
+    label: 'Hours for which the old secret stays valid',
+    parse: (hours) => Math.round(Number(hours) * 3_600_000),
+    input: { type: 'number', min: 0, step: 'any', placeholder: '24', hint: '0 revokes it at once.' },
+  };
+  return [
+    commands.button('Replace the secret', {
+      title: 'Replace the secret',
+      submitLabel: 'Replace',
+      fields: [SECRET_FIELD, overlap],
+      perform: (changes) => alter(changes).then(() => 'The secret was replaced.'),
+    }),
+    commands.button('Edit', {
+      title: `Edit incoming webhook ${webhook.name}`,
+      submitLabel: 'Save',
+      fields: [TOPIC_FIELD, ...optionalFields(webhook)],
+      values: webhook,
+      perform: (changes) => alter(changes).then(() => 'The settings were saved.'),
+    }),
+  ];
+}
+
+/** Lists all incoming webhooks. */
+export function IncomingWebhooks() {
+  const live = useIncomingWebhooks(5000);
+  const columns = [
+    { name: 'webhook', value: (webhook) => webhook.name, show: (webhook) => h('a', { href: link(['incoming', webhook.cluster, webhook.name]) }, webhook.name) },
+    { name: 'status', value: (webhook) => statusOf(webhook).text, show: (webhook) => h(Badge, statusOf(webhook)) },
+    { name: 'verification', isMinor: true, value: verificationOf },
+    { name: 'topic', isMinor: true, value: (webhook) => webhook.topic },
+    ...['accepted', 'rejected'].map((name) => ({ name, isNumber: true, isMinor: name === 'rejected', value: (webhook) => webhook[name], show: (webhook) => number(webhook[name]) })),
+  ];
+  return h(Loaded, { live }, (rows) =>
+    h(Table, {
+      label: 'Incoming webhooks',
+      columns: [...columns, ...clusterColumn(rows)],
+      rows,
+      keyOf: (webhook) => `${webhook.cluster}/${webhook.name}`,
+      search: (webhook) => `${webhook.name} ${webhook.topic} ${statusOf(webhook).text}`,
+      empty: 'No incoming webhooks yet. With one, a provider such as Stripe or GitHub posts directly into a topic.',
+    }),
+  );
+}
+
+/** The view of one incoming webhook. */
+export function IncomingWebhook({ cluster, name }) {
+  const live = useLive((signal) => get(pathOf(RESOURCE, name), { cluster }, signal), [], 2000);
+  const commands = useCommands(live.reload);
+  const webhook = live.value;
+  const deletion = { resource: RESOURCE, noun: 'incoming webhook', cluster, name, listRoute: ['webhooks', 'incoming'] };
+  return h(
+    View,
+    { title: `Incoming webhook ${name}`, status: webhook && h(Badge, statusOf(webhook)), actions: webhook && canOperate() && changeButtons(commands, webhook) },
+    commands.output,
+    h(Loaded, { live }, () => [
+      h(Stats, {
+        stats: [
+          ['Accepted', number(webhook.accepted)],
+          ['Repeated', number(webhook.repeated)],
+          ['Rejected', number(webhook.rejected)],
+          ['Last accepted', h(RelativeTime, { at: webhook.last_accepted_at })],
+        ],
+      }),
+      h('p', { class: 'hint' }, 'Each node counts the requests since it started.'),
+      h(Section, { title: 'Settings' }, h('div', { class: 'card' }, h(PropertyList, { items: propertiesOf(webhook) }))),
+      h(Section, { title: 'Recent rejections' }, h(Rejections, { rejections: webhook.recent_rejections })),
+      canOperate() && h(DeleteResource, deletion, 'Further requests of the provider will be rejected. Stored events remain in the topic.'),
+    ]),
+  );
+}
+
+function propertiesOf(webhook) {
+  const url = urlOf(webhook.path);
+  const codeOrNone = (text) => (text ? h('code', null, text) : 'None');
+  return [
+    ['URL', [h('div', { class: 'inline' }, h('code', null, url), h(CopyButton, { text: url }, 'Copy')), h('small', null, 'If the provider reaches this server at another address, use that one.')]],
+    ['Topic', webhook.topic_exists ? h('a', { href: link(['topic', webhook.cluster, webhook.topic]) }, webhook.topic) : `${webhook.topic} (does not exist)`],
+    ['Verification', `${verificationOf(webhook)}${webhook.tolerance_ms ? `, with a tolerance of ${duration(webhook.tolerance_ms)}` : ''}`],
+    webhook.previous_secret_expires_at && ['Old secret expires', timeToSecond(webhook.previous_secret_expires_at)],
+    ['Event id from', codeOrNone(webhook.id_from)],
+    ['Key from', codeOrNone(webhook.key_from)],
+    ['Kept headers', codeOrNone(webhook.keep_headers.join(', '))],
+  ];
+}
+
+function Rejections({ rejections }) {
+  const columns = [
+    { name: 'time', show: (rejection) => timeToSecond(rejection.at) },
+    { name: 'response', show: (rejection) => h(Badge, { tone: 'error', text: `${rejection.status} ${rejection.code}` }) },
+    { name: 'reason', isFlexible: true, show: (rejection) => h('div', { class: 'prose' }, rejection.detail) },
+  ];
+  return rejections.length === 0
+    ? h('p', { class: 'empty' }, 'No rejected requests.')
+    : h(Rows, { label: 'Recent rejections', columns, rows: rejections, keyOf: (rejection) => rejections.indexOf(rejection), isShort: true });
+}

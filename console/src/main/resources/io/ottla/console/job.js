@@ -1,0 +1,171 @@
+/** One job, which is an event as a queue or webhook sees it: its states, commands and history. */
+
+import { pathOf, send, sendJson } from './api.js';
+import { useCommands } from './commands.js';
+import { eventRef, isTombstone, keyText, Value } from './event.js';
+import { number, parseTime, timeToSecond, timeZoneHint } from './format.js';
+import { parseEvents } from './json.js';
+import { useLive } from './live.js';
+import { canManageQueue } from './permissions.js';
+import { h } from './preact.js';
+import { link, updateQuery } from './route.js';
+import { Badge, Dialog, Loaded, PropertyList } from './ui.js';
+
+/** The states of a job by their API names. Those that can be listed have a `counter`, a field of the queue's description. */
+export const JOB_STATES = [
+  { name: 'ready', text: 'Ready', tone: 'active', counter: 'new', empty: 'Nothing is waiting for its first attempt.' },
+  { name: 'scheduled', text: 'Scheduled', tone: 'active', counter: 'scheduled', empty: 'Nothing is scheduled for later.' },
+  { name: 'in_flight', text: 'In flight', tone: 'active', counter: 'in_flight', empty: 'Nothing is being processed.' },
+  { name: 'retrying', text: 'Retrying', tone: 'warning', counter: 'retrying', empty: 'Nothing is waiting for a retry.' },
+  { name: 'blocked', text: 'Blocked', tone: 'warning', counter: 'blocked', empty: 'Nothing is waiting for an earlier event of its key.' },
+  { name: 'unscanned', text: 'Unscanned', tone: 'active', counter: 'unscanned', empty: 'The key and filter of every event have been examined.' },
+  { name: 'dead', text: 'Dead', tone: 'error', counter: 'dead', empty: 'No dead letters.' },
+  { name: 'cancelled', text: 'Cancelled', tone: 'idle' },
+  { name: 'finished', text: 'Finished', tone: 'idle' },
+];
+
+/** Returns the reference to a job that is used in URLs: `topic/partition/offset`. */
+export function jobRef({ topic, partition, offset }) {
+  return `${topic}/${partition}/${offset}`;
+}
+
+/** Returns the id that a job or an attempt's event was published with, or else its position. */
+export function jobName(job) {
+  return job.id || job.headers?.['ottla-id'] || `${job.topic} ${job.partition} / ${job.offset}`;
+}
+
+/** A button that opens the details of a job. */
+export function JobLink({ job }) {
+  return h('button', { type: 'button', class: 'plain link', onClick: () => updateQuery({ job: jobRef(job) }) }, jobName(job));
+}
+
+/** Fetches jobs from a resource of the queue, keeping their values as raw JSON text. */
+export async function fetchJobs(queue, resource, query, signal) {
+  const response = await send('GET', pathOf('queue', queue.name, resource), { query: { cluster: queue.cluster, ...query }, signal });
+  return parseEvents(await response.text(), 2);
+}
+
+/** Returns the buttons for the commands that the job's state and the user's permissions allow. */
+export function jobButtons(commands, queue, job) {
+  if (!canManageQueue(queue) || ['in_flight', 'cancelled', 'finished'].includes(job.state)) {
+    return [];
+  }
+  return job.state === 'dead' ? deadLetterButtons(commands, queue, job) : waitingJobButtons(commands, queue, job);
+}
+
+function deadLetterButtons(commands, queue, job) {
+  const { topic, partition, offset } = job;
+  const settle = async (method, resource, verb) => {
+    const { count } = await sendJson(method, pathOf('queue', queue.name, resource), { cluster: queue.cluster, events: [{ topic, partition, offset }] });
+    if (count === 0) {
+      throw new Error(`Event ${jobName(job)} is no longer a dead letter.`);
+    }
+    return `${verb} ${jobName(job)}.`;
+  };
+  return [
+    commands.button('Redrive', { perform: () => settle('POST', 'redrive', 'Redrove') }),
+    commands.button('Discard', {
+      title: `Discard ${jobName(job)}`,
+      text: 'This event will not be redelivered. It remains in its topic.',
+      submitLabel: 'Discard permanently',
+      kind: 'danger',
+      perform: () => settle('DELETE', 'dead', 'Discarded'),
+    }),
+  ];
+}
+
+function waitingJobButtons(commands, queue, job) {
+  const { topic, partition, offset } = job;
+  const post = (resource, fields) => sendJson('POST', pathOf('queue', queue.name, resource), { cluster: queue.cluster, topic, partition, offset, ...fields });
+  const isDelayed = job.state === 'scheduled' || job.state === 'retrying';
+  return [
+    isDelayed && commands.button('Run now', { perform: () => post('reschedule', { delay_ms: 0 }).then(() => `${jobName(job)} is due now.`) }),
+    commands.button('Reschedule', {
+      title: `Reschedule ${jobName(job)}`,
+      submitLabel: 'Save',
+      fields: [{ name: 'due_at_ms', label: 'Due time', parse: parseTime, input: { type: 'datetime-local', required: true, hint: `${timeZoneHint()} At most 30 days from now.` } }],
+      perform: async (fields) => `${jobName(job)} is due at ${timeToSecond((await post('reschedule', fields)).due_at)}.`,
+    }),
+    commands.button('Cancel', {
+      title: `Cancel ${jobName(job)}`,
+      text: `This event will not be delivered by ${queue.name}. It remains in its topic.`,
+      submitLabel: 'Cancel permanently',
+      kind: 'danger',
+      perform: () => post('cancel', {}).then(() => `Cancelled ${jobName(job)}.`),
+    }),
+  ];
+}
+
+/** Shows the job with a `reference` from `jobRef`, or else the unfinished jobs and dead letters that were published with `id`. */
+export function JobDialog({ queue, reference, id, onChange }) {
+  const [topic, partition, offset] = reference?.split('/') ?? [];
+  const load = async (signal) => {
+    const { events } = await fetchJobs(queue, 'job', reference ? { topic, partition, offset } : { id }, signal);
+    if (!reference && events.length === 1) {
+      updateQuery({ id: '', job: jobRef(events[0]) }); // only its position finds a job after it has finished
+      return null;
+    }
+    return events;
+  };
+  const live = useLive(load, [], reference ? 2000 : 0);
+  const commands = useCommands(() => {
+    live.reload();
+    onChange();
+  });
+  const details = (jobs) => (reference ? h(JobDetails, { queue, job: jobs[0], commands }) : h(JobChoice, { jobs }));
+  return h(
+    Dialog,
+    { title: `${queue.webhook ? 'Event' : 'Job'} ${jobName(live.value?.[0] ?? { id, topic, partition, offset })}`, isWide: true, onClose: () => updateQuery({ job: '', id: '' }) },
+    commands.output,
+    h(Loaded, { live }, details),
+  );
+}
+
+function StateBadge({ job }) {
+  return h(Badge, JOB_STATES.find(({ name }) => name === job.state) ?? { tone: 'idle', text: job.state });
+}
+
+function JobChoice({ jobs }) {
+  const itemOf = (job) => h('li', { key: jobRef(job) }, h(JobLink, { job: { ...job, headers: {} } }), ' ', h(StateBadge, { job }));
+  return [h('p', null, 'Several events were published with this id.'), h('ul', { class: 'plain' }, jobs.map(itemOf))];
+}
+
+function JobDetails({ queue, job, commands }) {
+  const items = [
+    ['State', h(StateBadge, { job })],
+    ['Key', keyText(job) === null ? h('i', null, 'none') : h('code', { dir: 'auto' }, keyText(job))],
+    job.delivery > 0 && ['Attempts', `${number(job.delivery)} of ${number(queue.max_deliveries)}`],
+    job.lease_expires_at && ['Lease expires', timeToSecond(job.lease_expires_at)],
+    ['Event', h('a', { href: link(['topic', queue.cluster, job.topic], { event: eventRef(job) }) }, `${job.topic} ${job.partition} / ${job.offset}`)],
+    job.last_error && !job.history.some(({ reason }) => reason === job.last_error) && ['Last error', job.last_error],
+  ];
+  return [
+    h('div', { class: 'cards' }, h('div', null, h(PropertyList, { items }), !isTombstone(job) && h(Value, { event: job })), h(History, { job })),
+    h('div', { class: 'actions' }, jobButtons(commands, queue, job)),
+  ];
+}
+
+/** Returns the tone and the text of an entry in a job's history. */
+function describeEntry({ type, delivery }) {
+  const descriptions = {
+    published: ['active', 'Published'],
+    failed: ['warning', `Attempt ${delivery} failed`],
+    dead_lettered: ['error', 'Became a dead letter'],
+    postponed: ['active', 'Postponed by a worker'],
+    rescheduled: ['active', 'Rescheduled'],
+    redriven: ['active', 'Redriven'],
+    cancelled: ['idle', 'Cancelled'],
+    accepted: ['good', `Attempt ${delivery} succeeded`],
+    due: ['idle', 'Next attempt'],
+  };
+  return descriptions[type] ?? ['idle', type];
+}
+
+function History({ job }) {
+  const entries = [{ type: 'published', at: job.timestamp }, ...job.history, ...(job.due_at ? [{ type: 'due', at: job.due_at }] : [])];
+  const itemOf = (entry) => {
+    const [tone, text] = describeEntry(entry);
+    return h('li', { class: tone }, h('strong', null, text), ' ', h('small', null, timeToSecond(entry.at)), entry.reason && h('code', null, entry.reason));
+  };
+  return h('div', null, h('h3', null, 'History'), h('ol', { class: 'timeline', 'aria-label': 'History' }, entries.map(itemOf)));
+}

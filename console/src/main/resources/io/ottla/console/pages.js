@@ -1,0 +1,67 @@
+/** Lists that the server returns in pages. */
+
+import { useLive } from './live.js';
+import { h, useEffect, useState } from './preact.js';
+import { Rows } from './table.js';
+import { Loaded } from './ui.js';
+
+/** The number of rows to request for one page. */
+export const PAGE_SIZE = 25;
+
+/**
+ * A table that polls its current page. Give it a new `key` to return to the first page.
+ *
+ * @param {{label: string, columns: !Array<?>, keyOf: function(?): ?, empty: ?, revision: ?, intervalMs: (number|undefined),
+ *   load: function(?string, !AbortSignal): !Promise<{rows: !Array<?>, next: ?string}>}} properties
+ *   `load` receives the `next` of the previous page, or null; a change of `revision` reloads the page at once
+ */
+export function PagedTable({ label, columns, keyOf, empty, revision, intervalMs, load }) {
+  const [cursors, setCursors] = useState([null]);
+  const cursor = cursors[cursors.length - 1];
+  const live = useLive((signal) => load(cursor, signal), [cursor], intervalMs);
+  useEffect(() => {
+    if (!live.isLoading) {
+      live.reload();
+    }
+  }, [revision]);
+  const next = live.value?.next;
+  const isFirst = cursors.length === 1;
+  return [
+    h(Loaded, { live }, ({ rows }) => (rows.length > 0 ? h(Rows, { label, columns, rows, keyOf, isShort: true }) : h('p', { class: 'empty' }, isFirst ? empty : 'No more entries.'))),
+    (next || !isFirst) &&
+      h(
+        'nav',
+        { class: 'actions pager', 'aria-label': `Pages of ${label}` },
+        h('button', { type: 'button', 'aria-disabled': isFirst, onClick: () => isFirst || setCursors(cursors.slice(0, -1)) }, 'Previous'),
+        h('span', { class: 'muted', role: 'status' }, `Page ${cursors.length}`),
+        h('button', { type: 'button', 'aria-disabled': !next, onClick: () => next && next !== cursor && setCursors([...cursors, next]) }, 'Next'),
+      ),
+  ];
+}
+
+/** A search box that reports its text on Enter, and when it is cleared. `children` are rendered next to it. */
+export function SearchForm({ label, value = '', onSearch, children }) {
+  const [typed, setTyped] = useState(value);
+  useEffect(() => setTyped(value), [value]);
+  const submit = (event) => {
+    event.preventDefault();
+    onSearch(typed.trim());
+  };
+  const onInput = (event) => {
+    setTyped(event.target.value);
+    if (event.target.value === '') {
+      onSearch('');
+    }
+  };
+  return h(
+    'div',
+    { class: 'toolbar' },
+    h(
+      'form',
+      { role: 'search', 'aria-label': label, onSubmit: submit },
+      h('input', { type: 'search', placeholder: label, 'aria-label': label, value: typed, onInput }),
+      h('button', { type: 'submit' }, 'Find'),
+    ),
+    children,
+  );
+}

@@ -1,0 +1,191 @@
+/** Creates, edits, pauses and deletes queues and outgoing webhooks. A `resource` is `queue` or `webhook`. */
+
+import { get, pathOf, sendJson } from './api.js';
+import { AS_LIST, AS_SECONDS } from './commands.js';
+import { duration, number, pluralize } from './format.js';
+import { useAction, useLive } from './live.js';
+import { canManageQueue, canOperate } from './permissions.js';
+import { h, useState } from './preact.js';
+import { backlogOf } from './queue-health.js';
+import { link, navigate } from './route.js';
+import { DeleteDialog, DeleteSection, PropertyList, Section } from './ui.js';
+
+const ORDERINGS = [
+  { value: 'false', label: 'None' },
+  { value: 'key', label: 'By key' },
+  { value: 'true', label: 'By partition' },
+];
+const STARTS = [
+  { value: 'earliest', label: 'The oldest stored event' },
+  { value: 'latest', label: 'The next new event' },
+];
+const ADDRESS_RULES = [
+  { value: 'false', label: 'All that operators may use' },
+  { value: 'true', label: 'Restricted: public HTTPS endpoints' },
+];
+
+/** Returns the first segment of the API path and of the route of a queue or webhook. */
+export function resourceOf(queue) {
+  return queue.webhook ? 'webhook' : 'queue';
+}
+
+function parseHeaders(text) {
+  const headers = new Map();
+  for (const line of text.split('\n').filter((candidate) => candidate.trim() !== '')) {
+    const separator = line.indexOf(':');
+    const name = line.slice(0, Math.max(0, separator)).trim();
+    if (name === '' || headers.has(name)) {
+      throw new Error('Each custom header needs its own name, followed by a colon and the value.');
+    }
+    headers.set(name, line.slice(separator + 1).trim());
+  }
+  return Object.fromEntries(headers);
+}
+
+function formatHeaders(headers) {
+  return Object.entries(headers).map(([name, value]) => `${name}: ${value}`).join('\n');
+}
+
+/** The input for the signing secret of an outgoing webhook. */
+export const SECRET_FIELD = { name: 'secret', label: 'Signing secret', input: { placeholder: 'whsec_…', hint: 'Leave it empty to generate one.' } };
+
+function endpointFields(isNew) {
+  return [
+    isNew && SECRET_FIELD,
+    { name: 'headers', label: 'Custom headers', format: formatHeaders, parse: parseHeaders, input: { rows: 2, placeholder: 'Authorization: Bearer …', hint: 'One per line.' } },
+    { name: 'forward_headers', label: 'Event headers to forward', ...AS_LIST, input: { hint: 'Names, separated by commas.' } },
+    { name: 'ca_certificate', label: 'CA certificate', input: { rows: 2, hint: 'In PEM format, for an endpoint with a private certificate authority.' } },
+    canOperate() && { name: 'restricted', label: 'Allowed addresses', parse: (text) => text === 'true', input: { options: ADDRESS_RULES } },
+  ].filter(Boolean);
+}
+
+function advancedFields(resource, isNew) {
+  const numeric = { type: 'number', min: 0, required: !isNew, placeholder: isNew ? 'Default' : undefined };
+  const seconds = (name, label, hint) => ({ name, label: `${label} in seconds`, isHalfWidth: true, ...AS_SECONDS, input: { ...numeric, step: 'any', hint } });
+  const workerFields = [seconds('lease_ms', 'Lease', 'A job is retried if its lease is not renewed.'), seconds('time_limit_ms', 'Time limit', 'For each attempt. 0 means no limit.')];
+  return [
+    ...(resource === 'webhook' ? endpointFields(isNew) : workerFields),
+    seconds('retry_backoff_ms', 'First retry delay', 'It doubles after each failure.'),
+    seconds('retry_backoff_max_ms', 'Longest retry delay', ''),
+    { name: 'max_deliveries', label: 'Maximum attempts', isHalfWidth: true, parse: Number, input: { ...numeric, min: 1 } },
+  ].map((field) => ({ ...field, isAdvanced: true }));
+}
+
+/** Returns the inputs for the settings of `queue`, or of a new queue if it is null. */
+function settingFields(resource, queue) {
+  // Order by key can be chosen only at creation.
+  const orderings = ORDERINGS.filter(({ value }) => !queue || (value === 'key') === (queue.ordered === 'key'));
+  const topicsHint = queue ? 'Separated by commas. Removing a topic discards its unfinished events here.' : 'Separated by commas.';
+  return [
+    resource === 'webhook' && { name: 'url', label: 'Endpoint URL', input: { type: 'url', required: true, placeholder: 'https://example.com/webhooks' } },
+    { name: 'topics', label: 'Topics', ...AS_LIST, input: { required: true, hint: topicsHint } },
+    { name: 'filter', label: 'Filter', input: { rows: 2, placeholder: 'key == "customer-17" && value.total > 100', hint: 'Optional. A CEL expression over topic, key, headers, timestamp and value.' } },
+    {
+      name: 'ordered',
+      label: 'Order',
+      isHalfWidth: true,
+      parse: (text) => (text === 'key' ? text : text === 'true'),
+      input: { options: orderings, disabled: orderings.length === 1, hint: 'Order by key is fixed at creation.' },
+    },
+    !queue && { name: 'from', label: 'Start at', isHalfWidth: true, input: { options: STARTS } },
+    ...advancedFields(resource, !queue),
+  ].filter(Boolean);
+}
+
+/** Returns the inputs for the name of a new resource and, if there are several clusters, for its cluster. */
+export function useNameFields() {
+  const clusters = useLive((signal) => get('/cluster', {}, signal), [], 0).value?.clusters ?? [];
+  const options = [{ value: '', label: 'The one that has the topic' }, ...clusters.map((cluster) => cluster.name)];
+  return [{ name: 'name', label: 'Name', input: { required: true } }, ...(clusters.length > 1 ? [{ name: 'cluster', label: 'Cluster', input: { options } }] : [])];
+}
+
+/** Returns the command that creates a queue or webhook, and opens its page. */
+export function createCommand(resource, nameFields) {
+  return {
+    title: `Create a ${resource}`,
+    submitLabel: 'Create',
+    fields: [...nameFields, ...settingFields(resource, null)],
+    values: { ordered: false, restricted: false, from: resource === 'webhook' ? 'latest' : 'earliest' }, // the server's defaults
+    perform: async (settings) => {
+      const created = await sendJson('POST', pathOf(resource), settings);
+      navigate([resource, created.cluster, created.name]);
+    },
+  };
+}
+
+/** Changes the given settings of a queue or webhook. */
+export async function alter(queue, changes) {
+  await sendJson('PATCH', pathOf(resourceOf(queue), queue.name), { cluster: queue.cluster, ...changes });
+}
+
+/** Returns the command that edits a queue or webhook. */
+export function editCommand(queue) {
+  return {
+    title: `Edit ${resourceOf(queue)} ${queue.name}`,
+    submitLabel: 'Save',
+    fields: settingFields(resourceOf(queue), queue),
+    values: queue,
+    perform: (changes) => alter(queue, changes).then(() => 'The settings were saved.'),
+  };
+}
+
+/** Returns a button that pauses or resumes a queue or webhook. `commands` is the result of `useCommands`. */
+export function pauseButton(commands, queue) {
+  const verb = queue.paused ? 'Resume' : 'Pause';
+  return commands.button(verb, { perform: () => alter(queue, { paused: !queue.paused }) }, { 'aria-label': `${verb} ${queue.name}` });
+}
+
+/** Returns the items for a `PropertyList` that say which events a queue receives, and in which order. */
+export function sourceProperties(queue) {
+  return [
+    ['Topics', queue.topics.map((topic, index) => [index > 0 && ', ', h('a', { href: link(['topic', queue.cluster, topic]) }, topic)])],
+    ['Filter', queue.filter ? h('code', null, queue.filter) : 'None'],
+    ['Order', ORDERINGS.find(({ value }) => value === String(queue.ordered)).label],
+  ];
+}
+
+function deliveryProperties(queue) {
+  const retries = [
+    ['Maximum attempts', number(queue.max_deliveries)],
+    ['Retry delay', queue.retry_backoff_ms === 0 ? 'None' : `${duration(queue.retry_backoff_ms)}, doubling up to ${duration(queue.retry_backoff_max_ms)}`],
+  ];
+  if (!queue.webhook) {
+    return [...retries, ['Lease', duration(queue.lease_ms)], ['Time limit', queue.time_limit_ms ? duration(queue.time_limit_ms) : 'None']];
+  }
+  return [
+    ...retries,
+    queue.url && ['Custom headers', Object.keys(queue.headers).join(', ') || 'None'],
+    ['Forwarded headers', queue.forward_headers.join(', ') || 'None'],
+    queue.url && ['Trusted CA', queue.ca_certificate ? 'A private certificate authority' : 'The default authorities'],
+    ['Allowed addresses', ADDRESS_RULES.find(({ value }) => value === String(queue.restricted)).label],
+  ];
+}
+
+/** The delivery settings and total counts of a queue or webhook, and its delete button. */
+export function QueueSettings({ queue }) {
+  const totals = [['Succeeded', queue.accepted], ['Cancelled', queue.cancelled], ['Filtered out', queue.filtered], ['Expired', queue.expired], ['Dropped', queue.dropped]];
+  const card = (title, items) => h(Section, { title }, h('div', { class: 'card' }, h(PropertyList, { items })));
+  const loss = `${pluralize(backlogOf(queue) + queue.scheduled, 'unfinished event')} and ${pluralize(queue.dead, 'dead letter')} will not be delivered. They remain in their topics.`;
+  return [
+    h(
+      'div',
+      { class: 'columns' },
+      card('Delivery', [...deliveryProperties(queue), ['Owner', queue.owner]]),
+      card('Events since creation', totals.map(([name, count]) => [name, number(count)])),
+    ),
+    canManageQueue(queue) && h(DeleteResource, { resource: resourceOf(queue), cluster: queue.cluster, name: queue.name, listRoute: [`${resourceOf(queue)}s`] }, loss),
+  ];
+}
+
+/** A delete button with its confirmation. `children` describes the consequences. Afterwards, the view at `listRoute` opens. */
+export function DeleteResource({ resource, noun = resource, cluster, name, listRoute, children }) {
+  const [isDeleting, setDeleting] = useState(false);
+  const [run, state] = useAction(async () => {
+    await sendJson('DELETE', pathOf(resource, name), { cluster });
+    navigate(listRoute);
+  });
+  return [
+    h(DeleteSection, { resource: noun, onClick: () => setDeleting(true) }, children),
+    isDeleting && h(DeleteDialog, { resource: noun, name, run, state, onClose: () => setDeleting(false) }, h('p', null, children)),
+  ];
+}

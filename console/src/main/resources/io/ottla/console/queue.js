@@ -1,0 +1,138 @@
+/** The view of one queue, and the parts that the view of a webhook shares with it. */
+
+import { get, pathOf, sendJson } from './api.js';
+import { useCommands } from './commands.js';
+import { keyText } from './event.js';
+import { age, msSince, number, pluralize } from './format.js';
+import { JobDialog, JobLink, jobRef, JOB_STATES } from './job.js';
+import { Jobs } from './jobs.js';
+import { useLive } from './live.js';
+import { canManageQueue } from './permissions.js';
+import { h, useEffect } from './preact.js';
+import { backlogOf, conditionOf } from './queue-health.js';
+import { editCommand, pauseButton, QueueSettings, resourceOf, sourceProperties } from './queue-settings.js';
+import { link, useRoute } from './route.js';
+import { Rows } from './table.js';
+import { QueueThroughput } from './traffic.js';
+import { Badge, Loaded, Notice, PropertyList, RelativeTime, Section, Stats, Tabs, View } from './ui.js';
+
+/** The view of one queue. A link that names a webhook is redirected to its view. */
+export function Queue({ cluster, name, tab = 'ready' }) {
+  const live = useLive((signal) => get(pathOf('queue', name), { cluster }, signal), [], 2000);
+  const commands = useCommands(live.reload);
+  const queue = live.value;
+  useEffect(() => {
+    if (queue?.webhook) {
+      location.replace(link(['webhook', cluster, name]));
+    }
+  }, [queue?.webhook]);
+  return h(
+    View,
+    {
+      title: `Queue ${name}`,
+      status: queue && h(Badge, conditionOf(queue)),
+      actions: queue && canManageQueue(queue) && [pauseButton(commands, queue), commands.button('Edit', editCommand(queue))],
+    },
+    commands.output,
+    h(Loaded, { live }, () => !queue.webhook && [h(QueueSummary, { queue, ...summaryOf(queue) }), h(QueueTabs, { queue, tab, onChange: live.reload })]),
+  );
+}
+
+function summaryOf(queue) {
+  return {
+    stats: [
+      ['Backlog', number(backlogOf(queue))],
+      ['Oldest due job', age(msSince(queue.oldest_at))],
+      ['Succeeded', number(queue.accepted)],
+      ['Dead letters', number(queue.dead)],
+    ],
+    properties: [...sourceProperties(queue), ['Worker last seen', h(RelativeTime, { at: queue.last_worker_at })], ['Cluster', queue.cluster]],
+  };
+}
+
+/** Explains the condition of a queue, and shows its statistics, any lost events, its main properties and its throughput. */
+export function QueueSummary({ queue, stats, properties }) {
+  const { tone, explanation } = conditionOf(queue);
+  const losses = [['Expired', queue.expired], ['Dropped', queue.dropped]].filter(([, count]) => count > 0);
+  return [
+    explanation && h(Notice, { kind: tone }, explanation),
+    h(Stats, { stats: [...stats, ...losses.map(([name, count]) => [name, number(count)])] }),
+    h('div', { class: 'cards summary' }, h('div', { class: 'card' }, h(PropertyList, { items: properties })), h(QueueThroughput, { cluster: queue.cluster, name: queue.name })),
+  ];
+}
+
+/** A tab for each job state and for the settings, after `firstTabs`, whose content is `children`. */
+export function QueueTabs({ queue, tab, firstTabs = [], onChange, children }) {
+  const { query } = useRoute();
+  const isByKey = queue.ordered === 'key';
+  const isPossible = { blocked: isByKey, unscanned: isByKey || Boolean(queue.filter) };
+  const states = JOB_STATES.filter(({ name, counter }) => counter && ((isPossible[name] ?? true) || queue[counter] > 0 || name === tab));
+  const state = states.find(({ name }) => name === tab);
+  const titleOf = ({ text, counter, tone }) => [text, ' ', h(Badge, { tone: queue[counter] > 0 ? tone : 'idle', text: number(queue[counter]) })];
+  const tabs = [...firstTabs, ...states.map((each) => [each.name, titleOf(each)]), ['settings', 'Settings']];
+  return [
+    queue.blocked_by.length > 0 && h(BlockingEvents, { queue }),
+    h(Tabs, { label: 'Jobs and settings', base: [resourceOf(queue), queue.cluster, queue.name], tabs, current: tab }),
+    children,
+    (tab === 'blocked' || queue.stalled) && h(BlockedKeys, { queue, onChange }),
+    state && h(Jobs, { key: tab, queue, state, onChange }),
+    (tab === 'retrying' || tab === 'dead') && queue.recent_failures.length > 0 && h(RecentFailures, { queue }),
+    tab === 'settings' && h(QueueSettings, { queue }),
+    (query.job || query.id) && h(JobDialog, { key: `${query.job} ${query.id}`, queue, reference: query.job, id: query.id, onChange }),
+  ];
+}
+
+const jobColumn = (name) => ({ name, show: (job) => h(JobLink, { job }) });
+
+function BlockingEvents({ queue }) {
+  const columns = [
+    jobColumn('event'),
+    { name: 'attempts', isNumber: true, value: (event) => event.deliveries },
+    { name: 'due', show: (event) => (event.due_at ? h(RelativeTime, { at: event.due_at }) : 'now') },
+  ];
+  return h(
+    Section,
+    { title: 'Blocking events' },
+    h(Rows, { label: 'Blocking events', columns, rows: queue.blocked_by, keyOf: jobRef }),
+    h('p', { class: 'hint' }, 'Open an event to run it now or cancel it.'),
+  );
+}
+
+function clearKeyCommand(queue, blocked) {
+  const { topic, key, key_base64 } = blocked;
+  return {
+    title: `Clear key ${keyText(blocked)}`,
+    text: `All unfinished events of this key in ${topic} become dead letters, except one that is in flight. You can redrive them later.`,
+    submitLabel: 'Move to dead letters',
+    kind: 'danger',
+    perform: async () => {
+      const { dead, complete } = await sendJson('POST', pathOf('queue', queue.name, 'clear-key'), { cluster: queue.cluster, topic, key, key_base64 });
+      const message = `Moved ${pluralize(dead, 'event')} to the dead letters.`;
+      if (!complete) {
+        throw new Error(`${message} The key has more events, so try again.`);
+      }
+      return message;
+    },
+  };
+}
+
+function BlockedKeys({ queue, onChange }) {
+  const commands = useCommands(onChange);
+  const canClear = (row) => canManageQueue(queue) && keyText(row) !== null;
+  const columns = [
+    { name: 'key', isFlexible: true, show: (row) => (keyText(row) === null ? h('i', null, 'not available') : h('code', { dir: 'auto' }, keyText(row))) },
+    { name: 'blocked', isNumber: true, show: (row) => number(row.blocked) },
+    jobColumn('waiting for'),
+    { name: 'actions', isActions: true, show: (row) => canClear(row) && commands.button('Clear key', clearKeyCommand(queue, row)) },
+  ];
+  return [
+    commands.output,
+    queue.blocked_keys.length > 0 && h(Section, { title: 'Keys with the most blocked events' }, h(Rows, { label: 'Blocked keys', columns, rows: queue.blocked_keys, keyOf: jobRef, isShort: true })),
+  ];
+}
+
+function RecentFailures({ queue }) {
+  const reasonOf = (failure) => failure.reason || 'No reason given';
+  const columns = [{ name: 'error', isFlexible: true, value: reasonOf }, jobColumn('latest event'), { name: 'time', show: (failure) => h(RelativeTime, { at: failure.at }) }];
+  return h(Section, { title: 'Recent failures' }, h(Rows, { label: 'Recent failures', columns, rows: queue.recent_failures, keyOf: reasonOf, isShort: true }));
+}
