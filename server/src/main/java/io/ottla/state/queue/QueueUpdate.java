@@ -2,6 +2,7 @@ package io.ottla.state.queue;
 
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckAndTake;
+import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.QueueRules;
 import io.ottla.state.queue.QueueCommand.TakeMode;
 import io.ottla.state.queue.QueueState.AckAndTakeResult;
@@ -102,7 +103,7 @@ final class QueueUpdate {
       case RELEASE -> endLease(ack, range -> release(range, ack));
       case REJECT -> endLease(ack, range -> reject(range, ack.reason()));
       case RENEW -> renew(ack);
-      case RETURN -> endLease(ack, range -> requeue(range, range.deliveries() - 1, 0));
+      case RETURN -> returnUnprocessed(ack);
       case DEFER ->
           endLease(ack, range -> requeue(range, range.deliveries() - 1, nowMs + ack.delayMs()));
       case POSTPONE -> endLease(ack, range -> postpone(range, ack));
@@ -134,6 +135,22 @@ final class QueueUpdate {
     if (range.deliveries() > 1 || state.history.overlaps(range.first(), range.end())) {
       addHistory(JobHistory.Type.ACCEPTED, range, "");
     }
+  }
+
+  /** Ends a lease without counting the delivery, unless it has reached the time limit. */
+  private long returnUnprocessed(Ack ack) {
+    if (!view.exceedsTimeLimit(ack)) {
+      return endLease(ack, range -> requeue(range, range.deliveries() - 1, 0));
+    }
+    var release =
+        new Ack(
+            AckType.RELEASE,
+            ack.lease(),
+            ack.first(),
+            ack.end(),
+            Ack.BACK_OFF,
+            TIME_LIMIT_EXCEEDED);
+    return settle(release);
   }
 
   /** Extends a lease, at most to the time limit. */

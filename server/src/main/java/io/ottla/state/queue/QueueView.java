@@ -79,9 +79,7 @@ public final class QueueView {
    * finished events may be retries.
    */
   boolean isStale(Ack ack) {
-    if (ack.type() == AckType.RENEW
-        && state.leased.within(ack.first(), ack.end()).stream()
-            .anyMatch(range -> deadlineMs(range) <= nowMs)) {
+    if (ack.type() == AckType.RENEW && exceedsTimeLimit(ack)) {
       return true;
     }
     if (leaseHoldsAll(ack)) {
@@ -259,6 +257,13 @@ public final class QueueView {
   /** Returns when a leased range reaches the time limit, or {@link QueueState#NEVER}. */
   long deadlineMs(DeliveryRange range) {
     return rules.timeLimitMs() == 0 ? NEVER : takenAtMs(range) + rules.timeLimitMs();
+  }
+
+  /** Returns whether an event that the acknowledgement's lease holds has reached the time limit. */
+  boolean exceedsTimeLimit(Ack ack) {
+    return rules.timeLimitMs() > 0
+        && state.leased.within(ack.first(), ack.end()).stream()
+            .anyMatch(range -> range.lease() == ack.lease() && deadlineMs(range) <= nowMs);
   }
 
   public QueueCounts counts() {

@@ -77,11 +77,12 @@ class InterNodeProtocolTest {
     for (Class<?> type : requests.values()) {
       addCall((RpcRequest<?>) JsonSamples.sample(type));
     }
-    var rules = (QueueRules) JsonSamples.sample(QueueRules.class);
+    var levelOneRules =
+        new QueueRules(1, (RetryPolicy) JsonSamples.sample(RetryPolicy.class), true);
     for (Class<?> type : QueueQuery.class.getPermittedSubclasses()) {
       addCall(
           new LeaderQuery.QueuePartitionsQuery<>(
-              List.of(), rules, 1, (QueueQuery<?>) JsonSamples.sample(type)));
+              List.of(), levelOneRules, 1, (QueueQuery<?>) JsonSamples.sample(type)));
     }
     for (Class<?> type : Class.forName(LEADER_RPC).getDeclaredClasses()) {
       JsonSamples.collectReachable(JsonSamples.TYPES.constructType(type), reachableTypes);

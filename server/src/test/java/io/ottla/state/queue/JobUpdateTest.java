@@ -50,6 +50,22 @@ class JobUpdateTest {
   }
 
   @Test
+  void aReturnAtTheTimeLimitUsesAnAttempt() {
+    queue.rules = new QueueRules(1000, queue.rules.retry(), false, 1000, true);
+    queue.publish(0);
+    queue.publish(0);
+    queue.take(2);
+
+    queue.advance(999);
+    queue.ack(new Ack(AckType.RETURN, 1, 0, 1));
+    queue.advance(1);
+    queue.ack(new Ack(AckType.RETURN, 1, 1, 2));
+
+    assertThat(queue.list(JobState.READY)).containsExactly(0L);
+    assertThat(queue.list(JobState.RETRYING)).containsExactly(1L);
+  }
+
+  @Test
   void aLongerLeaseDoesNotShortenTheTimeLimitOfAJobInFlight() {
     queue.rules = new QueueRules(1000, queue.rules.retry(), false, 60_000, true);
     queue.publish(0);

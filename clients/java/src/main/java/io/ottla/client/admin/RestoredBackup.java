@@ -2,6 +2,7 @@ package io.ottla.client.admin;
 
 import io.ottla.client.wire.Fields;
 import java.util.List;
+import java.util.Objects;
 
 /**
  * The result of a restore. Immutable.
@@ -39,7 +40,7 @@ public record RestoredBackup(
         fields.texts("continued_queues"),
         fields.texts("replayed_queues"),
         fields.texts("missing_queues"),
-        fields.number("scheduled_events"),
+        Objects.requireNonNullElse(fields.optionalNumber("scheduled_events"), 0L),
         fields.json());
   }
 }
