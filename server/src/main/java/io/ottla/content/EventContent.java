@@ -94,13 +94,4 @@ public final class EventContent {
         ? ValueParser.parse(text, projection)
         : Optional.of(new SizedValue(decoded, 1, valueBytes()));
   }
-
-  /** Returns what the path denotes, if it exists. A list or map may lack its content. */
-  Optional<Object> select(FieldPath path) {
-    Optional<Object> variable =
-        path.variable().equals(FieldPath.VALUE)
-            ? entireValue().or(() -> value(Projection.ofScalar(path))).map(SizedValue::value)
-            : attribute(path.variable());
-    return variable.flatMap(path::select);
-  }
 }

@@ -51,6 +51,10 @@ record FieldPath(String variable, List<String> fields) {
         : Optional.empty();
   }
 
+  boolean isInValue() {
+    return variable.equals(VALUE);
+  }
+
   private FieldPath child(String field) {
     return new FieldPath(variable, Stream.concat(fields.stream(), Stream.of(field)).toList());
   }

@@ -20,11 +20,13 @@ public final class Filter implements EventPredicate {
   /** The maximum length of a filter, in UTF-16 code units. */
   public static final int MAX_CHARS = 1_024;
 
-  /** The maximum cost of one evaluation. A unit takes about a nanosecond in the worst case. */
+  /** The maximum cost of one evaluation. A unit takes a few nanoseconds in the worst case. */
   private static final long MAX_COST = 200_000_000;
 
-  private static final int OVERHEAD_BYTES = 1_024;
-  private static final int COMPILED_BYTES_PER_CHAR = 96;
+  private static final int OVERHEAD_BYTES = 512;
+
+  /** Measured on chains of operators, which need the most. */
+  private static final int COMPILED_BYTES_PER_CHAR = 160;
 
   private final String text;
   private final CelRuntime.Program program;
@@ -54,7 +56,8 @@ public final class Filter implements EventPredicate {
   }
 
   /**
-   * Compiles a client's filter. This takes about a millisecond unless the filter is cached.
+   * Compiles a client's filter. This takes about a millisecond unless the filter is cached. A long
+   * filter takes longer, and may wait for other long ones.
    *
    * @return {@code INVALID_FILTER}, with the line and column, if the text is malformed or outside
    *     the subset
@@ -96,7 +99,7 @@ public final class Filter implements EventPredicate {
     return text;
   }
 
-  @Override
+  /** Evaluates this filter. Does not block, but see {@link FilterThrottle}. */
   public Verdict evaluate(EventContent event) {
     Optional<SizedValue> value = affordableValue(event);
     if (value.isEmpty()) {

@@ -36,15 +36,19 @@ final class FilterAnalysis {
           .collect(Collectors.toUnmodifiableSet());
 
   /** The cost of one operation per element of its operands. cel-java visits each one. */
-  private static final int COST_PER_ELEMENT = 100;
+  private static final int COST_PER_ELEMENT = 200;
 
   private static final int COST_PER_CHAR = 2;
+
+  /** A failed conversion copies its input into several error messages. */
+  private static final int CONVERSION_COST_PER_CHAR = 32;
 
   private final CelExpr root;
   private final boolean allowsAuth;
   private Projection projection = Projection.SHALLOW;
   private boolean usesValue;
   private int operations;
+  private int conversions;
 
   /** The total length of the arguments of {@code contains}, whose worst case is quadratic. */
   private int searchedChars;
@@ -91,6 +95,7 @@ final class FilterAnalysis {
   /** Returns an upper bound on the cost of evaluating the filter on data of the given size. */
   long cost(long elements, long chars) {
     return operations * (COST_PER_ELEMENT * elements + COST_PER_CHAR * chars)
+        + conversions * chars * CONVERSION_COST_PER_CHAR
         + searchedChars * chars;
   }
 
@@ -166,6 +171,9 @@ final class FilterAnalysis {
     if (function.equals(Operator.INDEX.getFunction()) && literal.isPresent()) {
       visitField(call.args().getFirst(), literal.get(), used);
       return;
+    }
+    if (function.equals("int") || function.equals("double")) {
+      conversions++;
     }
     if (function.equals("contains")) {
       if (literal.isEmpty()) {

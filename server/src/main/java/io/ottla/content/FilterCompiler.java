@@ -24,11 +24,20 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Semaphore;
 
 /** Compiles filters with cel-java, which is initialized on first use. Thread-safe. */
 final class FilterCompiler {
   private static final int MAX_NESTING_DEPTH = 32;
   private static final long CACHE_BYTES = 16 * 1024 * 1024;
+
+  /** The length up to which a filter compiles too quickly to need a permit. */
+  private static final int UNTHROTTLED_CHARS = 128;
+
+  /**
+   * A long filter can take tens of milliseconds, during which a virtual thread is not preempted.
+   */
+  private static final Semaphore PERMITS = new Semaphore(FilterThrottle.MAX_PROCESSORS, true);
 
   private static final CelOptions OPTIONS =
       CelOptions.current()
@@ -69,9 +78,19 @@ final class FilterCompiler {
     if (cached != null) {
       return ServiceResult.ok(cached);
     }
-    ServiceResult<Filter> result = compile(text, false);
+    ServiceResult<Filter> result =
+        text.length() <= UNTHROTTLED_CHARS ? compile(text, false) : compileThrottled(text);
     result.toOptional().ifPresent(filter -> CACHE.put(text, filter));
     return result;
+  }
+
+  private static ServiceResult<Filter> compileThrottled(String text) {
+    PERMITS.acquireUninterruptibly();
+    try {
+      return compile(text, false);
+    } finally {
+      PERMITS.release();
+    }
   }
 
   static ServiceResult<Filter> compile(String text, boolean allowsAuth) {

@@ -86,13 +86,39 @@ public final class FilterIndex<T> {
   /** Returns a new set with the subscribers whose filters still have to be evaluated. */
   public Set<T> candidates(EventContent event) {
     Set<T> candidates = new LinkedHashSet<>(unindexed);
+    Optional<Object> value = indexedValue(event);
     subscribersByField.forEach(
-        (path, byValue) ->
-            event
-                .select(path)
+        (path, byValue) -> {
+          Optional<Object> variable = path.isInValue() ? value : event.attribute(path.variable());
+          if (variable.isEmpty()) {
+            // The indexed fields are too large together, but those of one filter may not be.
+            byValue.values().forEach(candidates::addAll);
+          } else {
+            path.select(variable.get())
                 .flatMap(RequiredEqualities::normalize)
                 .map(byValue::get)
-                .ifPresent(candidates::addAll));
+                .ifPresent(candidates::addAll);
+          }
+        });
     return candidates;
+  }
+
+  /**
+   * Returns a value with at least the indexed fields, or empty if there are none or they are too
+   * large.
+   */
+  private Optional<Object> indexedValue(EventContent event) {
+    if (subscribersByField.keySet().stream().noneMatch(FieldPath::isInValue)) {
+      return Optional.empty();
+    }
+    return event.entireValue().or(() -> event.value(indexedProjection())).map(SizedValue::value);
+  }
+
+  private Projection indexedProjection() {
+    return Projection.ofScalars(
+        subscribersByField.keySet().stream()
+            .filter(FieldPath::isInValue)
+            .map(FieldPath::fields)
+            .toList());
   }
 }

@@ -15,8 +15,9 @@ import java.util.concurrent.Semaphore;
  * <p>Each scan uses its own instance. Not thread-safe.
  */
 public final class FilterThrottle {
-  private static final Semaphore PERMITS =
-      new Semaphore(Math.max(1, Runtime.getRuntime().availableProcessors() / 2), true);
+  static final int MAX_PROCESSORS = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
+
+  private static final Semaphore PERMITS = new Semaphore(MAX_PROCESSORS, true);
   private static final long TIME_SLICE_NANOS = Duration.ofMillis(2).toNanos();
   private static final int UNTHROTTLED_BYTES = 16 * 1024;
 

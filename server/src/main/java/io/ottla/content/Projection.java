@@ -1,6 +1,8 @@
 package io.ottla.content;
 
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -16,13 +18,19 @@ record Projection(boolean isEntire, Map<String, Projection> fields) {
   /** Keeps a scalar, but none of the content of an object or array. */
   static final Projection SHALLOW = new Projection(false, Map.of());
 
-  /** Returns the projection that keeps only the field at the path, if it is a scalar. */
-  static Projection ofScalar(FieldPath path) {
-    Projection projection = SHALLOW;
-    for (String field : path.fields().reversed()) {
-      projection = new Projection(false, Map.of(field, projection));
+  /** Returns the projection that keeps only the scalars at the given sequences of field names. */
+  static Projection ofScalars(List<List<String>> paths) {
+    Map<String, List<List<String>>> remaindersByField = new HashMap<>();
+    for (List<String> path : paths) {
+      if (!path.isEmpty()) {
+        remaindersByField
+            .computeIfAbsent(path.getFirst(), _ -> new ArrayList<>())
+            .add(path.subList(1, path.size()));
+      }
     }
-    return projection;
+    Map<String, Projection> fields = new HashMap<>();
+    remaindersByField.forEach((name, remainders) -> fields.put(name, ofScalars(remainders)));
+    return new Projection(false, fields);
   }
 
   Projection union(Projection other) {

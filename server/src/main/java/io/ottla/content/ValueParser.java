@@ -22,6 +22,11 @@ final class ValueParser {
   /** The depth up to which the HTTP API returns a stored value as JSON. */
   private static final int MAX_DEPTH = 500;
 
+  /** The longest text of a number with its separator. */
+  private static final int PRINTED_CHARS_PER_ELEMENT = 26;
+
+  private static final int LEVELS_PER_COUNTED_COPY = 4;
+
   /** Does not canonicalize field names, since a shared symbol table would retain them. */
   private static final JsonFactory FACTORY =
       JsonFactory.builder()
@@ -71,6 +76,7 @@ final class ValueParser {
 
   private Object readValue(Projection projection) {
     elements++;
+    chars += PRINTED_CHARS_PER_ELEMENT * nestingCopies();
     return switch (parser.currentToken()) {
       case START_OBJECT -> readObject(projection);
       case START_ARRAY -> readArray(projection);
@@ -119,7 +125,15 @@ final class ValueParser {
   }
 
   private String counted(String text) {
-    chars += text.length();
+    chars += text.length() * (1 + nestingCopies());
     return text;
+  }
+
+  /**
+   * Returns how many more times the current token counts. cel-java prints operands in some of its
+   * errors, which copies their text at each level of nesting.
+   */
+  private long nestingCopies() {
+    return parser.streamReadContext().getNestingDepth() / LEVELS_PER_COUNTED_COPY;
   }
 }

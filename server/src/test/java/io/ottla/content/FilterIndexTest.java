@@ -5,8 +5,10 @@ import static io.ottla.content.FilterTest.event;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.management.ThreadMXBean;
 import io.ottla.content.Filter.Verdict;
 import io.ottla.storage.record.Header;
+import java.lang.management.ManagementFactory;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -70,6 +72,35 @@ class FilterIndexTest {
     assertThat(index.candidates(event("c77", "{\"type\":\"paid\",\"to\":\"c77\"}")))
         .contains(77)
         .hasSizeLessThanOrEqualTo(2);
+  }
+
+  @Test
+  void hugeValueIsNotParsedOncePerIndexedField() {
+    String value = "{\"list\":[" + "1,".repeat(ValueParser.MAX_ELEMENTS) + "1],\"f7\":1}";
+    int fields = 200;
+    for (int field = 0; field < fields; field++) {
+      index.put(field, compile("value.f" + field + " == 1"));
+    }
+    EventContent event = event("k", value);
+    var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+    long bytesBefore = threads.getCurrentThreadAllocatedBytes();
+
+    Set<Integer> candidates = index.candidates(event);
+
+    assertThat(threads.getCurrentThreadAllocatedBytes() - bytesBefore)
+        .isLessThan((long) fields * value.length());
+    assertThat(candidates).containsExactly(7);
+  }
+
+  @Test
+  void oversizedFieldOfOneFilterDoesNotHideTheMatchOfAnother() {
+    index.put(1, compile("value.a == 1"));
+    index.put(2, compile("value.b == 1"));
+
+    assertThat(
+            index.candidates(
+                event("k", "{" + "\"a\":0,".repeat(ValueParser.MAX_ELEMENTS) + "\"b\":1}")))
+        .contains(2);
   }
 
   private String expression(int depth) {

@@ -72,6 +72,7 @@ class FilterTest {
           int(headers['x-version']) == 2 && double(value.cents) < 1500.5; MATCH
           'tenant' in headers; NO_MATCH
           value.cents == '1500'; NO_MATCH
+          value.tags[size(headers)] == 'b'; MATCH
           value.other == 1; ERROR
           !(value.other == 1); ERROR
           value.other == 1 || key == 'u1'; MATCH
@@ -180,6 +181,18 @@ class FilterTest {
   }
 
   @Test
+  void errorMessagesCountTowardsTheCost() {
+    Filter printsItsOperands = compile("value||".repeat(140) + "true");
+    Filter failsToConvert = compile("int(value)<0||".repeat(70) + "true");
+
+    assertThat(printsItsOperands.evaluate(event("k", "[1]"))).isEqualTo(Verdict.MATCH);
+    assertThat(printsItsOperands.evaluate(event("k", deeplyNestedText(50_000))))
+        .isEqualTo(Verdict.ERROR);
+    assertThat(failsToConvert.evaluate(event("k", "x"))).isEqualTo(Verdict.MATCH);
+    assertThat(failsToConvert.evaluate(event("k", "x".repeat(200_000)))).isEqualTo(Verdict.ERROR);
+  }
+
+  @Test
   void smallFieldOfAHugeValueIsFilteredAndIndexed() {
     EventContent event =
         event("k", "{\"list\":" + listOf(ValueParser.MAX_ELEMENTS) + ",\"user\":{\"id\":7}}");
@@ -201,8 +214,12 @@ class FilterTest {
             FilterTest::listOf,
             "2.5 in value||".repeat(70) + "false",
             FilterTest::listOf,
+            "value||".repeat(140) + "false",
+            FilterTest::deeplyNestedText,
             "value[value]||".repeat(70) + "false",
-            FilterTest::listOf,
+            FilterTest::deeplyNestedText,
+            "int(value)<0||".repeat(70) + "false",
+            size -> "0".repeat(size) + "x",
             "value.contains('" + "a".repeat(1000) + "b')",
             "a"::repeat,
             "value.contains('ab')||".repeat(45) + "false",
@@ -253,6 +270,10 @@ class FilterTest {
           .as(text)
           .doesNotThrowAnyException();
     }
+  }
+
+  private static String deeplyNestedText(int size) {
+    return "[".repeat(100) + '"' + "a".repeat(size) + '"' + "]".repeat(100);
   }
 
   private static String listOf(int size) {
