@@ -8,8 +8,8 @@ import java.util.Optional;
  * Selects the events of one read: those that the principal may see and that match the request's
  * filter. Immutable.
  *
- * <p>The requested filter is evaluated only on events that the principal may see. Neither its
- * errors nor its running time can therefore depend on other events.
+ * <p>The requested filter must be evaluated only on events that the principal may see. Its errors
+ * and its running time would otherwise reveal the content of other events.
  *
  * @param granted the filters of the principal's read grants, of which one must match. Absent if it
  *     may see all events
@@ -35,21 +35,23 @@ public record ReadFilter(Optional<List<Filter>> granted, Optional<Filter> reques
     return granted.isEmpty() && requested.isEmpty();
   }
 
-  @Override
-  public Verdict evaluate(EventContent event) {
-    if (granted.isPresent() && !matchesAny(granted.get(), event)) {
-      return Verdict.NO_MATCH;
+  /**
+   * Returns {@code MATCH} if the principal may see the event, and otherwise {@code ERROR} if the
+   * filter of any grant failed.
+   */
+  public Verdict evaluateGranted(EventContent event) {
+    if (granted.isEmpty()) {
+      return Verdict.MATCH;
     }
-    return requested.isPresent() ? requested.get().evaluate(event) : Verdict.MATCH;
-  }
-
-  private static boolean matchesAny(List<Filter> filters, EventContent event) {
-    for (Filter filter : filters) {
-      if (filter.evaluate(event) == Verdict.MATCH) {
-        return true;
+    boolean hasError = false;
+    for (Filter filter : granted.get()) {
+      Verdict verdict = filter.evaluate(event);
+      if (verdict == Verdict.MATCH) {
+        return verdict;
       }
+      hasError |= verdict == Verdict.ERROR;
     }
-    return false;
+    return hasError ? Verdict.ERROR : Verdict.NO_MATCH;
   }
 
   @Override

@@ -89,7 +89,7 @@ final class QuorumTokenStore
 
   @Override
   public void commit(String expected, String updated) throws IOException, InterruptedException {
-    checkFeatureLevel(updated);
+    checkFeatureLevel(file, updated, nodes.quorum().view().topology().featureLevel());
     nodes.controllerClient().replicateTokens(expected, updated);
     Set<Integer> missed = new TreeSet<>(nodes.members().ids());
     missed.remove(nodes.members().id());
@@ -103,8 +103,7 @@ final class QuorumTokenStore
   }
 
   /** Rejects an edit of the file that older nodes could not parse. */
-  private void checkFeatureLevel(String text) throws IOException {
-    int level = nodes.quorum().view().topology().featureLevel();
+  static void checkFeatureLevel(TokenFile file, String text, int level) throws IOException {
     for (Token token : file.parse(text.getBytes(UTF_8))) {
       int required = FeatureLevel.requiredBy(token.permissions());
       if (level != FeatureLevel.UNSET && level < required) {

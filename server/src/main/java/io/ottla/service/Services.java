@@ -105,7 +105,7 @@ public final class Services implements AutoCloseable {
   private final TimeLagSampler timeLagSampler;
   private final ActivityRecorder activityRecorder;
   private final BatchReader batchReader = new BatchReader();
-  private final TopicWatchers topicWatchers = new TopicWatchers(batchReader);
+  private final TopicWatchers topicWatchers;
   private final QueueReader queueReader = new QueueReader(batchReader.traffic());
   private final Jobs jobs = new Jobs();
   private final TakeEvents takeEvents = new TakeEvents(queueReader);
@@ -142,6 +142,7 @@ public final class Services implements AutoCloseable {
     this.namedFilters = Map.copyOf(namedFilters);
     this.deployment = deployment;
     this.clock = clock;
+    this.topicWatchers = new TopicWatchers(deployment, batchReader);
     this.coordinators = coordinators;
     this.timeLagSampler = timeLagSampler;
     produce = new ProduceEvents(deployment, clock);

@@ -6,6 +6,7 @@ import io.ottla.http.wire.head.MediaType;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.http.wire.response.SlowClientMonitor;
 import io.ottla.security.authorization.Action;
+import io.ottla.security.authorization.EndUserPermits;
 import io.ottla.security.authorization.Permissions;
 import java.time.Duration;
 import java.util.List;
@@ -182,6 +183,7 @@ public record Route(
 
     private final RequestHandler handler;
     private final Semaphore permits = new Semaphore(MAX_CONCURRENT, true);
+    private final EndUserPermits endUserPermits = new EndUserPermits();
 
     ListingHandler(RequestHandler handler) {
       this.handler = handler;
@@ -190,9 +192,26 @@ public record Route(
     @Override
     public Reply handle(Request request)
         throws InvalidJsonException, ProblemException, InterruptedException {
-      if (!permits.tryAcquire(PERMIT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
+      long deadlineNanos = System.nanoTime() + PERMIT_TIMEOUT.toNanos();
+      Semaphore endUserPermit = endUserPermits.forRequest(request.permissions());
+      acquire(endUserPermit, deadlineNanos);
+      try {
+        return handleWithSharedPermit(request, deadlineNanos);
+      } finally {
+        endUserPermit.release();
+      }
+    }
+
+    private static void acquire(Semaphore semaphore, long deadlineNanos)
+        throws ProblemException, InterruptedException {
+      if (!semaphore.tryAcquire(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS)) {
         throw ProblemException.overloaded();
       }
+    }
+
+    private Reply handleWithSharedPermit(Request request, long deadlineNanos)
+        throws InvalidJsonException, ProblemException, InterruptedException {
+      acquire(permits, deadlineNanos);
       try {
         Reply reply = handler.handle(request);
         boolean isReserved =

@@ -145,7 +145,6 @@ public final class IdentityProvider implements Authenticator {
 
   @Override
   public boolean isAllowedInUrl(Principal principal) {
-
     return principal.authentication() == Authentication.PROVIDER
         && principal.permissions().hasOnlyReadGrants()
         && !isValidAt(principal, clock.instant().plus(MAX_LIFETIME_IN_URL));

@@ -28,10 +28,11 @@ public final class ReadResolver {
   private final Map<String, Filter> namedFilters;
 
   /** A topic, and the events of it that a request selects and may see. */
-  public record ReadableTopic(ServingCluster cluster, Topic topic, ReadFilter filter) {
+  public record ReadableTopic(
+      ServingCluster cluster, Topic topic, ReadFilter filter, Permissions permissions) {
     /** Starts the scan for one response. */
     public FilteredScan startScan(BatchReader batchReader, QuotaTracker quota) {
-      return batchReader.scans().start(filter, _ -> topic.name(), quota);
+      return batchReader.scans().start(filter, _ -> topic.name(), permissions, quota);
     }
   }
 
@@ -56,7 +57,13 @@ public final class ReadResolver {
         .then(
             found ->
                 restrict(found, requested)
-                    .map(filter -> new ReadableTopic(found.cluster(), found.topic(), filter)));
+                    .map(
+                        filter ->
+                            new ReadableTopic(
+                                found.cluster(),
+                                found.topic(),
+                                filter,
+                                resolver.authorization().permissions())));
   }
 
   private ServiceResult<ReadFilter> restrict(TopicRef found, Optional<Filter> requested) {

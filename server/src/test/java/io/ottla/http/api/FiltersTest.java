@@ -224,6 +224,33 @@ class FiltersTest {
     }
   }
 
+  @Test
+  void transactionsCommitTheCursorsOfAFilteredConsumer() {
+    String id =
+        createConsumer(",'auto_commit':false,'filter':'key == \\'a\\''")
+            .ok(201)
+            .required("consumer_id")
+            .asString();
+    String poll = "/events?wait_ms=50000&consumer_id=" + id;
+
+    for (String value : List.of("a1", "a2")) {
+      publish(1, "b");
+      publish(0, "b", value, "b");
+      JsonNode page;
+      do {
+        page = api.get(poll).ok(200);
+      } while (page.required("events").isEmpty());
+
+      assertThat(valuesOf(List.of(page))).containsExactly(value);
+      send(
+              "POST",
+              "/transaction",
+              "{'consumer_id':%s,'cursor':%s,'events':[{'topic':'$','key':'b','value':1}]}"
+                  .formatted(id, page.required("cursor")))
+          .ok(201);
+    }
+  }
+
   private Api.Response createConsumer(String moreFields) {
     return send(
         "POST",

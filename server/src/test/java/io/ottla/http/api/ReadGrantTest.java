@@ -14,17 +14,23 @@ import com.nimbusds.jose.jwk.JWKSet;
 import com.nimbusds.jose.jwk.gen.ECKeyGenerator;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
+import io.ottla.content.Filter.Verdict;
+import io.ottla.content.ReadFilter;
 import io.ottla.http.server.HttpServer;
 import io.ottla.http.wire.head.AllowedOrigins;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.security.authentication.AuthenticatorChain;
+import io.ottla.security.authentication.QuotaTracker;
 import io.ottla.security.authentication.RateLimits;
+import io.ottla.security.authorization.Owner;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.security.oidc.IdentityProvider;
 import io.ottla.security.oidc.ProviderConfig;
 import io.ottla.security.token.TokenFile;
 import io.ottla.security.token.TokenRegistry;
 import io.ottla.security.token.Tokens;
+import io.ottla.service.fetch.reader.FilteredScan;
+import io.ottla.service.fetch.reader.FilteredScans;
 import io.ottla.testkit.EventSource;
 import java.net.URI;
 import java.nio.file.Files;
@@ -39,9 +45,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.UUID;
+import java.util.concurrent.Executors;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -259,6 +269,85 @@ class ReadGrantTest {
       for (EventSource stream : streams) {
         stream.close();
       }
+    }
+  }
+
+  /** The test holds the permit of a long scan by Mallory, behind which her other requests wait. */
+  @ParameterizedTest
+  @ValueSource(strings = {"/events", "/search"})
+  void scansOfOneUserWaitForEachOtherWhileOtherUsersAreServed(String route) throws Exception {
+    String path = route + "?topic=orders&access_token=";
+    String token = jwt("mallory", "mine", 60);
+    Permissions mallory =
+        Permissions.parse("read:orders").assignedTo(Owner.of("provider", "mallory"));
+    FilteredScan longScan =
+        server
+            .services()
+            .filteredScans()
+            .start(ReadFilter.NONE, _ -> "orders", mallory, QuotaTracker.UNLIMITED);
+    await().atMost(TIMEOUT).until(() -> server.inFlightRequests() == 0);
+
+    try (var executor = Executors.newVirtualThreadPerTaskExecutor()) {
+      longScan.resume(UUID.randomUUID());
+      try {
+        for (int i = 0; i < 20; i++) {
+          executor.execute(() -> api.get(path + token));
+        }
+        await().atMost(TIMEOUT).until(() -> server.inFlightRequests() == 20);
+
+        api.get(path + jwt("ada", "mine", 60)).ok(200);
+      } finally {
+        longScan.pause();
+      }
+    }
+  }
+
+  @Test
+  void metricCountsTheErrorsOfAGrantsFilter() throws Exception {
+    FilteredScans scans = server.services().filteredScans();
+    long before = scans.evaluations(Verdict.ERROR);
+
+    api.get("/events?topic=orders&access_token=" + jwt("ada", "team", 60)).ok(200);
+
+    assertThat(scans.evaluations(Verdict.ERROR)).isGreaterThan(before);
+  }
+
+  /** Runs the guide's script in Node.js. The page's first request for a token fails. */
+  @Tag("slow")
+  @Timeout(120)
+  @Test
+  void documentedScriptResumesWithANewToken() throws Exception {
+    String guide = Files.readString(Path.of("../docs/filters.md"));
+    int start = guide.indexOf("async function subscribe");
+    String subscribe =
+        guide
+            .substring(start, guide.indexOf("```", start))
+            .replace("https://events.example.org", url().toString())
+            .replace("purchases", "live");
+    String backend =
+        """
+        const responses = [new Response('%s'), new Response('%s')];
+        let requests = 0;
+        globalThis.fetch = async () => requests++ === 0 ? Promise.reject(new Error('offline')) : responses.shift();
+        setTimeout(() => process.exit(1), 100_000);
+        """
+            .formatted(jwt("zoe", "mine", 5), jwt("zoe", "mine", 60));
+    Process page =
+        new ProcessBuilder(
+                "node", "--experimental-eventsource", "-e", backend + subscribe + "subscribe();")
+            .redirectError(ProcessBuilder.Redirect.INHERIT)
+            .start();
+    try (var output = page.inputReader(UTF_8)) {
+      post("/events?topic=live", "{'key':'zoe','value':'before'}").ok(201);
+      assertThat(output.readLine()).isEqualTo("before");
+
+      now = now.plus(Duration.ofMinutes(10));
+      await().atMost(TIMEOUT).until(() -> server.inFlightRequests() == 0);
+      post("/events?topic=live", "{'key':'zoe','value':'after'}").ok(201);
+
+      assertThat(output.readLine()).isEqualTo("after");
+    } finally {
+      page.destroyForcibly().waitFor();
     }
   }
 

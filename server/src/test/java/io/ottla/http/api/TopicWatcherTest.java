@@ -107,18 +107,13 @@ class TopicWatcherTest {
   void readerDoesNotEvaluateTheEventsOfOthers() throws Exception {
     FilteredScans scans = deployment.services().filteredScans();
     try (TopicTailer tailer = open(0, Optional.empty())) {
-      var result = new FutureTask<>(() -> next(tailer));
-      Thread reader = Thread.ofVirtual().start(result);
-      await()
-          .atMost(FOREVER)
-          .until(
-              () -> Arrays.toString(reader.getStackTrace()).matches(".*parkNanos.*Waiter.await.*"));
+      Future<ServiceResult<TopicEvents>> result = startWaiting(tailer);
       long before = scans.evaluations(Verdict.NO_MATCH);
 
       publish(IntStream.range(0, 100).mapToObj(i -> event(PARTITIONS, i)).toList());
       publish(List.of(event(0, 100)));
 
-      assertThat(result.get().records()).hasSize(1);
+      assertThat(result.get().toOptional().orElseThrow().records()).hasSize(1);
       assertThat(scans.evaluations(Verdict.NO_MATCH)).isEqualTo(before);
     }
   }
@@ -143,6 +138,31 @@ class TopicWatcherTest {
     try (var _ = opener.get().toOptional().orElseThrow()) {
       assertThat(opener.get().toString()).contains("OVERLOADED");
     }
+  }
+
+  @Test
+  void waitingReaderLearnsThatItsClusterWasDeleted() throws Exception {
+    deployment.api().post("/cluster", "{\"name\":\"c2\",\"num_brokers\":1}").ok(201);
+    topic = "in-c2";
+    deployment.api().post("/topic", "{\"name\":\"in-c2\",\"cluster\":\"c2\"}").ok(201);
+    try (TopicTailer tailer = open(0, Optional.empty())) {
+      Future<ServiceResult<TopicEvents>> result = startWaiting(tailer);
+
+      deployment.api().delete("/cluster/c2");
+
+      assertThat(result.get().toString()).contains("CLUSTER_NOT_FOUND");
+    }
+  }
+
+  /** Starts a read, and returns once it has subscribed to the watcher and is waiting. */
+  private static Future<ServiceResult<TopicEvents>> startWaiting(TopicTailer tailer) {
+    var result = new FutureTask<>(() -> tailer.next(FOREVER));
+    Thread reader = Thread.ofVirtual().start(result);
+    await()
+        .atMost(FOREVER)
+        .until(
+            () -> Arrays.toString(reader.getStackTrace()).matches(".*parkNanos.*Waiter.await.*"));
+    return result;
   }
 
   private List<Integer> read(int key, int count, Random random) throws InterruptedException {

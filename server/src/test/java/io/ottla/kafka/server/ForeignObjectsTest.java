@@ -178,7 +178,7 @@ class ForeignObjectsTest {
 
   /** The requests that a read grant may make. Its filter must hide the victim's events. */
   private static final Pattern STATELESS_READ =
-      Pattern.compile("GET /(search|events)\\?.*topic=.*");
+      Pattern.compile("GET /(search|events)\\?(?!.*group=).*topic=.*");
 
   private static final Pattern VICTIM_NAME = Pattern.compile("victim[\\w-]*");
   private static final Map<String, String> IDS = new HashMap<>();

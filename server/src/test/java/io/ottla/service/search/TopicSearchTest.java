@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.content.ReadFilter;
 import io.ottla.security.authentication.QuotaTracker;
+import io.ottla.security.authorization.Permissions;
 import io.ottla.service.fetch.reader.FilteredScan;
 import io.ottla.service.fetch.reader.FilteredScans;
 import io.ottla.storage.log.LogConfig;
@@ -106,6 +107,7 @@ class TopicSearchTest {
   }
 
   static FilteredScan unfiltered() {
-    return new FilteredScans().start(ReadFilter.NONE, _ -> "t", QuotaTracker.UNLIMITED);
+    return new FilteredScans()
+        .start(ReadFilter.NONE, _ -> "t", Permissions.ALL, QuotaTracker.UNLIMITED);
   }
 }

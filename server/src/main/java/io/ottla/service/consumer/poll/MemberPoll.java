@@ -235,7 +235,13 @@ public final class MemberPoll implements AutoCloseable {
         positions,
         grantedPlan.value().leaderEpochs(),
         limits,
-        batchReader.scans().start(filter, topicNames::get, limits.quota()));
+        batchReader
+            .scans()
+            .start(
+                filter,
+                topicNames::get,
+                consumerRef.authorization().permissions(),
+                limits.quota()));
   }
 
   private static ServiceResult<GrantedValue<PollPlan>> initializePositions(

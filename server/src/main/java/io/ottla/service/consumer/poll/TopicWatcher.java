@@ -2,6 +2,7 @@ package io.ottla.service.consumer.poll;
 
 import io.ottla.cluster.api.PartitionWaiters.Waiter;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.api.TopicResolver;
 import io.ottla.cluster.api.TopicsSnapshot;
 import io.ottla.content.EventContent;
 import io.ottla.content.FilterIndex;
@@ -49,6 +50,7 @@ final class TopicWatcher {
   private static final Duration MAX_WAIT = Duration.ofSeconds(10);
 
   private final ServingCluster cluster;
+  private final TopicResolver resolver;
   private final Topic topic;
   private final BatchReader batchReader;
   private final Waiter waiter;
@@ -136,7 +138,13 @@ final class TopicWatcher {
     }
   }
 
-  TopicWatcher(ServingCluster cluster, Topic topic, long[] startOffsets, BatchReader batchReader) {
+  TopicWatcher(
+      TopicResolver resolver,
+      ServingCluster cluster,
+      Topic topic,
+      long[] startOffsets,
+      BatchReader batchReader) {
+    this.resolver = resolver;
     this.cluster = cluster;
     this.topic = topic;
     this.nextOffsets = startOffsets.clone();
@@ -188,7 +196,8 @@ final class TopicWatcher {
   }
 
   private boolean isTopicUnchanged() {
-    return cluster.view().topic(topic.id()).map(Topic::partitions).orElse(0) == nextOffsets.length;
+    return resolver.serves(cluster)
+        && cluster.view().topic(topic.id()).map(Topic::partitions).orElse(0) == nextOffsets.length;
   }
 
   /** Reads the next batches of a partition, and returns how long to wait before the next read. */

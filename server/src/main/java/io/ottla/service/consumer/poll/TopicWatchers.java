@@ -1,6 +1,7 @@
 package io.ottla.service.consumer.poll;
 
 import io.ottla.cluster.api.PartitionWaiters.Waiter;
+import io.ottla.cluster.api.TopicResolver;
 import io.ottla.service.fetch.ReadResolver.ReadableTopic;
 import io.ottla.service.fetch.reader.BatchReader;
 import java.util.Map;
@@ -12,12 +13,14 @@ import java.util.concurrent.ConcurrentHashMap;
  * Runs a {@link TopicWatcher} for each topic in which filtered readers are waiting. Thread-safe.
  */
 public final class TopicWatchers {
+  private final TopicResolver resolver;
   private final BatchReader batchReader;
   private final Map<WatchedTopic, TopicWatcher> watchers = new ConcurrentHashMap<>();
 
   private record WatchedTopic(UUID id, int partitions) {}
 
-  public TopicWatchers(BatchReader batchReader) {
+  public TopicWatchers(TopicResolver resolver, BatchReader batchReader) {
+    this.resolver = resolver;
     this.batchReader = batchReader;
   }
 
@@ -31,7 +34,10 @@ public final class TopicWatchers {
     while (true) {
       TopicWatcher watcher =
           watchers.computeIfAbsent(
-              key, _ -> new TopicWatcher(source.cluster(), source.topic(), offsets, batchReader));
+              key,
+              _ ->
+                  new TopicWatcher(
+                      resolver, source.cluster(), source.topic(), offsets, batchReader));
       Optional<TopicWatcher.Subscriber> subscriber = watcher.subscribe(source.filter(), waiter);
       if (subscriber.isPresent()) {
         watcher.ensureStarted(() -> watchers.remove(key, watcher));

@@ -8,6 +8,7 @@ import io.ottla.security.authentication.QuotaTracker;
 import io.ottla.storage.record.StoredRecord;
 import java.time.Duration;
 import java.util.UUID;
+import java.util.concurrent.Semaphore;
 import java.util.function.Function;
 
 /**
@@ -25,6 +26,7 @@ public final class FilteredScan {
   private final FilteredScans shared;
   private final ReadFilter filter;
   private final Function<UUID, String> topicNames;
+  private final Semaphore endUserPermit;
   private final QuotaTracker quota;
   private final FilterThrottle throttle = new FilterThrottle();
 
@@ -41,16 +43,18 @@ public final class FilteredScan {
       FilteredScans shared,
       ReadFilter filter,
       Function<UUID, String> topicNames,
+      Semaphore endUserPermit,
       QuotaTracker quota) {
     this.shared = shared;
     this.filter = filter;
     this.topicNames = topicNames;
+    this.endUserPermit = endUserPermit;
     this.quota = quota;
   }
 
   /** Returns a scan with the same filter for the next response. */
   public FilteredScan next() {
-    return shared.start(filter, topicNames, quota);
+    return new FilteredScan(shared, filter, topicNames, endUserPermit, quota);
   }
 
   /** Returns whether every event matches, so that {@link #matches} need not be called. */
@@ -58,9 +62,13 @@ public final class FilteredScan {
     return filter.selectsAll();
   }
 
-  /** Starts or continues scanning. Call {@link #pause} in a {@code finally} block. */
+  /**
+   * Starts or continues scanning. Blocks while another scan of the same end user runs. Call {@link
+   * #pause} in a {@code finally} block.
+   */
   public void resume(UUID topicId) {
     topic = topicNames.apply(topicId);
+    endUserPermit.acquireUninterruptibly();
     resumedNanos = System.nanoTime();
   }
 
@@ -68,11 +76,8 @@ public final class FilteredScan {
   public boolean matches(StoredRecord record) {
     var event = new EventContent(topic, record);
     throttle.beforeEvaluating(event);
-    Verdict verdict = filter.evaluate(event);
+    Verdict verdict = evaluate(event);
     shared.record(verdict);
-    if (verdict == Verdict.ERROR) {
-      errors++;
-    }
     if (verdict != Verdict.MATCH) {
       skippedBytes += event.sizeBytes();
       hasSkippedInPass = true;
@@ -80,6 +85,19 @@ public final class FilteredScan {
     limitReached |=
         skippedBytes >= MAX_SKIPPED_BYTES || System.nanoTime() - resumedNanos >= remainingNanos;
     return verdict == Verdict.MATCH;
+  }
+
+  /** The errors of a grant's filter concern foreign events, so only the metric counts them. */
+  private Verdict evaluate(EventContent event) {
+    Verdict granted = filter.evaluateGranted(event);
+    if (granted != Verdict.MATCH || filter.requested().isEmpty()) {
+      return granted;
+    }
+    Verdict requested = filter.requested().get().evaluate(event);
+    if (requested == Verdict.ERROR) {
+      errors++;
+    }
+    return requested;
   }
 
   /** Lets other scans use the processor. Must be called before blocking. */
@@ -90,6 +108,7 @@ public final class FilteredScan {
   /** Stops the clock, and charges the quota. */
   public void pause() {
     throttle.release();
+    endUserPermit.release();
     remainingNanos -= System.nanoTime() - resumedNanos;
     limitReached |= !quota.recordSent(skippedBytes - chargedBytes).isZero();
     chargedBytes = skippedBytes;

@@ -3,6 +3,8 @@ package io.ottla.service.fetch.reader;
 import io.ottla.content.Filter.Verdict;
 import io.ottla.content.ReadFilter;
 import io.ottla.security.authentication.QuotaTracker;
+import io.ottla.security.authorization.EndUserPermits;
+import io.ottla.security.authorization.Permissions;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.Map;
@@ -24,6 +26,7 @@ public final class FilteredScans {
   private static final long MAX_EMPTY_PASS_DELAY_NANOS = Duration.ofMillis(500).toNanos();
 
   private final Semaphore logReadPermits = new Semaphore(MAX_CONCURRENT_LOG_READS, true);
+  private final EndUserPermits endUserPermits = new EndUserPermits();
   private final AtomicLong nextEmptyPassNanos = new AtomicLong(System.nanoTime());
   private final Map<Verdict, LongAdder> evaluations = new EnumMap<>(Verdict.class);
 
@@ -37,11 +40,16 @@ public final class FilteredScans {
    * Starts the scan for one response.
    *
    * @param topicNames returns the name of each topic that is read
+   * @param permissions identify an end user, whose scans run one at a time
    * @param quota is charged for the events that do not match, as if they had been sent
    */
   public FilteredScan start(
-      ReadFilter filter, Function<UUID, String> topicNames, QuotaTracker quota) {
-    return new FilteredScan(this, filter, topicNames, quota);
+      ReadFilter filter,
+      Function<UUID, String> topicNames,
+      Permissions permissions,
+      QuotaTracker quota) {
+    return new FilteredScan(
+        this, filter, topicNames, endUserPermits.forRequest(permissions), quota);
   }
 
   /** Returns the number of evaluations with the given verdict since the server started. */
