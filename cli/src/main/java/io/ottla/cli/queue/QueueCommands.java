@@ -335,7 +335,7 @@ public final class QueueCommands {
     protected int run(OttlaAdmin admin) {
       String event = "offset %s of %s-%s".formatted(offset, topic, partition);
       confirm(confirmation, () -> "discard " + event + " from queue " + name + "?");
-      if (!admin.discard(cluster.name(), name, topic, partition, offset)) {
+      if (!admin.jobs(cluster.name()).discard(name, topic, partition, offset)) {
         throw CommandFailure.usage(event + " is not a dead letter and does not block the queue");
       }
       return reportSuccess("discarded " + event);
@@ -350,7 +350,7 @@ public final class QueueCommands {
 
     @Override
     protected int run(OttlaAdmin admin) {
-      return reportSuccess("dead letters requeued: " + admin.redrive(cluster.name(), name));
+      return reportSuccess("dead letters requeued: " + admin.jobs(cluster.name()).redrive(name));
     }
   }
 }

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * group accept a null cluster name if the cluster is unambiguous.
  */
 public final class OttlaAdmin implements AutoCloseable {
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = ClusterClient.TIMEOUT;
   private static final int NOT_READY = 503;
 
   private final Transport transport;
@@ -181,31 +181,30 @@ public final class OttlaAdmin implements AutoCloseable {
   }
 
   /**
-   * Requeues all dead letters of a queue for delivery.
+   * {@return the operations on jobs, which are usable until this client is closed}
    *
    * @param cluster the cluster name; may be null if unambiguous
-   * @param queue the queue name
-   * @return the number of events requeued
    */
-  public long redrive(@Nullable String cluster, String queue) {
-    return send(Request.post("queue", queue, "redrive").query("cluster", cluster)).number("count");
+  public Jobs jobs(@Nullable String cluster) {
+    return new Jobs(new ClusterClient(transport, cluster));
   }
 
   /**
-   * Discards a dead letter, or an event that blocks an ordered queue. It remains in its topic.
+   * {@return the operations on outgoing webhooks, which are usable until this client is closed}
    *
    * @param cluster the cluster name; may be null if unambiguous
-   * @param queue the queue name
-   * @param topic the event's topic
-   * @param partition the event's partition
-   * @param offset the event's offset
-   * @return false if the event is neither a dead letter nor blocking, and so was not discarded
    */
-  public boolean discard(
-      @Nullable String cluster, String queue, String topic, int partition, long offset) {
-    Map<String, Object> event = Map.of("topic", topic, "partition", partition, "offset", offset);
-    Request request = Request.delete("queue", queue, "dead").field("events", List.of(event));
-    return send(request.query("cluster", cluster)).number("count") > 0;
+  public Webhooks webhooks(@Nullable String cluster) {
+    return new Webhooks(new ClusterClient(transport, cluster));
+  }
+
+  /**
+   * {@return the operations on incoming webhooks, which are usable until this client is closed}
+   *
+   * @param cluster the cluster name; may be null if unambiguous
+   */
+  public IncomingWebhooks incomingWebhooks(@Nullable String cluster) {
+    return new IncomingWebhooks(new ClusterClient(transport, cluster));
   }
 
   /**

@@ -3,6 +3,7 @@ package io.ottla.client.admin;
 import io.ottla.client.wire.Fields;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,6 +14,12 @@ import org.jspecify.annotations.Nullable;
  * @param owner the owner, such as {@code token:shop}
  * @param topics the topics that the queue reads
  * @param state {@code paused}, {@code blocked} (see {@code blockedBy}) or {@code open}
+ * @param status the queue's health, such as {@code ok}, {@code failing} or {@code no_workers}; see
+ *     {@code docs/jobs.md}. A server of an earlier version reports none, which gives {@code
+ *     unknown}
+ * @param filter the CEL expression that selects the queue's events; null for all
+ * @param ordered {@code false}, {@code true} for order by partition, or {@code key}
+ * @param timeLimitMs the longest duration of one delivery, in milliseconds; 0 for no limit
  * @param leaseMs how long an event is leased to a worker, in milliseconds
  * @param maxDeliveries the number of failed deliveries after which an event is dead-lettered
  * @param retryBackoffMs the delay before an event's first retry, which doubles with each retry
@@ -21,11 +28,14 @@ import org.jspecify.annotations.Nullable;
  * @param inFlight the number of events that are leased to workers
  * @param scheduled the number of events that are not yet due
  * @param retrying the number of events that have failed and await redelivery
+ * @param blocked the number of events that wait for an earlier event of their key
+ * @param unscanned the number of events whose key and filter have not been examined yet
  * @param dead the number of dead-lettered events
  * @param expired the total of unfinished events and dead letters removed from their topic
  * @param dropped the total of unfinished events and dead letters evicted at the server's limit
  * @param recentFailures the latest failure for each of the latest reasons, newest first
  * @param blockedBy the events that block partitions of an ordered queue
+ * @param blockedKeys the keys with the most blocked events
  * @param json the JSON document that the server returned
  */
 public record QueueDescription(
@@ -34,6 +44,10 @@ public record QueueDescription(
     String owner,
     List<String> topics,
     String state,
+    String status,
+    @Nullable String filter,
+    String ordered,
+    long timeLimitMs,
     long leaseMs,
     int maxDeliveries,
     long retryBackoffMs,
@@ -42,11 +56,14 @@ public record QueueDescription(
     long inFlight,
     long scheduled,
     long retrying,
+    long blocked,
+    long unscanned,
     long dead,
     long expired,
     long dropped,
     List<Failure> recentFailures,
     List<BlockingEvent> blockedBy,
+    List<BlockedKey> blockedKeys,
     String json) {
   /**
    * A failed delivery. Immutable.
@@ -80,13 +97,40 @@ public record QueueDescription(
   public record BlockingEvent(
       String topic, int partition, long offset, int deliveries, @Nullable Instant dueAt) {
     static BlockingEvent of(Fields fields) {
-      String dueAt = fields.optionalText("due_at");
       return new BlockingEvent(
           fields.text("topic"),
           fields.integer("partition"),
           fields.number("offset"),
           fields.integer("deliveries"),
-          dueAt == null ? null : Instant.parse(dueAt));
+          fields.optionalInstant("due_at"));
+    }
+  }
+
+  /**
+   * A key whose events wait for an earlier one. Immutable.
+   *
+   * @param topic the topic name
+   * @param partition the partition number
+   * @param offset the offset of the key's first unfinished event
+   * @param blocked the number of events that wait for it
+   * @param key the key; null if it is not UTF-8, or the caller may not consume the topic
+   * @param keyBase64 a key that is not UTF-8, in base64; otherwise null
+   */
+  public record BlockedKey(
+      String topic,
+      int partition,
+      long offset,
+      long blocked,
+      @Nullable String key,
+      @Nullable String keyBase64) {
+    static BlockedKey of(Fields fields) {
+      return new BlockedKey(
+          fields.text("topic"),
+          fields.integer("partition"),
+          fields.number("offset"),
+          fields.number("blocked"),
+          fields.optionalText("key"),
+          fields.optionalText("key_base64"));
     }
   }
 
@@ -98,6 +142,10 @@ public record QueueDescription(
         fields.text("owner"),
         fields.texts("topics"),
         fields.flag("paused") ? "paused" : blockedBy.isEmpty() ? "open" : "blocked",
+        Objects.requireNonNullElse(fields.optionalText("status"), "unknown"),
+        fields.optionalText("filter"),
+        String.valueOf(fields.members().getOrDefault("ordered", false)),
+        fields.count("time_limit_ms"),
         fields.number("lease_ms"),
         fields.integer("max_deliveries"),
         fields.number("retry_backoff_ms"),
@@ -106,11 +154,14 @@ public record QueueDescription(
         fields.number("in_flight"),
         fields.number("scheduled"),
         fields.number("retrying"),
+        fields.count("blocked"),
+        fields.count("unscanned"),
         fields.number("dead"),
         fields.number("expired"),
         fields.number("dropped"),
         fields.objects("recent_failures", Failure::of),
         blockedBy,
+        fields.objects("blocked_keys", BlockedKey::of),
         fields.json());
   }
 }

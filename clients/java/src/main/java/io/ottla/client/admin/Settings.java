@@ -7,8 +7,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Settings of a topic, queue or cluster, keyed by their HTTP API field names. The server validates
- * them; its {@code /docs} page lists their units and bounds. Immutable.
+ * Settings of a topic, queue, webhook or cluster, or the conditions of a listing, keyed by their
+ * HTTP API field names. The server validates them; its {@code /docs} page lists their units and
+ * bounds. Immutable.
  */
 public final class Settings {
   /** Empty settings, with which a new topic, queue or cluster gets the defaults. */
@@ -25,9 +26,8 @@ public final class Settings {
    *
    * @param name the field name, such as {@code partitions}, {@code retention_hours} or {@code
    *     num_brokers}
-   * @param value a number, string or boolean, or a map of these for a topic's {@code configs}; null
-   *     omits the setting. An empty {@link Optional} is sent as JSON null, which disables {@code
-   *     kafka_port}
+   * @param value a number, string or boolean, or a list or map of these; null omits the setting. An
+   *     empty {@link Optional} is sent as JSON null, which disables {@code kafka_port}
    */
   public Settings with(String name, @Nullable Object value) {
     Map<String, Object> copy = new LinkedHashMap<>(values);
@@ -42,6 +42,11 @@ public final class Settings {
 
   Request addTo(Request request) {
     values.forEach(request::field);
+    return request;
+  }
+
+  Request addToQuery(Request request) {
+    values.forEach(request::query);
     return request;
   }
 }

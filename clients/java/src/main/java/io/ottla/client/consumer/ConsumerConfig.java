@@ -10,6 +10,7 @@ public final class ConsumerConfig {
   final @Nullable String cluster;
   final @Nullable String group;
   final @Nullable String clientId;
+  final @Nullable String filter;
   final boolean autoCommit;
   final String autoOffsetReset;
   final Duration sessionTimeout;
@@ -21,6 +22,7 @@ public final class ConsumerConfig {
     cluster = builder.cluster;
     group = builder.group;
     clientId = builder.clientId;
+    filter = builder.filter;
     autoCommit = builder.autoCommit;
     autoOffsetReset = builder.autoOffsetReset;
     sessionTimeout = builder.sessionTimeout;
@@ -64,6 +66,7 @@ public final class ConsumerConfig {
     private @Nullable String cluster;
     private @Nullable String group;
     private @Nullable String clientId;
+    private @Nullable String filter;
     private boolean autoCommit = true;
     private String autoOffsetReset = "earliest";
     private Duration sessionTimeout = Duration.ofSeconds(45);
@@ -104,6 +107,19 @@ public final class ConsumerConfig {
      */
     public Builder clientId(@Nullable String clientId) {
       this.clientId = clientId;
+      return this;
+    }
+
+    /**
+     * Sets a filter, which all members of a group must share. Commits also cover the records that
+     * it skips.
+     *
+     * @param filter a CEL expression, as described in {@code docs/filters.md}; null (the default)
+     *     for all records
+     * @return this builder
+     */
+    public Builder filter(@Nullable String filter) {
+      this.filter = filter;
       return this;
     }
 

@@ -6,6 +6,7 @@ import io.ottla.client.wire.Utf8;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,11 +52,39 @@ public record ConsumerRecord(
    * stored in the header {@code ottla-due}.
    */
   public @Nullable Instant dueAt() {
+    String digits = header("ottla-due");
+    return digits == null ? null : Instant.ofEpochMilli(Long.parseLong(digits));
+  }
+
+  /** {@return the id that the record was published with, or null if it has none} */
+  public @Nullable String id() {
+    return header("ottla-id");
+  }
+
+  /**
+   * {@return the W3C headers {@code traceparent} and {@code tracestate}; empty without the first}
+   */
+  public Map<String, String> traceContext() {
+    String parent = header("traceparent");
+    String state = header("tracestate");
+    if (parent == null) {
+      return Map.of();
+    }
+    return state == null
+        ? Map.of("traceparent", parent)
+        : Map.of("traceparent", parent, "tracestate", state);
+  }
+
+  /**
+   * {@return the last value of a header, decoded as UTF-8, or null if there is none}
+   *
+   * @param name the case-sensitive header name
+   */
+  public @Nullable String header(String name) {
     for (int i = headers.size() - 1; i >= 0; i--) {
       Header header = headers.get(i);
-      byte[] digits = header.value();
-      if (header.name().equals("ottla-due") && digits != null) {
-        return Instant.ofEpochMilli(Long.parseLong(new String(digits, StandardCharsets.US_ASCII)));
+      if (header.name().equals(name) && header.value() != null) {
+        return header.text();
       }
     }
     return null;

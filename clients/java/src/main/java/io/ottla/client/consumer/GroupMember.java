@@ -2,8 +2,10 @@ package io.ottla.client.consumer;
 
 import io.ottla.client.OttlaException;
 import io.ottla.client.TopicPartition;
+import io.ottla.client.producer.ProducerRecord;
 import io.ottla.client.wire.Fields;
 import io.ottla.client.wire.Request;
+import io.ottla.client.wire.Transactions;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -45,6 +47,7 @@ final class GroupMember {
             .field("cluster", config.cluster)
             .field("group", config.group)
             .field("client_id", config.clientId)
+            .field("filter", config.filter)
             .field("from", config.autoOffsetReset)
             .field("session_timeout_ms", config.sessionTimeout.toMillis())
             .field("auto_commit", config.autoCommit);
@@ -157,6 +160,20 @@ final class GroupMember {
   /** Returns a request that commits the given offsets, or null if the map is empty. */
   @Nullable Request commitRequest(Map<TopicPartition, Long> offsets) {
     return offsets.isEmpty() ? null : newOffsetRequest().offsets(offsets);
+  }
+
+  /**
+   * Returns a request that appends records and commits everything polled so far, or null before the
+   * first poll response.
+   */
+  @Nullable Request transactionRequest(List<ProducerRecord> records) {
+    if (cursor == null) {
+      return null;
+    }
+    return Transactions.request(
+        config.cluster,
+        Map.of("consumer_id", consumerId, "cursor", cursor),
+        records.stream().map(ProducerRecord::toJson).toList());
   }
 
   private Request newOffsetRequest() {

@@ -2,17 +2,22 @@ package io.ottla.client.consumer;
 
 import io.ottla.client.OttlaException;
 import io.ottla.client.wire.Request;
+import io.ottla.client.wire.Transactions;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The lease on one event. It is lost if the server says so, or if renewals fail until it has
- * expired. Thread-safe.
+ * The lease on one event. It is lost if the server says so, at the time limit, or if renewals fail
+ * until it has expired. Thread-safe.
  */
 final class Lease {
+  private static final Duration TRANSACTION_TIMEOUT = Duration.ofMinutes(2);
+
   private final QueueClient queue;
   private final String token;
   private final String label;
@@ -20,6 +25,9 @@ final class Lease {
   private volatile Duration duration;
   private volatile long renewedAtNanos = System.nanoTime();
   private volatile boolean renewalsStopped;
+  private volatile boolean timedOut;
+  private volatile boolean accepting;
+  private volatile boolean accepted;
   private volatile Future<?> nextRenewal = CompletableFuture.completedFuture(null);
 
   private enum Renewal {
@@ -59,8 +67,41 @@ final class Lease {
   }
 
   void markLost() {
-    if (lost.complete(null)) {
+    if (lost.complete(null) && !timedOut) {
       queue.warn("Lease lost, the event may be processed twice: " + label);
+    }
+  }
+
+  boolean isTimedOut() {
+    return timedOut;
+  }
+
+  /** Records that the time limit was reached. {@link #markLost} then notifies the handler. */
+  void markTimedOut() {
+    timedOut = true;
+  }
+
+  /** Returns whether a transaction has accepted the event. */
+  boolean isAccepted() {
+    return accepted;
+  }
+
+  void acceptWith(List<byte[]> events) {
+    if (accepted) {
+      throw new IllegalStateException("the job has already been accepted");
+    }
+    if (isLost()) {
+      throw OttlaException.of("lease_lost", "The lease was lost.");
+    }
+    Request request =
+        Transactions.request(
+            queue.cluster(), Map.of("queue", queue.name(), "accept", token), events);
+    accepting = true;
+    try {
+      Transactions.commit(queue.transport(), request, TRANSACTION_TIMEOUT);
+      accepted = true;
+    } finally {
+      accepting = false;
     }
   }
 
@@ -76,17 +117,20 @@ final class Lease {
     nextRenewal.cancel(false);
     // A paused JVM sends no renewals, and an accept does not reveal that another worker has
     // finished the event.
-    if (!isLost() && hasExpired() && renew() == Renewal.LOST) {
+    if (!isLost() && !accepted && hasExpired() && renew() == Renewal.LOST) {
       markLost();
     }
   }
 
   private void renewAndReschedule(ScheduledExecutorService timer) {
     Renewal result = renew();
-    if (renewalsStopped) {
+    // A renewal also reports a loss if this worker's own transaction has ended the lease.
+    boolean seemsLost =
+        !accepting && (result == Renewal.LOST || (result == Renewal.FAILED && hasExpired()));
+    if (renewalsStopped || accepted || isLost()) {
       return;
     }
-    if (result == Renewal.LOST || (result == Renewal.FAILED && hasExpired())) {
+    if (seemsLost) {
       markLost();
     } else {
       scheduleRenewals(timer);

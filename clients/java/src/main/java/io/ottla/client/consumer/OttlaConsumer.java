@@ -4,8 +4,10 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import io.ottla.client.OttlaException;
 import io.ottla.client.TopicPartition;
+import io.ottla.client.producer.ProducerRecord;
 import io.ottla.client.wire.Backoff;
 import io.ottla.client.wire.Request;
+import io.ottla.client.wire.Transactions;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ConcurrentModificationException;
@@ -44,6 +46,7 @@ public final class OttlaConsumer implements AutoCloseable {
    */
   private Map<TopicPartition, Long> processed = Map.of();
 
+  private boolean hasLoggedFilterErrors;
   private boolean lastPollReturnedRecords;
   private List<String> topics = List.of();
   private Set<TopicPartition> assignment = Set.of();
@@ -98,6 +101,7 @@ public final class OttlaConsumer implements AutoCloseable {
       try {
         long waitNanos = Math.min(deadlineNanos - System.nanoTime(), MAX_POLL_WAIT.toNanos());
         Page page = ensureJoined().poll(Duration.ofNanos(Math.max(0, waitNanos)));
+        logFilterErrors(page);
         records = page.records();
         lastPollReturnedRecords = !records.isEmpty();
         records.forEach(record -> positions.put(record.topicPartition(), record.offset() + 1));
@@ -111,6 +115,16 @@ public final class OttlaConsumer implements AutoCloseable {
       lastPollNanos = System.nanoTime();
     } while (records.isEmpty() && lastPollNanos - deadlineNanos < 0);
     return records;
+  }
+
+  private void logFilterErrors(Page page) {
+    if (page.filterErrors() > 0 && !hasLoggedFilterErrors) {
+      hasLoggedFilterErrors = true;
+      LOG.log(
+          Level.WARNING,
+          "skipping records that the filter cannot evaluate: filter={0}",
+          config.filter);
+    }
   }
 
   /** Waits before the next retry, or rethrows a failure that must not be retried. */
@@ -177,6 +191,38 @@ public final class OttlaConsumer implements AutoCloseable {
               ? CompletableFuture.completedFuture(null)
               : requestThread.commitAsync(commit);
         });
+  }
+
+  /**
+   * Atomically appends records and commits the offsets of all records returned so far, which gives
+   * exactly-once processing. Call it only after a poll that returned records. Blocks, and retries
+   * for up to 30 s.
+   *
+   * <p>A failure closes the consumer, because a later commit would skip the input. A new consumer
+   * resumes after the group's last committed transaction.
+   *
+   * @param results up to 4 MiB of records for topics of the same cluster, without ids; may be empty
+   * @throws OttlaException for example with code {@code stale_cursor} or {@code not_assigned}, if
+   *     another member has taken over
+   * @throws IllegalStateException if auto-commit is enabled, or nothing has been polled
+   */
+  public void commitWith(List<ProducerRecord> results) {
+    runExclusively(() -> commitTransaction(results));
+  }
+
+  private void commitTransaction(List<ProducerRecord> results) {
+    try {
+      Request request = member == null ? null : member.transactionRequest(results);
+      if (config.autoCommit || request == null) {
+        throw new IllegalStateException("commitWith() requires autoCommit(false) and a poll");
+      }
+      sendWithRetries(request);
+    } catch (OttlaException e) {
+      if (!Transactions.isAlreadyCommitted(e)) {
+        leave(GroupMember.REQUEST_TIMEOUT);
+        throw e;
+      }
+    }
   }
 
   private void sendWithRetries(@Nullable Request request) {

@@ -8,9 +8,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A low-level client that reads a partition from any offset or timestamp, without server-side
- * state. Tools that need the raw JSON of events can also use it to poll a group; applications
- * should use {@link OttlaConsumer}. Thread-safe.
+ * A low-level client that reads a partition or a topic from any offset or timestamp, without
+ * server-side state. Tools that need the raw JSON of events can also use it to poll a group;
+ * applications should use {@link OttlaConsumer}. Thread-safe.
  *
  * <p>Each call sends one request and does not retry. An empty response that did not come from the
  * partition leader fails with the retriable error {@code no_leader}.
@@ -58,6 +58,20 @@ public final class OttlaReader implements AutoCloseable {
   }
 
   /**
+   * Reads all partitions of a topic, without a consumer group. A {@code read} grant is sufficient.
+   *
+   * @param request the topic and fetch limits
+   * @param from where to start without a cursor: {@code earliest}, {@code latest}, epoch
+   *     milliseconds or an ISO 8601 time
+   * @param cursor the cursor of the previous page, which may be stored; null for the first page
+   * @return the events and the cursor for the next read
+   */
+  public Page readTopic(ReadRequest request, String from, @Nullable String cursor) {
+    Request read = eventsRequest(request).query("partition", "all").query("from", from);
+    return fetch(request, withCursor(read, cursor));
+  }
+
+  /**
    * Joins a group, with auto-commit disabled, and polls once.
    *
    * @param request the topic and fetch limits
@@ -85,10 +99,12 @@ public final class OttlaReader implements AutoCloseable {
    */
   public Page poll(ReadRequest request, Page lastPage) {
     Request poll = eventsRequest(request).query("consumer_id", lastPage.consumerId());
-    String cursor = lastPage.cursor();
+    return fetch(request, withCursor(poll, lastPage.cursor()).query("auto_commit", false));
+  }
+
+  private static Request withCursor(Request request, @Nullable String cursor) {
     boolean fitsInUrl = cursor == null || cursor.length() <= MAX_QUERY_CURSOR_LENGTH;
-    poll = fitsInUrl ? poll.query("cursor", cursor) : poll.field("cursor", cursor);
-    return fetch(request, poll.query("auto_commit", false));
+    return fitsInUrl ? request.query("cursor", cursor) : request.field("cursor", cursor);
   }
 
   /**
@@ -105,7 +121,14 @@ public final class OttlaReader implements AutoCloseable {
         Request.get("queue", queue, "dead").query("cluster", cluster).query("cursor", cursor);
     PageParser.Parsed parsed = PageParser.read(transport.send(request).orThrow());
     return new Page(
-        parsed.events(), -1, false, -1, parsed.otherFields().optionalText("cursor"), Set.of());
+        parsed.events(),
+        -1,
+        false,
+        -1,
+        parsed.otherFields().optionalText("cursor"),
+        Set.of(),
+        0,
+        false);
   }
 
   /**
@@ -123,6 +146,7 @@ public final class OttlaReader implements AutoCloseable {
     return Request.get("events")
         .query("cluster", request.cluster())
         .query("topic", request.topic())
+        .query("filter", request.filter())
         .query("max_events", request.maxEvents())
         .query("max_bytes", request.maxBytes())
         .query("wait_ms", request.maxWait().toMillis())

@@ -46,8 +46,8 @@ public final class OttlaWorker implements AutoCloseable {
      *
      * @param job the event and its lease
      * @throws Exception to have the event retried by the queue's retry policy. {@link RetryLater}
-     *     chooses the delay, and {@link RejectedEvent} dead-letters the event. Any failure is
-     *     logged
+     *     chooses the delay, {@link Postpone} uses no attempt, and {@link RejectedEvent}
+     *     dead-letters the event. Any failure is logged
      */
     void handle(Job job) throws Exception;
   }
@@ -76,6 +76,38 @@ public final class OttlaWorker implements AutoCloseable {
     }
 
     /** {@return the time until the retry} */
+    public Duration delay() {
+      return delay;
+    }
+  }
+
+  /**
+   * Thrown by a handler that cannot start yet, for example at a rate limit. This uses no attempt,
+   * and is not logged.
+   */
+  public static final class Postpone extends Exception {
+    private static final long serialVersionUID = 1;
+
+    /** The time until the next delivery. */
+    private final Duration delay;
+
+    /**
+     * Creates the exception.
+     *
+     * @param delay up to 30 days, and less than the topic's retention; otherwise the worker logs a
+     *     warning and the attempt fails
+     * @param reason the reason shown in the job's history
+     * @throws IllegalArgumentException if the delay is negative
+     */
+    public Postpone(Duration delay, String reason) {
+      super(reason);
+      if (delay.isNegative()) {
+        throw new IllegalArgumentException("invalid delay: " + delay);
+      }
+      this.delay = delay;
+    }
+
+    /** {@return the time until the next delivery} */
     public Duration delay() {
       return delay;
     }
@@ -167,10 +199,11 @@ public final class OttlaWorker implements AutoCloseable {
    * @throws OttlaException on a non-retriable error, or if the calling thread is interrupted
    */
   public void run(JobHandler handler) {
-    // Each loop needs one thread for the handler and one for lease renewals.
+    // Each loop needs one thread for the handler and one for lease renewals. One more enforces time
+    // limits.
     var executor =
         new ScheduledThreadPoolExecutor(
-            2 * parallel, Transport.daemonThreadFactory("ottla-worker"));
+            2 * parallel + 1, Transport.daemonThreadFactory("ottla-worker"));
     executor.setRemoveOnCancelPolicy(true);
     try (Transport transport = new Transport(server)) {
       var client = new QueueClient(transport, cluster, queue, warnings);

@@ -12,7 +12,6 @@ import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
@@ -37,8 +36,12 @@ final class PageParser {
   record Parsed(List<JsonEvent> events, List<Integer> deliveries, Fields otherFields) {}
 
   static Parsed read(Response response) {
-    try (JsonParser parser = Json.parser(response.body())) {
-      return new PageParser(parser, response.body()).read();
+    return read(response.body());
+  }
+
+  static Parsed read(byte[] body) {
+    try (JsonParser parser = Json.parser(body)) {
+      return new PageParser(parser, body).read();
     } catch (JacksonException | IllegalArgumentException e) {
       throw OttlaException.noResponse("bad_answer", "The response is malformed.", e);
     }
@@ -70,22 +73,17 @@ final class PageParser {
       throw OttlaException.noResponse(
           "no_leader", "A partition has no leader, so its newest events may be missing.", null);
     }
-    Long consumerId = otherFields.optionalNumber("consumer_id");
-    return consumerId == null
-        ? new Page(
-            List.copyOf(events),
-            otherFields.number("next_offset"),
-            isBlockedByTransaction(otherFields),
-            -1,
-            null,
-            Set.of())
-        : new Page(
-            List.copyOf(events),
-            -1,
-            false,
-            consumerId,
-            otherFields.text("cursor"),
-            GroupMember.ownedPartitions(otherFields));
+    boolean isGroupPoll = otherFields.has("consumer_id");
+    boolean isPartitionRead = !isGroupPoll && !otherFields.has("cursor");
+    return new Page(
+        List.copyOf(events),
+        isPartitionRead ? otherFields.number("next_offset") : -1,
+        isPartitionRead && isBlockedByTransaction(otherFields),
+        isGroupPoll ? otherFields.number("consumer_id") : -1,
+        isPartitionRead ? null : otherFields.text("cursor"),
+        GroupMember.ownedPartitions(otherFields),
+        otherFields.count("filter_errors"),
+        otherFields.isTrue("scan_limit_reached"));
   }
 
   private static boolean isBlockedByTransaction(Fields fields) {

@@ -12,9 +12,38 @@ import org.jspecify.annotations.Nullable;
  * @param maxBytes the maximum total size of the events, up to 16 MiB; the first event is returned
  *     even if it is larger
  * @param maxWait how long to wait if no event is available, up to one minute
+ * @param filter a CEL expression, as described in {@code docs/filters.md}; null for all events
  */
 public record ReadRequest(
-    @Nullable String cluster, String topic, int maxEvents, int maxBytes, Duration maxWait) {
+    @Nullable String cluster,
+    String topic,
+    int maxEvents,
+    int maxBytes,
+    Duration maxWait,
+    @Nullable String filter) {
+
+  /**
+   * Creates a request without a filter.
+   *
+   * @param cluster the cluster name, or null
+   * @param topic the topic name
+   * @param maxEvents the maximum number of events
+   * @param maxBytes the maximum total size of the events
+   * @param maxWait how long to wait if no event is available
+   */
+  public ReadRequest(
+      @Nullable String cluster, String topic, int maxEvents, int maxBytes, Duration maxWait) {
+    this(cluster, topic, maxEvents, maxBytes, maxWait, null);
+  }
+
+  /**
+   * {@return a copy of this request with a different filter}
+   *
+   * @param newFilter a CEL expression; null for all events
+   */
+  public ReadRequest withFilter(@Nullable String newFilter) {
+    return new ReadRequest(cluster, topic, maxEvents, maxBytes, maxWait, newFilter);
+  }
 
   /**
    * {@return a copy of this request with a different long-poll timeout}
@@ -22,6 +51,6 @@ public record ReadRequest(
    * @param newMaxWait how long to wait if no event is available
    */
   public ReadRequest withMaxWait(Duration newMaxWait) {
-    return new ReadRequest(cluster, topic, maxEvents, maxBytes, newMaxWait);
+    return new ReadRequest(cluster, topic, maxEvents, maxBytes, newMaxWait, filter);
   }
 }

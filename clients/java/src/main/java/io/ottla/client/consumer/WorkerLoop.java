@@ -6,6 +6,8 @@ import io.ottla.client.wire.Fields;
 import io.ottla.client.wire.Request;
 import java.time.Duration;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -13,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Takes and processes one event at a time, as specified in {@code docs/workers.md}. Confined to one
- * thread, except for {@link #interruptHandler}.
+ * thread, except for {@link #interruptHandler} and {@link #timeOut}.
  *
  * <p>An event is accepted only if its handler returned without being interrupted or notified of a
  * lost lease. Every lease that arrives is acknowledged before the loop ends.
@@ -42,12 +44,16 @@ final class WorkerLoop implements Runnable {
   /** This loop's thread while it is in the handler. Guarded by the monitor. */
   private @Nullable Thread handlerThread;
 
+  /** The lease of the running handler's event. Guarded by the monitor. */
+  private @Nullable Lease handlerLease;
+
   /** Whether {@link #interruptHandler} reached a handler. No other handler runs after that one. */
   private volatile boolean handlerInterrupted;
 
   private record Outcome(String type, @Nullable String reason, @Nullable Long delayMs) {
     static final Outcome ACCEPT = new Outcome("accept", null, null);
     static final Outcome RETURN = new Outcome("return", null, null);
+    static final Outcome TIMED_OUT = new Outcome("release", "it exceeded its time limit", null);
   }
 
   WorkerLoop(
@@ -123,8 +129,17 @@ final class WorkerLoop implements Runnable {
     Fields fields = response.otherFields();
     var lease =
         new Lease(queue, fields.text("lease"), Duration.ofMillis(fields.number("lease_ms")), label);
-    Outcome outcome = handle(new Job(event, delivery, lease), lease);
-    if (lease.isLost() || handlerInterrupted) {
+    Outcome outcome =
+        handle(
+            new Job(response.events().get(0), delivery, lease),
+            lease,
+            fields.count("time_limit_ms"));
+    if (lease.isAccepted()) {
+      return;
+    }
+    if (lease.isTimedOut()) {
+      acknowledge(lease, Outcome.TIMED_OUT);
+    } else if (lease.isLost() || handlerInterrupted) {
       // The handler may have reacted by returning without finishing.
       acknowledge(lease, Outcome.RETURN);
     } else if (outcome.equals(Outcome.ACCEPT)) {
@@ -134,30 +149,51 @@ final class WorkerLoop implements Runnable {
     }
   }
 
-  private Outcome handle(Job job, Lease lease) {
-    if (!enterHandler()) {
+  private Outcome handle(Job job, Lease lease, long timeLimitMs) {
+    if (!enterHandler(lease)) {
       return Outcome.RETURN;
     }
     lease.scheduleRenewals(timer);
+    Future<?> timeLimit =
+        timeLimitMs == 0
+            ? CompletableFuture.completedFuture(null)
+            : timer.schedule(() -> timeOut(lease), timeLimitMs, TimeUnit.MILLISECONDS);
     try {
       handler.handle(job);
       return Outcome.ACCEPT;
+    } catch (OttlaWorker.Postpone postpone) {
+      return new Outcome(
+          "postpone", reasonOf(postpone), TimeUnit.MILLISECONDS.convert(postpone.delay()));
     } catch (Throwable failure) {
       // Includes Errors, because a single event can cause one, such as a stack overflow.
       queue.warnings().accept("Handler failed: " + lease.label(), failure);
       return outcomeOf(failure);
     } finally {
       leaveHandler();
+      timeLimit.cancel(false);
       lease.stopRenewals();
     }
   }
 
+  private void timeOut(Lease lease) {
+    synchronized (this) {
+      if (handlerThread == null || !lease.equals(handlerLease)) {
+        return;
+      }
+      lease.markTimedOut();
+      handlerThread.interrupt();
+    }
+    queue.warn("Time limit exceeded: " + lease.label());
+    lease.markLost();
+  }
+
   /** Returns false if the worker is closed, so that no handler may start. */
-  private synchronized boolean enterHandler() {
+  private synchronized boolean enterHandler(Lease lease) {
     if (closed.get()) {
       return false;
     }
     handlerThread = Thread.currentThread();
+    handlerLease = lease;
     return true;
   }
 
@@ -215,7 +251,7 @@ final class WorkerLoop implements Runnable {
         String detail = lease.label() + ": " + e.getMessage();
         if (!e.retriable() && outcome.delayMs() != null) {
           queue.warn("Retry delay rejected, using the queue's backoff: " + detail);
-          acknowledge(lease, new Outcome(outcome.type(), outcome.reason(), null));
+          acknowledge(lease, new Outcome("release", outcome.reason(), null));
           return;
         }
         if (!e.retriable() || (closed.get() && System.nanoTime() - deadlineNanos > 0)) {

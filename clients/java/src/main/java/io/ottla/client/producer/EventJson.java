@@ -40,6 +40,24 @@ final class EventJson {
     }
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     out.writeBytes(("\"timestamp\":" + timestamp).getBytes(StandardCharsets.UTF_8));
+    return finishEvent(out, record);
+  }
+
+  /** See {@link ProducerRecord#toJson}. */
+  static byte[] encodeWithTopic(ProducerRecord record) {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    out.writeBytes("{\"topic\":".getBytes(StandardCharsets.UTF_8));
+    out.writeBytes(Json.write(record.topic()));
+    if (record.partition() != null) {
+      writeField(out, "partition", Json.write(record.partition()));
+    }
+    if (record.timestamp() != null) {
+      writeField(out, "timestamp", Json.write(record.timestamp()));
+    }
+    return finishEvent(out, record);
+  }
+
+  private static byte[] finishEvent(ByteArrayOutputStream out, ProducerRecord record) {
     if (record.id() != null) {
       writeField(out, "id", Json.write(validateId(record.id())));
     }

@@ -2,12 +2,15 @@ package io.ottla.client.producer;
 
 import io.ottla.client.OttlaException;
 import io.ottla.client.OttlaException.Appended;
+import io.ottla.client.wire.Request;
+import io.ottla.client.wire.Transactions;
 import io.ottla.client.wire.Transport;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
@@ -95,6 +98,30 @@ public final class OttlaProducer implements AutoCloseable {
       completion.onCompletion(null, e.with(Appended.NO));
     }
     return future;
+  }
+
+  /**
+   * Appends records to topics of one cluster atomically. Blocks, and retries for up to {@code
+   * deliveryTimeout}. The transaction is not ordered with buffered records, so call {@link #flush}
+   * first if that matters.
+   *
+   * @param records up to 4 MiB of records, which must have no ids
+   * @param id an idempotency key of 1 to 256 printable ASCII characters, which also prevents
+   *     duplicates across restarts; null for a random one
+   * @return whether an earlier request had already committed the transaction
+   * @throws OttlaException whose {@link OttlaException#appended()} indicates whether it may have
+   *     been committed
+   * @throws IllegalArgumentException if the id is malformed
+   */
+  public boolean sendTransaction(List<ProducerRecord> records, @Nullable String id) {
+    String key = id == null ? UUID.randomUUID().toString() : id;
+    if (!key.matches("[ -~]{1,256}")) {
+      throw new IllegalArgumentException("id must have 1 to 256 printable ASCII characters");
+    }
+    List<byte[]> events = records.stream().map(ProducerRecord::toJson).toList();
+    Request request =
+        Transactions.request(config.cluster, Map.of(), events).header("Idempotency-Key", key);
+    return Transactions.commit(transport, request, config.deliveryTimeout);
   }
 
   private static Callback chain(

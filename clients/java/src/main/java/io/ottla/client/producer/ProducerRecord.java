@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -153,6 +154,32 @@ public record ProducerRecord(
     newHeaders.removeIf(header -> header.name().equals("ottla-due"));
     newHeaders.add(Header.of("ottla-due", Long.toString(dueAt.toEpochMilli())));
     return new ProducerRecord(topic, partition, timestamp, key, value, newHeaders, id, 0);
+  }
+
+  /**
+   * {@return a copy of this record that continues a trace} A record that has a {@code traceparent}
+   * header keeps its own context.
+   *
+   * @param context the headers of W3C Trace Context by their lower-case names, as returned by
+   *     {@code ConsumerRecord.traceContext} or written by a tracing library. Only {@code
+   *     traceparent} and {@code tracestate} are used
+   */
+  public ProducerRecord withTraceContext(Map<String, String> context) {
+    String parent = context.get("traceparent");
+    if (parent == null
+        || headers.stream().anyMatch(header -> header.name().equals("traceparent"))) {
+      return this;
+    }
+    ProducerRecord traced = withHeader(Header.of("traceparent", parent));
+    String state = context.get("tracestate");
+    return state == null ? traced : traced.withHeader(Header.of("tracestate", state));
+  }
+
+  /**
+   * {@return this record as an event of the HTTP API: a JSON object in UTF-8, including the topic}
+   */
+  public byte[] toJson() {
+    return EventJson.encodeWithTopic(this);
   }
 
   @Override

@@ -3,9 +3,11 @@ package io.ottla.client.wire;
 import io.ottla.client.OttlaException;
 import io.ottla.client.TopicPartition;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -40,6 +42,27 @@ public record Fields(Map<String, Object> members) {
   /** Returns an integer field, or null if it is absent. */
   public @Nullable Long optionalNumber(String name) {
     return typed(name, Long.class);
+  }
+
+  /** Returns a counter, or 0 if it is absent. */
+  public long count(String name) {
+    return Objects.requireNonNullElse(optionalNumber(name), 0L);
+  }
+
+  /** Returns an ISO 8601 time, or null if it is absent. */
+  public @Nullable Instant optionalInstant(String name) {
+    String text = optionalText(name);
+    return text == null ? null : Instant.parse(text);
+  }
+
+  /** Returns whether a field is present and not null. */
+  public boolean has(String name) {
+    return members.get(name) != null;
+  }
+
+  /** Returns whether a boolean field is present and true. */
+  public boolean isTrue(String name) {
+    return has(name) && flag(name);
   }
 
   /** Returns a numeric field, which need not be an integer. */

@@ -1,0 +1,77 @@
+package io.ottla.client.wire;
+
+import io.ottla.client.OttlaException;
+import java.io.ByteArrayOutputStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** Builds and sends the requests of {@code POST /transaction}. Stateless. */
+public final class Transactions {
+  private Transactions() {}
+
+  /**
+   * Builds a request.
+   *
+   * @param input the fields that identify the consumed input; empty if there is none
+   * @param events the JSON object of each event
+   */
+  public static Request request(
+      @Nullable String cluster, Map<String, Object> input, List<byte[]> events) {
+    var body = new ByteArrayOutputStream();
+    byte[] inputJson = Json.write(input);
+    body.write(inputJson, 0, inputJson.length - 1); // without the closing brace
+    if (!input.isEmpty()) {
+      body.write(',');
+    }
+    body.writeBytes("\"events\":[".getBytes(StandardCharsets.UTF_8));
+    for (int i = 0; i < events.size(); i++) {
+      if (i > 0) {
+        body.write(',');
+      }
+      body.writeBytes(events.get(i));
+    }
+    body.writeBytes("]}".getBytes(StandardCharsets.UTF_8));
+    return Request.post("transaction").query("cluster", cluster).json(body.toByteArray());
+  }
+
+  /** Returns whether an error reports that an earlier attempt committed the same transaction. */
+  public static boolean isAlreadyCommitted(OttlaException error) {
+    return error.code().equals("already_committed");
+  }
+
+  /**
+   * Sends a request that has an idempotency key or a lease, with retries.
+   *
+   * @return whether an earlier request had committed the transaction
+   * @throws OttlaException whose {@code appended} covers all attempts
+   */
+  public static boolean commit(Transport transport, Request request, Duration timeout) {
+    long startNanos = System.nanoTime();
+    OttlaException.Appended appended = OttlaException.Appended.NO;
+    for (int failures = 1; ; failures++) {
+      try {
+        return Fields.of(transport.send(request).orThrow()).isTrue("repeated");
+      } catch (OttlaException e) {
+        if (isAlreadyCommitted(e)) {
+          return true;
+        }
+        if (e.status() == 0 || e.status() >= 500) {
+          appended = OttlaException.Appended.UNKNOWN;
+        }
+        if (!e.retriable()
+            || System.nanoTime() - startNanos >= TimeUnit.NANOSECONDS.convert(timeout)) {
+          throw e.with(appended);
+        }
+      }
+      try {
+        TimeUnit.NANOSECONDS.sleep(Backoff.DEFAULT.delayNanos(failures));
+      } catch (InterruptedException e) {
+        throw Transport.interrupted(e).with(appended);
+      }
+    }
+  }
+}
