@@ -7,6 +7,8 @@ export interface NewEvent {
   key_base64?: string;
   /** Any value that `JSON.stringify` accepts. An event without a value is a tombstone. */
   value?: unknown;
+  /** Text to store verbatim, such as a `rawValue`. An alternative to `value`. */
+  value_text?: string;
   value_base64?: string;
   headers?: Record<string, string>;
   header_list?: { name: string; value?: string | null; value_base64?: string }[];
@@ -28,14 +30,21 @@ export interface StoredEvent<T = unknown> extends NewEvent {
   offset: number;
   timestamp: number;
   value: T;
+  /** The JSON text of `value` exactly as stored, without rounded numbers. Undefined for tombstones and non-JSON values. Not enumerable. */
+  readonly rawValue: string | undefined;
 }
 
 /** The position of a published event. `repeated` is true if it was a duplicate of an event that an earlier request appended. */
 export type Receipt = { partition: number; offset: number; repeated: boolean };
 
+/** Returns the last value of a header, if it is text. */
+export function headerOf(event: NewEvent, name: string): string | undefined {
+  return event.headers?.[name] ?? event.header_list?.filter((header) => header.name === name).at(-1)?.value ?? undefined;
+}
+
 /** Moves the header `ottla-id` to `id`, so that the other headers can be published again under another id. */
 export function extractId(event: NewEvent): void {
-  event.id = event.headers?.['ottla-id'] ?? event.header_list?.find((header) => header.name === 'ottla-id')?.value ?? undefined;
+  event.id = headerOf(event, 'ottla-id');
   delete event.headers?.['ottla-id'];
   event.header_list &&= event.header_list.filter((header) => header.name !== 'ottla-id');
 }

@@ -1,13 +1,16 @@
+import type { NewEvent } from './events.js';
+import { traceContextOf, withTraceContext } from './trace.js';
+
 /** Application code that processes one event. It may return a promise or an array of promises, which is awaited. */
 export type Handler<E> = (event: E) => unknown;
 
 /** Reports a handler whose code does not run when it is called. This is no fault of the event. */
 export class UnusableHandler extends TypeError {}
 
-/** Calls a handler, and resolves only when its work has finished. */
-export async function runHandler<E>(handle: Handler<E>, event: E): Promise<void> {
+/** Calls a handler in its event's trace context, and resolves only when its work has finished. */
+export async function runHandler<E extends NewEvent>(handle: Handler<E>, event: E): Promise<void> {
   if (typeof handle !== 'function') throw new UnusableHandler('The handler must be a function.');
-  const result = await handle(event);
+  const result = await withTraceContext(traceContextOf(event), () => handle(event));
   if (Object.prototype.toString.call(result).endsWith('Generator]')) {
     throw new UnusableHandler('The handler returned a generator, whose code would never run. Use a plain or async function.');
   }

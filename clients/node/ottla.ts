@@ -1,16 +1,38 @@
 // A dependency-free client for the Ottla HTTP API, for Node 20 and later. See docs/clients.md.
-import { consume, type ConsumeOptions, type ReadOptions, stream } from './consumer.js';
+import { consume, type ConsumeOptions, transform, type Transformer } from './consumer.js';
 import type { NewEvent, Receipt, StoredEvent } from './events.js';
 import type { Handler } from './handler.js';
+import type { Job } from './job.js';
+import { Jobs } from './jobs.js';
 import { Producer, type ProducerOptions } from './producer.js';
-import { type Options, OttlaError, Transport } from './transport.js';
-import { type Job, Rejected, RetryLater, Worker } from './worker.js';
+import { type Page, type PageOptions, read, stream, type StreamOptions } from './reader.js';
+import type * as types from './resource-types.js';
+import { Resources, Webhooks } from './resources.js';
+import { commitTransaction, type TransactionEvent, type TransactionReceipt } from './transaction.js';
+import { type Options, Transport } from './transport.js';
+import { work, type WorkOptions } from './worker.js';
 
-export { OttlaError, Producer, Rejected, RetryLater };
-export type { ConsumeOptions, Handler, Job, NewEvent, Options, ProducerOptions, ReadOptions, Receipt, StoredEvent };
+export type { ConsumeOptions, Transformer } from './consumer.js';
+export type { NewEvent, Receipt, StoredEvent } from './events.js';
+export type { Handler } from './handler.js';
+export { type Job, Postpone, Rejected, RetryLater } from './job.js';
+export type { ClearedKey, Jobs } from './jobs.js';
+export { Producer, type ProducerOptions } from './producer.js';
+export type { Page, PageOptions, ReadOptions, StreamOptions } from './reader.js';
+export type * from './resource-types.js';
+export type { AttemptConditions, ResentEvents, Resources, TimeRange, WebhookConditions, Webhooks } from './resources.js';
+export { type TraceContext, traceContextOf, withTraceContext } from './trace.js';
+export type { TransactionEvent, TransactionReceipt } from './transaction.js';
+export { type Options, OttlaError } from './transport.js';
+export type { WorkOptions } from './worker.js';
 
 /** A client for one deployment. It does not need to be closed. */
 export class Ottla {
+  readonly topics: Resources<types.Topic, types.TopicSettings, types.TopicSettings>;
+  readonly queues: Resources<types.Queue, types.NewQueue, types.QueueChanges>;
+  readonly jobs: Jobs;
+  readonly webhooks: Webhooks;
+  readonly incomingWebhooks: Resources<types.IncomingWebhook, types.NewIncomingWebhook, types.IncomingWebhookChanges, { topic?: string }>;
   readonly #transport: Transport;
 
   /**
@@ -19,6 +41,11 @@ export class Ottla {
    */
   constructor(urls: string, options: Options = {}) {
     this.#transport = new Transport(urls, options);
+    this.topics = new Resources(this.#transport, 'topic');
+    this.queues = new Resources(this.#transport, 'queue');
+    this.jobs = new Jobs(this.#transport);
+    this.webhooks = new Webhooks(this.#transport, 'webhook');
+    this.incomingWebhooks = new Resources(this.#transport, 'incoming-webhook');
   }
 
   /**
@@ -28,6 +55,16 @@ export class Ottla {
    */
   async publish(topic: string, event: NewEvent): Promise<Receipt> {
     return new Producer(this.#transport, topic, { batchBytes: 0 }).send(event);
+  }
+
+  /**
+   * Publishes up to 4 MiB of events to topics of one cluster atomically.
+   *
+   * @param options.id an idempotency key of 1 to 256 printable ASCII characters; by default, a random UUID
+   * @throws OttlaError on a non-retriable error, or when `retryMs` has elapsed
+   */
+  transaction(events: TransactionEvent[], options: { id?: string } = {}): Promise<TransactionReceipt> {
+    return commitTransaction(this.#transport, { events }, options.id ?? crypto.randomUUID());
   }
 
   /** Creates a batching producer for a topic. */
@@ -48,26 +85,58 @@ export class Ottla {
   }
 
   /**
-   * Processes the events of a queue one at a time, until `signal` aborts. The lease is renewed while the handler runs.
+   * Transforms a topic into others exactly once, as a member of a group, until `options.signal` aborts. The results of each page and its
+   * offsets are committed in one transaction. Lower `maxEvents` if they could exceed 4 MiB.
    *
-   * The event is accepted if the handler returns, and dead-lettered if it throws `Rejected`. After any other error it is retried, by the
-   * queue's retry policy or after the delay of a `RetryLater`. Errors are logged. After `signal` aborts, no handler starts, and a failure
-   * of the running one uses no attempt. See docs/workers.md.
-   *
-   * @throws OttlaError on a non-retriable error, such as `queue_not_found`
-   * @throws TypeError if the handler is a generator
-   */
-  work<T>(queue: string, handle: Handler<Job<T>>, signal?: AbortSignal): Promise<void> {
-    return new Worker(this.#transport, queue, handle, signal).run();
-  }
-
-  /**
-   * Yields the events of all partitions as they arrive, without a shared group. Resumes from its position after a retriable error.
+   * If `convert` throws, the call rejects with that error, and the group resumes at the start of the page.
    *
    * @throws OttlaError on a non-retriable error
    */
-  stream<T>(topic: string, options: ReadOptions = {}): AsyncGenerator<StoredEvent<T>, void> {
+  transform<T>(topic: string, options: ConsumeOptions, convert: Transformer<T>): Promise<void> {
+    return transform(this.#transport, topic, options, convert);
+  }
+
+  /**
+   * Processes the events of a queue, until the signal aborts. A lease is renewed while its handler runs. See docs/workers.md.
+   *
+   * The event is accepted if the handler returns, dead-lettered if it throws `Rejected`, and delayed if it throws `Postpone`. After any
+   * other error it is retried, by the queue's retry policy or after the delay of a `RetryLater`. Errors are logged. At the queue's time
+   * limit, the attempt fails, `job.leaseLost` aborts, and the worker continues without waiting for the handler.
+   *
+   * @param options the options, or only their `signal`
+   * @throws OttlaError on a non-retriable error, such as `queue_not_found`
+   * @throws TypeError if the handler is a generator
+   */
+  work<T>(queue: string, handle: Handler<Job<T>>, options: WorkOptions | AbortSignal = {}): Promise<void> {
+    return work(this.#transport, queue, handle, options instanceof AbortSignal ? { signal: options } : options);
+  }
+
+  /**
+   * Yields the events of all partitions as they arrive. Stores nothing on the server, and resumes at its position after any outage.
+   *
+   * @throws OttlaError on a non-retriable error
+   */
+  stream<T>(topic: string, options: StreamOptions = {}): AsyncGenerator<StoredEvent<T>, void> {
     return stream(this.#transport, topic, options);
+  }
+
+  /**
+   * Reads one page of all partitions. Pass its `cursor` to the next call, or to `stream`.
+   *
+   * @throws OttlaError on a non-retriable error, or when `retryMs` has elapsed
+   */
+  read<T>(topic: string, options: PageOptions = {}): Promise<Page<T>> {
+    return read(this.#transport, topic, options);
+  }
+
+  /**
+   * Creates or updates the resources of a manifest, like `ottla apply`. Requires the operator role. See docs/manifests.md.
+   *
+   * @param yaml the text of the manifest
+   * @throws OttlaError if the manifest is invalid, or could delete data and `allowDataLoss` is not set
+   */
+  apply(yaml: string, { dryRun = false, allowDataLoss = false } = {}): Promise<types.ManifestChanges> {
+    return this.#transport.sendIdempotent('POST', ['manifest'], { yaml, dry_run: dryRun, allow_data_loss: allowDataLoss });
   }
 
   /**

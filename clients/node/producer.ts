@@ -1,4 +1,5 @@
 import type { NewEvent, Receipt } from './events.js';
+import { addTraceContext, currentTraceContext } from './trace.js';
 import { OttlaError, type Problem, timeoutSignal, type Transport } from './transport.js';
 
 export interface ProducerOptions {
@@ -34,9 +35,9 @@ export class Producer {
 
   /** Use `Ottla.producer` to create a producer. */
   constructor(transport: Transport, topic: string, { lingerMs = 5, batchBytes = 256 << 10, bufferBytes = 8 << 20 }: ProducerOptions = {}) {
-    const { cluster } = transport.options;
     this.#transport = transport;
-    this.#path = `/events?${new URLSearchParams({ topic, ...(cluster && { cluster }) })}`;
+    // A batch mixes callers, so its events must not get the trace headers that an instrumented `fetch` adds to the request.
+    this.#path = transport.path(['events'], { topic, trace: batchBytes > 0 ? false : undefined });
     this.#limits = { lingerMs, batchBytes, bufferBytes };
   }
 
@@ -45,7 +46,8 @@ export class Producer {
    * If the buffer is full, throws `buffer_full` synchronously, so that later events cannot be sent first. Await `flush`, then retry.
    */
   send(event: NewEvent): Promise<Receipt> {
-    const json = JSON.stringify({ ...event, id: event.id ?? crypto.randomUUID() });
+    const traced = addTraceContext(event, currentTraceContext(this.#transport.options.traceContext));
+    const json = JSON.stringify({ ...traced, id: event.id ?? crypto.randomUUID() });
     const sizeBytes = new TextEncoder().encode(json).length;
     if (this.#bufferedBytes > 0 && this.#bufferedBytes + sizeBytes > this.#limits.bufferBytes) {
       throw new OttlaError({ code: 'buffer_full', detail: 'The buffer is full: await flush().', retriable: true, appended: false });
@@ -81,7 +83,7 @@ export class Producer {
   }
 
   async #deliver(batch: PendingEvent[]): Promise<void> {
-    const deadlineMs = batch.at(-1)!.queuedAtMs + (this.#transport.options.retryMs ?? 120_000);
+    const deadlineMs = batch.at(-1)!.queuedAtMs + this.#transport.retryMs;
     for (let failures = 0; ; failures++) {
       const failed = await this.#post(batch);
       if (failed.size === 0) return;

@@ -1,14 +1,28 @@
+import { addRawValues } from './raw-values.js';
+import type { TraceContext } from './trace.js';
+
 export interface Options {
   token?: string;
   /** Needed only if several clusters have a topic of the same name. */
   cluster?: string;
-  /** How long a publish is retried, in milliseconds. Default: 120,000. Reads are retried indefinitely. */
+  /** How long a call is retried, in milliseconds. Default: 120,000. Streams, consumers and workers retry indefinitely. */
   retryMs?: number;
   /** Receives warnings about retried requests, failed jobs and lost leases. Default: `console.warn`. */
   warn?: (message: string) => void;
+  /** Returns the context of the application's active span, for published events. Default: the context of the event being handled. */
+  traceContext?: () => TraceContext | undefined;
 }
 
-export type Problem = { code: string; detail?: string; status?: number; retriable?: boolean; appended?: false | 'unknown' };
+export interface Problem {
+  code: string;
+  detail?: string;
+  status?: number;
+  retriable?: boolean;
+  appended?: false | 'unknown';
+  field?: string;
+  line?: number;
+  column?: number;
+}
 
 /**
  * An error response from the server, or a client-side error with one of these codes:
@@ -25,6 +39,12 @@ export class OttlaError extends Error {
   readonly retriable: boolean;
   /** After a failed publish, `false` means that no attempt appended the event. */
   readonly appended: false | 'unknown';
+  /** The request field that was rejected. */
+  readonly field: string | undefined;
+  /** The line of the error in a filter or manifest, starting at 1. */
+  readonly line: number | undefined;
+  /** The column of the error in a filter, starting at 1. */
+  readonly column: number | undefined;
 
   constructor(problem: Problem) {
     super(problem.detail ?? problem.code);
@@ -32,6 +52,9 @@ export class OttlaError extends Error {
     this.status = problem.status;
     this.retriable = problem.retriable ?? false;
     this.appended = problem.appended ?? 'unknown';
+    this.field = problem.field;
+    this.line = problem.line;
+    this.column = problem.column;
   }
 }
 
@@ -41,6 +64,7 @@ const FAILURES_PER_WARNING = 30;
 /** Sends requests to one of several equivalent nodes, and switches to the next after a retriable error. */
 export class Transport {
   readonly options: Readonly<Options>;
+  readonly retryMs: number;
   readonly #urls: string[];
 
   constructor(urls: string, options: Options) {
@@ -50,13 +74,51 @@ export class Transport {
     }
     if (/[^!-~]/.test(options.token ?? '')) throw new TypeError('The token must contain only visible ASCII characters.');
     this.options = options;
+    this.retryMs = options.retryMs ?? 120_000;
+  }
+
+  /** Returns an encoded path, whose query has the cluster and the parameters that are neither null nor undefined. */
+  path(segments: string[], parameters: object = {}): string {
+    // URL normalization would turn these into a request for another resource.
+    const invalid = segments.findIndex((segment) => typeof segment !== 'string' || /^\.{0,2}$/.test(segment));
+    if (invalid >= 0) throw new TypeError(`Invalid name: ${JSON.stringify(segments[invalid])}`);
+    const present = Object.entries({ ...parameters, cluster: this.options.cluster || undefined }).filter(([, value]) => value != null);
+    const query = present.map(([name, value]) => `${name}=${encodeURIComponent(String(value))}`).join('&');
+    return `/${segments.map(encodeURIComponent).join('/')}${query && `?${query}`}`;
+  }
+
+  /** Sends a GET request, with retries. */
+  get<T>(segments: string[], parameters?: object): Promise<T> {
+    return this.retry(() => this.request<T>('GET', this.path(segments, parameters)));
+  }
+
+  /** Sends a request that is safe to repeat, with retries. */
+  sendIdempotent<T>(method: string, segments: string[], body: object): Promise<T> {
+    return this.retry(() => this.request<T>(method, this.path(segments), body));
+  }
+
+  /** Repeats `send` after retriable errors, for up to `retryMs`. The final error's `appended` covers all attempts. */
+  async retry<T>(send: () => Promise<T>, signal?: AbortSignal): Promise<T> {
+    const deadlineMs = performance.now() + this.retryMs;
+    let appended: false | 'unknown' = false;
+    for (let failures = 0; ; failures++) {
+      try {
+        return await send();
+      } catch (error) {
+        signal?.throwIfAborted();
+        if (!(error instanceof OttlaError)) throw error;
+        appended ||= error.appended;
+        if (!error.retriable || performance.now() >= deadlineMs) throw new OttlaError({ ...error, detail: error.message, appended });
+        await this.backOff(error, failures);
+      }
+    }
   }
 
   /** See `Ottla.request`. */
-  async request<T = unknown>(method: string, path: string, body?: object | string, signal?: AbortSignal): Promise<T> {
+  async request<T = unknown>(method: string, path: string, body?: object | string, signal?: AbortSignal, moreHeaders = {}): Promise<T> {
     const [url] = this.#urls;
     const { token } = this.options;
-    const headers = { 'Content-Type': 'application/json', ...(token && { Authorization: `Bearer ${token}` }) };
+    const headers = { 'Content-Type': 'application/json', ...(token && { Authorization: `Bearer ${token}` }), ...moreHeaders };
     const json = typeof body === 'object' ? JSON.stringify(body) : body;
     const timeout = timeoutSignal(REQUEST_TIMEOUT_MS, signal);
     try {
@@ -98,7 +160,12 @@ export class Transport {
 function parseResponse({ ok, status, headers }: Response, text: string): unknown {
   const type = headers.get('Content-Type') ?? '';
   if (status === 204) return undefined;
-  if (ok && type.startsWith('application/json')) return JSON.parse(text);
+  if (ok && type.startsWith('application/json')) {
+    const body = JSON.parse(text);
+    // The response to a publish lists only positions.
+    if (body?.events?.[0]?.uid) addRawValues(body.events, text);
+    return body;
+  }
   if (type.startsWith('application/problem+json')) throw new OttlaError(JSON.parse(text));
   const detail = `Unexpected non-JSON response: ${status} ${text.slice(0, 200)}`;
   throw new OttlaError({ code: 'bad_answer', detail, status, retriable: [429, 502, 503, 504].includes(status) });

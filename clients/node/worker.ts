@@ -1,36 +1,18 @@
 import { extractId, type StoredEvent } from './events.js';
 import { type Handler, runHandler, UnusableHandler } from './handler.js';
+import { type Job, Postpone, Rejected, RetryLater } from './job.js';
+import { type AckResponse, Lease, QueueClient } from './lease.js';
 import { OttlaError, type Transport } from './transport.js';
 
-/** An event that a queue has leased to this worker. */
-export interface Job<T = unknown> extends StoredEvent<T> {
-  /** The attempt number, starting at 1. */
-  delivery: number;
-  /** Aborts when the lease is lost. Another worker may then have the event, and this handler's result is ignored. */
-  leaseLost: AbortSignal;
+export interface WorkOptions {
+  /** The number of events processed at the same time, 1 to 1,000. Each uses one connection. Default: 1. */
+  concurrency?: number;
+  /** Stops the worker. No handler starts afterwards, and a failure of a running one uses no attempt. */
+  signal?: AbortSignal;
 }
 
-/** Thrown by a queue handler to dead-letter its event without further retries. */
-export class Rejected extends Error {
-  override readonly name: string = 'Rejected';
-}
-
-/** Thrown by a queue handler to retry its event after `delayMs`, up to 30 days, instead of the queue's backoff. This uses an attempt. */
-export class RetryLater extends Error {
-  override readonly name: string = 'RetryLater';
-  readonly delayMs: number;
-
-  /** @throws RangeError if the delay is negative or not finite */
-  constructor(delayMs: number, reason?: string, options?: ErrorOptions) {
-    super(reason, options);
-    if (!Number.isFinite(delayMs) || delayMs < 0) throw new RangeError(`Invalid retry delay: ${delayMs}`);
-    this.delayMs = Math.ceil(delayMs);
-  }
-}
-
-type AckResponse = { lost: string[]; lease_ms: number };
-type TakeResponse<T> = AckResponse & { lease: string | null; events: Omit<Job<T>, 'leaseLost'>[] };
-type Outcome = { type: 'accept' | 'reject' | 'release' | 'return'; reason?: string; delay_ms?: number };
+type TakeResponse<T> = AckResponse & { lease: string | null; events: (StoredEvent<T> & { delivery: number })[] };
+type Outcome = { type: 'accept' | 'reject' | 'release' | 'postpone' | 'return'; reason?: string; delay_ms?: number };
 
 /** Short, because a stop waits for the poll. Aborting it could discard a response with a lease, which would cost the event an attempt. */
 const POLL_WAIT_MS = 2000;
@@ -38,21 +20,34 @@ const POLL_WAIT_MS = 2000;
 const FINAL_ACK_MS = 10_000;
 const MAX_REASON_CHARS = 200;
 const MAX_LOGGED_CAUSES = 5;
+const MAX_CONCURRENCY = 1000;
+
+/** See `Ottla.work`. An error of one loop stops the others, and is thrown when their handlers have ended. */
+export async function work<T>(transport: Transport, queue: string, handle: Handler<Job<T>>, { concurrency = 1, signal }: WorkOptions) {
+  if (!Number.isInteger(concurrency) || concurrency < 1 || concurrency > MAX_CONCURRENCY) {
+    throw new RangeError(`The concurrency must be an integer from 1 to ${MAX_CONCURRENCY}, not ${concurrency}.`);
+  }
+  const errors: unknown[] = [];
+  const isStopped = () => errors.length > 0 || signal?.aborted === true;
+  const loops = Array.from({ length: concurrency }, () => new WorkerLoop(new QueueClient(transport, queue), handle, isStopped));
+  await Promise.all(loops.map((loop) => loop.run().catch((error) => errors.push(error))));
+  if (errors.length > 0) throw errors[0];
+}
 
 /** Takes and processes one event at a time, as specified in docs/workers.md. */
-export class Worker<T> {
+class WorkerLoop<T> {
   readonly #queue: QueueClient;
   readonly #handle: Handler<Job<T>>;
-  readonly #stop: AbortSignal | undefined;
+  readonly #isStopped: () => boolean;
   /** The lease of a finished event. It is accepted with the next take, which saves a request. */
   #finished: Lease | undefined;
   /** Whether `run` is about to end, which an error can cause without a stop. */
   #exiting = false;
 
-  constructor(transport: Transport, queue: string, handle: Handler<Job<T>>, stop?: AbortSignal) {
-    this.#queue = new QueueClient(transport, queue);
+  constructor(queue: QueueClient, handle: Handler<Job<T>>, isStopped: () => boolean) {
+    this.#queue = queue;
     this.#handle = handle;
-    this.#stop = stop;
+    this.#isStopped = isStopped;
   }
 
   async run(): Promise<void> {
@@ -65,7 +60,7 @@ export class Worker<T> {
   }
 
   async #processUntilStopped(): Promise<void> {
-    while (!this.#stop?.aborted) {
+    while (!this.#isStopped()) {
       const response = await this.#take();
       if (!response?.lease) continue;
       const [event] = response.events;
@@ -73,14 +68,15 @@ export class Worker<T> {
       const { topic, partition, offset, delivery } = event;
       const label = `queue=${this.#queue.name} topic=${topic} partition=${partition} offset=${offset} delivery=${delivery}`;
       const lease = new Lease(this.#queue, response.lease, response.lease_ms, label);
-      await this.#process({ ...event, leaseLost: lease.lost }, lease);
+      const job = Object.assign(event, { leaseLost: lease.lost, acceptWith: lease.acceptWith.bind(lease) });
+      await this.#process(job, lease, response.time_limit_ms);
     }
   }
 
   /** Polls until there is a response or the worker is stopped. Retries have the same id, so they get the event of a lost response. */
   async #take(): Promise<TakeResponse<T> | undefined> {
     const request = { id: crypto.randomUUID(), wait_ms: POLL_WAIT_MS, accept: this.#finished?.token };
-    for (let failures = 0; !this.#stop?.aborted; failures++) {
+    for (let failures = 0; !this.#isStopped(); failures++) {
       try {
         const response = await this.#queue.post<TakeResponse<T>>('take', request);
         if (response.lost.length > 0) this.#finished?.markLost();
@@ -94,22 +90,24 @@ export class Worker<T> {
     return undefined;
   }
 
-  async #process(job: Job<T>, lease: Lease): Promise<void> {
-    if (this.#stop?.aborted) return this.#acknowledge(lease, { type: 'return' });
+  async #process(job: Job<T>, lease: Lease, timeLimitMs?: number): Promise<void> {
+    if (this.#isStopped()) return this.#acknowledge(lease, { type: 'return' });
     let outcome: Outcome = { type: 'accept' };
     try {
-      await lease.renewDuring(() => runHandler(this.#handle, job));
+      await lease.renewDuring(() => runHandler(this.#handle, job), timeLimitMs);
     } catch (error) {
       if (error instanceof UnusableHandler) {
         this.#exiting = true;
         await this.#acknowledge(lease, { type: 'return' });
         throw error;
       }
-      this.#queue.transport.warn(`Handler failed: ${lease.label}\n${stackTrace(error)}`);
+      if (!(error instanceof Postpone)) this.#queue.transport.warn(`Handler failed: ${lease.label}\n${stackTrace(error)}`);
       outcome = this.#outcomeOf(error);
     }
+    if (lease.accepted) return;
     // A handler that was notified of a lost lease may have returned without finishing.
     if (lease.lost.aborted) outcome = { type: 'return' };
+    if (lease.timedOut) outcome = { type: 'release', reason: 'it exceeded its time limit' };
     if (outcome.type === 'accept') this.#finished = lease;
     else await this.#acknowledge(lease, outcome);
   }
@@ -117,8 +115,9 @@ export class Worker<T> {
   #outcomeOf(error: unknown): Outcome {
     const reason = [...describe(error).replace(/\p{Surrogate}/gu, '?')].slice(0, MAX_REASON_CHARS).join('');
     if (error instanceof Rejected) return { type: 'reject', reason };
+    if (error instanceof Postpone) return { type: 'postpone', reason, delay_ms: error.delayMs };
     if (error instanceof RetryLater) return { type: 'release', reason, delay_ms: error.delayMs };
-    return this.#stop?.aborted ? { type: 'return' } : { type: 'release', reason };
+    return this.#isStopped() ? { type: 'return' } : { type: 'release', reason };
   }
 
   /** Sends an acknowledgement with retries. If that fails, the event is redelivered when its lease expires. */
@@ -135,93 +134,14 @@ export class Worker<T> {
         if (!(error instanceof OttlaError)) throw error;
         if (!error.retriable && delay_ms !== undefined) {
           transport.warn(`Retry delay rejected, using the queue's backoff: ${lease.label}: ${error.message}`);
-          return this.#acknowledge(lease, { type, reason });
+          return this.#acknowledge(lease, { type: 'release', reason });
         }
-        const stopping = this.#exiting || this.#stop?.aborted;
+        const stopping = this.#exiting || this.#isStopped();
         if (!error.retriable || (stopping && performance.now() > deadlineMs)) {
           return transport.warn(`Acknowledgement failed, the event may be redelivered: ${lease.label}: ${error.message}`);
         }
         await transport.backOff(error, failures);
       }
-    }
-  }
-}
-
-/** Sends the requests of one queue. */
-class QueueClient {
-  constructor(
-    readonly transport: Transport,
-    readonly name: string,
-  ) {}
-
-  post<R>(action: 'take' | 'ack', fields: object, signal?: AbortSignal): Promise<R> {
-    const body = { cluster: this.transport.options.cluster, ...fields };
-    return this.transport.request<R>('POST', `/queue/${encodeURIComponent(this.name)}/${action}`, body, signal);
-  }
-}
-
-/** The lease on one event. It is lost if the server says so, or if renewals fail until it has expired. */
-class Lease {
-  readonly #queue: QueueClient;
-  readonly #loss = new AbortController();
-  readonly lost = this.#loss.signal;
-  #durationMs: number;
-  #renewedAtMs = performance.now();
-
-  /** @param label identifies the event in log messages */
-  constructor(
-    queue: QueueClient,
-    readonly token: string,
-    durationMs: number,
-    readonly label: string,
-  ) {
-    this.#queue = queue;
-    this.#durationMs = durationMs;
-  }
-
-  async renewDuring(work: () => Promise<void>): Promise<void> {
-    let working = true;
-    const renewAndReschedule = async () => {
-      const result = await this.#renew();
-      if (!working) return;
-      if (result === 'lost' || (result === 'failed' && this.#hasExpired())) this.markLost();
-      else timer = setTimeout(renewAndReschedule, this.#durationMs / 3);
-    };
-    let timer = setTimeout(renewAndReschedule, this.#durationMs / 3);
-    try {
-      await work();
-    } finally {
-      working = false;
-      clearTimeout(timer);
-      // A blocked event loop prevents renewals, and an accept does not reveal that another worker has finished the event.
-      if (!this.lost.aborted && this.#hasExpired() && (await this.#renew()) === 'lost') this.markLost();
-    }
-  }
-
-  markLost(): void {
-    if (this.lost.aborted) return;
-    this.#queue.transport.warn(`Lease lost, the event may be processed twice: ${this.label}`);
-    this.#loss.abort(new Error('The lease was lost.'));
-  }
-
-  #hasExpired(): boolean {
-    return performance.now() - this.#renewedAtMs >= this.#durationMs;
-  }
-
-  /** Tries twice. The first timeout is short, so that an unresponsive node or connection does not use up the lease. */
-  async #renew(): Promise<'renewed' | 'lost' | 'failed'> {
-    const sentAtMs = performance.now();
-    const send = (timeoutMs: number) => this.#queue.post<AckResponse>('ack', { renew: this.token }, AbortSignal.timeout(timeoutMs));
-    const firstTimeoutMs = Math.ceil(this.#durationMs / 3);
-    try {
-      const response = await send(firstTimeoutMs).catch(() => send(2 * firstTimeoutMs));
-      if (response.lost.length > 0) return 'lost';
-      this.#renewedAtMs = sentAtMs;
-      this.#durationMs = response.lease_ms;
-      return 'renewed';
-    } catch (error) {
-      this.#queue.transport.warn(`Lease renewal failed: ${this.label}: ${describe(error)}`);
-      return 'failed';
     }
   }
 }

@@ -1,0 +1,78 @@
+import { extractId } from './events.js';
+import type { JobDescription, JobSelector, JobState, Position } from './resource-types.js';
+import { positionOf } from './resources.js';
+import type { Transport } from './transport.js';
+
+type JobPage<T> = { events: JobDescription<T>[]; cursor?: string | null };
+
+/** `dead` counts the new dead letters. If `complete` is false, the call must be repeated later. */
+export type ClearedKey = { dead: number; complete: boolean };
+
+/**
+ * Inspects and changes the jobs of queues and webhooks. See docs/jobs.md. Unless a method says otherwise, it retries for `retryMs`.
+ * A selector that matches nothing fails with `job_not_found`, and a change of a job in flight with `job_not_waiting`.
+ */
+export class Jobs {
+  readonly #transport: Transport;
+
+  /** Use `Ottla.jobs`. */
+  constructor(transport: Transport) {
+    this.#transport = transport;
+  }
+
+  /** Yields the jobs in a state, sorted by partition and offset, and fetches pages as needed. */
+  async *list<T>(queue: string, state: JobState): AsyncGenerator<JobDescription<T>, void> {
+    let cursor: string | null | undefined;
+    do {
+      const page: JobPage<T> = await this.#transport.get(['queue', queue, 'jobs'], { state, cursor });
+      page.events.forEach(extractId);
+      yield* page.events;
+      cursor = page.cursor;
+    } while (cursor);
+  }
+
+  /** Returns the selected jobs, with their histories. */
+  async describe<T>(queue: string, job: JobSelector): Promise<JobDescription<T>[]> {
+    const { events } = await this.#transport.get<JobPage<T>>(['queue', queue, 'job'], selectorFields(job));
+    events.forEach(extractId);
+    return events;
+  }
+
+  /** Cancels waiting jobs, or discards dead letters. Returns their positions. */
+  async cancel(queue: string, job: JobSelector): Promise<Position[]> {
+    return this.#change(queue, 'cancel', selectorFields(job));
+  }
+
+  /** Gives waiting jobs a new due time, up to 30 days ahead. They keep their attempts. Returns their positions. */
+  async reschedule(queue: string, job: JobSelector, due: { delay_ms: number } | { due_at_ms: number }): Promise<Position[]> {
+    return this.#change(queue, 'reschedule', { ...selectorFields(job), ...due });
+  }
+
+  /** Makes waiting jobs due immediately. Returns their positions. */
+  runNow(queue: string, job: JobSelector): Promise<Position[]> {
+    return this.reschedule(queue, job, { delay_ms: 0 });
+  }
+
+  /** Requeues the given dead letters, or all of them, without retries. Returns their number. */
+  async redrive(queue: string, deadLetters?: Position[]): Promise<number> {
+    if (deadLetters?.length === 0) return 0;
+    const path = this.#transport.path(['queue', queue, 'redrive']);
+    const { count } = await this.#transport.request<{ count: number }>('POST', path, { events: deadLetters?.map(positionOf) });
+    return count;
+  }
+
+  /** Dead-letters the unfinished jobs of a key, except one in flight, without retries. The queue must be ordered by key. */
+  async clearKey(queue: string, key: string | Uint8Array, { topic }: { topic?: string } = {}): Promise<ClearedKey> {
+    const keyField = typeof key === 'string' ? { key } : { key_base64: Buffer.from(key).toString('base64') };
+    return this.#transport.request('POST', this.#transport.path(['queue', queue, 'clear-key']), { ...keyField, topic });
+  }
+
+  async #change(queue: string, action: string, fields: object): Promise<Position[]> {
+    const { jobs } = await this.#transport.sendIdempotent<{ jobs: Position[] }>('POST', ['queue', queue, action], fields);
+    return jobs;
+  }
+}
+
+function selectorFields(job: JobSelector): object {
+  return typeof job === 'string' ? { id: job } : positionOf(job);
+}

@@ -1,0 +1,97 @@
+import { extractId, type StoredEvent } from './events.js';
+import { OttlaError, type Transport } from './transport.js';
+
+export interface ReadOptions {
+  /** The start position if there is no cursor or committed offset: `earliest`, `latest`, or an ISO 8601 time. Default: `earliest`. */
+  from?: string;
+  /** A CEL expression that selects events, such as `key == "ada"`. See docs/filters.md. */
+  filter?: string;
+  /** The maximum number of events per response. Default: 500. */
+  maxEvents?: number;
+  /** Stops reading. */
+  signal?: AbortSignal;
+}
+
+export interface StreamOptions extends ReadOptions {
+  /** The `cursor` of an earlier page, after which to continue. */
+  cursor?: string;
+}
+
+export interface PageOptions extends StreamOptions {
+  /** How long to wait if no event is available: 0 to 20,000 milliseconds. Default: 0. */
+  waitMs?: number;
+}
+
+/** The events of one response, in order within each partition. */
+export interface Page<T = unknown> {
+  events: StoredEvent<T>[];
+  /** The position after this page. It can be stored, and works on any node. */
+  cursor: string;
+  /** Whether a filtered read ended early. More events may then match, even if this page is empty. */
+  scan_limit_reached?: boolean;
+  /** The number of events that were skipped because the filter could not evaluate them, for example for a missing field. */
+  filter_errors?: number;
+  /** The offset ranges that were deleted before they were read. */
+  skipped?: { topic: string; partition: number; from: number; to: number }[];
+}
+
+export const POLL_WAIT_MS = 10_000;
+const MAX_WAIT_MS = 20_000;
+
+/** See `Ottla.read`. */
+export async function read<T>(transport: Transport, topic: string, options: PageOptions): Promise<Page<T>> {
+  if ((options.waitMs ?? 0) > MAX_WAIT_MS) throw new RangeError(`waitMs must be at most ${MAX_WAIT_MS}.`);
+  return transport.retry(() => fetchPage<T>(transport, topic, options), options.signal);
+}
+
+/** See `Ottla.stream`. */
+export async function* stream<T>(transport: Transport, topic: string, options: StreamOptions): AsyncGenerator<StoredEvent<T>, void> {
+  const { signal } = options;
+  const skips = new SkipLog(transport);
+  let { cursor } = options;
+  for (let failures = 0; !signal?.aborted; ) {
+    let page: Page<T>;
+    try {
+      // The first request does not wait, so that it turns `latest` into a cursor at once.
+      page = await fetchPage<T>(transport, topic, { ...options, cursor, waitMs: cursor ? POLL_WAIT_MS : 0 });
+    } catch (error) {
+      if (signal?.aborted) return;
+      if (!(error instanceof OttlaError && error.retriable)) throw error;
+      await transport.backOff(error, failures++);
+      continue;
+    }
+    cursor = page.cursor;
+    failures = 0;
+    skips.report(page);
+    for (const event of page.events) {
+      if (signal?.aborted) return;
+      yield event;
+    }
+  }
+}
+
+async function fetchPage<T>(transport: Transport, topic: string, options: PageOptions): Promise<Page<T>> {
+  const { from, filter, cursor, maxEvents, waitMs = 0, signal } = options;
+  const query = { topic, partition: 'all', from, filter, cursor, max_events: maxEvents, wait_ms: waitMs };
+  const page = await transport.request<Page<T>>('GET', transport.path(['events'], query), undefined, signal);
+  page.events.forEach(extractId);
+  return page;
+}
+
+/** Warns about events that a reader has skipped unexpectedly. */
+export class SkipLog {
+  readonly #transport: Transport;
+  #hasReportedFilter = false;
+
+  constructor(transport: Transport) {
+    this.#transport = transport;
+  }
+
+  report(page: Page): void {
+    if (page.skipped) this.#transport.warn(`Events were deleted before they were read: ${JSON.stringify(page.skipped)}`);
+    if (page.filter_errors && !this.#hasReportedFilter) {
+      this.#hasReportedFilter = true;
+      this.#transport.warn('Skipping events that the filter cannot evaluate. Test for optional fields with has().');
+    }
+  }
+}

@@ -1,0 +1,192 @@
+// The settings and descriptions of resources. Field names match the HTTP API, whose reference at /docs gives defaults and bounds.
+// Times in descriptions are ISO 8601 strings.
+import type { StoredEvent } from './events.js';
+
+/** The position of an event. */
+export type Position = { topic: string; partition: number; offset: number };
+
+export interface TopicSettings {
+  partitions?: number;
+  retention_hours?: number;
+  retention_ms?: number;
+  retention_bytes?: number;
+  segment_bytes?: number;
+  max_record_bytes?: number;
+  replication_factor?: number;
+  compression?: 'none' | 'gzip' | 'snappy' | 'lz4' | 'zstd';
+  cleanup_policy?: 'delete' | 'compact' | 'compact,delete' | 'none';
+  timestamp_type?: 'create_time' | 'log_append_time';
+  /** Settings by their Kafka names. */
+  configs?: Record<string, string | null>;
+}
+
+export interface Topic extends Required<Omit<TopicSettings, 'partitions' | 'replication_factor'>> {
+  name: string;
+  cluster: string;
+  internal: boolean;
+  /** The names of the queues and webhooks that read the topic. */
+  queues: string[];
+  num_partitions: number;
+  partitions: { partition: number; leader: number | null; start_offset: number; end_offset: number }[];
+}
+
+/** The settings that queues and webhooks share. */
+export interface DeliverySettings {
+  /** A CEL expression that selects events. See docs/filters.md. */
+  filter?: string | null;
+  /** With `'key'`, an unfinished event holds up only later events of its key. With `true`, it holds up its partition. */
+  ordered?: boolean | 'key';
+  max_deliveries?: number;
+  retry_backoff_ms?: number;
+  retry_backoff_max_ms?: number;
+}
+
+export interface QueueSettings extends DeliverySettings {
+  lease_ms?: number;
+  /** The longest duration of one attempt, or 0 for no limit. */
+  time_limit_ms?: number;
+}
+
+export interface Source {
+  topics: string[];
+  /** The first event to deliver: `earliest`, `latest`, or an ISO 8601 time. */
+  from?: string;
+}
+
+export type NewQueue = Source & QueueSettings;
+export type QueueChanges = QueueSettings & { topics?: string[]; paused?: boolean; owner?: string };
+
+/** A queue's settings, health and numbers of events. See docs/jobs.md. */
+export interface Queue extends Required<QueueChanges> {
+  name: string;
+  cluster: string;
+  webhook: boolean;
+  status: 'paused' | 'losing_events' | 'no_workers' | 'stalled' | 'failing' | 'blocked' | 'dead_letters' | 'retrying' | 'ok';
+  new: number;
+  scheduled: number;
+  in_flight: number;
+  retrying: number;
+  blocked: number;
+  unscanned: number;
+  dead: number;
+  accepted: number;
+  cancelled: number;
+  filtered: number;
+  expired: number;
+  dropped: number;
+  oldest_at: string | null;
+  last_worker_at: string | null;
+  recent_failures: (Position & { delivery: number; at: string; reason: string })[];
+  blocked_by: (Position & { deliveries: number; due_at: string | null })[];
+  blocked_keys: (Position & { blocked: number; key?: string; key_base64?: string })[];
+}
+
+export type JobState = 'ready' | 'scheduled' | 'in_flight' | 'retrying' | 'blocked' | 'unscanned' | 'dead';
+
+/** Selects all pending and dead jobs that were published with an id, or the job at a position. An event is a valid position. */
+export type JobSelector = string | Position;
+
+/** An event as one queue sees it. */
+export interface JobDescription<T = unknown> extends StoredEvent<T> {
+  state: JobState | 'cancelled' | 'finished';
+  /** The number of attempts so far. */
+  delivery: number;
+  /** The current due time of a waiting job. `due_at_ms` is the one that it was published with. */
+  due_at: string | null;
+  lease_expires_at: string | null;
+  last_error: string | null;
+  /** Oldest first. Absent in a listing. */
+  history?: { at: string; type: string; delivery: number; reason: string | null }[];
+}
+
+export interface WebhookSettings extends DeliverySettings {
+  /** `whsec_` and 24 to 64 bytes in base64. Default: a generated one. Changing it starts a rotation. */
+  secret?: string;
+  /** Custom request headers. */
+  headers?: Record<string, string>;
+  /** The names of the event headers to send too. */
+  forward_headers?: string[];
+  /** The endpoint's private certificate authority, in PEM format. */
+  ca_certificate?: string;
+  restricted?: boolean;
+}
+
+export type NewWebhook = Source & WebhookSettings & { url: string };
+export type WebhookChanges = WebhookSettings & { url?: string; topics?: string[]; paused?: boolean; new_secret?: boolean };
+
+/** An outgoing webhook. `url`, `secret`, `headers` and `ca_certificate` are null unless the caller manages it. */
+export interface Webhook extends Queue {
+  state: 'sending' | 'throttled' | 'down' | 'paused';
+  url: string | null;
+  secret: string | null;
+  headers: Record<string, string> | null;
+  ca_certificate: string | null;
+  forward_headers: string[];
+  restricted: boolean;
+  logged_attempts: number;
+  /** The share of the logged attempts that succeeded, from 0 to 1. */
+  success_rate: number | null;
+  last_attempt: DeliveryAttempt | null;
+}
+
+/** A request that a webhook sent. A test has no event. Only the webhook's managers see `uid`, `id`, `response` and `error`. */
+export interface DeliveryAttempt {
+  at: string;
+  succeeded: boolean;
+  /** The HTTP status, or 0 if there was no response. */
+  status: number;
+  duration_ms: number;
+  test: boolean;
+  topic: string | null;
+  partition: number | null;
+  offset: number | null;
+  delivery: number | null;
+  uid: string | null;
+  id: string | null;
+  /** The first 256 bytes of the response body. */
+  response: string | null;
+  /** Why there was no response. */
+  error: string | null;
+}
+
+export type Verification = 'standard_webhooks' | 'github' | 'stripe' | 'password';
+
+export interface IncomingWebhookSettings {
+  /** The source of the deduplication id: a header name, or a JSON Pointer into the body. */
+  id_from?: string | null;
+  /** The source of the key, in the same form. */
+  key_from?: string | null;
+  /** The names of the request headers to store. */
+  keep_headers?: string[];
+  /** The maximum age of a signature. */
+  tolerance_ms?: number | null;
+}
+
+export type NewIncomingWebhook = IncomingWebhookSettings & { topic: string; verification: Verification; secret: string };
+export type IncomingWebhookChanges = IncomingWebhookSettings & { topic?: string; secret?: string; previous_secret_ttl_ms?: number };
+
+/** An endpoint at which a provider posts into a topic. Its counts of requests start when the nodes start. */
+export interface IncomingWebhook extends Required<IncomingWebhookSettings> {
+  name: string;
+  cluster: string;
+  topic: string;
+  verification: Verification;
+  /** The path and query to append to the server's public URL. */
+  path: string;
+  accepted: number;
+  repeated: number;
+  rejected: number;
+  last_accepted_at: string | null;
+  recent_rejections: { at: string; status: number; code: string; detail: string }[];
+}
+
+/** The result of applying a manifest. */
+export interface ManifestChanges {
+  changes: {
+    action: 'create' | 'update';
+    kind: 'topic' | 'queue' | 'webhook' | 'incoming_webhook';
+    name: string;
+    fields: { name: string; before: string | null; after: string | null; data_loss: boolean }[];
+  }[];
+  unchanged: number;
+}

@@ -1,0 +1,109 @@
+import type { DeliveryAttempt, NewWebhook, Position, Webhook, WebhookChanges } from './resource-types.js';
+import { OttlaError, type Transport } from './transport.js';
+
+type Kind = 'topic' | 'queue' | 'webhook' | 'incoming-webhook';
+
+/** Manages the resources of one kind. Unless a method says otherwise, it retries for `retryMs`. All reject with an `OttlaError`. */
+export class Resources<Description, Settings extends object, Changes extends object, Conditions extends object = never> {
+  protected readonly transport: Transport;
+  readonly #kind: Kind;
+  /** The kind as it is spelled in field names and error codes. */
+  readonly #noun: string;
+
+  /** Use the properties of `Ottla`. */
+  constructor(transport: Transport, kind: Kind) {
+    this.transport = transport;
+    this.#kind = kind;
+    this.#noun = kind.replace('-', '_');
+  }
+
+  /**
+   * Creates a resource. With `ifNotExists`, an existing one is returned unchanged, even if its settings differ. Only then is the request
+   * retried, because a retry cannot tell who created the resource.
+   */
+  async create(name: string, settings: Settings, { ifNotExists = false } = {}): Promise<Description> {
+    const send = () => this.transport.request<Description>('POST', this.transport.path([this.#kind]), { ...settings, name });
+    if (!ifNotExists) return send();
+    try {
+      return await this.transport.retry(send);
+    } catch (error) {
+      const exists = this.#kind === 'webhook' ? 'queue_exists' : `${this.#noun}_exists`;
+      if (error instanceof OttlaError && error.code === exists) return this.describe(name);
+      throw error;
+    }
+  }
+
+  /** Returns the settings and state of a resource. */
+  describe(name: string): Promise<Description> {
+    return this.transport.get([this.#kind, name]);
+  }
+
+  /** Yields all resources that the caller may describe, and fetches pages as needed. */
+  list(conditions?: Conditions): AsyncGenerator<Description, void> {
+    return this.items([this.#kind], `${this.#noun}s`, conditions);
+  }
+
+  /** Changes the given settings, and keeps the others. */
+  alter(name: string, changes: Changes): Promise<Description> {
+    return this.transport.sendIdempotent('PATCH', [this.#kind, name], changes);
+  }
+
+  /** Deletes a resource, without retries. */
+  async delete(name: string): Promise<void> {
+    await this.transport.request('DELETE', this.transport.path([this.#kind, name]));
+  }
+
+  protected async *items<Item>(segments: string[], field: string, conditions?: object): AsyncGenerator<Item, void> {
+    let after: unknown;
+    do {
+      const page = await this.transport.get<Record<string, unknown>>(segments, { ...conditions, after });
+      yield* page[field] as Item[];
+      after = page.next;
+    } while (after);
+  }
+}
+
+/** `search` is a part of the name or URL, and `limit` is the size of a page. */
+export type WebhookConditions = { search?: string; state?: Webhook['state']; topic?: string; limit?: number };
+
+/** `id` is the id that an event was published with, and `limit` is the size of a page. */
+export type AttemptConditions = Partial<Position> & { outcome?: 'succeeded' | 'failed'; id?: string; limit?: number };
+
+/** The event timestamps from `since` (inclusive) to `until` (exclusive). A number counts milliseconds since the Unix epoch. */
+export type TimeRange = { since: Date | string | number; until?: Date | string | number; topic?: string };
+
+/** `count` events were queued again. `pending` ones had not finished, and are sent anyway. */
+export type ResentEvents = { count: number; pending: number };
+
+/** Manages outgoing webhooks. See docs/webhooks.md. */
+export class Webhooks extends Resources<Webhook, NewWebhook, WebhookChanges, WebhookConditions> {
+  /** Yields the logged attempts, newest first. */
+  attempts(name: string, conditions?: AttemptConditions): AsyncGenerator<DeliveryAttempt, void> {
+    return this.items(['webhook', name, 'attempts'], 'attempts', conditions);
+  }
+
+  /** Sends a test message, without retries. Resolves even if the endpoint fails. */
+  async test(name: string): Promise<DeliveryAttempt> {
+    return this.transport.request('POST', this.transport.path(['webhook', name, 'test']));
+  }
+
+  /** Sends one event again, or those of a time range that match the webhook's filter. They keep their `webhook-id`. */
+  async resend(name: string, events: Position | TimeRange): Promise<ResentEvents> {
+    const selection = 'offset' in events ? positionOf(events) : events;
+    const total = { count: 0, pending: 0 };
+    let after: string | undefined;
+    do {
+      const body = { ...selection, after };
+      const result: ResentEvents & { next: string | null } = await this.transport.sendIdempotent('POST', ['webhook', name, 'resend'], body);
+      total.count += result.count;
+      total.pending += result.pending;
+      after = result.next ?? undefined;
+    } while (after);
+    return total;
+  }
+}
+
+/** Drops the other fields of an event or attempt, which the server would reject. */
+export function positionOf({ topic, partition, offset }: Position): Position {
+  return { topic, partition, offset };
+}
