@@ -1,9 +1,34 @@
-"""A dependency-free client for the Ottla HTTP API. All durations are in seconds. See docs/clients.md."""
+"""A dependency-free client for the Ottla HTTP API. Durations are in seconds, unless their name gives a unit. See docs/clients.md."""
 
+from . import models
+from ._asyncio import AsyncJob, AsyncOttla, AsyncProducer
 from ._client import Ottla
-from ._events import Event, Receipt
+from ._events import Event, NewEvent, Receipt
+from ._job import Job, Postpone, Rejected, RetryLater
+from ._jobs import JobDescription
 from ._producer import Producer
+from ._reader import Page
+from ._trace import use_trace_context
+from ._transaction import TransactionReceipt
 from ._transport import OttlaError
-from ._worker import Job, Rejected, RetryLater
 
-__all__ = ["Event", "Job", "Ottla", "OttlaError", "Producer", "Receipt", "Rejected", "RetryLater"]
+__all__ = [
+    "AsyncJob",
+    "AsyncOttla",
+    "AsyncProducer",
+    "Event",
+    "Job",
+    "JobDescription",
+    "NewEvent",
+    "Ottla",
+    "OttlaError",
+    "Page",
+    "Postpone",
+    "Producer",
+    "Receipt",
+    "Rejected",
+    "RetryLater",
+    "TransactionReceipt",
+    "models",
+    "use_trace_context",
+]

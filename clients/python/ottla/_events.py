@@ -1,9 +1,13 @@
 """Events, and their representation in the HTTP API."""
 
+import json
 from base64 import b64decode, b64encode
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import KW_ONLY, dataclass, field
+from datetime import datetime
 from typing import Any
+
+from ._trace import trace_context_of
 
 Headers = Mapping[str, str | bytes | None]
 
@@ -22,12 +26,33 @@ class Event:
     headers: Headers
     #: An opaque identifier that every event has. It is the same on every read and after a restore, so it can be an idempotency key.
     uid: str
+    #: The JSON text of `value` exactly as stored, without rounded numbers. None for tombstones and non-JSON values.
+    raw_value: str | None = field(default=None, kw_only=True, repr=False)
+
+    @property
+    def trace_context(self) -> dict[str, str]:
+        """The W3C headers `traceparent` and `tracestate`, which can be used as HTTP headers. Empty if the event has none."""
+        return trace_context_of(self.headers)
 
     @property
     def due_at_ms(self) -> int | None:
         """The time before which queues do not deliver the event, in milliseconds since the Unix epoch, if it has one."""
         due = self.headers.get("ottla-due")
         return None if due is None else int(due)
+
+
+@dataclass(frozen=True)
+class NewEvent:
+    """An event to publish in a transaction. See `Ottla.publish` for the fields."""
+
+    topic: str
+    value: object
+    _: KW_ONLY
+    key: str | bytes | None = None
+    headers: Headers | None = None
+    partition: int | None = None
+    delay: float = 0
+    due_at: datetime | None = None
 
 
 @dataclass(frozen=True)
@@ -43,6 +68,36 @@ def encode(name: str, content: object) -> dict[str, object]:
     if isinstance(content, bytes):
         return {f"{name}_base64": b64encode(content).decode()}
     return {} if content is None else {name: content}
+
+
+def epoch_ms(time: datetime | None) -> int | None:
+    return None if time is None else round(time.timestamp() * 1000)
+
+
+def to_json(fields: Mapping[str, object]) -> bytes:
+    return json.dumps(fields, separators=(",", ":"), ensure_ascii=False, allow_nan=False).encode()
+
+
+def event_fields(event: NewEvent, trace: Mapping[str, str]) -> dict[str, object]:
+    """Returns the fields of an event, except its topic. It gets the trace context, unless it has its own."""
+    fields = encode("key", event.key) | encode("value", event.value) | encode("partition", event.partition)
+    fields |= encode("delay_ms", round(event.delay * 1000) or None) | encode("due_at_ms", epoch_ms(event.due_at))
+    headers = dict(event.headers or {})
+    if "traceparent" not in headers:
+        headers.update(trace)
+    if headers:
+        fields["header_list"] = [encode("name", name) | encode("value", content) for name, content in headers.items()]
+    return fields
+
+
+def position_of(event: Event | Mapping[str, object]) -> dict[str, object]:
+    fields = vars(event) if isinstance(event, Event) else event
+    return {name: fields[name] for name in ("topic", "partition", "offset")}
+
+
+def selector_fields(event: str | Event | Mapping[str, object]) -> dict[str, object]:
+    """Returns the request fields that select an event by its id or position."""
+    return {"id": event} if isinstance(event, str) else position_of(event)
 
 
 def _decode(name: str, fields: Any) -> Any:
@@ -62,4 +117,5 @@ def parse_event(fields: Any) -> Event:
         value=_decode("value", fields),
         headers=headers,
         uid=fields["uid"],
+        raw_value=fields.get("raw_value"),
     )

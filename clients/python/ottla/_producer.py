@@ -1,27 +1,23 @@
 """Publishing, with batching and retries."""
 
-import json
 import threading
 import time
 import uuid
 from collections import deque
+from collections.abc import Mapping
 from concurrent.futures import Future
+from datetime import datetime
 from typing import Literal, Self
-from urllib.parse import urlencode
 
-from ._events import Headers, Receipt, encode
+from ._events import Headers, NewEvent, Receipt, event_fields, to_json
 from ._transport import OttlaError, Transport, back_off
 
 
 class PendingEvent:
     """A serialized event that is buffered or in flight."""
 
-    def __init__(self, value: object, id: str | None, key: str | bytes | None, headers: Headers | None, **more: int | None) -> None:
-        event = encode("key", key) | encode("value", value) | {name: number for name, number in more.items() if number is not None}
-        event["id"] = str(uuid.uuid4()) if id is None else id
-        if headers:
-            event["header_list"] = [encode("name", name) | encode("value", content) for name, content in headers.items()]
-        self.json = json.dumps(event, separators=(",", ":"), ensure_ascii=False, allow_nan=False).encode()
+    def __init__(self, event: NewEvent, id: str | None, trace: Mapping[str, str]) -> None:
+        self.json = to_json(event_fields(event, trace) | {"id": str(uuid.uuid4()) if id is None else id})
         self.queued_at = time.monotonic()
         self.appended: Literal[False, "unknown"] = False
         self.future: Future[Receipt] = Future()
@@ -31,14 +27,13 @@ class PendingEvent:
 class Sender:
     """Sends batches to one topic. Thread-safe."""
 
-    def __init__(self, transport: Transport, topic: str, retry_for: float) -> None:
+    def __init__(self, transport: Transport, topic: str) -> None:
         self._transport = transport
-        self._path = "/events?" + urlencode({"topic": topic, **transport.cluster_field})
-        self._retry_for = retry_for
+        self._path = transport.path("events", topic=topic)
 
     def deliver(self, batch: list[PendingEvent]) -> None:
         """Sends a batch with retries, and completes the future of each event."""
-        deadline = batch[-1].queued_at + self._retry_for
+        deadline = batch[-1].queued_at + self._transport.retry_for
         failures = 0
         while failed := self._post(batch):
             batch = list(failed)
@@ -52,7 +47,8 @@ class Sender:
                 batch = batch[len(batch) // 2 :]
             else:
                 for event, last in failed.items():
-                    failure = OttlaError(last.code, str(last), status=last.status, retriable=last.retriable, appended=event.appended)
+                    failure = OttlaError(detail=str(last), **vars(last))
+                    failure.appended = event.appended
                     event.future.set_exception(failure)
                 return
 
@@ -81,8 +77,10 @@ class Producer:
     alive while events are buffered. Future callbacks run on that thread, and must not call `send` or `flush`.
     """
 
-    def __init__(self, sender: Sender, linger: float, batch_bytes: int, buffer_bytes: int) -> None:
-        self._sender = sender
+    def __init__(self, transport: Transport, topic: str, linger: float, batch_bytes: int, buffer_bytes: int) -> None:
+        self._transport = transport
+        self._topic = topic
+        self._sender = Sender(transport, topic)
         self._linger = linger
         self._batch_bytes = batch_bytes
         self._buffer_bytes = buffer_bytes
@@ -107,9 +105,11 @@ class Producer:
         headers: Headers | None = None,
         partition: int | None = None,
         delay: float = 0,
+        due_at: datetime | None = None,
     ) -> Future[Receipt]:
         """Buffers an event, blocking while the buffer is full. See `Ottla.publish` for the arguments and the future's errors."""
-        event = PendingEvent(value, id, key, headers, partition=partition, delay_ms=round(delay * 1000) or None)
+        content = NewEvent(self._topic, value, key=key, headers=headers, partition=partition, delay=delay, due_at=due_at)
+        event = PendingEvent(content, id, self._transport.trace_context())
         with self._changed:
             while (buffered := self._queued_bytes - self._done_bytes) and buffered + len(event.json) > self._buffer_bytes:
                 self._await_done(self._done_bytes + 1)

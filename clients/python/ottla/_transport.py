@@ -8,12 +8,16 @@ import re
 import ssl
 import threading
 import time
-from collections.abc import Mapping
-from decimal import Decimal
+from collections.abc import Callable, Mapping
+from functools import partial
 from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnection
-from typing import Any, Literal
-from urllib.parse import urlsplit
+from typing import Any, Literal, TypeVar
+from urllib.parse import quote, urlencode, urlsplit
 
+from ._json import parse_json
+from ._trace import Tracer, current_trace_context
+
+_R = TypeVar("_R")
 LOG = logging.getLogger("ottla")
 _REQUEST_TIMEOUT = 30
 _MAX_IDLE_SECONDS = 4
@@ -35,12 +39,20 @@ class OttlaError(Exception):
         self.retriable: bool = problem.get("retriable", False)
         #: After a failed publish, False means that no attempt appended the event.
         self.appended: Literal[False, "unknown"] = problem.get("appended", "unknown")
+        #: The request field that was rejected.
+        self.field: str | None = problem.get("field")
+        #: The line of the error in a filter or manifest, starting at 1.
+        self.line: int | None = problem.get("line")
+        #: The column of the error in a filter, starting at 1.
+        self.column: int | None = problem.get("column")
 
 
 class Transport:
     """Sends requests to one of several equivalent nodes, and switches to the next after a retriable error. Thread-safe."""
 
-    def __init__(self, urls: str, token: str | None, tls: ssl.SSLContext | None, cluster: str | None) -> None:
+    def __init__(
+        self, urls: str, token: str | None, tls: ssl.SSLContext | None, cluster: str | None, retry_for: float, tracer: Tracer | None
+    ) -> None:
         self._urls = [urlsplit(url.strip().rstrip("/")) for url in urls.split(",")]
         if not all(url.scheme in ("http", "https") and url.hostname and url.port != 0 and "@" not in url.netloc for url in self._urls):
             raise ValueError("The URL must look like http://HOST:PORT or https://HOST:PORT.")
@@ -48,15 +60,57 @@ class Transport:
             raise ValueError("The token must contain only visible ASCII characters.")
         self._headers = {"Content-Type": "application/json"} | ({"Authorization": f"Bearer {token}"} if token else {})
         self._tls = tls
-        #: The request field that selects the cluster; empty if none is configured.
-        self.cluster_field: Mapping[str, object] = {"cluster": cluster} if cluster else {}
+        self._cluster = cluster or None
+        self._tracer = tracer
+        self.retry_for = retry_for
         self._lock = threading.RLock()  # Guards the four fields below.
         self._node = 0
         self._idle: list[HTTPConnection] = []
         self._pid = os.getpid()
         self._used_at = time.monotonic()
 
-    def request(self, method: str, path: str, body: Mapping[str, object] | bytes | None = None, timeout: float = _REQUEST_TIMEOUT) -> Any:
+    def path(self, *segments: str, **parameters: object) -> str:
+        """Returns an encoded path, whose query has the cluster and the parameters that are not None."""
+        for segment in segments:
+            # URL normalization would turn these into a request for another resource.
+            if segment in ("", ".", ".."):
+                raise ValueError(f"Invalid name: {segment!r}")
+        present = {name: value for name, value in (parameters | {"cluster": self._cluster}).items() if value is not None}
+        path = "".join("/" + quote(segment, safe="") for segment in segments)
+        return f"{path}?{urlencode(present)}" if present else path
+
+    def trace_context(self) -> Mapping[str, str]:
+        return current_trace_context(self._tracer)
+
+    def send_idempotent(self, method: str, path: str, body: Mapping[str, object] | None = None) -> Any:
+        """Sends a request that is safe to repeat, with retries."""
+        return self.retry(partial(self.request, method, path, body))
+
+    def retry(self, send: Callable[[], _R]) -> _R:
+        """Repeats `send` after retriable errors, for up to `retry_for`. The final error's `appended` covers all attempts."""
+        deadline = time.monotonic() + self.retry_for
+        appended: Literal[False, "unknown"] = False
+        failures = 0
+        while True:
+            try:
+                return send()
+            except OttlaError as error:
+                appended = error.appended = appended or error.appended
+                if not error.retriable or time.monotonic() >= deadline:
+                    raise
+                failures += 1
+                time.sleep(back_off(error, failures))
+
+    def request(
+        self,
+        method: str,
+        path: str,
+        body: Mapping[str, object] | bytes | None = None,
+        *,
+        timeout: float = _REQUEST_TIMEOUT,
+        headers: Mapping[str, str] | None = None,
+        parse: Callable[[str], Any] = parse_json,
+    ) -> Any:
         """See `Ottla.request`. `timeout` can shorten the socket timeout."""
         node, connection = self._connection()
         url = self._urls[node]
@@ -64,8 +118,9 @@ class Transport:
             connection.timeout = min(timeout, _REQUEST_TIMEOUT)
             if connection.sock:
                 connection.sock.settimeout(connection.timeout)
-            connection.request(method, url.path + path, json.dumps(body).encode() if isinstance(body, Mapping) else body, self._headers)
-            response = _parse_response(connection.getresponse())
+            content = json.dumps(body).encode() if isinstance(body, Mapping) else body
+            connection.request(method, url.path + path, content, {**self._headers, **(headers or {})})
+            response = _parse_response(connection.getresponse(), parse)
         except (OttlaError, OSError, HTTPException, json.JSONDecodeError) as raised:
             connection.close()
             if isinstance(raised, ssl.SSLError) and re.search("CERT|WRONG_VERSION_NUMBER", str(raised)):
@@ -116,31 +171,28 @@ class Transport:
             return error
 
 
-def _parse_integer(digits: str) -> int | Decimal:
-    """Parses a JSON integer. `int` limits the number of digits, and one event must not make a whole response unreadable."""
-    try:
-        return int(digits)
-    except ValueError:
-        return Decimal(digits)
-
-
-def _parse_response(response: HTTPResponse) -> Any:
+def _parse_response(response: HTTPResponse, parse: Callable[[str], Any]) -> Any:
     status = response.status
     content_type = response.headers.get_content_type()
     body = response.read()
     if status == 204:
         return None
     if status < 300 and content_type == "application/json":
-        return json.loads(body, parse_int=_parse_integer)
+        return parse(body.decode(errors="surrogatepass"))
     if content_type == "application/problem+json":
         raise OttlaError(**json.loads(body))
     raise OttlaError("bad_answer", f"Non-JSON response: {status} {body[:200]!r}", status=status, retriable=status in (429, 502, 503, 504))
 
 
 def back_off(error: OttlaError, failures: int) -> float:
-    """Returns the retry delay in seconds: exponential backoff with jitter, up to 2 s. Raises `error` if it is not retriable."""
+    """Returns the `retry_delay`, or raises `error` if it is not retriable."""
     if not error.retriable and error.code != "poll_superseded":
         raise error
+    return retry_delay(error, failures)
+
+
+def retry_delay(error: OttlaError, failures: int) -> float:
+    """Returns the retry delay in seconds: exponential backoff with jitter, up to 2 s."""
     if failures % _FAILURES_PER_WARNING == 1:
         LOG.warning("Retrying: %s", error)
     return min(0.025 * (1 << min(failures, 6)), 1) * random.uniform(1, 2)

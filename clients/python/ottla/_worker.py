@@ -1,146 +1,85 @@
 """Queue workers, as specified in docs/workers.md."""
 
-import math
 import threading
 import time
 import uuid
-from collections.abc import Callable, Iterator, Mapping
-from contextlib import contextmanager
-from dataclasses import dataclass, field
-from typing import Any, Literal
-from urllib.parse import quote
+from collections.abc import Callable
+from concurrent.futures import FIRST_COMPLETED, Future, wait
+from typing import Any
 
-from ._events import Event, parse_event
+from ._events import parse_event
 from ._handler import UnusableHandler, run_handler
-from ._transport import LOG, OttlaError, Transport, back_off
+from ._job import Job, Postpone, Rejected, RetryLater
+from ._lease import Lease, QueueClient
+from ._threads import DaemonExecutor, run_on_new_thread
+from ._transport import LOG, OttlaError, back_off
 
 # Short, because a stop waits for the poll. Aborting it could discard a response with a lease, which would cost the event an attempt.
 _POLL_WAIT_MS = 2000
 # How long a stopping worker retries an acknowledgement.
 _FINAL_ACK_SECONDS = 10
 _MAX_REASON_CHARS = 200
-
-
-@dataclass(frozen=True)
-class Job(Event):
-    """An event that a queue has leased to this worker."""
-
-    #: The attempt number, starting at 1.
-    delivery: int
-    #: Set when the lease is lost. Another worker may then have the event, and this handler's result is ignored.
-    lease_lost: threading.Event = field(compare=False, repr=False)
-
-
-class Rejected(Exception):
-    """Raised by a queue handler to dead-letter its event without further retries."""
-
-
-class RetryLater(Exception):
-    """Raised by a queue handler to retry its event after `delay` seconds, up to 30 days, instead of the queue's backoff.
-
-    This uses an attempt. A delay that is negative or not finite raises `ValueError`.
-    """
-
-    def __init__(self, delay: float, reason: str = "") -> None:
-        if not 0 <= delay < math.inf:
-            raise ValueError(f"Invalid retry delay: {delay}")
-        super().__init__(reason)
-        self.delay_ms = math.ceil(delay * 1000)
-
-
-class _QueueClient:
-    """Sends the requests of one queue. Thread-safe."""
-
-    def __init__(self, transport: Transport, name: str) -> None:
-        self._transport = transport
-        self.name = name
-
-    def post(self, action: Literal["take", "ack"], fields: Mapping[str, object], timeout: float = math.inf) -> Any:
-        body = {**self._transport.cluster_field, **fields}
-        return self._transport.request("POST", f"/queue/{quote(self.name, safe='')}/{action}", body, timeout)
-
-
-class _Lease:
-    """The lease on one event. It is lost if the server says so, or if renewals fail until it has expired."""
-
-    def __init__(self, queue: _QueueClient, event: Any, duration: float) -> None:
-        self.token: str = event["lease"]
-        #: Identifies the event in log messages.
-        self.label = f"queue={queue.name} " + "topic={topic} partition={partition} offset={offset} delivery={delivery}".format_map(event)
-        self.lost = threading.Event()
-        self._queue = queue
-        self._duration = duration
-        self._renewed_at = time.monotonic()
-
-    @contextmanager
-    def renewing(self) -> Iterator[None]:
-        """Renews the lease on another thread until the block ends."""
-        done = threading.Event()
-        try:
-            threading.Thread(target=self._renew_until, args=[done], name="ottla-lease", daemon=True).start()
-            yield
-        finally:
-            done.set()
-        # Code that holds the interpreter lock prevents renewals, and an accept does not reveal that another worker has finished the event.
-        if not self.lost.is_set() and self._has_expired() and self._renew() == "lost":
-            self.mark_lost()
-
-    def mark_lost(self) -> None:
-        if not self.lost.is_set():
-            LOG.warning("Lease lost, the event may be processed twice: %s", self.label)
-            self.lost.set()
-
-    def _renew_until(self, done: threading.Event) -> None:
-        while not self.lost.is_set() and not done.wait(self._duration / 3):
-            result = self._renew()
-            if not done.is_set() and (result == "lost" or (result == "failed" and self._has_expired())):
-                self.mark_lost()
-
-    def _has_expired(self) -> bool:
-        return time.monotonic() - self._renewed_at >= self._duration
-
-    def _renew(self) -> Literal["renewed", "lost", "failed"]:
-        sent_at = time.monotonic()
-        try:
-            response = self._send_renewal()
-        except OttlaError as error:
-            LOG.warning("Lease renewal failed: %s: %s", self.label, error)
-            return "failed"
-        if response["lost"]:
-            return "lost"
-        self._renewed_at = sent_at
-        self._duration = response["lease_ms"] / 1000
-        return "renewed"
-
-    def _send_renewal(self) -> Any:
-        """Tries twice. The first timeout is short, so that an unresponsive node or connection does not use up the lease."""
-        first_timeout = self._duration / 3
-        try:
-            return self._queue.post("ack", {"renew": self.token}, timeout=first_timeout)
-        except OttlaError:
-            return self._queue.post("ack", {"renew": self.token}, timeout=2 * first_timeout)
+_MAX_CONCURRENCY = 1000
 
 
 class Worker:
-    """Takes and processes one event at a time. It runs once, on one thread."""
+    """Runs one loop per concurrent job, once. An error of one loop stops the others, and is raised when their handlers have ended."""
 
-    def __init__(self, transport: Transport, queue: str, handle: Callable[[Job], object], stop: threading.Event) -> None:
-        self._queue = _QueueClient(transport, queue)
-        self._handle = handle
-        self._stop = stop
-        # Whether `run` is about to end. `stop` cannot record that, because other workers may share it.
-        self._exiting = False
-        # The lease of a finished event. It is accepted with the next take, which saves a request.
-        self._finished: _Lease | None = None
+    def __init__(self, queue: QueueClient, handle: Callable[[Job], object], concurrency: int, stop: threading.Event) -> None:
+        if not 1 <= concurrency <= _MAX_CONCURRENCY:
+            raise ValueError(f"The concurrency must be from 1 to {_MAX_CONCURRENCY}, not {concurrency}.")
+        self.queue = queue
+        self.handle = handle
+        self.concurrency = concurrency
+        self.stop = stop
+        #: Whether `run` is about to end. `stop` cannot record that, because other workers may share it.
+        self.exiting = False
+        #: Completes if `run` is interrupted, after which the loops no longer wait for their handlers.
+        self.interrupted: Future[None] = Future()
+
+    def is_stopping(self) -> bool:
+        return self.exiting or self.stop.is_set()
 
     def run(self) -> None:
         """See `Ottla.work`."""
+        if self.concurrency == 1:
+            _WorkerLoop(self).run()
+            return
+        loops = []
+        try:
+            for _ in range(self.concurrency):
+                loops.append(run_on_new_thread("ottla-worker", _WorkerLoop(self).run))
+            wait(loops)
+        except BaseException:
+            self.exiting = True
+            self.interrupted.set_result(None)
+            wait(loops)
+            raise
+        for loop in loops:
+            loop.result()
+
+
+class _WorkerLoop:
+    """Takes and processes one event at a time. It runs once, on one thread."""
+
+    def __init__(self, worker: Worker) -> None:
+        self._worker = worker
+        self._queue = worker.queue
+        # Reused, so that handlers can keep thread-local resources such as database connections.
+        self._handler_thread: DaemonExecutor | None = None
+        # The lease of a finished event. It is accepted with the next take, which saves a request.
+        self._finished: Lease | None = None
+
+    def run(self) -> None:
         try:
             while response := self._take():
+                time_limit = response.get("time_limit_ms", 0) / 1000 or None
                 for event in response["events"]:
-                    self._process(event, _Lease(self._queue, event, response["lease_ms"] / 1000))
+                    lease = Lease(self._queue, event, response["lease_ms"] / 1000)
+                    self._process(Job(**vars(parse_event(event)), delivery=event["delivery"], _lease=lease), lease, time_limit)
         finally:
-            self._exiting = True
+            self._worker.exiting = True
+            self._release_handler_thread()
             if self._finished:
                 self._acknowledge(self._finished, "accept")
 
@@ -150,12 +89,12 @@ class Worker:
         if self._finished:
             request["accept"] = self._finished.token
         failures = 0
-        while not self._stop.is_set():
+        while not self._worker.is_stopping():
             try:
                 response = self._queue.post("take", request)
             except OttlaError as error:
                 failures += 1
-                self._stop.wait(back_off(error, failures))
+                self._worker.stop.wait(back_off(error, failures))
             else:
                 if self._finished and response["lost"]:
                     self._finished.mark_lost()
@@ -163,15 +102,15 @@ class Worker:
                 return response
         return None
 
-    def _process(self, event: Any, lease: _Lease) -> None:
-        if self._stop.is_set():
+    def _process(self, job: Job, lease: Lease, time_limit: float | None) -> None:
+        if self._worker.is_stopping():
             self._acknowledge(lease, "return")
             return
         try:
             with lease.renewing():
-                run_handler(self._handle, Job(**vars(parse_event(event)), delivery=event["delivery"], lease_lost=lease.lost))
+                self._run_handler(job, lease, time_limit)
         except (UnusableHandler, KeyboardInterrupt, SystemExit) as error:
-            self._exiting = True
+            self._worker.exiting = True
             # An event that makes its handler exit with an error must use attempts, or it would stop every worker forever.
             if isinstance(error, SystemExit) and error.code:
                 self._fail(lease, error)
@@ -181,30 +120,60 @@ class Worker:
         except BaseException as error:
             self._fail(lease, error)
         else:
-            # A handler that was notified of a lost lease may have returned without finishing.
-            if lease.lost.is_set():
+            if lease.timed_out:
+                self._acknowledge(lease, "release", reason="it exceeded its time limit")
+            elif lease.lost.is_set():
+                # A handler that was notified of a lost lease may have returned without finishing.
                 self._acknowledge(lease, "return")
-            else:
+            elif not lease.accepted:
                 self._finished = lease
 
-    def _fail(self, lease: _Lease, error: BaseException) -> None:
-        LOG.warning("Handler failed: %s", lease.label, exc_info=error)
+    def _run_handler(self, job: Job, lease: Lease, time_limit: float | None) -> None:
+        """Python cannot abort a thread, so a handler that this loop may have to abandon runs on another one."""
+        if time_limit is None and self._worker.concurrency == 1:
+            run_handler(self._worker.handle, job)
+            return
+        self._handler_thread = self._handler_thread or DaemonExecutor("ottla-handler")
+        handled = self._handler_thread.submit(lambda: run_handler(self._worker.handle, job))
+        try:
+            done, _ = wait([handled, self._worker.interrupted], time_limit, FIRST_COMPLETED)
+        except BaseException:
+            lease.abandon()
+            raise
+        if handled in done:
+            handled.result()
+        elif done:
+            lease.abandon()
+        else:
+            lease.mark_timed_out()
+            self._release_handler_thread()
+
+    def _release_handler_thread(self) -> None:
+        if self._handler_thread:
+            self._handler_thread.close()
+            self._handler_thread = None
+
+    def _fail(self, lease: Lease, error: BaseException) -> None:
+        if not isinstance(error, Postpone):
+            LOG.warning("Handler failed: %s", lease.label, exc_info=error)
         if lease.lost.is_set():
             self._acknowledge(lease, "return")
         elif isinstance(error, Rejected):
             self._acknowledge(lease, "reject", reason=_reason(error))
+        elif isinstance(error, Postpone):
+            self._acknowledge(lease, "postpone", reason=_reason(error), delay_ms=error.delay_ms)
         elif isinstance(error, RetryLater):
             self._acknowledge(lease, "release", reason=_reason(error), delay_ms=error.delay_ms)
-        elif self._stop.is_set():
+        elif self._worker.stop.is_set() or (self._worker.exiting and not isinstance(error, SystemExit)):
             self._acknowledge(lease, "return")
         else:
             self._acknowledge(lease, "release", reason=_reason(error))
 
-    def _acknowledge(self, lease: _Lease, ack_type: str, **fields: object) -> None:
+    def _acknowledge(self, lease: Lease, ack_type: str, **fields: object) -> None:
         """Sends an acknowledgement with retries. If that fails, the event is redelivered when its lease expires."""
         deadline = time.monotonic() + _FINAL_ACK_SECONDS
         failures = 0
-        while True:
+        while not lease.accepted:
             try:
                 response = self._queue.post("ack", {ack_type: lease.token, **fields})
                 # After a retry, the lease may have been ended by the first attempt.
@@ -212,9 +181,10 @@ class Worker:
                     lease.mark_lost()
                 return
             except OttlaError as error:
-                stopping = self._exiting or self._stop.is_set()
+                stopping = self._worker.is_stopping()
                 if not error.retriable and "delay_ms" in fields:
                     LOG.warning("Retry delay rejected, using the queue's backoff: %s: %s", lease.label, error)
+                    ack_type = "release"
                     del fields["delay_ms"]
                 elif not error.retriable or (stopping and time.monotonic() > deadline):
                     LOG.warning("Acknowledgement failed, the event may be redelivered: %s: %s", lease.label, error)

@@ -1,0 +1,103 @@
+"""Inspection and changes of single jobs."""
+
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from datetime import datetime
+from functools import partial
+from typing import Any, Literal, cast
+
+from ._events import Event, encode, epoch_ms, parse_event, position_of, selector_fields
+from ._json import parse_events
+from ._transport import Transport
+from .models import ClearedKey, HistoryEntry, JobState, Position
+
+
+@dataclass(frozen=True)
+class JobDescription(Event):
+    """An event as one queue sees it."""
+
+    state: JobState | Literal["cancelled", "finished"]
+    #: The number of attempts so far.
+    delivery: int
+    #: The current due time of a waiting job. `due_at_ms` is the one that it was published with.
+    due_at: datetime | None
+    lease_expires_at: datetime | None
+    last_error: str | None
+    #: Oldest first. Empty in a listing.
+    history: list[HistoryEntry]
+
+
+class Jobs:
+    """Inspects and changes the jobs of queues and webhooks. Thread-safe. See docs/jobs.md.
+
+    The argument `job` is an event, a position, or an id, which selects all pending and dead jobs that were published with it. If nothing
+    matches, the error is `job_not_found`. A change of a job in flight fails with `job_not_waiting`. Unless a method says otherwise, it
+    retries for `retry_for`.
+    """
+
+    def __init__(self, transport: Transport) -> None:
+        self._transport = transport
+
+    def list(self, queue: str, state: JobState) -> Iterator[JobDescription]:
+        """Yields the jobs in a state, sorted by partition and offset, and fetches pages as needed."""
+        cursor = None
+        while True:
+            page = self._get(queue, "jobs", {"state": state, "cursor": cursor})
+            yield from map(_parse_job, page["events"])
+            if not (cursor := page.get("cursor")):
+                return
+
+    def describe(self, queue: str, job: str | Event | Position) -> Sequence[JobDescription]:
+        """Returns the selected jobs, with their histories."""
+        return [_parse_job(fields) for fields in self._get(queue, "job", selector_fields(job))["events"]]
+
+    def cancel(self, queue: str, job: str | Event | Position) -> Sequence[Position]:
+        """Cancels waiting jobs, or discards dead letters. Returns their positions."""
+        return self._change(queue, "cancel", selector_fields(job))
+
+    def reschedule(
+        self, queue: str, job: str | Event | Position, *, delay: float | None = None, due_at: datetime | None = None
+    ) -> Sequence[Position]:
+        """Makes waiting jobs due either after `delay` seconds or at `due_at`, up to 30 days ahead. Returns their positions."""
+        due = encode("delay_ms", None if delay is None else round(delay * 1000)) | encode("due_at_ms", epoch_ms(due_at))
+        return self._change(queue, "reschedule", selector_fields(job) | due)
+
+    def run_now(self, queue: str, job: str | Event | Position) -> Sequence[Position]:
+        """Makes waiting jobs due immediately. Returns their positions."""
+        return self.reschedule(queue, job, delay=0)
+
+    def redrive(self, queue: str, dead_letters: Iterable[Event | Position] | None = None) -> int:
+        """Requeues the given dead letters, or all of them, without retries. Returns their number."""
+        positions = None if dead_letters is None else [position_of(event) for event in dead_letters]
+        if positions == []:
+            return 0
+        return int(self._transport.request("POST", self._transport.path("queue", queue, "redrive"), encode("events", positions))["count"])
+
+    def clear_key(self, queue: str, key: str | bytes, *, topic: str | None = None) -> ClearedKey:
+        """Dead-letters the unfinished jobs of a key, except one in flight, without retries. The queue must be ordered by key."""
+        fields = encode("key", key) | encode("topic", topic)
+        return cast(ClearedKey, self._transport.request("POST", self._transport.path("queue", queue, "clear-key"), fields))
+
+    def _get(self, queue: str, resource: str, query: Mapping[str, object]) -> Any:
+        path = self._transport.path("queue", queue, resource, **query)
+        return self._transport.retry(partial(self._transport.request, "GET", path, parse=parse_events))
+
+    def _change(self, queue: str, action: str, fields: Mapping[str, object]) -> Sequence[Position]:
+        response = self._transport.send_idempotent("POST", self._transport.path("queue", queue, action), fields)
+        return cast(Sequence[Position], response["jobs"])
+
+
+def _parse_job(fields: Any) -> JobDescription:
+    return JobDescription(
+        **vars(parse_event(fields)),
+        state=fields["state"],
+        delivery=fields["delivery"],
+        due_at=_parse_time(fields.get("due_at")),
+        lease_expires_at=_parse_time(fields.get("lease_expires_at")),
+        last_error=fields.get("last_error"),
+        history=fields.get("history", []),
+    )
+
+
+def _parse_time(text: str | None) -> datetime | None:
+    return datetime.fromisoformat(text) if text else None

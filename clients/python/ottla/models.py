@@ -1,0 +1,262 @@
+"""The settings and descriptions of resources, as typed dictionaries.
+
+Their keys match the HTTP API, whose reference at /docs gives defaults and bounds. Times in descriptions are ISO 8601 strings.
+"""
+
+from collections.abc import Mapping, Sequence
+from typing import Literal, NotRequired, TypedDict
+
+JobState = Literal["ready", "scheduled", "in_flight", "retrying", "blocked", "unscanned", "dead"]
+WebhookState = Literal["sending", "throttled", "down", "paused"]
+Verification = Literal["standard_webhooks", "github", "stripe", "password"]
+
+
+class Position(TypedDict):
+    """The position of an event."""
+
+    topic: str
+    partition: int
+    offset: int
+
+
+class TopicSettings(TypedDict, total=False):
+    partitions: int
+    retention_hours: float
+    retention_ms: int
+    retention_bytes: int
+    segment_bytes: int
+    max_record_bytes: int
+    replication_factor: int
+    compression: Literal["none", "gzip", "snappy", "lz4", "zstd"]
+    cleanup_policy: Literal["delete", "compact", "compact,delete", "none"]
+    timestamp_type: Literal["create_time", "log_append_time"]
+    #: Settings by their Kafka names.
+    configs: Mapping[str, str | None]
+
+
+class Partition(TypedDict):
+    partition: int
+    leader: int | None
+    start_offset: int
+    end_offset: int
+
+
+class Topic(TypedDict):
+    name: str
+    cluster: str
+    internal: bool
+    #: The names of the queues and webhooks that read the topic.
+    queues: list[str]
+    num_partitions: int
+    partitions: list[Partition]
+    retention_ms: int
+    retention_bytes: int
+    segment_bytes: int
+    max_record_bytes: int
+    compression: str
+    cleanup_policy: str
+    timestamp_type: str
+    configs: dict[str, str]
+
+
+class DeliverySettings(TypedDict, total=False):
+    """The settings that queues and webhooks share."""
+
+    #: A CEL expression that selects events. See docs/filters.md.
+    filter: str | None
+    #: With "key", an unfinished event holds up only later events of its key. With True, it holds up its partition.
+    ordered: bool | Literal["key"]
+    max_deliveries: int
+    retry_backoff_ms: int
+    retry_backoff_max_ms: int
+
+
+class QueueSettings(DeliverySettings, total=False):
+    lease_ms: int
+    #: The longest duration of one attempt, or 0 for no limit.
+    time_limit_ms: int
+
+
+class QueueChanges(QueueSettings, total=False):
+    topics: list[str]
+    paused: bool
+    owner: str
+
+
+class Failure(Position):
+    delivery: int
+    at: str
+    reason: str
+
+
+class BlockingEvent(Position):
+    deliveries: int
+    due_at: str | None
+
+
+class BlockedKey(Position):
+    blocked: int
+    key: NotRequired[str]
+    key_base64: NotRequired[str]
+
+
+class Queue(QueueChanges):
+    """A queue's settings, health and numbers of events. See docs/jobs.md."""
+
+    name: str
+    cluster: str
+    webhook: bool
+    status: Literal["paused", "losing_events", "no_workers", "stalled", "failing", "blocked", "dead_letters", "retrying", "ok"]
+    new: int
+    scheduled: int
+    in_flight: int
+    retrying: int
+    blocked: int
+    unscanned: int
+    dead: int
+    accepted: int
+    cancelled: int
+    filtered: int
+    expired: int
+    dropped: int
+    oldest_at: str | None
+    last_worker_at: str | None
+    recent_failures: list[Failure]
+    blocked_by: list[BlockingEvent]
+    blocked_keys: list[BlockedKey]
+
+
+class HistoryEntry(TypedDict):
+    at: str
+    type: Literal["failed", "dead_lettered", "postponed", "rescheduled", "cancelled", "redriven", "accepted"]
+    delivery: int
+    reason: str | None
+
+
+class ClearedKey(TypedDict):
+    #: The number of new dead letters.
+    dead: int
+    #: False if the call must be repeated later.
+    complete: bool
+
+
+class WebhookSettings(DeliverySettings, total=False):
+    #: `whsec_` and 24 to 64 bytes in base64. Default: a generated one. Changing it starts a rotation.
+    secret: str
+    #: Custom request headers.
+    headers: Mapping[str, str]
+    #: The names of the event headers to send too.
+    forward_headers: Sequence[str]
+    #: The endpoint's private certificate authority, in PEM format.
+    ca_certificate: str
+    restricted: bool
+
+
+class WebhookChanges(WebhookSettings, total=False):
+    url: str
+    topics: list[str]
+    paused: bool
+    new_secret: bool
+
+
+class DeliveryAttempt(TypedDict):
+    """A request that a webhook sent. A test has no event. Only the webhook's managers see `uid`, `id`, `response` and `error`."""
+
+    at: str
+    succeeded: bool
+    #: The HTTP status, or 0 if there was no response.
+    status: int
+    duration_ms: int
+    test: bool
+    topic: str | None
+    partition: int | None
+    offset: int | None
+    delivery: int | None
+    uid: str | None
+    id: str | None
+    #: The first 256 bytes of the response body.
+    response: str | None
+    #: Why there was no response.
+    error: str | None
+
+
+class Webhook(Queue):
+    """An outgoing webhook. `url`, `secret`, `headers` and `ca_certificate` are None unless the caller manages it."""
+
+    state: WebhookState
+    url: str | None
+    secret: str | None
+    headers: dict[str, str] | None
+    ca_certificate: str | None
+    forward_headers: list[str]
+    restricted: bool
+    logged_attempts: int
+    #: The share of the logged attempts that succeeded, from 0 to 1.
+    success_rate: float | None
+    last_attempt: DeliveryAttempt | None
+
+
+class ResentEvents(TypedDict):
+    #: The number of events that were queued again.
+    count: int
+    #: The number of events that had not finished, and are sent anyway.
+    pending: int
+
+
+class IncomingWebhookSettings(TypedDict, total=False):
+    #: The source of the deduplication id: a header name, or a JSON Pointer into the body.
+    id_from: str | None
+    #: The source of the key, in the same form.
+    key_from: str | None
+    #: The names of the request headers to store.
+    keep_headers: Sequence[str]
+    #: The maximum age of a signature.
+    tolerance_ms: int | None
+
+
+class IncomingWebhookChanges(IncomingWebhookSettings, total=False):
+    topic: str
+    secret: str
+    previous_secret_ttl_ms: int
+
+
+class Rejection(TypedDict):
+    at: str
+    status: int
+    code: str
+    detail: str
+
+
+class IncomingWebhook(IncomingWebhookSettings):
+    """An endpoint at which a provider posts into a topic. Its counts of requests start when the nodes start."""
+
+    name: str
+    cluster: str
+    topic: str
+    verification: Verification
+    #: The path and query to append to the server's public URL.
+    path: str
+    accepted: int
+    repeated: int
+    rejected: int
+    last_accepted_at: str | None
+    recent_rejections: list[Rejection]
+
+
+class FieldChange(TypedDict):
+    name: str
+    before: str | None
+    after: str | None
+    data_loss: bool
+
+
+class ResourceChange(TypedDict):
+    action: Literal["create", "update"]
+    kind: Literal["topic", "queue", "webhook", "incoming_webhook"]
+    name: str
+    fields: list[FieldChange]
+
+
+class ManifestChanges(TypedDict):
+    changes: list[ResourceChange]
+    unchanged: int
