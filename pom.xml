@@ -54,6 +54,7 @@
     <assertj.version>3.27.7</assertj.version>
     <bytebuddy.version>1.18.3</bytebuddy.version>
     <snakeyaml.version>2.7</snakeyaml.version>
+    <snakeyaml-engine.version>3.0.1</snakeyaml-engine.version>
     <standardwebhooks.version>1.3.0</standardwebhooks.version>
     <awaitility.version>4.3.0</awaitility.version>
     <playwright.version>1.64.0</playwright.version>
@@ -131,6 +132,7 @@
       <dependency><groupId>at.yawk.lz4</groupId><artifactId>lz4-java</artifactId><version>${lz4-java.version}</version></dependency>
       <dependency><groupId>com.github.luben</groupId><artifactId>zstd-jni</artifactId><version>${zstd-jni.version}</version></dependency>
       <dependency><groupId>org.xerial.snappy</groupId><artifactId>snappy-java</artifactId><version>${snappy-java.version}</version></dependency>
+      <dependency><groupId>org.snakeyaml</groupId><artifactId>snakeyaml-engine</artifactId><version>${snakeyaml-engine.version}</version></dependency>
       <dependency><groupId>org.pcollections</groupId><artifactId>pcollections</artifactId><version>${pcollections.version}</version></dependency>
       <dependency><groupId>com.github.ben-manes.caffeine</groupId><artifactId>caffeine</artifactId><version>${caffeine.version}</version></dependency>
       <dependency><groupId>com.bucket4j</groupId><artifactId>bucket4j_jdk17-core</artifactId><version>${bucket4j.version}</version></dependency>

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.snakeyaml.engine.v2.api.LoadSettings;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonToken;
 import tools.jackson.core.ObjectReadContext;
@@ -27,6 +28,9 @@ public sealed interface YamlNode {
 
   /** The maximum number of nodes in a document, which bounds its memory. */
   int MAX_NODES = 200_000;
+
+  /** The maximum length of a document, which is enough for a manifest of 10,000 webhooks. */
+  int MAX_CODE_POINTS = 8 << 20;
 
   /** Returns the 1-based line on which this node starts. */
   int line();
@@ -74,8 +78,10 @@ public sealed interface YamlNode {
       int line = (int) yaml.substring(0, unprintable.end()).lines().count();
       throw new InvalidYamlException(line, "special characters are not allowed");
     }
+    LoadSettings settings = LoadSettings.builder().setCodePointLimit(MAX_CODE_POINTS).build();
+    YAMLFactory factory = new YAMLFactory().rebuild().loadSettings(settings).build();
     try (var parser =
-        (YAMLParser) new YAMLFactory().createParser(ObjectReadContext.empty(), readerOf(yaml))) {
+        (YAMLParser) factory.createParser(ObjectReadContext.empty(), readerOf(yaml))) {
       YamlNode document =
           parser.nextToken() == null ? new Empty(1, false) : parse(parser, new AtomicInteger());
       if (parser.nextToken() != null) {

@@ -141,6 +141,13 @@ class ManifestsTest {
   }
 
   @Test
+  void documentMayBeAsLargeAsAnExportOfTenThousandWebhooks() {
+    String comments = ("#" + "x".repeat(400) + "\n").repeat(10_000);
+
+    send("", "topics: []\n" + comments + "webhooks: []").ok(200);
+  }
+
+  @Test
   void surrogatePairsMayBeAtAnyPosition() {
     String comment = Character.toString(0x1F600).repeat(2000);
 

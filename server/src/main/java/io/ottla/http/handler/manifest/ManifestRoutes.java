@@ -10,6 +10,7 @@ import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.head.MediaType;
 import io.ottla.http.wire.response.Reply;
+import io.ottla.platform.yaml.YamlNode;
 import io.ottla.service.Services;
 import io.ottla.service.admin.manifest.Manifest;
 import io.ottla.service.admin.manifest.Manifests;
@@ -23,8 +24,7 @@ import tools.jackson.dataformat.yaml.YAMLWriteFeature;
 
 /** Routes that apply and export manifests. Thread-safe. */
 public final class ManifestRoutes {
-  /** The limit of the YAML parser. */
-  private static final int MAX_BODY_BYTES = 3 << 20;
+  private static final int MAX_BODY_BYTES = YamlNode.MAX_CODE_POINTS;
 
   private final Services services;
 
