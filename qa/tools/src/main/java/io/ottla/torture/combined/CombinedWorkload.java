@@ -79,6 +79,7 @@ final class CombinedWorkload implements AutoCloseable {
       startClient("http-processor-" + i, HttpProcessor::new, () -> isRunning);
     }
     startReminders();
+    startResends(server);
     startClient("filtered-reader", FilteredReader::new, () -> isRunning);
     String servers = deployment.bootstrapServers();
     publishers.add(
@@ -139,8 +140,21 @@ final class CombinedWorkload implements AutoCloseable {
       throws IOException, InterruptedException {
     String path = "/" + webhook.id();
     server.createContext(path, exchange -> receive(webhook, exchange));
-    String url = "http://" + HOST + ":" + server.getAddress().getPort() + path;
-    deployment.create("/webhook", settings(webhook).put("url", url));
+    deployment.create("/webhook", settings(webhook).put("url", urlOf(server, path)));
+  }
+
+  private void startResends(HttpServer server) throws IOException, InterruptedException {
+    String name = ResendClient.NAME;
+    deployment.create("/topic", Api.object().put("name", name).put("partitions", 1));
+    ObjectNode webhook = Api.object().put("name", name).put("url", urlOf(server, "/" + name));
+    webhook.putArray("topics").add(name);
+    deployment.create("/webhook", webhook);
+    publishers.add(
+        startClient(name, context -> new ResendClient(context, server), () -> isPublishing));
+  }
+
+  private static String urlOf(HttpServer server, String path) {
+    return "http://" + HOST + ":" + server.getAddress().getPort() + path;
   }
 
   private void receive(Subscriber webhook, HttpExchange exchange) throws IOException {
