@@ -237,6 +237,21 @@ public sealed interface LeaderQuery<T> extends RpcRequest<T> {
     }
   }
 
+  /** Returns the counts and the latest attempt of each log, in order. Requires feature level 2. */
+  @JsonTypeName("webhook_attempt_summaries")
+  record WebhookAttemptSummaries(List<QueueKey> keys)
+      implements LeaderQuery<List<AttemptQuery.AttemptPage>> {
+    /** The maximum number of keys, which bounds the size of the response. */
+    public static final int MAX_KEYS = 500;
+
+    @Override
+    public List<AttemptQuery.AttemptPage> execute(LeaderReplica leader) {
+      return keys.stream()
+          .map(key -> leader.webhookAttempts().query(List.of(key), AttemptQuery.LATEST))
+          .toList();
+    }
+  }
+
   @JsonTypeName("has_partitions")
   record HasPartitions() implements LeaderQuery<Boolean> {
     @Override

@@ -2,6 +2,7 @@ package io.ottla.service.webhook;
 
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderQuery;
+import io.ottla.cluster.api.LeaderQuery.WebhookAttemptSummaries;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ServiceResult;
@@ -20,9 +21,14 @@ import io.ottla.state.webhook.LoggedAttempt;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Gatherers;
 
 /** Writes and searches the replicated attempt logs of webhooks. All methods block. Stateless. */
 public final class AttemptLogs {
@@ -67,11 +73,45 @@ public final class AttemptLogs {
     };
   }
 
-  /** Counts a webhook's logged attempts and finds the latest. There are none at feature level 1. */
-  public static ServiceResult<AttemptPage> summarize(ServedQueue queue) {
-    return Webhooks.isUpgraded(queue.cluster())
-        ? search(queue, AttemptQuery.LATEST)
-        : ServiceResult.ok(AttemptPage.EMPTY);
+  /**
+   * Counts the logged attempts of webhooks and finds their latest ones, with few calls to the
+   * leaders. Fails if a partition has no leader.
+   *
+   * @return the summaries by webhook id. Webhooks without attempts may be missing
+   */
+  public static ServiceResult<Map<UUID, AttemptPage>> summarize(List<ServedQueue> webhooks) {
+    Map<DataGroup, List<QueuePartition>> partitionsByGroup =
+        webhooks.stream()
+            .filter(queue -> Webhooks.isUpgraded(queue.cluster()))
+            .flatMap(queue -> queue.partitions().stream())
+            .collect(Collectors.groupingBy(QueuePartition::group));
+    Map<UUID, AttemptPage> summaries = new HashMap<>();
+    for (List<QueuePartition> batch : inBatches(partitionsByGroup.values())) {
+      switch (querySummaries(batch)) {
+        case ServiceResult.Ok<List<AttemptPage>>(List<AttemptPage> pages) -> {
+          for (int i = 0; i < batch.size(); i++) {
+            summaries.merge(batch.get(i).queue().id(), pages.get(i), AttemptQuery.LATEST::merge);
+          }
+        }
+        case ServiceResult.Rejected<List<AttemptPage>>(var error) -> {
+          return ServiceResult.rejected(error);
+        }
+      }
+    }
+    return ServiceResult.ok(summaries);
+  }
+
+  private static List<List<QueuePartition>> inBatches(Collection<List<QueuePartition>> groups) {
+    return groups.stream()
+        .flatMap(
+            group -> group.stream().gather(Gatherers.windowFixed(WebhookAttemptSummaries.MAX_KEYS)))
+        .toList();
+  }
+
+  private static ServiceResult<List<AttemptPage>> querySummaries(List<QueuePartition> batch) {
+    QueuePartition first = batch.getFirst();
+    var query = new WebhookAttemptSummaries(batch.stream().map(QueuePartition::key).toList());
+    return LeaderRetry.call(first.cluster(), () -> first.group().queryLeader(query));
   }
 
   /**

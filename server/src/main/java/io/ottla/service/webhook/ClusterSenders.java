@@ -1,5 +1,6 @@
 package io.ottla.service.webhook;
 
+import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.QueueSignals;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.state.metadata.ClusterView;
@@ -19,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  * Keeps a {@link WebhookSender} for each webhook of one cluster, and wakes those that a change
  * affects. Thread-safe; the callbacks do not block, and only {@link #reconcile} changes the maps.
  *
- * <p>Invariant: a sender is woken after it is registered, so it misses no earlier signal.
+ * <p>Invariant: a sender is woken after it is registered, so it misses no earlier signal. Senders
+ * do not poll for a missing leader: one task does so for all of them.
  */
 final class ClusterSenders implements QueueSignals.Listener {
   private final Webhooks webhooks;
@@ -30,6 +32,11 @@ final class ClusterSenders implements QueueSignals.Listener {
 
   /** The senders that receive every event, by topic name. The others are woken by a scan. */
   private final Map<String, Set<WebhookSender>> unscannedByTopic = new ConcurrentHashMap<>();
+
+  /** The numbers of the data groups for whose leader a sender waits. */
+  private final Set<Integer> leaderlessGroups = ConcurrentHashMap.newKeySet();
+
+  private volatile boolean isStopped;
 
   // Confined to the reconciler.
   private @Nullable ClusterView lastView;
@@ -72,7 +79,29 @@ final class ClusterSenders implements QueueSignals.Listener {
     reconciler.wake();
   }
 
+  /** Wakes all senders once a data group has a leader, even if that is its previous one. */
+  private void wakeAfterElection(int group) {
+    if (leaderlessGroups.add(group)) {
+      reconciler.wake();
+    }
+  }
+
+  private boolean hasLeader(int number) {
+    DataGroup group = cluster.dataGroup(number);
+    return group.hasRemoteLeader() || group.localLeader().isPresent();
+  }
+
+  /** Stops reacting to changes, and makes the senders cancel their timers. Does not block. */
+  void stop() {
+    isStopped = true;
+    cluster.queueSignals().remove(this);
+    all().stream().filter(sender -> !sender.isIdle()).forEach(WebhookSender::wake);
+  }
+
   private long reconcile() {
+    if (isStopped) {
+      return OnDemandTask.IDLE;
+    }
     ClusterView previous = lastView;
     ClusterView view = cluster.view();
     if (previous == null) {
@@ -93,11 +122,12 @@ final class ClusterSenders implements QueueSignals.Listener {
             cluster.dataGroups().stream()
                 .map(group -> List.of(group.leader(), group.hasRemoteLeader()))
                 .toList());
-    if (!leaders.equals(lastLeaders)) {
+    boolean hasElectionEnded = leaderlessGroups.removeIf(this::hasLeader);
+    if (hasElectionEnded || !leaders.equals(lastLeaders)) {
       lastLeaders = leaders;
       byId.values().forEach(WebhookSender::wake);
     }
-    return OnDemandTask.IDLE;
+    return leaderlessGroups.isEmpty() ? OnDemandTask.IDLE : OnDemandTask.RETRY_MS;
   }
 
   private static boolean isWebhook(Queue queue) {
@@ -106,7 +136,8 @@ final class ClusterSenders implements QueueSignals.Listener {
 
   private void register(Queue queue) {
     WebhookSender sender =
-        byId.computeIfAbsent(queue.id(), _ -> new WebhookSender(webhooks, cluster, queue));
+        byId.computeIfAbsent(
+            queue.id(), _ -> new WebhookSender(webhooks, cluster, queue, this::wakeAfterElection));
     for (Queue.QueueSource source : queue.sources()) {
       bySource.put(source.id(), sender);
       if (!queue.settings().isScanned()) {

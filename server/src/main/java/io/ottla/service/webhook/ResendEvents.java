@@ -22,6 +22,7 @@ import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionRead;
 import io.ottla.state.partition.PartitionReader;
 import io.ottla.state.queue.Resend;
+import io.ottla.storage.record.BatchFormat;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
@@ -245,6 +246,11 @@ public final class ResendEvents {
           }
         }
         position = batch.nextOffset();
+        scannedBytes += BatchFormat.HEADER_BYTES;
+      }
+      // Aborted batches have no records, so they do not reach the check above.
+      if (position < endOffset && isExhausted(offsets.size())) {
+        return new Matches(offsets, Optional.of(position));
       }
     }
     return new Matches(offsets, Optional.empty());

@@ -1,5 +1,6 @@
 package io.ottla.service.webhook;
 
+import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.QueueQuery;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.platform.memory.MemoryReservation;
@@ -17,6 +18,7 @@ import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Webhook;
 import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueState;
+import io.ottla.state.queue.QueueTable.QueueKey;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -27,6 +29,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.IntConsumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -58,6 +61,7 @@ final class WebhookSender {
   private final UUID id;
   private final String name;
   private final OnDemandTask task;
+  private final IntConsumer wakeAfterElection;
   private final List<Delivery> inFlight = new ArrayList<>();
 
   /** Whether the other nodes have been queried for a wait that the endpoint asked of them. */
@@ -65,6 +69,7 @@ final class WebhookSender {
 
   private CircuitBreaker breaker = newBreaker();
   private @Nullable DeliveryAttempt lastResponse;
+  private @Nullable QueueKey lastPartition;
   private String url;
   private long takeCount;
   private boolean isTaking;
@@ -79,9 +84,16 @@ final class WebhookSender {
   private record Delivery(
       WebhookMessage message, LeasedEvent event, CircuitBreaker breaker, boolean isProbe) {}
 
-  WebhookSender(Webhooks webhooks, ServingCluster cluster, Queue queue) {
+  /**
+   * Creates an idle sender.
+   *
+   * @param wakeAfterElection requests a wakeup once the data group with this number has a leader
+   */
+  WebhookSender(
+      Webhooks webhooks, ServingCluster cluster, Queue queue, IntConsumer wakeAfterElection) {
     this.webhooks = webhooks;
     this.cluster = cluster;
+    this.wakeAfterElection = wakeAfterElection;
     this.id = queue.id();
     this.name = queue.name();
     this.url = urlOf(queue);
@@ -108,16 +120,10 @@ final class WebhookSender {
     if (queue == null || queue.queue().settings().paused() || !webhooks.isActive(this)) {
       return OnDemandTask.IDLE;
     }
-    if (queue.partitions().isEmpty()) {
-      // Other nodes lead all partitions, so this one would never notice a recovery.
-      breaker().forgetFailures();
-    }
     long untilDueMs =
-        queue.partitions().stream()
-            .mapToLong(WebhookSender::untilDueMs)
-            .min()
-            .orElse(OnDemandTask.IDLE);
+        queue.partitions().stream().mapToLong(this::untilDueMs).min().orElse(OnDemandTask.IDLE);
     if (untilDueMs > 0) {
+      forgetFailuresOfLostPartition(queue);
       return untilDueMs;
     }
     if (!hasAdoptedThrottle.getAndSet(true)) {
@@ -144,13 +150,23 @@ final class WebhookSender {
         .map(queue -> queue.filtered(partition -> !partition.group().hasRemoteLeader()));
   }
 
-  private static long untilDueMs(QueuePartition partition) {
-    long delayMs =
-        partition
-            .group()
-            .localLeader()
-            .flatMap(_ -> partition.query(new QueueQuery.UntilDueMs()))
-            .orElse(OnDemandTask.RETRY_MS);
+  /**
+   * Stops reporting the endpoint as down if this node has lost the partition of its last request.
+   * With a filter on a key, its other partitions have no events that would reveal a recovery.
+   */
+  private synchronized void forgetFailuresOfLostPartition(ServedQueue local) {
+    if (local.partitions().stream().noneMatch(partition -> partition.key().equals(lastPartition))) {
+      breaker.forgetFailures();
+    }
+  }
+
+  private long untilDueMs(QueuePartition partition) {
+    DataGroup group = partition.group();
+    if (group.localLeader().isEmpty()) {
+      wakeAfterElection.accept(group.number());
+      return OnDemandTask.IDLE;
+    }
+    long delayMs = partition.query(new QueueQuery.UntilDueMs()).orElse(OnDemandTask.RETRY_MS);
     // Without pending events, the delay is the time from now until NEVER.
     return delayMs > QueueState.NEVER / 2 ? OnDemandTask.IDLE : Math.min(delayMs, MAX_WAIT_MS);
   }
@@ -240,6 +256,7 @@ final class WebhookSender {
     }
     var delivery = new Delivery(message, event, breaker, breaker.isOpen());
     inFlight.add(delivery);
+    lastPartition = event.partition().key();
     return Optional.of(delivery);
   }
 
@@ -271,6 +288,7 @@ final class WebhookSender {
     record(exchange, delivery.breaker(), delivery.isProbe());
     DeliveryAttempt attempt = exchange.attempt();
     DeliveryOutcome outcome = DeliveryOutcome.of(attempt);
+    webhooks.countRequest(outcome);
     boolean isReturned =
         switch (outcome) {
           case ACCEPTED, REJECTED -> false;
@@ -307,7 +325,6 @@ final class WebhookSender {
   void record(Exchange exchange, CircuitBreaker admittedBy, boolean isProbe) {
     DeliveryAttempt attempt = exchange.attempt();
     DeliveryOutcome outcome = DeliveryOutcome.of(attempt);
-    webhooks.countRequest(outcome);
     boolean wasDown;
     boolean isDown;
     synchronized (this) {

@@ -140,8 +140,8 @@ public final class Webhooks implements AutoCloseable {
     clusters.forEach(
         (cluster, senders) -> {
           if (!served.contains(cluster)) {
-            cluster.queueSignals().remove(senders);
             clusters.remove(cluster);
+            senders.stop();
           }
         });
     for (ServingCluster cluster : served) {
@@ -149,9 +149,10 @@ public final class Webhooks implements AutoCloseable {
         var senders = new ClusterSenders(this, cluster);
         clusters.put(cluster, senders);
         cluster.queueSignals().add(senders);
-        senders.onClusterChange();
       }
     }
+    // A missed change of a leader or of the metadata thus delays events by at most a minute.
+    clusters.values().forEach(ClusterSenders::onClusterChange);
   }
 
   private Stream<WebhookSender> senders() {
@@ -302,15 +303,20 @@ public final class Webhooks implements AutoCloseable {
 
   /**
    * Sends a synthetic test message and blocks for the response. If it succeeds, normal delivery
-   * resumes on all nodes, even if the webhook was down or throttled. The attempt is logged in the
-   * webhook's first partition.
+   * resumes on all nodes, even if the webhook was down or throttled. A failure never marks the
+   * webhook as down. The attempt is logged in the webhook's first partition.
    */
   public LoggedAttempt sendTestMessage(ServedQueue queue) {
     UUID id = queue.queue().id();
     Optional<WebhookSender> sender = findSender(id);
     Optional<CircuitBreaker> breaker = sender.map(WebhookSender::breaker);
     Exchange exchange = client.post(queue.queue().webhook().orElseThrow(), WebhookMessage.test());
-    sender.ifPresent(found -> found.record(exchange, breaker.orElseThrow(), false));
+    DeliveryOutcome outcome = DeliveryOutcome.of(exchange.attempt());
+    countRequest(outcome);
+    // This node may not deliver any events, and would then never notice a recovery.
+    if (outcome != DeliveryOutcome.UNAVAILABLE) {
+      sender.ifPresent(found -> found.record(exchange, breaker.orElseThrow(), false));
+    }
     LoggedAttempt attempt = AttemptLogs.entryOf(exchange, LoggedAttempt.TEST_OFFSET, 1, 0, "");
     if (attempt.succeeded()) {
       resetOnAllNodes(id);
@@ -360,8 +366,7 @@ public final class Webhooks implements AutoCloseable {
   /** Starts no further requests. Does not block. */
   public void stop() {
     reconciler.close();
-    // A stopped sender cancels its timer when it is woken.
-    senders().filter(sender -> !sender.isIdle()).forEach(WebhookSender::wake);
+    clusters.values().forEach(ClusterSenders::stop);
   }
 
   /**

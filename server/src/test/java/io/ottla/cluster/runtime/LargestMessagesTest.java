@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.cluster.api.LeaderQuery;
+import io.ottla.cluster.api.LeaderQuery.WebhookAttemptSummaries;
 import io.ottla.cluster.api.QueueQuery;
 import io.ottla.platform.json.JsonSamples;
 import io.ottla.platform.memory.MemoryBudget;
@@ -76,6 +77,7 @@ class LargestMessagesTest {
     add(MessageShape.of(EVENTS_WITH_IDS), "find_event_ids");
     add(MessageShape.of(Topic.MAX_PARTITIONS), "topic_configs");
     add(MessageShape.of(LIMITS.of(StateKind.QUEUE_PARTITIONS) / 3), "webhook_attempts");
+    add(MessageShape.of(WebhookAttemptSummaries.MAX_KEYS, 1), "webhook_attempt_summaries");
     add(MessageShape.of(LIMITS.of(StateKind.QUEUES)), "webhooks_not_sending");
     // Buckets, corrupt ranges, aborted ranges and recent attempts each have a fixed limit.
     add(MessageShape.of(10_000), "histogram segment_digest plan_trim webhook_sender_state");

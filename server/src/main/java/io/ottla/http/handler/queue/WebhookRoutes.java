@@ -102,15 +102,17 @@ public final class WebhookRoutes {
       Optional<AttemptJson> lastAttempt) {}
 
   private WebhookJson toJson(Request request, ServedQueue queue) throws ProblemException {
-    return toJson(request, queue, services.webhooks().state(queue));
+    Map<UUID, AttemptPage> logs = orProblem(AttemptLogs.summarize(List.of(queue)));
+    return toJson(request, queue, services.webhooks().state(queue), logs);
   }
 
-  private WebhookJson toJson(Request request, ServedQueue queue, WebhookState state)
+  private WebhookJson toJson(
+      Request request, ServedQueue queue, WebhookState state, Map<UUID, AttemptPage> logs)
       throws ProblemException {
     boolean isManager = managedQueues(request).mayManage(queue);
     Webhook webhook = queue.queue().webhook().orElseThrow();
     Optional<Webhook> confidential = Optional.of(webhook).filter(_ -> isManager);
-    AttemptPage log = orProblem(AttemptLogs.summarize(queue));
+    AttemptPage log = logs.getOrDefault(queue.queue().id(), AttemptPage.EMPTY);
     return new WebhookJson(
         QueueJson.of(services, request.permissions(), queue),
         confidential.map(Webhook::url),
@@ -205,9 +207,11 @@ public final class WebhookRoutes {
             .toList();
     List<ServedQueue> remaining =
         selected.stream().filter(queue -> cursorOf(queue).compareTo(after) > 0).toList();
+    List<ServedQueue> listed = ServedQueue.batched(remaining.stream().limit(limit).toList());
+    Map<UUID, AttemptPage> logs = orProblem(AttemptLogs.summarize(listed));
     List<WebhookJson> page = new ArrayList<>();
-    for (ServedQueue queue : ServedQueue.batched(remaining.stream().limit(limit).toList())) {
-      toJsonUnlessDeleted(request, queue, stateOf.apply(queue)).ifPresent(page::add);
+    for (ServedQueue queue : listed) {
+      toJsonUnlessDeleted(request, queue, stateOf.apply(queue), logs).ifPresent(page::add);
     }
     Optional<String> next =
         limit > 0 && remaining.size() > limit
@@ -220,9 +224,10 @@ public final class WebhookRoutes {
   }
 
   private Optional<WebhookJson> toJsonUnlessDeleted(
-      Request request, ServedQueue queue, WebhookState state) throws ProblemException {
+      Request request, ServedQueue queue, WebhookState state, Map<UUID, AttemptPage> logs)
+      throws ProblemException {
     try {
-      return Optional.of(toJson(request, queue, state));
+      return Optional.of(toJson(request, queue, state, logs));
     } catch (ProblemException e) {
       if (queue.refresh().isPresent()) {
         throw e;
