@@ -10,6 +10,7 @@ import io.ottla.http.codec.Fields;
 import io.ottla.http.handler.queue.QueueRoutes.QueueJson;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.problem.ProblemException;
+import io.ottla.http.routing.Deduplication;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
@@ -78,7 +79,9 @@ public final class WebhookRoutes {
         Route.listing("/webhook/{name}", this::describe).requires(DESCRIBE),
         Route.of("PATCH", "/webhook/{name}", this::alter).requires(MANAGE_WEBHOOK),
         Route.of("DELETE", "/webhook/{name}", this::delete).requires(MANAGE_WEBHOOK),
-        Route.listing("/webhook/{name}/attempts", this::attempts).requires(DESCRIBE),
+        Route.listing("/webhook/{name}/attempts", this::attempts)
+            .deduplicatesBy(Deduplication.ID)
+            .requires(DESCRIBE),
         Route.of("POST", "/webhook/{name}/resend", this::resend).requires(MANAGE_WEBHOOK),
         Route.of("POST", "/webhook/{name}/test", this::test).requires(MANAGE_WEBHOOK));
   }
