@@ -191,16 +191,18 @@ class DataGroupFormatsTest {
 
   @Test
   void webhookAttemptsMatchGoldenFile() throws IOException {
+    verify(Golden.named("webhook-attempts"), commandsWithAttempts());
+  }
+
+  private static List<DataCommand> commandsWithAttempts() {
     QueueKey key = new QueueKey(ORDERS, 0, 9);
-    verify(
-        Golden.named("webhook-attempts"),
-        List.of(
-            new CreatePartition(ORDERS, "orders", 0, WITH_RETENTION),
-            new Append(ORDERS, 0, batch("sent", utf8("1")), Optional.empty()),
-            new DataCommand.OfQueue(key, new QueueCommand.Open(1, false, 1)),
-            new DataCommand.OfQueue(key, new Resend(List.of(0L))),
-            new DataCommand.LogAttempt(
-                ORDERS, 0, 9, new LoggedAttempt(7, 0, 400, 3, 2, 5, "id", "invalid"))));
+    return List.of(
+        new CreatePartition(ORDERS, "orders", 0, WITH_RETENTION),
+        new Append(ORDERS, 0, batch("sent", utf8("1")), Optional.empty()),
+        new DataCommand.OfQueue(key, new QueueCommand.Open(1, false, 1)),
+        new DataCommand.OfQueue(key, new Resend(List.of(0L))),
+        new DataCommand.LogAttempt(
+            ORDERS, 0, 9, new LoggedAttempt(7, 0, 400, 3, 2, 5, "id", "invalid")));
   }
 
   private static List<DataCommand> commandsWithErasure() {
@@ -357,6 +359,7 @@ class DataGroupFormatsTest {
                     commandsWithQueues(),
                     commandsWithSplit(),
                     commandsWithErasure(),
+                    commandsWithAttempts(),
                     commandsWithTransactions())
                 .flatMap(List::stream)
                 .<Class<?>>map(Object::getClass))

@@ -25,9 +25,14 @@ import org.junit.jupiter.params.provider.MethodSource;
  * <p>For each row, all features arrange their state in topics of their own, and the operation runs
  * once. Each cell is then verified as a separate test. To add a feature, add a {@link Column}. A
  * new operation does not compile until every feature states what must hold after it.
+ *
+ * <p>To run a part of the matrix, set {@code ottla.rows} or {@code ottla.columns} to a regular
+ * expression.
  */
 @Tag("slow")
 class FeatureMatrixIT {
+  private static final List<Column> COLUMNS = selected("ottla.columns", Column.values());
+
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   private static Path directory;
 
@@ -74,9 +79,13 @@ class FeatureMatrixIT {
   }
 
   static Stream<Arguments> cells() {
-    return Stream.of(Operation.values())
-        .flatMap(
-            operation -> Stream.of(Column.values()).map(column -> Arguments.of(operation, column)));
+    return selected("ottla.rows", Operation.values()).stream()
+        .flatMap(operation -> COLUMNS.stream().map(column -> Arguments.of(operation, column)));
+  }
+
+  private static <E extends Enum<E>> List<E> selected(String property, E[] constants) {
+    String pattern = System.getProperty(property, ".*");
+    return Stream.of(constants).filter(constant -> constant.name().matches(pattern)).toList();
   }
 
   private static Row rowOf(Operation operation) throws Exception {
@@ -106,7 +115,7 @@ class FeatureMatrixIT {
     }
 
     void run() throws Exception {
-      for (Column column : Column.values()) {
+      for (Column column : COLUMNS) {
         var topic = new TestTopic(server, (operation + "-" + column).toLowerCase(Locale.ROOT));
         topic.create();
         Feature feature = column.constructor.apply(topic);
