@@ -56,6 +56,7 @@ import io.ottla.service.fetch.FindOffsets;
 import io.ottla.service.fetch.ReadResolver;
 import io.ottla.service.fetch.reader.BatchReader;
 import io.ottla.service.fetch.reader.FilteredScans;
+import io.ottla.service.incoming.IncomingWebhooks;
 import io.ottla.service.monitoring.ActivityRecorder;
 import io.ottla.service.monitoring.DeploymentStatsCollector;
 import io.ottla.service.monitoring.DescribeHistory;
@@ -117,6 +118,7 @@ public final class Services implements AutoCloseable {
   private final StreamEvents stream;
   private final CommitOffsets commit;
   private final Webhooks webhooks;
+  private final IncomingWebhooks incomingWebhooks;
   private final TransactionCoordinators transactions;
   private final Clusters clusters;
   private final Topics topics;
@@ -152,6 +154,9 @@ public final class Services implements AutoCloseable {
     commit = new CommitOffsets(deployment, coordinators);
     webhooks = new Webhooks(deployment, takeEvents, webhookClient, deployment::featureLevel);
     transactions = new TransactionCoordinators(deployment, producerIds);
+    incomingWebhooks =
+        new IncomingWebhooks(
+            deployment, clock, () -> deployment.featureLevel() >= FeatureLevel.INCOMING_WEBHOOKS);
     clusters = new Clusters(deployment);
     topics = new Topics(deployment);
     trimTopic = new TrimTopic(deployment);
@@ -204,6 +209,7 @@ public final class Services implements AutoCloseable {
     services.activityRecorder.start();
     services.webhooks.start();
     services.transactions.start();
+    services.incomingWebhooks.statistics().start();
     return services;
   }
 
@@ -219,6 +225,10 @@ public final class Services implements AutoCloseable {
 
   public Webhooks webhooks() {
     return webhooks;
+  }
+
+  public IncomingWebhooks incomingWebhooks() {
+    return incomingWebhooks;
   }
 
   public Clusters clusters() {
@@ -430,7 +440,8 @@ public final class Services implements AutoCloseable {
 
   /** Returns the manifest service. The protocol handler must require the operator role. */
   public Manifests manifests(Permissions permissions) {
-    return new Manifests(deployment, topics, queues(permissions, OPERATE), webhooks);
+    return new Manifests(
+        deployment, topics, queues(permissions, OPERATE), webhooks, incomingWebhooks);
   }
 
   public TakeEvents takeEvents() {

@@ -54,6 +54,7 @@ class ExampleResponsesIT {
           "revokeToken",
           "deleteQueue",
           "deleteWebhook",
+          "deleteIncomingWebhook",
           "deleteConsumer",
           "deleteGroup",
           "deleteEvents",

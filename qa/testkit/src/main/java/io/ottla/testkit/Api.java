@@ -158,6 +158,15 @@ public final class Api implements AutoCloseable {
         request(path).method("PATCH", BodyPublishers.ofByteArray(MAPPER.writeValueAsBytes(body))));
   }
 
+  /** Sends a POST request with a bearer token, instead of this client's credentials. */
+  public Reply postWithToken(String path, String token, JsonNode body)
+      throws IOException, InterruptedException {
+    return exchange(
+        request(path)
+            .setHeader("Authorization", "Bearer " + token)
+            .POST(BodyPublishers.ofByteArray(MAPPER.writeValueAsBytes(body))));
+  }
+
   /** Sends a POST request with a raw body. */
   public Reply post(String path, String contentType, byte[] body)
       throws IOException, InterruptedException {

@@ -20,6 +20,8 @@ import org.jspecify.annotations.Nullable;
  * @param id the deduplication id, or null for none; see {@link #withId}
  * @param delayMs how long queues delay delivery of the event, up to {@link #MAX_DELAY_MS}. If
  *     positive, it overrides a {@link DueTime} in the headers; see {@link #resolveDelay}
+ * @param traceHeaderCount how many of the last headers describe the request instead of the event,
+ *     and so may differ in a retry
  */
 public record Event(
     @Nullable Integer partition,
@@ -28,7 +30,8 @@ public record Event(
     List<Header> headers,
     long timestampMs,
     @Nullable String id,
-    long delayMs) {
+    long delayMs,
+    int traceHeaderCount) {
   /** The maximum delay: 30 days. */
   public static final long MAX_DELAY_MS = 30 * 86_400_000L;
 
@@ -46,6 +49,18 @@ public record Event(
 
   /** The header in which a record stores its id, in UTF-8. */
   public static final String ID_HEADER = "ottla-id";
+
+  /** Creates an event without headers from its request. */
+  public Event(
+      @Nullable Integer partition,
+      @Nullable ByteBuffer key,
+      @Nullable ByteBuffer value,
+      List<Header> headers,
+      long timestampMs,
+      @Nullable String id,
+      long delayMs) {
+    this(partition, key, value, headers, timestampMs, id, delayMs, 0);
+  }
 
   /** Creates an event with no id and no delay. */
   public Event(
@@ -66,6 +81,31 @@ public record Event(
     newHeaders.removeIf(header -> header.name().equals(ID_HEADER));
     newHeaders.add(new Header(ID_HEADER, newId.getBytes(StandardCharsets.UTF_8)));
     return new Event(partition, key, value, List.copyOf(newHeaders), timestampMs, newId, delayMs);
+  }
+
+  /**
+   * Returns a copy with tracing headers from its request. This must be the last change before the
+   * event is published.
+   */
+  public Event withTraceHeaders(List<Header> traceHeaders) {
+    List<Header> newHeaders = new ArrayList<>(headers);
+    newHeaders.addAll(traceHeaders);
+    return new Event(
+        partition,
+        key,
+        value,
+        List.copyOf(newHeaders),
+        timestampMs,
+        id,
+        delayMs,
+        traceHeaders.size());
+  }
+
+  /**
+   * Returns the headers that a retry must repeat, which exclude those of {@link #withTraceHeaders}.
+   */
+  public List<Header> ownHeaders() {
+    return traceHeaderCount == 0 ? headers : headers.subList(0, headers.size() - traceHeaderCount);
   }
 
   /** Returns this event with its delay, if any, converted to a {@link DueTime} header. */

@@ -159,6 +159,7 @@ final class MetadataGroup {
           MetadataCommand.RecordRejectedTopic _,
           MetadataCommand.SetLimits _,
           MetadataCommand.SplitCells _,
+          MetadataCommand.ReplaceIncomingWebhook _,
           MetadataCommand.ReplaceQueue _ ->
           true;
       case MetadataCommand.AlterTopic _,

@@ -265,7 +265,8 @@ final class MultiNodeCluster implements ClusterMode {
       MetadataCommand command, MetadataResult result) {
     if (command instanceof MetadataCommand.AlterTopic
         || command instanceof MetadataCommand.DeleteTopic
-        || command instanceof MetadataCommand.ReplaceQueue) {
+        || command instanceof MetadataCommand.ReplaceQueue
+        || command instanceof MetadataCommand.ReplaceIncomingWebhook) {
       nodes.peers().queryAll(new ClusterReconciler.RefreshView(cluster.id()));
     }
     ServiceResult<MetadataResult> confirmed =

@@ -7,6 +7,7 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateLimits;
 import io.ottla.state.limit.StateUsage;
+import io.ottla.state.metadata.IncomingWebhook;
 import io.ottla.state.metadata.MetadataUsage;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -90,6 +91,8 @@ final class StateBudget {
             case CONSUMERS -> budget.consumers() / clusterCount;
             case QUEUES -> queuePartitions / PARTITIONS_PER_QUEUE;
             case QUEUE_PARTITIONS -> queuePartitions;
+            case INCOMING_WEBHOOKS ->
+                Math.min(budget.incomingWebhooks() / clusterCount, IncomingWebhook.MAX_PER_CLUSTER);
             // With the outbox, the percentages add up to 100.
             case HTTP_PRODUCER_STATE -> 17 * percentBytes;
             case KAFKA_PRODUCER_STATE -> 8 * percentBytes;

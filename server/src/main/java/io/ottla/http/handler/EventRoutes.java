@@ -4,6 +4,7 @@ import static io.ottla.security.authorization.Action.PRODUCE;
 import static io.ottla.security.authorization.Action.READ;
 
 import io.ottla.http.handler.event.GetEvents;
+import io.ottla.http.handler.event.PostCloudEvents;
 import io.ottla.http.handler.event.PostEventBytes;
 import io.ottla.http.handler.event.PostEvents;
 import io.ottla.http.handler.upload.PostEventItems;
@@ -64,6 +65,11 @@ public final class EventRoutes {
             new PostEventItems(opener, new PostEvents(publisher)), BodyReader.MAX_BODY_BYTES),
         MediaType.NDJSON,
         new BodyHandler.Streaming(new PostEventLines(opener)),
+        MediaType.CLOUD_EVENTS,
+        new BodyHandler.Buffered(
+            new PostCloudEvents(
+                (permissions, events) -> services.produceEvents(permissions).produceAll(events)),
+            BodyReader.MAX_BODY_BYTES),
         MediaType.BYTES,
         new BodyHandler.Buffered(new PostEventBytes(publisher), BodyReader.MAX_BODY_BYTES));
   }

@@ -9,10 +9,12 @@ import static io.ottla.security.authorization.Action.PRODUCE;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.append.Event;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.codec.TransactionParser;
 import io.ottla.http.handler.event.IdempotencyKey;
 import io.ottla.http.handler.event.ProduceQuery;
+import io.ottla.http.handler.event.TraceHeaders;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.KnownFields;
 import io.ottla.http.problem.Problem;
@@ -29,6 +31,7 @@ import io.ottla.service.Services;
 import io.ottla.service.consumer.offset.CommitRequest;
 import io.ottla.service.consumer.offset.CommitResult;
 import io.ottla.service.produce.ProducerSequence;
+import io.ottla.service.produce.TransactionEvents.TopicEvent;
 import io.ottla.service.queue.Lease;
 import io.ottla.service.queue.ServedQueue;
 import io.ottla.service.transaction.DescribeTransactions;
@@ -45,6 +48,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 
 /** Routes that commit, list and abort transactions, and delete transactional ids. Thread-safe. */
 public final class TransactionRoutes {
@@ -60,7 +64,8 @@ public final class TransactionRoutes {
               "producer_id",
               "sequence",
               "cluster",
-              "timeout_ms"));
+              "timeout_ms",
+              "trace"));
 
   /**
    * The approximate number of extra heap copies of a body: parsed fields, batches, transaction
@@ -121,7 +126,7 @@ public final class TransactionRoutes {
     var transaction =
         new TransactionRequest(
             fields.text("cluster"),
-            TransactionParser.parseEvents(fields, request.body(), request.bodyLengthBytes()),
+            parseEvents(request, fields),
             producer,
             key,
             Duration.ofMillis(fields.integer("timeout_ms", 1, 60_000).orElse(10_000)));
@@ -141,6 +146,14 @@ public final class TransactionRoutes {
             result.keyWindowMs(),
             result.commit().map(CommitResult::group),
             result.commit().map(CommitResult::committed)));
+  }
+
+  private static List<TopicEvent> parseEvents(Request request, Fields fields)
+      throws InvalidJsonException {
+    UnaryOperator<Event> tracer = TraceHeaders.of(fields, request.headers()).newMapper();
+    return TransactionParser.parseEvents(fields, request.body(), request.bodyLengthBytes()).stream()
+        .map(parsed -> new TopicEvent(parsed.topic(), tracer.apply(parsed.event())))
+        .toList();
   }
 
   private ServiceResult<CommittedTransaction> execute(

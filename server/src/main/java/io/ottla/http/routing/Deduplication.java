@@ -3,6 +3,7 @@ package io.ottla.http.routing;
 import io.helidon.http.HeaderName;
 import io.helidon.http.HeaderNames;
 import io.ottla.http.json.InvalidJsonException;
+import io.ottla.http.wire.head.MediaType;
 import io.ottla.http.wire.head.RequestHeaders;
 import java.util.List;
 import java.util.Map;
@@ -42,6 +43,9 @@ public enum Deduplication {
    */
   public static void rejectUnsupported(
       Route route, RequestHeaders headers, Map<String, String> query) throws InvalidJsonException {
+    if (route.handlers().containsKey(MediaType.ANY)) {
+      return; // the headers are a third party's, and are not addressed to this API
+    }
     for (Deduplication mechanism : ALL) {
       if (route.deduplication().contains(mechanism)) {
         continue;

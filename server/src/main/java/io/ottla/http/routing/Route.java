@@ -117,6 +117,11 @@ public record Route(
     return requires(new Permission.None());
   }
 
+  /** Returns whether the route requires no authentication. */
+  public boolean isAnonymous() {
+    return permission.orElse(null) instanceof Permission.None;
+  }
+
   /** Returns a copy that is not treated as read-only, although it is a GET. */
   public Route withSideEffects() {
     return new Route(method, segments, handlers, false, servedBy, permission, deduplication);

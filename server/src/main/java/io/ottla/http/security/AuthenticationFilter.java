@@ -1,12 +1,11 @@
 package io.ottla.http.security;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.helidon.webserver.CloseConnectionException;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Route;
 import io.ottla.http.routing.Route.Permission;
+import io.ottla.http.wire.head.Credentials;
 import io.ottla.http.wire.head.RequestHeaders;
 import io.ottla.http.wire.response.SlowClientMonitor.MonitoredClient;
 import io.ottla.platform.concurrent.RecurringTask;
@@ -20,9 +19,7 @@ import java.net.InetSocketAddress;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.Arrays;
-import java.util.Base64;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -258,43 +255,5 @@ public final class AuthenticationFilter implements AutoCloseable {
   @Override
   public void close() {
     revalidationTask.close();
-  }
-
-  /**
-   * Extracts the token from the {@code Authorization} header (RFC 9110, 11.6.2). It is either the
-   * {@code Bearer} value or the {@code Basic} password; the user name is ignored.
-   */
-  private static final class Credentials {
-    private static final String BEARER = "bearer ";
-    private static final String BASIC = "basic ";
-
-    private Credentials() {}
-
-    /**
-     * Returns the token, or empty if the header is absent, malformed or uses an unsupported scheme.
-     */
-    static Optional<String> of(RequestHeaders headers) {
-      return headers.first("Authorization").flatMap(Credentials::parse);
-    }
-
-    private static Optional<String> parse(String header) {
-      String scheme = header.substring(0, header.indexOf(' ') + 1).toLowerCase(Locale.ROOT);
-      String value = header.substring(scheme.length()).strip();
-      return switch (scheme) {
-        case BEARER -> Optional.of(value);
-        case BASIC -> password(value);
-        default -> Optional.empty();
-      };
-    }
-
-    private static Optional<String> password(String encoded) {
-      try {
-        String pair = new String(Base64.getDecoder().decode(encoded), UTF_8);
-        int colon = pair.indexOf(':');
-        return colon < 0 ? Optional.empty() : Optional.of(pair.substring(colon + 1));
-      } catch (IllegalArgumentException e) {
-        return Optional.empty();
-      }
-    }
   }
 }

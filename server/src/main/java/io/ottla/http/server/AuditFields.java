@@ -25,7 +25,8 @@ final class AuditFields {
           .build();
 
   /** The resources to which clients may send a webhook's URL, secret or headers. */
-  private static final Set<String> CONFIDENTIAL_RESOURCES = Set.of("webhook", "queue", "manifest");
+  private static final Set<String> CONFIDENTIAL_RESOURCES =
+      Set.of("webhook", "incoming-webhook", "queue", "manifest");
 
   /** Their only fields whose text is logged, so that a misspelled field is hidden too. */
   private static final Set<String> PUBLIC_FIELDS =
@@ -41,7 +42,11 @@ final class AuditFields {
           "id",
           "since",
           "until",
-          "forward_headers");
+          "forward_headers",
+          "verification",
+          "id_from",
+          "key_from",
+          "keep_headers");
 
   private AuditFields() {}
 

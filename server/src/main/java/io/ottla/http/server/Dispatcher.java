@@ -1,7 +1,6 @@
 package io.ottla.http.server;
 
 import io.helidon.common.buffers.DataReader;
-import io.helidon.http.HeaderNames;
 import io.helidon.http.Headers;
 import io.helidon.webserver.CloseConnectionException;
 import io.ottla.http.handler.audit.AuditEntries;
@@ -73,11 +72,16 @@ final class Dispatcher {
       new Permission.AllResources(Action.ADMINISTER);
 
   private static final int MAX_END_USER_BODY_BYTES = 16 * 1024;
+  private static final int ANONYMOUS_MEMORY_PERCENT = 25;
 
   private final HostCheck hostCheck;
   private final AuthenticationFilter authFilter;
   private final SlowClientMonitor slowClients;
   private final MemoryPool requestPool;
+
+  /** The part of {@link #requestPool} that the bodies of anonymous routes may occupy. */
+  private final MemoryPool anonymousPool;
+
   private final int maxBodyBytes;
   private final OpenStreams streams;
   private final StreamingRequestBody.BodyContext bodyContext;
@@ -115,6 +119,7 @@ final class Dispatcher {
     this.authFilter = authFilter;
     this.slowClients = slowClients;
     this.requestPool = requestPool;
+    this.anonymousPool = requestPool.share(ANONYMOUS_MEMORY_PERCENT);
     this.maxBodyBytes = maxBodyBytes;
     this.streams = streams;
     this.router = new NodeRouter(hostCheck);
@@ -444,6 +449,7 @@ final class Dispatcher {
       BodyHandler bodyHandler = selectHandler(found.route(), headers.all(), body);
       if (bodyHandler instanceof BodyHandler.Buffered(RequestHandler _, int maxBytes)
           && body.exists()) {
+        reader.setPool(found.route().isAnonymous() ? anonymousPool : requestPool);
         reader.read(body, Math.min(maxBytes, maxBodyBytesFor(exchange.principal)));
       }
       markReceived(client);
@@ -536,10 +542,16 @@ final class Dispatcher {
     if (!body.exists() && handlers.size() == 1) {
       return handlers.values().iterator().next();
     }
-    MediaType mediaType =
-        MediaType.of(headers.first(HeaderNames.CONTENT_TYPE).orElse(""), handlers.keySet());
+    MediaType mediaType = MediaType.of(headers, handlers.keySet());
     if (body.exists()) {
-      body.setEncoding(StreamingRequestBody.codingOf(headers));
+      StreamingRequestBody.Coding coding = StreamingRequestBody.codingOf(headers);
+      if (route.isAnonymous() && coding != StreamingRequestBody.Coding.IDENTITY) {
+        // A decoder would let anyone occupy much memory by sending a few bytes.
+        throw new ProblemException(
+            Problem.of(
+                415, "unsupported_encoding", "This route does not accept a Content-Encoding."));
+      }
+      body.setEncoding(coding);
     }
     return handlers.get(mediaType);
   }

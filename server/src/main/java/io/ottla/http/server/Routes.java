@@ -22,6 +22,7 @@ import io.ottla.http.handler.audit.CallerRoutes;
 import io.ottla.http.handler.backup.BackupRoutes;
 import io.ottla.http.handler.console.ConsoleFiles;
 import io.ottla.http.handler.console.GetConsole;
+import io.ottla.http.handler.incoming.IncomingWebhookRoutes;
 import io.ottla.http.handler.manifest.ManifestRoutes;
 import io.ottla.http.handler.metrics.GetMetrics;
 import io.ottla.http.handler.metrics.ServerCounts;
@@ -94,6 +95,7 @@ final class Routes {
     routes.addAll(new QueueKeyRoutes(services).routes());
     routes.addAll(new JobRoutes(services).routes());
     routes.addAll(new WebhookRoutes(services).routes());
+    routes.addAll(new IncomingWebhookRoutes(services).routes());
     routes.addAll(new ManifestRoutes(services).routes());
     routes.addAll(new HistoryRoutes(services).routes());
     routes.addAll(new PageRoutes(services).routes());

@@ -53,6 +53,9 @@ public record MemoryBudget(
   /** Footprint of a consumer registration on three replicas, excluding its group. */
   private static final int CONSUMER_BYTES = 1024;
 
+  /** Maximum footprint of an incoming webhook on three replicas, with its recent rejections. */
+  private static final int INCOMING_WEBHOOK_BYTES = 20 * 1024;
+
   /** Footprint of one partition replica: its log, file names and indexes. */
   private static final int PARTITION_REPLICA_BYTES = 3 * 1024;
 
@@ -151,6 +154,14 @@ public record MemoryBudget(
    */
   public long stateBytesFor(int currentBrokers) {
     return stateBytes + Math.max(0L, maxBrokers - currentBrokers) * BROKER_BYTES;
+  }
+
+  /**
+   * Returns the maximum number of incoming webhooks. They use the headroom, and at most a tenth as
+   * much memory as requests, which is 1% of the heap.
+   */
+  public int incomingWebhooks() {
+    return maxItems(requestBytes / 10, INCOMING_WEBHOOK_BYTES);
   }
 
   /** Returns a copy with the given broker limit. */

@@ -3,6 +3,7 @@ package io.ottla.platform.memory;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A heap quota from which requests reserve memory. The pool only does accounting and allocates
@@ -14,6 +15,7 @@ public final class MemoryPool {
 
   private final long limitBytes;
   private final Runnable reclaimer;
+  private final @Nullable MemoryPool parent;
   private final AtomicLong reservedBytes = new AtomicLong();
 
   /** Creates a pool with the given capacity. */
@@ -28,13 +30,24 @@ public final class MemoryPool {
    *     threads
    */
   public MemoryPool(long limitBytes, Runnable reclaimer) {
+    this(limitBytes, reclaimer, null);
+  }
+
+  private MemoryPool(long limitBytes, Runnable reclaimer, @Nullable MemoryPool parent) {
     this.limitBytes = limitBytes;
     this.reclaimer = reclaimer;
+    this.parent = parent;
+  }
+
+  /** Returns a pool that reserves from this one, up to a percentage of its capacity. */
+  public MemoryPool share(int percent) {
+    return new MemoryPool(limitBytes / 100 * percent, reclaimer, this);
   }
 
   /** Reserves memory without blocking. Returns false and reserves nothing if not enough is free. */
   public boolean tryReserve(long bytes) {
-    if (reservedBytes.addAndGet(bytes) <= limitBytes) {
+    if (reservedBytes.addAndGet(bytes) <= limitBytes
+        && (parent == null || parent.tryReserve(bytes))) {
       return true;
     }
     reservedBytes.addAndGet(-bytes);
@@ -66,6 +79,9 @@ public final class MemoryPool {
 
   /** Releases previously reserved memory. */
   public void release(long bytes) {
+    if (parent != null) {
+      parent.release(bytes);
+    }
     reservedBytes.addAndGet(-bytes);
   }
 

@@ -67,6 +67,9 @@ public enum ErrorCode {
   /** The job cannot be changed, because it is in flight or has no attempts left. */
   JOB_NOT_WAITING(Category.CONFLICT, false),
   TOO_MANY_QUEUES(Category.LIMIT_REACHED, false),
+  INCOMING_WEBHOOK_NOT_FOUND(Category.NOT_FOUND, false),
+  INCOMING_WEBHOOK_EXISTS(Category.CONFLICT, false),
+  TOO_MANY_INCOMING_WEBHOOKS(Category.LIMIT_REACHED, false),
   TOO_MANY_DELAYED(Category.LIMIT_REACHED, true),
   TOO_MANY_TRANSACTIONS(Category.LIMIT_REACHED, true),
   NOT_ASSIGNED(Category.CONFLICT, false),

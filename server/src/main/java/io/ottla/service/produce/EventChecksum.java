@@ -6,6 +6,7 @@ import io.ottla.storage.record.DueTime;
 import io.ottla.storage.record.Header;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.zip.CRC32;
 import java.util.zip.CRC32C;
 import java.util.zip.Checksum;
@@ -45,8 +46,9 @@ final class EventChecksum {
     add(event.key());
     add(event.value());
     addLong(event.timestampMs());
-    addInt(event.headers().size());
-    for (Header header : event.headers()) {
+    List<Header> headers = event.ownHeaders();
+    addInt(headers.size());
+    for (Header header : headers) {
       add(ByteBuffer.wrap(header.name().getBytes(StandardCharsets.UTF_8)));
       add(header.value() == null ? null : ByteBuffer.wrap(header.value()));
     }

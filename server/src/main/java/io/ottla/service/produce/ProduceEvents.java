@@ -117,6 +117,24 @@ public final class ProduceEvents {
         .then(partitioned -> append(topicRef, request, partitioned, deadlineNanos));
   }
 
+  /**
+   * Like {@link #produce(ProduceRequest)}, but fails unless all events are committed. For senders
+   * that do not read per-event results. The request may have no events.
+   */
+  public ServiceResult<ProduceResult> produceAll(ProduceRequest request) {
+    if (request.events().isEmpty()) {
+      return resolver
+          .topic(request.cluster(), request.topic())
+          .map(_ -> new ProduceResult(request.topic(), List.of()));
+    }
+    return produce(request)
+        .then(
+            result ->
+                result.allCommitted()
+                    ? ServiceResult.ok(result)
+                    : ServiceResult.rejected(result.error().orElseThrow().possiblyAppended()));
+  }
+
   private ServiceResult<ProduceResult> append(
       TopicRef topicRef,
       ProduceRequest request,

@@ -7,6 +7,7 @@ import io.ottla.storage.record.Header;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
@@ -34,16 +35,21 @@ final class ContentTypes {
    * Returns the event's last valid {@code content-type} header, or else a type that fits the body.
    */
   static String of(List<Header> headers, byte[] body) {
+    return declaredIn(headers).orElseGet(() -> detect(body));
+  }
+
+  /** Returns the event's last valid {@code content-type} header. */
+  static Optional<String> declaredIn(List<Header> headers) {
     for (Header header : headers.reversed()) {
       byte[] value = header.value();
       if (value != null && header.name().equalsIgnoreCase("content-type")) {
         String type = new String(value, ISO_8859_1);
         if (MEDIA_TYPE.matcher(type).matches()) {
-          return type;
+          return Optional.of(type);
         }
       }
     }
-    return detect(body);
+    return Optional.empty();
   }
 
   private static String detect(byte[] body) {

@@ -97,8 +97,7 @@ final class RequestHeaders {
       }
       String name = header.name().toLowerCase(Locale.ROOT);
       if (CLOUD_EVENT_ATTRIBUTE.matcher(name).matches()) {
-        // See the HTTP protocol binding of CloudEvents 1.0.2, section 3.1.3.2.
-        headers.put(name.replace('_', '-'), percentEncode(value, " \"%"));
+        headers.put(name.replace('_', '-'), encodeAttribute(value));
       }
       if (TRACE_CONTEXT.contains(name)
           || forwardedNames.stream().anyMatch(name::equalsIgnoreCase)) {
@@ -107,6 +106,15 @@ final class RequestHeaders {
       }
     }
     return withinSizeLimit(headers);
+  }
+
+  /**
+   * Encodes a value for the HTTP protocol binding of CloudEvents 1.0.2, section 3.1.3.2. Inner
+   * spaces are not encoded: that makes no difference to a receiver that decodes, and the Java SDK
+   * does not.
+   */
+  private static String encodeAttribute(byte[] value) {
+    return percentEncode(value, "\"%").replaceAll("^ | $", "%20");
   }
 
   private static Map<String, String> withinSizeLimit(Map<String, String> headers) {

@@ -50,7 +50,11 @@ record WebhookMessage(String id, Map<String, String> headers, byte[] body) {
     eventIdOf(record).ifPresent(eventId -> headers.put("ottla-id", percentEncode(eventId)));
     ByteBuffer value = record.value();
     byte[] body = value == null ? new byte[0] : toArray(value);
-    headers.put("Content-Type", ContentTypes.of(record.headers(), body));
+    // A detected type would add the attribute datacontenttype to a CloudEvent.
+    if (!headers.containsKey("ce-specversion")
+        || ContentTypes.declaredIn(record.headers()).isPresent()) {
+      headers.put("Content-Type", ContentTypes.of(record.headers(), body));
+    }
     return new WebhookMessage("msg_" + event.uid(), headers, body);
   }
 

@@ -56,6 +56,15 @@ public enum StateKind {
       ErrorCode.TOO_MANY_QUEUES,
       "delete unused queues"),
 
+  /** Incoming webhooks, which only operators create. */
+  INCOMING_WEBHOOKS(
+      "incoming_webhooks",
+      Scope.METADATA_GROUP,
+      Unit.COUNT,
+      HolderType.NONE,
+      ErrorCode.TOO_MANY_INCOMING_WEBHOOKS,
+      "delete unused incoming webhooks"),
+
   /** The sequence numbers of HTTP producers. */
   HTTP_PRODUCER_STATE(
       "http_producer_state",
@@ -267,7 +276,7 @@ public enum StateKind {
 
   /** Returns the lowest feature level at which this kind may be named on disk or to other nodes. */
   public int featureLevel() {
-    return this == WEBHOOK_ATTEMPTS ? 2 : 1;
+    return this == WEBHOOK_ATTEMPTS || this == INCOMING_WEBHOOKS ? 2 : 1;
   }
 
   /** Returns how to free space, as an imperative clause. */

@@ -25,6 +25,7 @@ import java.util.Optional;
  *     queues
  * @param rejectedTopics sorted by name, and omitted from the JSON if empty
  * @param phase empty for a permanent cluster
+ * @param incomingWebhooks sorted by name, and omitted from the JSON if empty
  */
 record ClusterState(
     @JsonProperty("applied_index") long appliedIndex,
@@ -49,4 +50,8 @@ record ClusterState(
     @JsonProperty("phase")
         @JacksonInject(value = "empty_optional", useInput = OptBoolean.TRUE)
         @JsonInclude(JsonInclude.Include.NON_ABSENT)
-        Optional<ClusterPhase> phase) {}
+        Optional<ClusterPhase> phase,
+    @JsonProperty("incoming_webhooks")
+        @JacksonInject(value = "empty_list", useInput = OptBoolean.TRUE)
+        @JsonInclude(JsonInclude.Include.NON_EMPTY)
+        List<IncomingWebhook> incomingWebhooks) {}

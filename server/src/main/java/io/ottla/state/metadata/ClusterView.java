@@ -22,7 +22,11 @@ public final class ClusterView {
       new ClusterView(
           0,
           new Settings(
-              Optional.empty(), StateLimits.UNLIMITED, ClusterPhase.PERMANENT, TreePMap.empty()),
+              Optional.empty(),
+              StateLimits.UNLIMITED,
+              ClusterPhase.PERMANENT,
+              TreePMap.empty(),
+              TreePMap.empty()),
           new Counters(0, 0, 0),
           new TopicIndex(
               TreePMap.empty(),
@@ -64,7 +68,8 @@ public final class ClusterView {
       Optional<ClusterIdentity> identity,
       StateLimits limits,
       ClusterPhase phase,
-      TreePMap<String, RejectedTopic> rejected) {}
+      TreePMap<String, RejectedTopic> rejected,
+      TreePMap<String, IncomingWebhook> incomingWebhooks) {}
 
   /** The id allocation and partition placement counters; see {@link ClusterState}. */
   record Counters(long consumersRegistered, long producersRegistered, long partitionsPlaced) {
@@ -161,11 +166,15 @@ public final class ClusterView {
     return settings.phase;
   }
 
-  /** Returns whether there is a user topic, a queue, or a registered producer or consumer. */
+  /**
+   * Returns whether there is a user topic, a queue, a webhook, or a registered producer or
+   * consumer.
+   */
   boolean hasUserObjects() {
     return !topics().stream().allMatch(Topic::internal)
         || !restoringTopics().isEmpty()
         || !queues().isEmpty()
+        || !incomingWebhooks().isEmpty()
         || !producers().isEmpty()
         || !consumers().isEmpty();
   }
@@ -337,6 +346,25 @@ public final class ClusterView {
     return new ClusterView(appliedIndex, settings, counters, topics, consumers, producers, updated);
   }
 
+  /** Returns the incoming webhook with this name, if there is one. */
+  public Optional<IncomingWebhook> incomingWebhook(String name) {
+    return Optional.ofNullable(settings.incomingWebhooks.get(name));
+  }
+
+  /** Returns all incoming webhooks, sorted by name. */
+  public Collection<IncomingWebhook> incomingWebhooks() {
+    return settings.incomingWebhooks.values();
+  }
+
+  /** Returns a copy in which the named webhook is set, or removed if {@code webhook} is empty. */
+  ClusterView withIncomingWebhook(String name, Optional<IncomingWebhook> webhook) {
+    TreePMap<String, IncomingWebhook> updated =
+        webhook.isPresent()
+            ? settings.incomingWebhooks.plus(name, webhook.get())
+            : settings.incomingWebhooks.minus(name);
+    return with(new Settings(identity(), limits(), phase(), settings.rejected, updated));
+  }
+
   Counters counters() {
     return counters;
   }
@@ -345,37 +373,29 @@ public final class ClusterView {
     return new ClusterView(index, settings, counters, topics, consumers, producers, queues);
   }
 
-  ClusterView with(ClusterIdentity newIdentity) {
+  private ClusterView with(Settings newSettings) {
     return new ClusterView(
-        appliedIndex,
-        new Settings(Optional.of(newIdentity), limits(), phase(), settings.rejected),
-        counters,
-        topics,
-        consumers,
-        producers,
-        queues);
+        appliedIndex, newSettings, counters, topics, consumers, producers, queues);
+  }
+
+  ClusterView with(ClusterIdentity newIdentity) {
+    return with(
+        new Settings(
+            Optional.of(newIdentity),
+            limits(),
+            phase(),
+            settings.rejected,
+            settings.incomingWebhooks));
   }
 
   ClusterView with(StateLimits newLimits) {
-    return new ClusterView(
-        appliedIndex,
-        new Settings(identity(), newLimits, phase(), settings.rejected),
-        counters,
-        topics,
-        consumers,
-        producers,
-        queues);
+    return with(
+        new Settings(identity(), newLimits, phase(), settings.rejected, settings.incomingWebhooks));
   }
 
   ClusterView with(ClusterPhase newPhase) {
-    return new ClusterView(
-        appliedIndex,
-        new Settings(identity(), limits(), newPhase, settings.rejected),
-        counters,
-        topics,
-        consumers,
-        producers,
-        queues);
+    return with(
+        new Settings(identity(), limits(), newPhase, settings.rejected, settings.incomingWebhooks));
   }
 
   ClusterView with(RejectedTopic topic) {
@@ -394,14 +414,7 @@ public final class ClusterView {
   }
 
   private ClusterView withRejected(TreePMap<String, RejectedTopic> rejected) {
-    return new ClusterView(
-        appliedIndex,
-        new Settings(identity(), limits(), phase(), rejected),
-        counters,
-        topics,
-        consumers,
-        producers,
-        queues);
+    return with(new Settings(identity(), limits(), phase(), rejected, settings.incomingWebhooks));
   }
 
   ClusterView with(Counters newCounters) {
@@ -492,7 +505,8 @@ public final class ClusterView {
         List.copyOf(topics.deleted.values()),
         List.copyOf(queues()),
         List.copyOf(settings.rejected.values()),
-        Optional.of(phase()).filter(phase -> phase != ClusterPhase.PERMANENT));
+        Optional.of(phase()).filter(phase -> phase != ClusterPhase.PERMANENT),
+        List.copyOf(incomingWebhooks()));
   }
 
   static ClusterView of(ClusterState state) {
@@ -519,6 +533,9 @@ public final class ClusterView {
     }
     for (Queue queue : state.queues()) {
       view = view.withQueue(queue.name(), Optional.of(queue));
+    }
+    for (IncomingWebhook webhook : state.incomingWebhooks()) {
+      view = view.withIncomingWebhook(webhook.name(), Optional.of(webhook));
     }
     for (Consumer consumer : state.consumers()) {
       view = view.with(consumer);

@@ -266,6 +266,20 @@ public sealed interface MetadataCommand {
       implements MetadataCommand {}
 
   /**
+   * Creates, updates or deletes an incoming webhook with compare-and-set semantics. Requires
+   * feature level 2.
+   *
+   * @param expected the expected current webhook, or empty if it must not exist
+   * @param replacement the new webhook, or empty to delete it
+   */
+  @JsonTypeName("replace_incoming_webhook")
+  record ReplaceIncomingWebhook(
+      @JsonProperty("name") String name,
+      @JsonProperty("expected") Optional<IncomingWebhook> expected,
+      @JsonProperty("replacement") Optional<IncomingWebhook> replacement)
+      implements MetadataCommand {}
+
+  /**
    * Applies the next cell split: sets the new identity, and distributes each data group's
    * partitions among that group and its children. Idempotent.
    */

@@ -104,6 +104,10 @@ public sealed interface MetadataResult {
   @JsonTypeName("queue_replaced")
   record QueueReplaced(boolean succeeded) implements MetadataResult {}
 
+  /** Like {@link QueueReplaced}, for an incoming webhook. */
+  @JsonTypeName("incoming_webhook_replaced")
+  record IncomingWebhookReplaced(boolean succeeded) implements MetadataResult {}
+
   /** The limits were replaced. */
   @JsonTypeName("limits_set")
   record LimitsSet() implements MetadataResult {}

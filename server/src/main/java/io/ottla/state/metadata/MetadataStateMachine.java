@@ -176,6 +176,7 @@ public final class MetadataStateMachine implements ReplicatedState {
 
       case MetadataCommand.PutTopics put -> putTopics(view, put.topics());
       case MetadataCommand.ReplaceQueue replace -> replaceQueue(view, replace);
+      case MetadataCommand.ReplaceIncomingWebhook replace -> replaceIncomingWebhook(view, replace);
       case SkipIds skip ->
           new Transition(
               view.with(view.counters().atLeast(skip.consumers(), skip.producers())),
@@ -338,6 +339,15 @@ public final class MetadataStateMachine implements ReplicatedState {
       updated = replaced.map(updated::without).orElse(updated).with(topic);
     }
     return new Transition(updated, new MetadataResult.TopicsRestored());
+  }
+
+  private static Transition replaceIncomingWebhook(
+      ClusterView view, MetadataCommand.ReplaceIncomingWebhook command) {
+    Optional<IncomingWebhook> current = view.incomingWebhook(command.name());
+    boolean matches = current.equals(command.expected()) || current.equals(command.replacement());
+    return new Transition(
+        matches ? view.withIncomingWebhook(command.name(), command.replacement()) : view,
+        new MetadataResult.IncomingWebhookReplaced(matches));
   }
 
   private static Transition replaceQueue(ClusterView view, MetadataCommand.ReplaceQueue command) {

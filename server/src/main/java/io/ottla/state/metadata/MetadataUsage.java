@@ -45,6 +45,8 @@ public final class MetadataUsage {
       case MetadataCommand.RegisterConsumer register ->
           checkRegistration(
               StateKind.CONSUMERS, before, register.owner(), before.consumers().size());
+      case MetadataCommand.ReplaceIncomingWebhook _ ->
+          checkGrowth(StateKind.INCOMING_WEBHOOKS, before, after);
       case MetadataCommand.PutTopics _, MetadataCommand.UnregisterConsumer _ -> Optional.empty();
       default ->
           checkPartitions(before, after)
@@ -100,6 +102,7 @@ public final class MetadataUsage {
       case CONSUMERS -> byOwner(view.consumers(), Consumer::owner, _ -> 1);
       case QUEUES -> new TreeMap<>(view.queueIndex().usageByOwner());
       case QUEUE_PARTITIONS -> queuePartitionsByOwner(view);
+      case INCOMING_WEBHOOKS -> new TreeMap<>(Map.of("", (long) view.incomingWebhooks().size()));
       default -> throw new IllegalArgumentException("not stored in the metadata: " + kind);
     };
   }

@@ -14,6 +14,7 @@ import io.ottla.replication.rpc.PeerServer;
 import io.ottla.replication.rpc.RpcCodec;
 import io.ottla.replication.rpc.RpcDispatcher;
 import io.ottla.replication.rpc.RpcRequest;
+import io.ottla.service.incoming.RequestSummary;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.GroupTable;
 import io.ottla.state.limit.StateKind;
@@ -82,6 +83,9 @@ class LargestMessagesTest {
     // Buckets, corrupt ranges, aborted ranges and recent attempts each have a fixed limit.
     add(MessageShape.of(10_000), "histogram segment_digest plan_trim webhook_sender_state");
     add(MessageShape.of(StateKind.values().length, StateUsage.MAX_HOLDERS), "state_usage");
+    add(
+        MessageShape.of(LIMITS.of(StateKind.INCOMING_WEBHOOKS), RequestSummary.MAX_REJECTIONS),
+        "incoming_webhook_requests");
     add(MessageShape.of(SEGMENTS), "list_segments segment_layout");
     add(MessageShape.of(PARTITIONS), "hold_partitions replica_extents traffic_counters");
     add(MessageShape.of(PARTITIONS), "check_total_added_partitions");

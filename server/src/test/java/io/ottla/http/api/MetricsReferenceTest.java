@@ -81,6 +81,12 @@ class MetricsReferenceTest {
     api.post("/queue", "{\"name\":\"q\",\"topics\":[\"liked\"]}").ok(201);
     api.post("/webhook", "{\"name\":\"w\",\"topics\":[\"liked\"],\"url\":\"http://127.0.0.1:1\"}")
         .ok(201);
+    api.post(
+            "/incoming-webhook",
+            """
+            {"name":"i","topic":"liked","verification":"github","secret":"0123456789abcdef"}
+            """)
+        .ok(201);
     SERVER.setKafkaStats(
         new KafkaStats(
             1,

@@ -131,6 +131,12 @@ class PermissionsTest {
       POST /webhook/billing/test | o
       POST /webhook/billing/resend | o
       GET /webhook/billing/attempts | or
+      POST /incoming-webhook {} | o
+      GET /incoming-webhook | odrws
+      GET /incoming-webhook/none | odrws
+      PATCH /incoming-webhook/none | o
+      DELETE /incoming-webhook/none | o
+      POST /ingest/none | odrwsn
       POST /token {} |
       GET /token |
       DELETE /token/none |

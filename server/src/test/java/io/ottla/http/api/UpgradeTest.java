@@ -194,6 +194,16 @@ class UpgradeTest {
     assertThat(FeatureLevel.requiredBy(Permissions.parse("webhook:t"))).isGreaterThan(OLD_LEVEL);
   }
 
+  @Test
+  @Order(1)
+  void incomingWebhookIsRejectedBeforeTheUpgrade() {
+    awaitLevel(OLD_LEVEL);
+
+    assertThat(post("/incoming-webhook", "{\"name\":\"in\",\"topic\":\"t\"}").text())
+        .contains("feature upgrade");
+    assertThat(nodes.api(1).get("/limits").text()).doesNotContain("incoming_webhooks");
+  }
+
   private static RaftBroker raftBroker(int node) {
     return nodes
         .deployment(node)

@@ -423,7 +423,7 @@ class WebhooksTest {
     assertThat(
             Stream.of("ottla-id", "traceparent", "tracestate", "ce-source", "ce-subject")
                 .map(headers::getFirst))
-        .containsExactly("order%201", traceparent, "a=1, b=2", "/shop:1", "Euro%20%E2%82%AC");
+        .containsExactly("order%201", traceparent, "a=1, b=2", "/shop:1", "Euro %E2%82%AC");
     assertThat(headers.get("internal")).isNull();
   }
 

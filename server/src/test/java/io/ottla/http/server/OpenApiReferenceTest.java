@@ -10,6 +10,7 @@ import io.ottla.http.routing.Request;
 import io.ottla.http.routing.RequestHandler;
 import io.ottla.http.routing.Route;
 import io.ottla.http.routing.Route.BodyHandler;
+import io.ottla.http.wire.head.MediaType;
 import io.ottla.http.wire.head.RequestHeaders;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.testkit.openapi.ApiDescription;
@@ -80,6 +81,9 @@ class OpenApiReferenceTest {
     try (EmptyDeployment deployment = new EmptyDeployment(directory.resolve("fields"))) {
       for (Route route : deployment.routes()) {
         Set<String> documented = fieldsOf(nameOf(route));
+        if (route.handlers().containsKey(MediaType.ANY)) {
+          continue; // its handler parses fields only after it has verified a signature
+        }
         for (BodyHandler handling : route.handlers().values()) {
           for (String field : allowedFields(handling)) {
             checked.add(field);

@@ -129,6 +129,9 @@ class ForeignObjectsTest {
       POST /webhook/victim-hook/test
       POST /webhook/victim-hook/resend {'since':0}
       GET /webhook/victim-hook/attempts
+      POST /incoming-webhook {'name':'mine','topic':'mine','verification':'github'}
+      PATCH /incoming-webhook/victim-incoming {'topic':'mine'}
+      DELETE /incoming-webhook/victim-incoming
       POST /token {'name':'victim','role':'admin'}
       GET /token
       DELETE /token/victim
@@ -161,6 +164,9 @@ class ForeignObjectsTest {
       GET /group/victim-group
       GET /queue
       GET /webhook
+      GET /incoming-webhook
+      GET /incoming-webhook/victim-incoming
+      POST /ingest/victim-incoming {}
       GET /node
       GET /
       GET /caller
@@ -212,6 +218,10 @@ class ForeignObjectsTest {
         "root",
         "POST /webhook"
             + " {'name':'victim-hook','topics':['victim-topic'],'from':'latest','url':'http://127.0.0.1:1'}");
+    server.ok(
+        "root",
+        "POST /incoming-webhook {'name':'victim-incoming','topic':'victim-topic',"
+            + "'verification':'password','secret':'victim-password-1'}");
     transactionalProducer =
         server.initProducerId("victim", samples("victim-topic", "").initTransactions());
     assertThat(server.kafkaError("victim", 12, samples("victim-topic", "").produce(true, 0)))

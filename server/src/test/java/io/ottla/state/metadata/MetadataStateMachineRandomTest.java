@@ -170,6 +170,7 @@ class MetadataStateMachineRandomTest {
             MetadataCommand.SetPhase _,
             MetadataCommand.PutTopics _,
             MetadataCommand.ReplaceQueue _,
+            MetadataCommand.ReplaceIncomingWebhook _,
             MetadataCommand.RecordRejectedTopic _ ->
             throw new AssertionError("not modeled: " + command);
         case MetadataCommand.CreateTopic create -> create(create, nowMs);

@@ -128,6 +128,10 @@ final class Attacker implements AutoCloseable {
           new Attack(this::widenQueue, 4)
               .rejectedWith("too_many_queues")
               .freedBy(() -> delete(queuePath(0)));
+      case INCOMING_WEBHOOKS ->
+          new Attack(this::createIncomingWebhook, 16)
+              .rejectedWith("too_many_incoming_webhooks")
+              .freedBy(() -> delete("/incoming-webhook/" + padded("incoming-0", "x")));
       case HTTP_PRODUCER_STATE ->
           new Attack(this::publishWithSequence, 16)
               .rejectedWith("too_many_producers")
@@ -175,6 +179,22 @@ final class Attacker implements AutoCloseable {
   /** Uses the admin token, because no grant allows creating a topic. */
   private void createTopic(int number) throws Exception {
     check(server.createTopic("topic-" + number, WIDE_PARTITIONS));
+  }
+
+  /** Also needs the admin token. */
+  private void createIncomingWebhook(int number) throws Exception {
+    String pointer = padded("/", WIDE_CHAR);
+    ObjectNode request =
+        Api.object()
+            .put("name", padded("incoming-" + number, "x"))
+            .put("topic", NARROW_TOPIC)
+            .put("verification", "github")
+            .put("secret", padded("secret", "x"))
+            .put("id_from", pointer)
+            .put("key_from", pointer);
+    ArrayNode headers = request.putArray("keep_headers");
+    IntStream.range(0, 20).forEach(i -> headers.add(i + "x".repeat(98)));
+    check(admin.post("/incoming-webhook", request));
   }
 
   private long registerProducer(int number) throws Exception {

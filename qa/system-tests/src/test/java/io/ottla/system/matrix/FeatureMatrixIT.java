@@ -46,6 +46,7 @@ class FeatureMatrixIT {
     CHANGED_JOB(ChangedJobFeature::new),
     DEAD_LETTER(DeadLetterFeature::new),
     WEBHOOK(WebhookFeature::new),
+    INCOMING_WEBHOOK(IncomingWebhookFeature::new),
     EVENT_ID(EventIdFeature::new),
     FILTERED_READ(FilteredReadFeature::new),
     HTTP_TRANSACTION(HttpTransactionFeature::new),

@@ -80,6 +80,9 @@ final class CombinedWorkload implements AutoCloseable {
     }
     startReminders();
     startResends(server);
+    deployment.create(
+        "/topic", Api.object().put("name", WebhookProvider.NAME).put("partitions", 1));
+    publishers.add(startClient(WebhookProvider.NAME, WebhookProvider::new, () -> isPublishing));
     startClient("filtered-reader", FilteredReader::new, () -> isRunning);
     String servers = deployment.bootstrapServers();
     publishers.add(

@@ -45,6 +45,9 @@ public final class FeatureLevel {
   /** Webhook grants in the token file, endpoint settings, attempt logs and resending. */
   public static final int WEBHOOK_MANAGEMENT = Webhook.FEATURE_LEVEL;
 
+  /** Incoming webhooks in the metadata. */
+  public static final int INCOMING_WEBHOOKS = 2;
+
   /** The highest level that this build supports. */
   public static final int LATEST = TOPIC_SETTINGS;
 

@@ -74,14 +74,18 @@ public record ProduceQuery(
         fields.text("cluster"),
         fields.integer("timeout_ms", 1, MAX_TIMEOUT_MS),
         parseProducer(fields, headers),
-        fields.bool("trace").orElse(false) ? TraceHeaders.of(headers) : TraceHeaders.NONE,
+        TraceHeaders.of(fields, headers),
         IdempotencyKey.of(headers));
   }
 
-  /** Returns whether the headers contain a producer id, a sequence number or an idempotency key. */
+  /**
+   * Returns whether the headers contain a producer id, a sequence number, a trace context or an
+   * idempotency key.
+   */
   static boolean hasProduceHeaders(RequestHeaders headers) {
     return headers.first(PRODUCER_ID).isPresent()
         || headers.first(SEQUENCE).isPresent()
+        || headers.first(TraceHeaders.TRACE_PARENT_HEADER).isPresent()
         || headers.first(IdempotencyKey.HEADER).isPresent();
   }
 

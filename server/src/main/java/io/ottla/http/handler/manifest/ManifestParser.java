@@ -2,6 +2,7 @@ package io.ottla.http.handler.manifest;
 
 import io.ottla.http.codec.Fields;
 import io.ottla.http.handler.TopicRoutes;
+import io.ottla.http.handler.incoming.IncomingWebhookFields;
 import io.ottla.http.handler.queue.QueueRoutes;
 import io.ottla.http.handler.queue.WebhookRoutes;
 import io.ottla.http.json.InvalidJsonException;
@@ -27,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  * accept the same values. Scalars have no YAML type: {@code name: 2026} is a valid name. Stateless.
  */
 final class ManifestParser {
-  private static final KnownFields LISTS = KnownFields.of(Set.of("topics", "queues", "webhooks"));
+  private static final KnownFields LISTS =
+      KnownFields.of(Set.of("topics", "queues", "webhooks", "incoming_webhooks"));
   private static final KnownFields TOPIC_FIELDS = TopicRoutes.SETTING_FIELDS.and(Set.of("name"));
   private static final KnownFields DELIVERY_FIELDS =
       KnownFields.of(
@@ -70,7 +72,14 @@ final class ManifestParser {
         parseList(lists.get("queues"), QUEUE_FIELDS, queueLines, queueParser(false));
     List<QueueEntry> webhooks =
         parseList(lists.get("webhooks"), WEBHOOK_FIELDS, queueLines, queueParser(true));
-    return new Manifest(topics, Stream.concat(queues.stream(), webhooks.stream()).toList());
+    List<Manifest.IncomingWebhookEntry> incomingWebhooks =
+        parseList(
+            lists.get("incoming_webhooks"),
+            IncomingWebhookFields.CREATION,
+            new HashMap<>(),
+            ManifestParser::parseIncomingWebhook);
+    return new Manifest(
+        topics, Stream.concat(queues.stream(), webhooks.stream()).toList(), incomingWebhooks);
   }
 
   /**
@@ -118,6 +127,12 @@ final class ManifestParser {
       throws InvalidJsonException {
     return new TopicEntry(
         TopicRoutes.parseTopicRequest(fields, fields.requiredText("name")), location);
+  }
+
+  private static Manifest.IncomingWebhookEntry parseIncomingWebhook(
+      Fields fields, Location location) throws InvalidJsonException {
+    return new Manifest.IncomingWebhookEntry(
+        fields.requiredText("name"), IncomingWebhookFields.parse(fields), location);
   }
 
   private static EntryParser<QueueEntry> queueParser(boolean isWebhook) {

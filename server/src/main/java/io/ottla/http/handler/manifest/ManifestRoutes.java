@@ -71,7 +71,7 @@ public final class ManifestRoutes {
             isDryRun
                 ? manifests.dryRun(cluster, manifest)
                 : manifests.apply(cluster, manifest, allowsDataLoss));
-    int unchanged = manifest.topics().size() + manifest.queues().size() - changes.size();
+    int unchanged = manifest.size() - changes.size();
     return Reply.json(
         200, new ChangesJson(changes.stream().map(ChangeJson::of).toList(), unchanged));
   }

@@ -18,9 +18,11 @@ import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
 import io.ottla.service.admin.AdministerFeatures;
+import io.ottla.service.incoming.RequestSummary;
 import io.ottla.service.monitoring.ClusterStats;
 import io.ottla.service.queue.ServedQueue;
 import io.ottla.service.webhook.Webhooks;
+import io.ottla.state.metadata.IncomingWebhook;
 import io.ottla.state.partition.LeaderReplica;
 import io.ottla.state.queue.QueueState.QueueCounts;
 import io.ottla.state.queue.ScanView.ScanCounts;
@@ -115,6 +117,7 @@ public final class GetMetrics implements RequestHandler {
       ServedQueue.batched(services.queues(Permissions.ALL, Action.DESCRIBE).listCached(cluster))
           .forEach(queue -> addQueue(scrape, queue));
       addTransactions(scrape, cluster);
+      addIncomingWebhooks(scrape, cluster);
     }
     services
         .transactionCounts()
@@ -193,6 +196,16 @@ public final class GetMetrics implements RequestHandler {
         .forEach((code, count) -> scrape.add(Metric.PROBLEMS, count.sum(), code));
     scrape.add(Metric.CONNECTIONS, counts.connections());
     scrape.add(Metric.STREAMS, counts.streams());
+  }
+
+  private void addIncomingWebhooks(Scrape scrape, ServingCluster cluster) {
+    Metric metric = Metric.INCOMING_WEBHOOK_REQUESTS;
+    for (IncomingWebhook webhook : cluster.view().incomingWebhooks()) {
+      RequestSummary requests = services.incomingWebhooks().statistics().onThisNode(webhook.id());
+      scrape.add(metric, requests.accepted(), cluster.name(), webhook.name(), "accepted");
+      scrape.add(metric, requests.repeated(), cluster.name(), webhook.name(), "repeated");
+      scrape.add(metric, requests.rejected(), cluster.name(), webhook.name(), "rejected");
+    }
   }
 
   private static void addWebhookSenders(Scrape scrape, Webhooks.SenderStatistics senders) {

@@ -46,6 +46,13 @@ enum Metric {
       "cluster",
       "queue",
       "state"),
+  INCOMING_WEBHOOK_REQUESTS(
+      COUNTER,
+      "ottla_incoming_webhook_requests_total",
+      "Requests to an incoming webhook, by outcome: accepted, repeated or rejected.",
+      "cluster",
+      "webhook",
+      "outcome"),
   WEBHOOK_REQUESTS(
       COUNTER,
       "ottla_webhook_requests_total",

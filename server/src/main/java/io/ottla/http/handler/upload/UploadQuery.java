@@ -52,10 +52,13 @@ record UploadQuery(StreamRequest streamRequest, LineParser parser) {
       throws InvalidJsonException {
     Fields fields = request.queryFields(allowedFields);
     ProduceQuery query = ProduceQuery.parse(fields, request.headers());
+    LineParser parser = query.idempotencyKey().applyTo(createParser(fields, modeField));
+    // Imported events do not belong to the trace of the request that uploads them.
+    boolean isImport = modeField.equals(LINES) || fields.hasText(modeField, "dump");
     return new UploadQuery(
         new StreamRequest(
             query.cluster(), fields.requiredText("topic"), query.timeout(), query.producer()),
-        query.trace().applyTo(query.idempotencyKey().applyTo(createParser(fields, modeField))));
+        isImport && !fields.has("trace") ? parser : query.trace().applyTo(parser));
   }
 
   private static LineParser createParser(Fields fields, String modeField)

@@ -29,13 +29,18 @@ public final class BodyReader implements AutoCloseable {
 
   private static final byte[] EMPTY = new byte[0];
 
-  private final MemoryPool memory;
+  private MemoryPool memory;
   private byte[] bytes = EMPTY;
   private int lengthBytes;
   private long reservedBytes;
 
   public BodyReader(MemoryPool memory) {
     this.memory = memory;
+  }
+
+  /** Replaces the pool from which memory is reserved. Must be called before {@link #read}. */
+  public void setPool(MemoryPool pool) {
+    memory = pool;
   }
 
   /** Returns the buffer, whose first {@link #lengthBytes} bytes are the body. */

@@ -246,7 +246,7 @@ public final class StreamingRequestBody implements ByteSource, AutoCloseable {
   }
 
   /** The supported values of {@code Content-Encoding}. */
-  enum Coding {
+  public enum Coding {
     IDENTITY,
     GZIP,
     DEFLATE,

@@ -1,5 +1,8 @@
 package io.ottla.http.wire.head;
 
+import io.helidon.http.HeaderName;
+import io.helidon.http.HeaderNames;
+import io.helidon.http.Headers;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.platform.result.ServiceError;
@@ -15,7 +18,17 @@ public enum MediaType {
   /** One JSON value per line. */
   NDJSON("application/x-ndjson"),
   /** Arbitrary binary data. */
-  BYTES("application/octet-stream");
+  BYTES("application/octet-stream"),
+
+  /** CloudEvents in any content mode. In binary mode, the body can have any media type. */
+  CLOUD_EVENTS("application/cloudevents+json"),
+
+  /** Any body, from a third party whose requests the user cannot change. */
+  ANY("*/*");
+
+  private static final String CLOUD_EVENTS_PREFIX = "application/cloudevents";
+  private static final HeaderName CLOUD_EVENT_VERSION = HeaderNames.create("ce-specversion");
+  private static final HeaderName CLOUD_EVENT_ID = HeaderNames.create("ce-id");
 
   /**
    * Media types by name. Two client defaults are treated as JSON, so that no explicit header is
@@ -50,6 +63,32 @@ public enum MediaType {
 
   MediaType(String wireName) {
     this.wireName = wireName;
+  }
+
+  /** Returns whether a request is meant to contain CloudEvents. They may still be invalid. */
+  public static boolean isCloudEvent(Headers headers) {
+    return headers.contains(CLOUD_EVENT_VERSION)
+        || headers.contains(CLOUD_EVENT_ID)
+        || isCloudEventFormat(headers.first(HeaderNames.CONTENT_TYPE).orElse(""));
+  }
+
+  /** Returns whether a content type indicates the structured or batched mode of CloudEvents. */
+  public static boolean isCloudEventFormat(String contentType) {
+    return contentType.regionMatches(true, 0, CLOUD_EVENTS_PREFIX, 0, CLOUD_EVENTS_PREFIX.length());
+  }
+
+  /**
+   * Selects one of the media types that a route accepts.
+   *
+   * @throws ProblemException with status 415 if none fits the request
+   */
+  public static MediaType of(Headers headers, Set<MediaType> accepted) throws ProblemException {
+    if (accepted.contains(ANY)) {
+      return ANY;
+    }
+    return accepted.contains(CLOUD_EVENTS) && isCloudEvent(headers)
+        ? CLOUD_EVENTS
+        : of(headers.first(HeaderNames.CONTENT_TYPE).orElse(""), accepted);
   }
 
   /**

@@ -3,6 +3,7 @@ package io.ottla.service.admin.manifest;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.security.authorization.Owner;
 import io.ottla.service.admin.Topics;
+import io.ottla.service.incoming.IncomingWebhookUpdate;
 import io.ottla.service.webhook.WebhookUpdate;
 import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Queue.QueueSettings;
@@ -16,7 +17,18 @@ import java.util.function.UnaryOperator;
  *
  * @param queues the queues and webhooks, which share one namespace
  */
-public record Manifest(List<TopicEntry> topics, List<QueueEntry> queues) {
+public record Manifest(
+    List<TopicEntry> topics, List<QueueEntry> queues, List<IncomingWebhookEntry> incomingWebhooks) {
+
+  /** Returns the number of declared resources. */
+  public int size() {
+    return topics.size() + queues.size() + incomingWebhooks.size();
+  }
+
+  /** A declared incoming webhook. */
+  public record IncomingWebhookEntry(
+      String name, IncomingWebhookUpdate update, Location location) {}
+
   /** A declared topic. */
   public record TopicEntry(Topics.TopicRequest request, Location location) {}
 

@@ -2,6 +2,7 @@ package io.ottla.service.admin.manifest;
 
 import io.ottla.security.authorization.Owner;
 import io.ottla.service.admin.TopicSettings;
+import io.ottla.state.metadata.IncomingWebhook;
 import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Queue.QueueSettings;
 import io.ottla.state.metadata.TopicConfig;
@@ -14,7 +15,7 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Converts topics and queues to the fields of a manifest, in display order. Stateless.
+ * Converts resources to the fields of a manifest, in display order. Stateless.
  *
  * <p>Invariant: {@code all} includes everything that a manifest can change, because a resource
  * whose fields are equal is not updated.
@@ -82,6 +83,20 @@ final class ManifestFields {
     fields.put("retry_backoff_ms", settings.retry().backoffMs());
     fields.put("retry_backoff_max_ms", settings.retry().backoffMaxMs());
     fields.put("paused", settings.paused());
+    return fields;
+  }
+
+  static Map<String, Object> all(IncomingWebhook webhook) {
+    Map<String, Object> fields = new LinkedHashMap<>();
+    fields.put("topic", webhook.topic());
+    fields.put("verification", webhook.verification().text());
+    fields.put(SECRET, webhook.secrets().current());
+    if (webhook.verification().signsTimestamp()) {
+      fields.put("tolerance_ms", webhook.toleranceMs());
+    }
+    fields.put("id_from", webhook.mapping().idFrom().orElse(""));
+    fields.put("key_from", webhook.mapping().keyFrom().orElse(""));
+    fields.put("keep_headers", webhook.mapping().keepHeaders());
     return fields;
   }
 

@@ -10,12 +10,14 @@ import io.ottla.service.admin.Topics;
 import io.ottla.service.admin.Topics.TopicRequest;
 import io.ottla.service.admin.manifest.Manifest.QueueEntry;
 import io.ottla.service.admin.manifest.Manifest.TopicEntry;
+import io.ottla.service.incoming.IncomingWebhooks;
 import io.ottla.service.queue.Queues;
 import io.ottla.service.queue.ScannedQueues;
 import io.ottla.service.queue.ServedQueue;
 import io.ottla.service.webhook.Webhooks;
 import io.ottla.state.limit.LimitExceeded;
 import io.ottla.state.metadata.ClusterView;
+import io.ottla.state.metadata.IncomingWebhook;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataResult;
 import io.ottla.state.metadata.MetadataStateMachine;
@@ -43,6 +45,7 @@ final class ManifestPlanner {
   private final Topics topics;
   private final Queues queues;
   private final Webhooks webhooks;
+  private final IncomingWebhooks incomingWebhooks;
   private final Optional<ServingCluster> cluster;
   private final boolean isDev;
   private final List<Step> steps = new ArrayList<>();
@@ -70,12 +73,14 @@ final class ManifestPlanner {
       Topics topics,
       Queues queues,
       Webhooks webhooks,
+      IncomingWebhooks incomingWebhooks,
       Optional<ServingCluster> cluster,
       ClusterView view,
       boolean isDev) {
     this.topics = topics;
     this.queues = queues;
     this.webhooks = webhooks;
+    this.incomingWebhooks = incomingWebhooks;
     this.cluster = cluster;
     this.view = view;
     this.isDev = isDev;
@@ -89,6 +94,9 @@ final class ManifestPlanner {
     }
     for (QueueEntry entry : manifest.queues()) {
       result = result.then(_ -> planQueue(entry).mapError(entry.location()::locate));
+    }
+    for (Manifest.IncomingWebhookEntry entry : manifest.incomingWebhooks()) {
+      result = result.then(_ -> planIncomingWebhook(entry).mapError(entry.location()::locate));
     }
     return result.map(_ -> List.copyOf(steps));
   }
@@ -268,6 +276,24 @@ final class ManifestPlanner {
     List<Queue.QueueSource> sources = new ArrayList<>(queue.sources());
     sources.add(new Queue.QueueSource(0, name, topic.id(), List.of()));
     return ServiceResult.ok(queue.with(sources));
+  }
+
+  private ServiceResult<Done> planIncomingWebhook(Manifest.IncomingWebhookEntry entry) {
+    String name = entry.name();
+    Optional<IncomingWebhook> before = view.incomingWebhook(name);
+    Supplier<ServiceResult<?>> action =
+        () ->
+            before.isPresent()
+                ? incomingWebhooks.alter(cluster.orElseThrow(), name, entry.update())
+                : incomingWebhooks.create(cluster.map(ServingCluster::name), name, entry.update());
+    return incomingWebhooks
+        .preview(view, name, entry.update())
+        .then(
+            after ->
+                add(
+                    new Step(
+                        ResourceChange.ofIncomingWebhook(before, after), entry.location(), action),
+                    new MetadataCommand.ReplaceIncomingWebhook(name, before, Optional.of(after))));
   }
 
   /** Adds the step, unless it changes nothing or its command exceeds a limit. */

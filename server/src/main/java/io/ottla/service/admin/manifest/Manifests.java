@@ -1,5 +1,7 @@
 package io.ottla.service.admin.manifest;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.platform.result.ErrorCode;
@@ -7,9 +9,11 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.admin.Topics;
 import io.ottla.service.admin.manifest.ManifestPlanner.Step;
+import io.ottla.service.incoming.IncomingWebhooks;
 import io.ottla.service.queue.Queues;
 import io.ottla.service.webhook.Webhooks;
 import io.ottla.state.metadata.ClusterView;
+import io.ottla.state.metadata.IncomingWebhook;
 import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Topic;
 import java.util.ArrayList;
@@ -33,12 +37,19 @@ public final class Manifests {
   private final Topics topics;
   private final Queues queues;
   private final Webhooks webhooks;
+  private final IncomingWebhooks incomingWebhooks;
 
-  public Manifests(Deployment deployment, Topics topics, Queues queues, Webhooks webhooks) {
+  public Manifests(
+      Deployment deployment,
+      Topics topics,
+      Queues queues,
+      Webhooks webhooks,
+      IncomingWebhooks incomingWebhooks) {
     this.deployment = deployment;
     this.topics = topics;
     this.queues = queues;
     this.webhooks = webhooks;
+    this.incomingWebhooks = incomingWebhooks;
   }
 
   /** Returns the changes that {@link #apply} would make if data loss were allowed. */
@@ -91,7 +102,13 @@ public final class Manifests {
 
   private ManifestPlanner planner(Optional<ServingCluster> cluster, ClusterView view) {
     return new ManifestPlanner(
-        topics, queues, webhooks, cluster, view, deployment.defaultCluster().isDev());
+        topics,
+        queues,
+        webhooks,
+        incomingWebhooks,
+        cluster,
+        view,
+        deployment.defaultCluster().isDev());
   }
 
   /** Resolves a cluster whose view is current, because a stale one could hide a difference. */
@@ -155,7 +172,9 @@ public final class Manifests {
   public record Export(
       List<Map<String, Object>> topics,
       List<Map<String, Object>> queues,
-      List<Map<String, Object>> webhooks) {}
+      List<Map<String, Object>> webhooks,
+      @JsonProperty("incoming_webhooks") @JsonInclude(JsonInclude.Include.NON_EMPTY)
+          List<Map<String, Object>> incomingWebhooks) {}
 
   /**
    * Exports one snapshot of a cluster's metadata, without internal topics.
@@ -174,7 +193,8 @@ public final class Manifests {
   }
 
   private static Export export(ClusterView view, boolean withUrls, boolean withSecrets) {
-    var export = new Export(new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
+    var export =
+        new Export(new ArrayList<>(), new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
     for (Topic topic : view.topics()) {
       if (!topic.internal()) {
         export
@@ -198,6 +218,13 @@ public final class Manifests {
       }
       var list = queue.webhook().isPresent() ? export.webhooks() : export.queues();
       list.add(entry);
+    }
+    for (IncomingWebhook webhook : view.incomingWebhooks()) {
+      Map<String, Object> entry = named(webhook.name(), ManifestFields.all(webhook));
+      if (!withSecrets) {
+        entry.remove(ManifestFields.SECRET);
+      }
+      export.incomingWebhooks().add(entry);
     }
     return export;
   }

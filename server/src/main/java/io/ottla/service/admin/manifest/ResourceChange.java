@@ -1,5 +1,6 @@
 package io.ottla.service.admin.manifest;
 
+import io.ottla.state.metadata.IncomingWebhook;
 import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.metadata.TopicConfig;
@@ -17,7 +18,7 @@ import java.util.stream.Stream;
  * The difference between a declared resource and its present state. Contains no secrets, so it may
  * be shown and logged. Immutable.
  *
- * @param kind {@code topic}, {@code queue} or {@code webhook}
+ * @param kind {@code topic}, {@code queue}, {@code webhook} or {@code incoming_webhook}
  * @param fields the fields that differ; empty if the resource is unchanged
  */
 public record ResourceChange(
@@ -51,6 +52,15 @@ public record ResourceChange(
         before.name(),
         false,
         compare(ManifestFields.all(before), ManifestFields.all(after), losingData));
+  }
+
+  static ResourceChange ofIncomingWebhook(Optional<IncomingWebhook> before, IncomingWebhook after) {
+    Map<String, Object> oldFields = before.map(ManifestFields::all).orElse(Map.of());
+    return new ResourceChange(
+        "incoming_webhook",
+        after.name(),
+        before.isEmpty(),
+        compare(oldFields, ManifestFields.all(after), Set.of()));
   }
 
   private static Set<String> fieldsThatLoseData(TopicConfig before, TopicConfig after) {

@@ -51,6 +51,8 @@ tags:
   - name: Webhooks
     description: |
       A webhook is a queue whose events the server posts to an HTTP endpoint. Its dead letters are managed through the queue routes.
+  - name: Incoming webhooks
+    description: A provider such as GitHub or Stripe publishes to a topic, with a signature in place of a token.
   - name: Tokens
     description: A server started with a token file requires a token with every request. Only administrators can manage tokens.
   - name: Operating
@@ -859,6 +861,8 @@ paths:
         - `application/x-ndjson`: any number of events, one per line. They are committed as they arrive. `topic` is in the query.
         - `application/octet-stream`: the value of one event. `topic`, `key`, `partition` and `timestamp` are in the query. Request headers
           `Ottla-Header-<Name>` become event headers.
+        - CloudEvents 1.0: `application/cloudevents+json`, `application/cloudevents-batch+json`, or any type with a `ce-specversion` header.
+          `topic` is in the query. The data becomes the value, and the attributes become `ce_` headers.
 
         Every error response includes `appended`: `false` if this request appends nothing, and `"unknown"` if events may have been
         appended. To retry safely, give each event an `id`, or the request an `Idempotency-Key`. Each partition deduplicates ids for 24
@@ -898,8 +902,10 @@ paths:
           schema: {type: integer, format: int64, minimum: 0}
         - name: trace
           in: query
-          description: Whether to copy the request headers `traceparent` and `X-Request-Id` to the events
-          schema: {type: boolean, default: false}
+          description: |
+            By default, the request headers `traceparent` and `tracestate` are copied to the first 1,000 events, except for NDJSON and
+            dumps. `true` also copies `traceparent` and `X-Request-Id` to all events of any body. `false` copies nothing.
+          schema: {type: boolean}
         - name: results
           in: query
           description: 'For a list of `events`: whether results are reported per event or per partition. Default: `events`.'
@@ -2052,7 +2058,7 @@ paths:
                       required: [action, kind, name, fields]
                       properties:
                         action: {enum: [create, update]}
-                        kind: {enum: [topic, queue, webhook]}
+                        kind: {enum: [topic, queue, webhook, incoming_webhook]}
                         name: {type: string}
                         fields:
                           type: array
@@ -2079,14 +2085,21 @@ paths:
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [data_loss_not_allowed, topic_exists, queue_exists, group_protocol]
+              x-codes: [data_loss_not_allowed, topic_exists, queue_exists, incoming_webhook_exists, group_protocol]
         '422':
           description: A topic cannot have the declared settings
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [partitions_cannot_shrink, compression_unavailable, topic_compacted, delay_exceeds_retention]
-        '429': {$ref: '#/components/responses/TooManyPartitions'}
+        '429':
+          description: The declared resources exceed a limit
+          headers:
+            Retry-After: {$ref: '#/components/headers/Retry-After'}
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [too_many_groups, too_many_incoming_webhooks, too_many_partitions, too_many_queues]
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         '507': {$ref: '#/components/responses/DiskFull'}
@@ -2931,6 +2944,186 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
 
+  /incoming-webhook:
+    post:
+      operationId: createIncomingWebhook
+      tags: [Incoming webhooks]
+      summary: Create an incoming webhook
+      description: Requires the operator role and feature level 2.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/NewIncomingWebhook'}
+            example: {name: github, topic: liked, verification: github, secret: the-secret-that-github-has}
+      responses:
+        '201':
+          description: The incoming webhook
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/IncomingWebhook'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/TopicNotFound'}
+        '409':
+          description: '`incoming_webhook_exists`'
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [incoming_webhook_exists]
+        '429':
+          description: '`too_many_incoming_webhooks`'
+          headers:
+            Retry-After: {$ref: '#/components/headers/Retry-After'}
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [too_many_incoming_webhooks]
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+    get:
+      operationId: listIncomingWebhooks
+      tags: [Incoming webhooks]
+      summary: List incoming webhooks
+      description: Lists those whose topic the caller may describe, each with only its latest rejection.
+      parameters:
+        - $ref: '#/components/parameters/Cluster'
+        - name: topic
+          in: query
+          description: Only those that publish to this topic
+          schema: {type: string}
+      responses:
+        '200':
+          description: The incoming webhooks
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/IncomingWebhooks'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/ClusterNotFound'}
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
+  /ingest/{name}:
+    parameters:
+      - $ref: '#/components/parameters/IncomingWebhookName'
+      - $ref: '#/components/parameters/Cluster'
+    post:
+      operationId: ingest
+      tags: [Incoming webhooks]
+      summary: Receive a provider's request
+      description: |
+        Needs no token. The request is verified as the webhook's `verification` prescribes. The body, of any content type, becomes the value
+        of one event. CloudEvents are stored as by `POST /events`.
+      parameters:
+        - name: X-Hub-Signature-256
+          in: header
+          description: The signature for `github`. The other methods use `webhook-signature`, `Stripe-Signature` or `Authorization`.
+          schema: {type: string}
+          example: sha256=079238a1a6a93c71df90bbbffc67872e744c85662aaca78b503707b1b0715e35
+        - name: X-GitHub-Delivery
+          in: header
+          description: The default event id for `github`
+          schema: {type: string}
+          example: delivery-1
+      requestBody:
+        content:
+          application/octet-stream:
+            schema: {type: string, format: binary}
+            example: any body
+      responses:
+        '200':
+          description: All events are committed
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Ingested'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '401':
+          description: '`invalid_signature`: the signature or password is missing, wrong or too old'
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [invalid_signature]
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/IncomingWebhookNotFound'}
+        '413':
+          description: The body exceeds 4 MiB, or an event exceeds the topic's `max_record_bytes`
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [batch_too_large, body_too_large, record_too_large]
+        '422':
+          description: '`id_reused`, or `key_required` for a compacted topic'
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [id_reused, key_required]
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '507': {$ref: '#/components/responses/DiskFull'}
+        default: {$ref: '#/components/responses/GenericError'}
+
+  /incoming-webhook/{name}:
+    parameters:
+      - $ref: '#/components/parameters/IncomingWebhookName'
+      - $ref: '#/components/parameters/Cluster'
+    get:
+      operationId: getIncomingWebhook
+      tags: [Incoming webhooks]
+      summary: Describe an incoming webhook
+      responses:
+        '200':
+          description: The incoming webhook
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/IncomingWebhook'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/IncomingWebhookNotFound'}
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+    patch:
+      operationId: updateIncomingWebhook
+      tags: [Incoming webhooks]
+      summary: Change an incoming webhook, or rotate its secret
+      requestBody:
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/IncomingWebhookChange'}
+            example: {secret: the-next-secret-for-github}
+      responses:
+        '200':
+          description: The incoming webhook
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/IncomingWebhook'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/IncomingWebhookNotFound'}
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+    delete:
+      operationId: deleteIncomingWebhook
+      tags: [Incoming webhooks]
+      summary: Delete an incoming webhook
+      responses:
+        '204': {description: The incoming webhook was deleted}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/IncomingWebhookNotFound'}
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
   /token:
     post:
       operationId: createToken
@@ -3669,6 +3862,13 @@ components:
       description: The name of the queue
       schema: {type: string}
       example: senders
+    IncomingWebhookName:
+      name: name
+      in: path
+      required: true
+      description: The name of the incoming webhook
+      schema: {type: string}
+      example: github
     WebhookName:
       name: name
       in: path
@@ -3777,6 +3977,12 @@ components:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
           x-codes: [cluster_not_found, group_not_found]
+    IncomingWebhookNotFound:
+      description: '`incoming_webhook_not_found`, or `topic_not_found`'
+      content:
+        application/problem+json:
+          schema: {$ref: '#/components/schemas/Problem'}
+          x-codes: [incoming_webhook_not_found, topic_not_found]
     QueueNotFound:
       description: '`queue_not_found`, or `cluster_not_found`'
       content:
@@ -5228,11 +5434,92 @@ components:
         offsets_topic: {description: The internal topic that stores the group's committed offsets, type: string}
         offsets_partition: {type: integer}
 
+    NewIncomingWebhook:
+      type: object
+      additionalProperties: false
+      required: [name, topic, verification, secret]
+      properties:
+        name: {description: The last segment of the URL, type: string, pattern: '^[A-Za-z0-9._-]{1,249}$'}
+        cluster: {$ref: '#/components/schemas/ClusterName'}
+        topic: {$ref: '#/components/schemas/TopicName'}
+        verification:
+          description: How a request proves that its sender has the secret. It cannot be changed.
+          type: string
+          enum: [standard_webhooks, github, stripe, password]
+        secret: {description: The provider's secret. Only an export returns it., type: string, minLength: 16, maxLength: 256}
+        tolerance_ms:
+          description: 'For `standard_webhooks` and `stripe`: the maximum age of a signature. Default: 300000.'
+          type: integer
+          minimum: 1000
+          maximum: 86400000
+        id_from:
+          description: The header or JSON Pointer that supplies the event's id; empty for none. The default fits the `verification`.
+          type: [string, 'null']
+        key_from: {description: The header or JSON Pointer that supplies the event's key; empty for none, type: [string, 'null']}
+        keep_headers: {description: Up to 20 request headers to store with the event, type: [array, 'null'], items: {type: string}}
+    IncomingWebhookChange:
+      type: object
+      additionalProperties: false
+      properties:
+        topic: {$ref: '#/components/schemas/NewIncomingWebhook/properties/topic'}
+        verification: {$ref: '#/components/schemas/NewIncomingWebhook/properties/verification'}
+        secret: {$ref: '#/components/schemas/NewIncomingWebhook/properties/secret'}
+        tolerance_ms: {$ref: '#/components/schemas/NewIncomingWebhook/properties/tolerance_ms'}
+        id_from: {$ref: '#/components/schemas/NewIncomingWebhook/properties/id_from'}
+        key_from: {$ref: '#/components/schemas/NewIncomingWebhook/properties/key_from'}
+        keep_headers: {$ref: '#/components/schemas/NewIncomingWebhook/properties/keep_headers'}
+        previous_secret_ttl_ms:
+          description: 'How much longer the previous secret is valid. 0 revokes it. Default after a new `secret`: 24 hours.'
+          type: integer
+          minimum: 0
+          maximum: 604800000
+    IncomingWebhook:
+      type: object
+      required: [name, cluster, topic, topic_exists, path, verification, keep_headers, accepted, repeated, rejected, recent_rejections]
+      properties:
+        name: {description: The name of the incoming webhook, type: string}
+        cluster: {$ref: '#/components/schemas/ClusterName'}
+        topic: {$ref: '#/components/schemas/TopicName'}
+        topic_exists: {description: Requests are rejected while the topic is deleted, type: boolean}
+        path: {description: The path and query of the URL for the provider, type: string}
+        verification: {$ref: '#/components/schemas/NewIncomingWebhook/properties/verification'}
+        id_from: {$ref: '#/components/schemas/NewIncomingWebhook/properties/id_from'}
+        key_from: {$ref: '#/components/schemas/NewIncomingWebhook/properties/key_from'}
+        keep_headers: {$ref: '#/components/schemas/NewIncomingWebhook/properties/keep_headers'}
+        tolerance_ms: {description: The maximum age of a signature; null if it has no timestamp, type: [integer, 'null']}
+        previous_secret_expires_at: {description: Null if only one secret is valid, type: [string, 'null'], format: date-time}
+        accepted: {description: Requests that stored an event since the reachable nodes started, type: integer, format: int64}
+        repeated: {description: Requests whose events were already stored, type: integer, format: int64}
+        rejected: {description: Requests that got an error, type: integer, format: int64}
+        last_accepted_at: {description: The time of the latest successful request, type: [string, 'null'], format: date-time}
+        recent_rejections:
+          description: The latest rejection for each of up to ten reasons, newest first
+          type: array
+          items:
+            type: object
+            required: [at, status, code, detail]
+            properties:
+              at: {description: The time of the request, type: string, format: date-time}
+              status: {description: The HTTP status, type: integer}
+              code: {description: The error code, type: string}
+              detail: {description: The reason, type: string}
+    IncomingWebhooks:
+      type: object
+      required: [incoming_webhooks]
+      properties:
+        incoming_webhooks: {type: array, items: {$ref: '#/components/schemas/IncomingWebhook'}}
+    Ingested:
+      type: object
+      required: [stored, repeated]
+      properties:
+        stored: {description: The number of new events, type: integer}
+        repeated: {description: The number of events that were already stored, type: integer}
     NewTransaction:
       type: object
       additionalProperties: false
       properties:
         events: {type: array, items: {$ref: '#/components/schemas/TransactionEvent'}}
+        trace: {description: As for `POST /events`, type: boolean}
         consumer_id: {description: A consumer that was created with `auto_commit=false`, type: integer, format: int64, minimum: 1}
         cursor: {description: Commits the consumer's offsets up to this cursor, type: string}
         offsets: {$ref: '#/components/schemas/Commit/properties/offsets'}

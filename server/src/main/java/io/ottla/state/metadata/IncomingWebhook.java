@@ -1,0 +1,121 @@
+package io.ottla.state.metadata;
+
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonValue;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/**
+ * An endpoint at which a provider publishes to one topic, with a shared secret in place of a token.
+ * Requires feature level 2. Immutable.
+ *
+ * @param id distinguishes the webhook from a deleted one of the same name
+ * @param topic a topic name, so that the webhook also serves a recreated topic
+ * @param toleranceMs the maximum difference between a signed timestamp and the wall clock
+ */
+public record IncomingWebhook(
+    @JsonProperty("id") UUID id,
+    @JsonProperty("name") String name,
+    @JsonProperty("topic") String topic,
+    @JsonProperty("verification") Verification verification,
+    @JsonProperty("secrets") Secrets secrets,
+    @JsonProperty("tolerance_ms") int toleranceMs,
+    @JsonProperty("mapping") Mapping mapping) {
+
+  /** The maximum number per cluster, whatever the heap size. */
+  public static final int MAX_PER_CLUSTER = 1000;
+
+  /** How a request proves that its sender has the secret. */
+  public enum Verification {
+    STANDARD_WEBHOOKS("standard_webhooks"),
+    GITHUB("github"),
+    STRIPE("stripe"),
+    /** The request contains the secret itself. */
+    PASSWORD("password");
+
+    private final String text;
+
+    Verification(String text) {
+      this.text = text;
+    }
+
+    /** Returns the constant with this {@link #text}, if there is one. */
+    public static Optional<Verification> named(String text) {
+      return Stream.of(values()).filter(value -> value.text.equals(text)).findFirst();
+    }
+
+    /** Returns the name used in the HTTP API and on disk. */
+    @JsonValue
+    public String text() {
+      return text;
+    }
+
+    /** Returns whether the signature covers a timestamp, so that an old request can be rejected. */
+    public boolean signsTimestamp() {
+      return this == STANDARD_WEBHOOKS || this == STRIPE;
+    }
+  }
+
+  /**
+   * The current secret, and the one that it replaced.
+   *
+   * @param previousExpiresAtMs the wall-clock time from which the previous secret is rejected
+   */
+  public record Secrets(
+      @JsonProperty("current") String current,
+      @JsonProperty("previous") Optional<String> previous,
+      @JsonProperty("previous_expires_at_ms") long previousExpiresAtMs) {
+
+    /** Returns a secret without a predecessor. */
+    public static Secrets of(String current) {
+      return new Secrets(current, Optional.empty(), 0);
+    }
+
+    /** Returns the previous secret if it is still valid at the given wall-clock time. */
+    public Optional<String> previousAt(long nowMs) {
+      return previous.filter(_ -> nowMs < previousExpiresAtMs);
+    }
+
+    @Override
+    public String toString() {
+      return "(hidden)";
+    }
+  }
+
+  /**
+   * How a request becomes an event. Header names are in lower case.
+   *
+   * @param idFrom the request header or JSON Pointer that supplies the event's id
+   * @param keyFrom the request header or JSON Pointer that supplies the event's key
+   * @param keepHeaders the request headers that become event headers
+   */
+  public record Mapping(
+      @JsonProperty("id_from") Optional<String> idFrom,
+      @JsonProperty("key_from") Optional<String> keyFrom,
+      @JsonProperty("keep_headers") List<String> keepHeaders) {
+
+    public Mapping {
+      keepHeaders = List.copyOf(keepHeaders);
+    }
+
+    /** Returns the mapping that fits the providers that use a verification method. */
+    public static Mapping defaultFor(Verification verification) {
+      return switch (verification) {
+        case STANDARD_WEBHOOKS ->
+            new Mapping(Optional.of("webhook-id"), Optional.empty(), List.of());
+        case GITHUB ->
+            new Mapping(
+                Optional.of("x-github-delivery"), Optional.empty(), List.of("x-github-event"));
+        case STRIPE -> new Mapping(Optional.of("/id"), Optional.empty(), List.of());
+        case PASSWORD -> new Mapping(Optional.empty(), Optional.empty(), List.of());
+      };
+    }
+
+    /** Returns whether a source is a JSON Pointer. A header name cannot contain a slash. */
+    public static boolean isPointer(String source) {
+      return source.startsWith("/");
+    }
+  }
+}
