@@ -56,6 +56,7 @@
     <snakeyaml.version>2.7</snakeyaml.version>
     <snakeyaml-engine.version>3.0.1</snakeyaml-engine.version>
     <standardwebhooks.version>1.3.0</standardwebhooks.version>
+    <cloudevents.version>4.0.1</cloudevents.version>
     <awaitility.version>4.3.0</awaitility.version>
     <playwright.version>1.64.0</playwright.version>
     <axe-core.version>4.11.0</axe-core.version>
@@ -156,6 +157,11 @@
       <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><version>${assertj.version}</version></dependency>
       <dependency><groupId>org.yaml</groupId><artifactId>snakeyaml</artifactId><version>${snakeyaml.version}</version></dependency>
       <dependency><groupId>com.standardwebhooks</groupId><artifactId>standardwebhooks</artifactId><version>${standardwebhooks.version}</version></dependency>
+      <dependency><groupId>io.cloudevents</groupId><artifactId>cloudevents-api</artifactId><version>${cloudevents.version}</version></dependency>
+      <dependency><groupId>io.cloudevents</groupId><artifactId>cloudevents-core</artifactId><version>${cloudevents.version}</version></dependency>
+      <dependency><groupId>io.cloudevents</groupId><artifactId>cloudevents-http-basic</artifactId><version>${cloudevents.version}</version></dependency>
+      <dependency><groupId>io.cloudevents</groupId><artifactId>cloudevents-json-jackson</artifactId><version>${cloudevents.version}</version></dependency>
+      <dependency><groupId>io.cloudevents</groupId><artifactId>cloudevents-kafka</artifactId><version>${cloudevents.version}</version></dependency>
       <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><version>${awaitility.version}</version></dependency>
       <dependency><groupId>com.microsoft.playwright</groupId><artifactId>playwright</artifactId><version>${playwright.version}</version></dependency>
       <dependency><groupId>com.microsoft.playwright</groupId><artifactId>driver-bundle</artifactId><version>${playwright.version}</version></dependency>

@@ -66,6 +66,11 @@
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.standardwebhooks</groupId><artifactId>standardwebhooks</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.cloudevents</groupId><artifactId>cloudevents-api</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.cloudevents</groupId><artifactId>cloudevents-core</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.cloudevents</groupId><artifactId>cloudevents-http-basic</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.cloudevents</groupId><artifactId>cloudevents-json-jackson</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.cloudevents</groupId><artifactId>cloudevents-kafka</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>test</scope></dependency>
     <dependency><groupId>net.bytebuddy</groupId><artifactId>byte-buddy</artifactId><scope>test</scope></dependency>
     <dependency><groupId>net.bytebuddy</groupId><artifactId>byte-buddy-agent</artifactId><scope>test</scope></dependency>

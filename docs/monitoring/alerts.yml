@@ -264,6 +264,17 @@ groups:
           summary: Webhook {{ $labels.queue }} is {{ $labels.state }}.
           description: GET /webhook/{{ $labels.queue }}/attempts shows why. Once the endpoint works, POST /webhook/{{ $labels.queue }}/test resumes delivery.
 
+      - alert: OttlaIncomingWebhookRejecting
+        expr: >-
+          sum by (cluster, webhook) (rate(ottla_incoming_webhook_requests_total{outcome="rejected"}[1h]))
+          / sum by (cluster, webhook) (rate(ottla_incoming_webhook_requests_total[1h])) > 0.1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: Incoming webhook {{ $labels.webhook }} rejects requests.
+          description: GET /incoming-webhook/{{ $labels.webhook }} shows why. After the fix, have the provider redeliver them.
+
       - alert: OttlaWebhookPoolFull
         expr: ottla_webhooks_waiting > 0
         for: 15m

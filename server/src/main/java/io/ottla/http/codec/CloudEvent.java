@@ -92,12 +92,11 @@ record CloudEvent(Map<String, String> attributes, @Nullable ByteBuffer data) {
   /** Returns false if the attribute must be a URI or a timestamp, and the value is not one. */
   static boolean hasValidType(String name, String value) {
     try {
-      var _ =
-          switch (name) {
-            case "source", "dataschema" -> new URI(value);
-            case "time" -> OffsetDateTime.parse(value);
-            default -> value;
-          };
+      if (name.equals("source") || name.equals("dataschema")) {
+        URI _ = new URI(value);
+      } else if (name.equals("time")) {
+        OffsetDateTime _ = OffsetDateTime.parse(value);
+      }
       return true;
     } catch (URISyntaxException | DateTimeParseException e) {
       return false;

@@ -1,0 +1,308 @@
+package io.ottla.http.api;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.standardwebhooks.Webhook;
+import io.ottla.platform.memory.MemoryBudget;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.UUID;
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * End-to-end tests of incoming webhooks. In a request, {@code $} stands for the test's own name.
+ */
+class IncomingWebhooksTest {
+  @RegisterExtension static final SharedDeployment DEPLOYMENT = new SharedDeployment();
+
+  private static final String SECRET = "whsec_" + "A".repeat(32);
+  private static final String NEXT_SECRET = "whsec_" + "B".repeat(32);
+  private static final String STORED = "{\"stored\":1,\"repeated\":0}";
+  private static final String REPEATED = "{\"stored\":0,\"repeated\":1}";
+
+  private final String name = "i-" + UUID.randomUUID();
+  private Api api = DEPLOYMENT.api();
+
+  @BeforeAll
+  static void createCluster() {
+    DEPLOYMENT.api().post("/cluster", "{\"name\":\"c1\",\"num_brokers\":1}").ok(201);
+  }
+
+  @BeforeEach
+  void createTopic() {
+    send("POST", "/topic", "{'name':'$','partitions':1}").ok(201);
+  }
+
+  @Test
+  void githubFormIsStoredOnceWithItsEventType() throws Exception {
+    create("github", "").ok(201);
+    String form = "payload=%7B%22a%22%3A1%7D";
+    String[] headers = {
+      "Content-Type",
+      "application/x-www-form-urlencoded",
+      "X-Hub-Signature-256",
+      "sha256=" + hmac(form),
+      "X-GitHub-Delivery",
+      "d1",
+      "X-GitHub-Event",
+      "push",
+      "Idempotency-Key",
+      "of the provider"
+    };
+
+    assertThat(deliver(form, headers).text()).isEqualTo(STORED);
+    assertThat(deliver(form, headers).text()).isEqualTo(REPEATED);
+    deliver(form + "x", headers).problem(401, "invalid_signature");
+
+    assertThat(events().findValuesAsString("value_text")).containsExactly(form);
+    assertThat(events().findValue("headers").propertyNames())
+        .containsExactly("content-type", "x-github-event", "ottla-id");
+    assertThat(describe().toString()).contains("\"accepted\":1,\"repeated\":1,\"rejected\":1");
+    assertThat(api.get("/metrics").text())
+        .contains("outcome=\"rejected\",webhook=\"" + name + "\"} 1");
+  }
+
+  @Test
+  void stripeRedeliveryIsRecognizedAlthoughItsBodyDiffers() throws Exception {
+    create("stripe", ",'key_from':'/data/customer'").ok(201);
+    String body = " {\"id\":\"evt_1\",\"data\":{\"customer\":42},\"pending_webhooks\":%s}";
+    long now = Instant.now().getEpochSecond();
+
+    assertThat(deliverAsStripe(body.formatted(2), now).text()).isEqualTo(STORED);
+    assertThat(deliverAsStripe(body.formatted(1), now).text()).isEqualTo(REPEATED);
+    deliverAsStripe(body.formatted(2), now - 3600).problem(401, "invalid_signature");
+
+    assertThat(events().findValuesAsString("key")).containsExactly("42");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"webhook-", "svix-"})
+  void acceptsTheSignatureOfTheStandardWebhooksLibrary(String prefix) throws Exception {
+    create("standard_webhooks", "").ok(201);
+    long now = Instant.now().getEpochSecond();
+    String signatures = "v1,AA== " + new Webhook(SECRET).sign("m1", now, "<é/>");
+
+    deliver(
+            "<é/>",
+            prefix + "id",
+            "m1",
+            prefix + "timestamp",
+            Long.toString(now),
+            prefix + "signature",
+            signatures,
+            "Content-Type",
+            "text/xml")
+        .ok(200);
+
+    assertThat(events().findValuesAsString("ottla-id")).containsExactly("m1");
+  }
+
+  @Test
+  void binaryAndEmptyBodiesAreValuesAndKeepTheirTraceContext() {
+    create("password", "").ok(201);
+    String basic = "Basic " + Base64.getEncoder().encodeToString(("any:" + SECRET).getBytes(UTF_8));
+    String parent = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01";
+
+    api.post("/ingest/" + name, new byte[] {-1}, "Authorization", basic, "traceparent", parent)
+        .ok(200);
+    deliverWith(SECRET, "").ok(200);
+    deliver("x", "Content-Encoding", "zstd").problem(415, "unsupported_encoding");
+
+    assertThat(events().toString())
+        .contains("\"value_base64\":\"/w==\"", "\"value_text\":\"\"", parent)
+        .doesNotContain(basic, SECRET);
+  }
+
+  @Test
+  void forgedRequestsDoNotHideOtherRejections() {
+    create("password", ",'id_from':'/id'").ok(201);
+    deliverWith(SECRET, "{'id':'private'}").ok(200);
+
+    for (String body : List.of("", "{", "{}", "[]", "{'id':''}", "{'id':{}}", "id=1")) {
+      deliverWith(SECRET, body).invalid("id_from");
+    }
+    deliverWith(SECRET, "{'id':'private','other':1}").problem(422, "id_reused");
+    api.delete("/topic/" + name);
+    deliverWith(SECRET, "{'id':1}").problem(404, "topic_not_found");
+    for (int i = 0; i < 12; i++) {
+      deliverWith("guess" + i, "{}").problem(401, "invalid_signature");
+    }
+
+    assertThat(describe().findValuesAsString("code"))
+        .containsExactlyInAnyOrder(
+            "invalid_signature", "topic_not_found", "id_reused", "invalid_request");
+    assertThat(describe().toString()).contains("\"topic_exists\":false").doesNotContain("private");
+  }
+
+  @Test
+  void stalledAnonymousBodiesLeaveMemoryForProducers() throws Exception {
+    byte[] start =
+        "POST /ingest/none HTTP/1.1\r\nHost: localhost\r\nContent-Length: 4194304\r\n\r\n"
+            .getBytes(UTF_8);
+    // Each connection makes the server allocate 4 MiB. Together they need half of the pool.
+    long count = MemoryBudget.ofThisProcess().requestBytes() / (8 << 20);
+    List<Socket> sockets = new ArrayList<>();
+    try {
+      for (long i = 0; i < count; i++) {
+        sockets.add(new Socket(InetAddress.getLoopbackAddress(), DEPLOYMENT.port()));
+        sockets.getLast().getOutputStream().write(Arrays.copyOf(start, 1_100_000));
+      }
+
+      await()
+          .atMost(EmbeddedNodes.TIMEOUT)
+          .until(() -> api.get("/metrics").text().contains("code=\"overloaded\""));
+      send("POST", "/events", "{'topic':'$','value':'" + "x".repeat(900_000) + "'}").ok(201);
+    } finally {
+      for (Socket socket : sockets) {
+        socket.close();
+      }
+    }
+  }
+
+  @Test
+  void secretIsRotatedRevokedAndNeverShown() {
+    create("password", "").ok(201);
+    create("password", "").problem(409, "incoming_webhook_exists");
+
+    for (int attempt = 0; attempt < 2; attempt++) {
+      send("PATCH", "/incoming-webhook/$", "{'secret':'" + NEXT_SECRET + "'}").ok(200);
+    }
+    deliverWith(SECRET, "1").ok(200);
+    send("PATCH", "/incoming-webhook/$", "{'previous_secret_ttl_ms':0}").ok(200);
+
+    deliverWith(SECRET, "1").problem(401, "invalid_signature");
+    deliverWith(NEXT_SECRET, "1").ok(200);
+    for (String path : List.of("/audit", "/incoming-webhook", "/manifest", "/cluster/c1/backup")) {
+      assertThat(api.get(path).text()).as(path).contains(name).doesNotContain(SECRET, NEXT_SECRET);
+    }
+    assertThat(api.delete("/incoming-webhook/" + name).status()).isEqualTo(204);
+    deliverWith(NEXT_SECRET, "1").problem(404, "incoming_webhook_not_found");
+  }
+
+  @Test
+  void settingsThatWouldLeakOrHaveNoEffectAreRejected() {
+    create("github", "").ok(201);
+
+    for (String setting :
+        List.of(
+            "'secret':'short'",
+            "'verification':'stripe'",
+            "'verification':'none'",
+            "'tolerance_ms':5000",
+            "'previous_secret_ttl_ms':5000",
+            "'id_from':'data/id'",
+            "'id_from':'/~2'",
+            "'key_from':'Authorization'",
+            "'keep_headers':['Cookie']",
+            "'keep_headers':['ottla-id']")) {
+      send("PATCH", "/incoming-webhook/$", "{" + setting + "}").invalid(setting.split("'", -1)[1]);
+    }
+    send("PATCH", "/incoming-webhook/$", "{'topic':'none'}").problem(404, "topic_not_found");
+    send("PATCH", "/incoming-webhook/$", "{'topic':'__consumer_offsets'}")
+        .problem(403, "internal_topic");
+  }
+
+  @Test
+  void manifestCreatesWebhookAndItsExportChangesNothing() {
+    String manifest =
+        "{'yaml':'{topics: [{name: $-new}], incoming_webhooks: [{name: $, topic: $-new,"
+            + " verification: password, secret: "
+            + SECRET
+            + "}]}'}";
+
+    assertThat(send("POST", "/manifest", manifest).ok(200).toString())
+        .contains("incoming_webhook")
+        .doesNotContain(SECRET);
+
+    deliverWith(SECRET, "1").ok(200);
+    for (boolean withSecrets : List.of(false, true)) {
+      String export = api.get("/manifest?with_secrets=" + withSecrets).text();
+      assertThat(export.contains(SECRET)).isEqualTo(withSecrets);
+      assertThat(api.post("/manifest", export).ok(200).get("changes")).isEmpty();
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void everyNodeVerifiesDeduplicatesAndReportsRequests(@TempDir Path directory) throws Exception {
+    InstantSource clock = InstantSource.system();
+    try (EmbeddedNodes nodes = EmbeddedNodes.bootstrap(directory, clock, clock, clock)) {
+      nodes.createCluster("c1");
+      api = nodes.api(1);
+      createTopic();
+      create("password", ",'id_from':'/id'").ok(201);
+      send(
+              "PATCH",
+              "/incoming-webhook/$",
+              "{'secret':'" + NEXT_SECRET + "','previous_secret_ttl_ms':0}")
+          .ok(200);
+
+      for (int node : nodes.ids()) {
+        api = nodes.api(node);
+        deliverWith(SECRET, "{'id':2}").problem(401, "invalid_signature");
+        deliverWith(NEXT_SECRET, "{'id':1}").ok(200);
+      }
+
+      assertThat(events()).hasSize(1);
+      assertThat(describe().toString()).contains("\"accepted\":1,\"repeated\":2,\"rejected\":3");
+    }
+  }
+
+  private Api.Response create(String verification, String moreFields) {
+    return send(
+        "POST",
+        "/incoming-webhook",
+        "{'name':'$','topic':'$','verification':'%s','secret':'%s'%s}"
+            .formatted(verification, SECRET, moreFields));
+  }
+
+  private Api.Response deliver(String body, String... headers) {
+    return api.post("/ingest/" + name, body.getBytes(UTF_8), headers);
+  }
+
+  private Api.Response deliverWith(String password, String body) {
+    return deliver(body.replace('\'', '"'), "Authorization", "Bearer " + password);
+  }
+
+  private Api.Response deliverAsStripe(String body, long seconds) throws Exception {
+    return deliver(body, "Stripe-Signature", "t=" + seconds + ",v1=" + hmac(seconds + "." + body));
+  }
+
+  private static String hmac(String content) throws Exception {
+    Mac mac = Mac.getInstance("HmacSHA256");
+    mac.init(new SecretKeySpec(SECRET.getBytes(UTF_8), mac.getAlgorithm()));
+    return HexFormat.of().formatHex(mac.doFinal(content.getBytes(UTF_8)));
+  }
+
+  private JsonNode describe() {
+    return api.get("/incoming-webhook/" + name).ok(200);
+  }
+
+  private JsonNode events() {
+    return api.get("/events?partition=0&offset=0&topic=" + name).ok(200).get("events");
+  }
+
+  private Api.Response send(String method, String path, String body) {
+    return api.send(method, path.replace("$", name), body.replace("$", name).replace('\'', '"'));
+  }
+}
