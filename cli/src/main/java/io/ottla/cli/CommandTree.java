@@ -14,8 +14,9 @@ import io.ottla.cli.node.FeatureCommands;
 import io.ottla.cli.node.NodeCommands;
 import io.ottla.cli.offset.OffsetCommands;
 import io.ottla.cli.produce.ProduceCommand;
+import io.ottla.cli.queue.JobCommands;
 import io.ottla.cli.queue.QueueCommands;
-import io.ottla.cli.queue.WebhookListen;
+import io.ottla.cli.queue.WebhookCommands;
 import io.ottla.cli.queue.WorkCommand;
 import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.ErrorReporter;
@@ -46,6 +47,7 @@ final class CommandTree {
           "transaction",
           "limits",
           "queue",
+          "job",
           "work",
           "webhook",
           "apply",
@@ -68,12 +70,17 @@ final class CommandTree {
    */
   static CommandLine build(Console console, String firstArgument) {
     CommandLine root = new CommandLine(new OttlaCommand());
-    if (firstArgument.equals("--help") || firstArgument.equals("-h")) {
+    boolean isRootHelp = firstArgument.equals("--help") || firstArgument.equals("-h");
+    if (isRootHelp) {
       ExternalCommands.addTo(root);
     }
     for (String name :
         COMMAND_NAMES.contains(firstArgument) ? List.of(firstArgument) : COMMAND_NAMES) {
-      root.addSubcommand(name, createCommand(name, console));
+      CommandLine command = createCommand(name, console);
+      if (isRootHelp && !command.getSubcommands().isEmpty()) {
+        listSubcommandsInSummary(command);
+      }
+      root.addSubcommand(name, command);
     }
     if (firstArgument.equals("work")) {
       root.setExpandAtFiles(false); // the worker command may be "curl -d @file"
@@ -87,14 +94,8 @@ final class CommandTree {
 
   private static CommandLine createCommand(String name, Console console) {
     return switch (name) {
-      case "cluster" ->
-          commandGroup(
-              "Creates, describes, updates and deletes clusters.",
-              ClusterCommands.subcommands(console));
-      case "topic" ->
-          commandGroup(
-              "Creates, describes, updates and deletes topics.",
-              TopicCommands.subcommands(console));
+      case "cluster" -> commandGroup("Manages clusters.", ClusterCommands.subcommands(console));
+      case "topic" -> commandGroup("Manages topics.", TopicCommands.subcommands(console));
       case "produce" -> new CommandLine(new ProduceCommand(console));
       case "consume" -> new CommandLine(new ConsumeCommand(console));
       case "offset" ->
@@ -106,20 +107,17 @@ final class CommandTree {
               "Describes and deletes consumer groups.", GroupCommands.subcommands(console));
       case "transaction" ->
           commandGroup(
-              "Lists and aborts transactions, and deletes their ids.",
+              "Publishes events atomically, and manages Kafka transactions.",
               TransactionCommands.subcommands(console));
       case "limits" ->
           commandGroup(
               "Shows the usage of limits, and deletes idle producers.",
               LimitCommands.subcommands(console));
-      case "queue" ->
-          commandGroup(
-              "Creates, describes, updates and deletes queues.",
-              QueueCommands.subcommands(console));
+      case "queue" -> commandGroup("Manages job queues.", QueueCommands.subcommands(console));
+      case "job" -> commandGroup("Finds and changes jobs.", JobCommands.subcommands(console));
       case "work" -> new CommandLine(new WorkCommand(console));
       case "webhook" ->
-          commandGroup(
-              "Receives webhooks locally, for testing.", List.of(new WebhookListen(console)));
+          commandGroup("Manages outgoing webhooks.", WebhookCommands.subcommands(console));
       case "apply" -> new CommandLine(new ApplyCommand(console));
       case "export" -> new CommandLine(new ExportCommand(console));
       case "broker" ->
@@ -150,6 +148,12 @@ final class CommandTree {
       group.addSubcommand(subcommand);
     }
     return group;
+  }
+
+  private static void listSubcommandsInSummary(CommandLine command) {
+    var usage = command.getCommandSpec().usageMessage();
+    String names = String.join(" | ", command.getSubcommands().keySet());
+    usage.description(usage.description()[0] + "%n  " + names);
   }
 
   private static void describeExitCodes(CommandLine command) {

@@ -17,7 +17,17 @@ final class GlobalOptions {
    * list}.
    */
   private static final List<String> LEAF_COMMANDS =
-      List.of("produce", "consume", "work", "certs", "backup", "restore", "status", "completion");
+      List.of(
+          "produce",
+          "consume",
+          "work",
+          "apply",
+          "export",
+          "certs",
+          "backup",
+          "restore",
+          "status",
+          "completion");
 
   private GlobalOptions() {}
 

@@ -3,9 +3,9 @@ package io.ottla.cli;
 import io.ottla.cli.terminal.Console;
 import io.ottla.testkit.PackagedServer;
 import io.ottla.testkit.ServerProcess;
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -13,18 +13,18 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/** Runs CLI commands against a server in a separate process. Not thread-safe. */
+/** Runs CLI commands against a server in a separate process. Thread-safe. */
 final class CliProcess {
   private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
   private static final long COMMAND_TIMEOUT_SECONDS = 60;
 
   private final Path directory;
   private final URI url;
-  private int commandCount;
 
   private CliProcess(Path directory, URI url) {
     this.directory = directory;
@@ -81,13 +81,24 @@ final class CliProcess {
 
   /** Runs a command to completion in this process, which is faster than starting a JVM. */
   Result run(String... arguments) throws IOException {
-    commandCount++;
-    Path out = directory.resolve("out-" + commandCount);
+    return runWithText("", Map.of(), arguments);
+  }
+
+  /** Runs a command like {@link #run}, with standard input and environment variables. */
+  Result runWithText(String stdin, Map<String, String> variables, String... arguments)
+      throws IOException {
+    Map<String, String> environment = new HashMap<>(variables);
+    environment.put("OTTLA_URL", url.toString());
+    Path out = Files.createTempFile(directory, "out-", "");
     ByteArrayOutputStream err = new ByteArrayOutputStream();
     try (OutputStream file = Files.newOutputStream(out)) {
       Console console =
           new Console(
-              InputStream.nullInputStream(), file, err, Map.of("OTTLA_URL", url.toString()), "");
+              new ByteArrayInputStream(stdin.getBytes(StandardCharsets.UTF_8)),
+              file,
+              err,
+              environment,
+              "");
       int exitCode = Main.run(console, arguments);
       return new Result(exitCode, out, err.toString(StandardCharsets.UTF_8));
     }
@@ -96,9 +107,8 @@ final class CliProcess {
   /** Runs a command to completion in a child process, with stdin redirected from a file. */
   Result runWithInput(Path stdinFile, String... arguments)
       throws IOException, InterruptedException {
-    commandCount++;
-    Path out = directory.resolve("out-" + commandCount);
-    Path err = directory.resolve("err-" + commandCount);
+    Path out = Files.createTempFile(directory, "out-", "");
+    Path err = Files.createTempFile(directory, "err-", "");
     Process process =
         processBuilder(arguments)
             .redirectInput(stdinFile.toFile())

@@ -1,5 +1,7 @@
 package io.ottla.cli;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.ottla.cli.terminal.Console;
 import io.ottla.testkit.Golden;
 import java.io.IOException;
@@ -30,6 +32,21 @@ class HelpTest {
     CommandTree.build(console, "").getSubcommands().forEach(this::addHelp);
 
     golden.verify();
+  }
+
+  @Test
+  void rootHelpNamesSubcommands() throws IOException {
+    try (Shell shell = new Shell()) {
+      assertThat(shell.run("--help").out()).contains("delete-events");
+    }
+  }
+
+  @Test
+  void connectionOptionsComeLast() throws IOException {
+    try (Shell shell = new Shell()) {
+      assertThat(shell.run("queue", "create", "--help").out())
+          .containsSubsequence("  --lease-ms", "  --url");
+    }
   }
 
   private void addHelp(String commandPath, CommandLine command) {

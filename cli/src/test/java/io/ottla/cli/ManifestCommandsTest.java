@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -22,6 +23,13 @@ class ManifestCommandsTest {
   @BeforeEach
   void start() throws IOException {
     shell = new Shell();
+  }
+
+  @Test
+  void globalOptionsMayPrecedeTheCommand() {
+    assertThat(
+            GlobalOptions.moveAfterCommand(List.of("--url", "u", "apply", "--cluster", "c", "-")))
+        .containsExactly("apply", "--url", "u", "--cluster", "c", "-");
   }
 
   @Test

@@ -6,7 +6,8 @@ import io.ottla.cli.Shell.Result;
 import java.io.IOException;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class QueueCommandsTest {
   @AutoClose private Shell shell;
@@ -16,9 +17,32 @@ class QueueCommandsTest {
     shell = new Shell();
   }
 
-  @Test
-  void alterRequiresAtLeastOneSetting() {
-    Result result = shell.run("queue", "alter", "billing");
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "queue alter q",
+        "queue create q t --ordered --ordered-by-key",
+        "queue clear-key q ! --base64",
+        "job cancel q",
+        "job cancel q id --topic t --partition 0 --offset 0",
+        "job cancel q --offset 0",
+        "job reschedule q id",
+        "job reschedule q id --delay-ms 1 --due-at 1",
+        "job list q waiting",
+        "job list q ready --limit 0",
+        "webhook create w t",
+        "webhook alter w",
+        "webhook alter w -H a",
+        "webhook alter w -H a=1 -H a=2",
+        "webhook alter w -H a=b --no-headers",
+        "webhook resend w",
+        "webhook resend w --since 0 --partition 0",
+        "webhook resend w --until 1 --partition 0 --offset 0",
+        "produce t --delay-ms 1 --due-at 1",
+        "work q --postpone-ms 0 -- true"
+      })
+  void incompleteOrContradictoryOptionsAreRejected(String command) {
+    Result result = shell.run(command.split(" "));
 
     assertThat(result.exitCode()).isEqualTo(2);
     assertThat(shell.server.received()).isEmpty();

@@ -92,6 +92,14 @@ public final class ConsumeCommand extends ServerCommand {
       description = "Stop after this many events.")
   private long count = Long.MAX_VALUE;
 
+  @Option(
+      names = "--filter",
+      paramLabel = "EXPRESSION",
+      description =
+          "Print only the events that match, such as 'value.cents > 100'. With --group, the others"
+              + " are committed too.")
+  private @Nullable String filter;
+
   @Option(names = "--follow", description = "Keep running and print new events as they arrive.")
   private boolean follow;
 
@@ -147,6 +155,9 @@ public final class ConsumeCommand extends ServerCommand {
               reader,
               admin.describeTopic(cluster.name(), topic),
               follow ? Retrier.withoutTimeout(console()) : Retrier.withDefaultTimeout(console()));
+      if (filter != null) {
+        validateFilter(context);
+      }
       int exitCode =
           group == null ? readTopic(context, printer) : readGroup(group, context, printer);
       printer.finish();
@@ -202,6 +213,17 @@ public final class ConsumeCommand extends ServerCommand {
     }
   }
 
+  /** Has the server check the filter, which it would not see if there is nothing to read. */
+  private void validateFilter(ReadContext context) {
+    try {
+      context.reader().read(request(context.topic(), 1).withMaxWait(Duration.ZERO), 0, "latest");
+    } catch (OttlaException e) {
+      if (!e.retriable()) {
+        throw e;
+      }
+    }
+  }
+
   private int readTopic(ReadContext context, Printer printer) throws InterruptedException {
     List<PartitionDescription> partitions = selectPartitions(context.topic());
     Map<Integer, Long> endOffsets = resolveEndOffsets(context, partitions);
@@ -214,7 +236,7 @@ public final class ConsumeCommand extends ServerCommand {
                 info ->
                     new TopicConsumeLoop.Source(
                         info.partition(),
-                        createSource(context, info),
+                        createSource(context, info, printer),
                         endOffsets.get(info.partition())))
             .toList();
     loop.printExisting(sources);
@@ -305,11 +327,13 @@ public final class ConsumeCommand extends ServerCommand {
     return endOffsets;
   }
 
-  private PartitionSource createSource(ReadContext context, PartitionDescription info) {
+  private PartitionSource createSource(
+      ReadContext context, PartitionDescription info, Printer printer) {
     return start instanceof ReadPosition.Timestamp(long timestampMs)
-        ? PartitionSource.atTime(context.reader(), context.retrier(), info.partition(), timestampMs)
+        ? PartitionSource.atTime(
+            context.reader(), context.retrier(), printer, info.partition(), timestampMs)
         : PartitionSource.atOffset(
-            context.reader(), context.retrier(), info.partition(), start.offsetIn(info));
+            context.reader(), context.retrier(), printer, info.partition(), start.offsetIn(info));
   }
 
   /**
@@ -407,7 +431,7 @@ public final class ConsumeCommand extends ServerCommand {
 
   private ReadRequest request(TopicDescription description, int maxBytes) {
     int maxEvents = Math.clamp(count, 1, MAX_FETCH_EVENTS);
-    return new ReadRequest(description.cluster(), topic, maxEvents, maxBytes, POLL_TIMEOUT);
+    return new ReadRequest(description.cluster(), topic, maxEvents, maxBytes, POLL_TIMEOUT, filter);
   }
 
   /**

@@ -61,7 +61,7 @@ final class GroupConsumeLoop {
       throws InterruptedException {
     lastPage = retrier.call(() -> reader.join(request, group, from));
     try {
-      while (print(lastPage.events(), endOffsets)
+      while (print(lastPage, endOffsets)
           || endOffsets == null
           || hasRemainingEvents(group, endOffsets)) {
         commit();
@@ -70,9 +70,10 @@ final class GroupConsumeLoop {
         }
         String cursor = lastPage.cursor();
         lastPage = retrier.call(() -> reader.poll(request, lastPage()));
-        emptyPolls = lastPage.events().isEmpty() ? emptyPolls + 1 : 0;
+        boolean isEmpty = lastPage.events().isEmpty();
+        emptyPolls = isEmpty && !lastPage.scanLimitReached() ? emptyPolls + 1 : 0;
         if (endOffsets == null
-            && emptyPolls > 0
+            && isEmpty
             && (emptyPolls == 1 || !Objects.equals(cursor, lastPage.cursor()))) {
           skipGaps(assignedProgress(group));
         }
@@ -96,9 +97,10 @@ final class GroupConsumeLoop {
   }
 
   /** Prints the events below the end offsets, and returns whether any were printed. */
-  private boolean print(List<JsonEvent> events, @Nullable Map<Integer, Long> endOffsets) {
+  private boolean print(Page page, @Nullable Map<Integer, Long> endOffsets) {
+    printer.reportFilterErrors(page);
     Map<TopicPartition, Long> nextOffsets = new LinkedHashMap<>();
-    for (JsonEvent event : events) {
+    for (JsonEvent event : page.events()) {
       int partition = event.record().partition();
       long offset = event.record().offset();
       boolean inRange =
@@ -167,8 +169,8 @@ final class GroupConsumeLoop {
   }
 
   /**
-   * Adds the aborted or compacted offsets after the last printed event to the next commit, so that
-   * they do not remain as lag. Does nothing if a delivered event was not printed.
+   * Adds the aborted, compacted or filtered offsets after the last printed event to the next
+   * commit, so that they do not remain as lag. Does nothing if a delivered event was not printed.
    */
   private void skipGaps(List<PartitionProgress> assigned) {
     for (PartitionProgress progress : assigned) {

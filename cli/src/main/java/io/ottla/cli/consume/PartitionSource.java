@@ -24,6 +24,7 @@ final class PartitionSource {
   private final OttlaReader reader;
   private final int partition;
   private final Retrier retrier;
+  private final Printer printer;
 
   /** Start timestamp in epoch milliseconds; null once the start offset is known. */
   private @Nullable Long startTimestampMs;
@@ -36,19 +37,22 @@ final class PartitionSource {
   private PartitionSource(
       OttlaReader reader,
       Retrier retrier,
+      Printer printer,
       int partition,
       @Nullable Long startTimestampMs,
       long nextOffset) {
     this.reader = reader;
     this.retrier = retrier;
+    this.printer = printer;
     this.partition = partition;
     this.startTimestampMs = startTimestampMs;
     this.nextOffset = nextOffset;
   }
 
   /** Returns a source that starts at the given offset. */
-  static PartitionSource atOffset(OttlaReader reader, Retrier retrier, int partition, long offset) {
-    return new PartitionSource(reader, retrier, partition, null, offset);
+  static PartitionSource atOffset(
+      OttlaReader reader, Retrier retrier, Printer printer, int partition, long offset) {
+    return new PartitionSource(reader, retrier, printer, partition, null, offset);
   }
 
   /**
@@ -56,8 +60,8 @@ final class PartitionSource {
    * resolves it to an offset.
    */
   static PartitionSource atTime(
-      OttlaReader reader, Retrier retrier, int partition, long timestampMs) {
-    return new PartitionSource(reader, retrier, partition, timestampMs, -1);
+      OttlaReader reader, Retrier retrier, Printer printer, int partition, long timestampMs) {
+    return new PartitionSource(reader, retrier, printer, partition, timestampMs, -1);
   }
 
   /** Returns the number of offsets below the last stable offset that have not been fetched. */
@@ -74,11 +78,9 @@ final class PartitionSource {
    * Moves to the next event, fetching if necessary.
    *
    * @param endOffset exclusive upper bound
-   * @param onBlocked called repeatedly while this method waits for an open transaction to end
    * @return false if no event remains below {@code endOffset}
    */
-  boolean advance(ReadRequest request, long endOffset, Runnable onBlocked)
-      throws InterruptedException {
+  boolean advance(ReadRequest request, long endOffset) throws InterruptedException {
     int emptyResponses = 0;
     while (true) {
       if (!events.isEmpty()) {
@@ -92,10 +94,12 @@ final class PartitionSource {
         return false;
       }
       if (blockedByTransaction) {
-        onBlocked.run();
+        printer.reportOpenTransaction(partition);
       }
       long fetchOffset = nextOffset;
-      events.addAll(fetch(request));
+      // A filtered read would wait for a future match after it has reached the end.
+      boolean mayWait = request.filter() == null || blockedByTransaction || emptyResponses > 0;
+      events.addAll(fetch(mayWait ? request : request.withMaxWait(Duration.ZERO)));
       boolean isStalled = nextOffset == fetchOffset && !blockedByTransaction;
       emptyResponses = isStalled ? emptyResponses + 1 : 0;
       if (emptyResponses > MAX_EMPTY_RESPONSES) {
@@ -112,6 +116,7 @@ final class PartitionSource {
   /** Fetches and returns the next events without buffering them for {@link #advance}. */
   List<JsonEvent> fetch(ReadRequest request) throws InterruptedException {
     Page page = retrier.call(() -> read(request));
+    printer.reportFilterErrors(page);
     nextOffset = page.nextOffset();
     blockedByTransaction = page.blockedByTransaction();
     startTimestampMs = null;

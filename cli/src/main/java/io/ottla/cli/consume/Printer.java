@@ -3,8 +3,10 @@ package io.ottla.cli.consume;
 import io.ottla.cli.terminal.Console;
 import io.ottla.client.consumer.ConsumerRecord;
 import io.ottla.client.consumer.JsonEvent;
+import io.ottla.client.consumer.Page;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -15,6 +17,7 @@ final class Printer {
 
   private final LongPredicate timestampFilter;
   private final Set<Integer> reportedPartitions = new HashSet<>();
+  private final AtomicBoolean reportedFilterErrors = new AtomicBoolean();
   private long remaining;
 
   /** The terminator of the last printed event; null if it has already been written. */
@@ -39,6 +42,15 @@ final class Printer {
     flush();
     if (reportedPartitions.add(partition)) {
       console.printMessage("ottla: waiting for an open transaction in partition " + partition);
+    }
+  }
+
+  /** Warns once that the filter could not be evaluated. Any thread may call this. */
+  void reportFilterErrors(Page page) {
+    if (page.filterErrors() > 0 && !reportedFilterErrors.getAndSet(true)) {
+      console.printMessage(
+          "ottla: skipping events for which the filter failed, for example because a field is"
+              + " missing");
     }
   }
 

@@ -59,13 +59,7 @@ final class TopicConsumeLoop {
 
   private void advanceAndEnqueue(PriorityQueue<Source> mergeQueue, Source source)
       throws InterruptedException {
-    if (!printer.isDone()
-        && source
-            .events()
-            .advance(
-                request,
-                source.endOffset(),
-                () -> printer.reportOpenTransaction(source.partition()))) {
+    if (!printer.isDone() && source.events().advance(request, source.endOffset())) {
       mergeQueue.add(source);
     }
   }

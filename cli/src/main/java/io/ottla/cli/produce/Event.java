@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * An event parsed from an input line. The arrays must not be modified.
  *
+ * @param topic null if unspecified; only transactions use it
  * @param key null if the event has no key
  * @param value null for a tombstone
  * @param partition null if unspecified; may exceed the topic's partition count
@@ -14,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 @SuppressWarnings("ArrayRecordComponent") // never compared
 record Event(
+    @Nullable String topic,
     byte @Nullable [] key,
     byte @Nullable [] value,
     @Nullable Integer partition,
@@ -21,6 +23,6 @@ record Event(
     List<Header> headers) {
   /** Returns an event that has only a key and a value. */
   static Event of(byte @Nullable [] key, byte @Nullable [] value) {
-    return new Event(key, value, null, null, List.of());
+    return new Event(null, key, value, null, null, List.of());
   }
 }

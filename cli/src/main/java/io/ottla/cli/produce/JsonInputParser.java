@@ -1,5 +1,6 @@
 package io.ottla.cli.produce;
 
+import io.ottla.cli.produce.InputParser.InvalidLineException;
 import io.ottla.client.Header;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -16,7 +17,7 @@ import tools.jackson.core.json.JsonFactory;
 
 /**
  * Parses an event in the format of {@code consume --json}, preserving the exact bytes of its value.
- * The topic and offset fields are ignored.
+ * The offset and uid fields are ignored.
  */
 final class JsonInputParser implements InputParser {
   private static final String DUE_HEADER = "ottla-due";
@@ -49,6 +50,7 @@ final class JsonInputParser implements InputParser {
   private static final class EventBuilder {
     private final byte[] line;
     private final JsonParser parser;
+    private @Nullable String topic;
     private byte @Nullable [] key;
     private byte @Nullable [] value;
     private @Nullable Integer partition;
@@ -62,7 +64,7 @@ final class JsonInputParser implements InputParser {
     }
 
     Event build() {
-      return new Event(key, value, partition, timestamp, headersWithDueTime());
+      return new Event(topic, key, value, partition, timestamp, headersWithDueTime());
     }
 
     /** Returns the headers, in which {@code due_at_ms} replaces any other due time. */
@@ -78,7 +80,8 @@ final class JsonInputParser implements InputParser {
 
     void readField(String name, JsonToken token) throws InvalidLineException {
       switch (name) {
-        case "topic", "offset", "uid" -> parser.skipChildren();
+        case "topic" -> topic = readTopic(token);
+        case "offset", "uid" -> parser.skipChildren();
         case "partition" -> partition = parser.getIntValue();
         case "timestamp" -> timestamp = parser.getLongValue();
         case "due_at_ms" -> dueAtMs = parser.getLongValue();
@@ -90,6 +93,11 @@ final class JsonInputParser implements InputParser {
         case "header_list" -> headers = readHeaderList(token);
         default -> throw new InvalidLineException("has an unknown field \"" + name + "\"");
       }
+    }
+
+    private @Nullable String readTopic(JsonToken token) {
+      byte[] name = readString(token);
+      return name == null ? null : new String(name, StandardCharsets.UTF_8);
     }
 
     private byte @Nullable [] readString(JsonToken token) {

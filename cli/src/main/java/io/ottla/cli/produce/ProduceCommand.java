@@ -12,6 +12,7 @@ import io.ottla.cli.terminal.LowerCaseEnumConverter;
 import io.ottla.cli.terminal.ServerCommand;
 import io.ottla.cli.terminal.Text;
 import io.ottla.cli.terminal.TimestampConverter;
+import io.ottla.cli.terminal.TraceVariables;
 import io.ottla.client.Header;
 import io.ottla.client.OttlaException;
 import io.ottla.client.admin.OttlaAdmin;
@@ -25,6 +26,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -40,7 +42,8 @@ import picocli.CommandLine.Parameters;
     name = "produce",
     description = {
       "Publishes each line of a file, or of standard input, as an event.",
-      "The event's value is the exact bytes of the line, without the line terminator."
+      "The event's value is the exact bytes of the line, without the line terminator.",
+      "TRACEPARENT and TRACESTATE are sent as headers, except with --from-json."
     })
 public final class ProduceCommand extends ServerCommand {
   private static final int LINES_PER_PROGRESS_UPDATE = 256;
@@ -126,6 +129,27 @@ public final class ProduceCommand extends ServerCommand {
   private @Nullable Long timestamp;
 
   @Option(
+      names = "--id",
+      paramLabel = "ID",
+      description =
+          "Event id, which makes the command safe to repeat and identifies the job in queues."
+              + " Further lines get ID#2, ID#3 and so on.")
+  private @Nullable String id;
+
+  @Option(
+      names = "--delay-ms",
+      paramLabel = "MS",
+      description = "Delay before queues and webhooks deliver the events, up to 30 days.")
+  private @Nullable Long delayMs;
+
+  @Option(
+      names = "--due-at",
+      paramLabel = "TIME",
+      converter = TimestampConverter.class,
+      description = "Time before which queues and webhooks do not deliver the events.")
+  private @Nullable Long dueAtMs;
+
+  @Option(
       names = "--compression",
       paramLabel = "CODEC",
       defaultValue = "gzip",
@@ -175,8 +199,7 @@ public final class ProduceCommand extends ServerCommand {
     InputParser parser = createParser();
     byte[] delimiterBytes =
         singleValue ? new byte[0] : Escapes.unescape(delimiter == null ? "\\n" : delimiter);
-    ProducerRecord template =
-        new ProducerRecord(topic, partition, timestamp, null, null, parseHeaders(), null);
+    ProducerRecord template = createTemplate();
     ProducerConfig config =
         ProducerConfig.builder(server())
             .cluster(cluster.name())
@@ -202,6 +225,23 @@ public final class ProduceCommand extends ServerCommand {
         return reportResult(lines, tracker, inputFailure, System.nanoTime() - startedNanos);
       }
     }
+  }
+
+  private ProducerRecord createTemplate() {
+    if (delayMs != null && dueAtMs != null) {
+      throw CommandFailure.usage("--delay-ms and --due-at are mutually exclusive");
+    }
+    if (delayMs != null && delayMs < 0) {
+      throw CommandFailure.usage("--delay-ms must not be negative");
+    }
+    // A copy of a topic must not gain headers.
+    List<Header> common =
+        fromJson ? parseHeaders() : TraceVariables.addTo(parseHeaders(), console());
+    var template = new ProducerRecord(topic, partition, timestamp, null, null, common, id);
+    if (delayMs != null) {
+      return template.withDelay(Duration.ofMillis(delayMs));
+    }
+    return dueAtMs == null ? template : template.withDueAt(Instant.ofEpochMilli(dueAtMs));
   }
 
   private boolean readsStandardInput() {
@@ -258,7 +298,8 @@ public final class ProduceCommand extends ServerCommand {
           in.throwIfStopped(SIGNAL_WAIT);
         }
         if (lines.lineCount() > skip) {
-          sender.send(parser.parse(line), fromJson ? LineEnd.DEFAULT : lines.lineEnd());
+          sender.send(
+              parser.parse(line), lines.lineCount(), fromJson ? LineEnd.DEFAULT : lines.lineEnd());
         }
         if (bar != null && lines.lineCount() % LINES_PER_PROGRESS_UPDATE == 0) {
           bar.update(lines.bytesConsumed(), tracker.committed());
@@ -381,7 +422,7 @@ public final class ProduceCommand extends ServerCommand {
     return parsed;
   }
 
-  private static InputStream open(Path path) throws IOException {
+  static InputStream open(Path path) throws IOException {
     try {
       if (Files.isDirectory(path)) {
         throw CommandFailure.failed(path + " is a directory");

@@ -9,15 +9,15 @@ import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Confirmation;
 import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.ExitCode;
-import io.ottla.cli.terminal.Table;
+import io.ottla.client.admin.ClearedKey;
 import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.client.admin.QueueDescription;
 import io.ottla.client.admin.Settings;
 import io.ottla.client.consumer.JsonEvent;
 import io.ottla.client.consumer.OttlaReader;
 import io.ottla.client.consumer.Page;
+import java.util.Base64;
 import java.util.List;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -38,71 +38,8 @@ public final class QueueCommands {
         new QueueDelete(console),
         new QueueDeadLetters(console),
         new QueueRedrive(console),
-        new QueueDiscard(console));
-  }
-
-  private static Table table(List<QueueDescription> queues) {
-    Table table =
-        new Table(
-            "QUEUE",
-            "CLUSTER",
-            "STATE",
-            "NEW",
-            "IN FLIGHT",
-            "SCHEDULED",
-            "RETRYING",
-            "DEAD",
-            "EXPIRED",
-            "DROPPED",
-            "LEASE MS",
-            "MAX DELIVERIES",
-            "BACKOFF MS",
-            "OWNER",
-            "TOPICS");
-    for (QueueDescription queue : queues) {
-      table.addRow(
-          queue.name(),
-          queue.cluster(),
-          queue.state(),
-          queue.newEvents(),
-          queue.inFlight(),
-          queue.scheduled(),
-          queue.retrying(),
-          queue.dead(),
-          queue.expired(),
-          queue.dropped(),
-          queue.leaseMs(),
-          queue.maxDeliveries(),
-          queue.retryBackoffMs() + "-" + queue.retryBackoffMaxMs(),
-          queue.owner(),
-          String.join(" ", queue.topics()));
-    }
-    return table;
-  }
-
-  private static void printFailures(QueueDescription queue, Console console) {
-    if (!queue.blockedBy().isEmpty()) {
-      Table table = new Table("BLOCKED TOPIC", "PARTITION", "OFFSET", "DELIVERIES", "DUE");
-      for (QueueDescription.BlockingEvent event : queue.blockedBy()) {
-        table.addRow(
-            event.topic(),
-            event.partition(),
-            event.offset(),
-            event.deliveries(),
-            Objects.toString(event.dueAt(), "now"));
-      }
-      console.printLine("");
-      table.print(console);
-    }
-    if (!queue.recentFailures().isEmpty()) {
-      Table table = new Table("FAILED AT", "TOPIC", "PARTITION", "OFFSET", "REASON");
-      for (QueueDescription.Failure failure : queue.recentFailures()) {
-        String reason = failure.reason().replaceAll("\\p{Cc}", " ");
-        table.addRow(failure.at(), failure.topic(), failure.partition(), failure.offset(), reason);
-      }
-      console.printLine("");
-      table.print(console);
-    }
+        new QueueDiscard(console),
+        new QueueClearKey(console));
   }
 
   /** Base class of the subcommands that operate on one queue. */
@@ -120,14 +57,13 @@ public final class QueueCommands {
       if (json()) {
         console().printLine(queue.json());
       } else {
-        table(List.of(queue)).print(console());
-        printFailures(queue, console());
+        QueueTables.printQueue(console(), queue);
       }
       return ExitCode.OK;
     }
   }
 
-  static final class QueueOptions {
+  static final class LeaseOptions {
     @Option(
         names = "--lease-ms",
         paramLabel = "MS",
@@ -137,39 +73,15 @@ public final class QueueCommands {
     private @Nullable Integer leaseMs;
 
     @Option(
-        names = "--max-deliveries",
-        paramLabel = "N",
-        description =
-            "Number of failed deliveries after which an event is dead-lettered. Default: 40, or 10"
-                + " if ordered.")
-    private @Nullable Integer maxDeliveries;
-
-    @Option(
-        names = "--retry-backoff-ms",
+        names = "--time-limit-ms",
         paramLabel = "MS",
         description =
-            "Delay before an event's first retry. It doubles with each retry. Default: 1000.")
-    private @Nullable Integer retryBackoffMs;
+            "Time after which a delivery fails, even if its lease is renewed; 0 for none. Default:"
+                + " 0.")
+    private @Nullable Long timeLimitMs;
 
-    @Option(
-        names = "--retry-backoff-max-ms",
-        paramLabel = "MS",
-        description = "Longest delay before a retry. Default: 3600000, or 60000 if ordered.")
-    private @Nullable Integer retryBackoffMaxMs;
-
-    @Option(
-        names = "--ordered",
-        negatable = true,
-        description = "Deliver each partition's events in order, to one worker at a time.")
-    private @Nullable Boolean ordered;
-
-    Settings settings() {
-      return Settings.NONE
-          .with("lease_ms", leaseMs)
-          .with("max_deliveries", maxDeliveries)
-          .with("retry_backoff_ms", retryBackoffMs)
-          .with("retry_backoff_max_ms", retryBackoffMaxMs)
-          .with("ordered", ordered);
+    Settings addTo(Settings settings) {
+      return settings.with("lease_ms", leaseMs).with("time_limit_ms", timeLimitMs);
     }
   }
 
@@ -185,13 +97,8 @@ public final class QueueCommands {
         description = "Source topics.")
     private List<String> topics;
 
-    @Option(
-        names = "--from",
-        paramLabel = "START",
-        description = "Start position: earliest, latest, or a time. Default: earliest.")
-    private @Nullable String from;
-
-    @Mixin private QueueOptions options;
+    @Mixin private DeliveryOptions.Create delivery;
+    @Mixin private LeaseOptions lease;
 
     QueueCreate(Console console) {
       super(console);
@@ -200,7 +107,7 @@ public final class QueueCommands {
     @Override
     protected int run(OttlaAdmin admin) {
       return printQueue(
-          admin.createQueue(cluster.name(), name, topics, options.settings().with("from", from)));
+          admin.createQueue(cluster.name(), name, topics, lease.addTo(delivery.settings())));
     }
   }
 
@@ -218,7 +125,7 @@ public final class QueueCommands {
       if (json()) {
         console().printLine(jsonList("queues", queues, QueueDescription::json));
       } else {
-        table(queues).print(console());
+        QueueTables.printQueues(console(), queues);
       }
       return ExitCode.OK;
     }
@@ -238,20 +145,8 @@ public final class QueueCommands {
 
   @Command(name = "alter", description = "Changes, pauses or resumes a queue.")
   static final class QueueAlter extends QueueSubcommand {
-    @Mixin private QueueOptions options;
-
-    @Option(names = "--paused", negatable = true, description = "Pause delivery to workers.")
-    private @Nullable Boolean paused;
-
-    @Option(
-        names = "--topics",
-        split = ",",
-        paramLabel = "TOPIC",
-        completionCandidates = Completions.Topics.class,
-        description =
-            "Replace the source topics. The queue discards its unfinished events and dead letters"
-                + " of topics that are not listed.")
-    private @Nullable List<String> topics;
+    @Mixin private DeliveryOptions.Alter delivery;
+    @Mixin private LeaseOptions lease;
 
     @Option(
         names = "--owner",
@@ -265,8 +160,7 @@ public final class QueueCommands {
 
     @Override
     protected int run(OttlaAdmin admin) {
-      Settings changes =
-          options.settings().with("paused", paused).with("topics", topics).with("owner", owner);
+      Settings changes = lease.addTo(delivery.settings()).with("owner", owner);
       if (changes.isEmpty()) {
         throw CommandFailure.usage("specify at least one setting to change for queue " + name);
       }
@@ -339,6 +233,53 @@ public final class QueueCommands {
         throw CommandFailure.usage(event + " is not a dead letter and does not block the queue");
       }
       return reportSuccess("discarded " + event);
+    }
+  }
+
+  @Command(
+      name = "clear-key",
+      description = "Dead-letters a key's backlog in a queue that is ordered by key.")
+  static final class QueueClearKey extends QueueSubcommand {
+    @Parameters(index = "1", paramLabel = "KEY", description = "The key to clear.")
+    private String key;
+
+    @Option(names = "--base64", description = "Decode KEY from base64.")
+    private boolean base64;
+
+    @Option(
+        names = "--topic",
+        paramLabel = "TOPIC",
+        completionCandidates = Completions.Topics.class,
+        description = "Clear the key only in this topic.")
+    private @Nullable String topic;
+
+    @Mixin private Confirmation confirmation;
+
+    QueueClearKey(Console console) {
+      super(console);
+    }
+
+    @Override
+    protected int run(OttlaAdmin admin) {
+      byte[] keyBytes = decodeKey();
+      confirm(confirmation, () -> "dead-letter the unfinished events of key " + key + "?");
+      ClearedKey result = admin.jobs(cluster.name()).clearKey(name, topic, keyBytes);
+      console().printMessage("events dead-lettered so far: " + result.dead());
+      if (json()) {
+        console().printLine(result.json());
+      }
+      if (!result.complete()) {
+        throw CommandFailure.failed("the key is not completely cleared; repeat the command later");
+      }
+      return ExitCode.OK;
+    }
+
+    private byte[] decodeKey() {
+      try {
+        return base64 ? Base64.getDecoder().decode(key) : key.getBytes(UTF_8);
+      } catch (IllegalArgumentException e) {
+        throw CommandFailure.usage("invalid base64: " + key);
+      }
     }
   }
 

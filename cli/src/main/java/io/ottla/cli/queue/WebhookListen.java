@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
     mixinStandardHelpOptions = true,
     description =
         "Runs a local webhook endpoint that verifies signatures and prints request bodies.")
-public final class WebhookListen implements Callable<Integer> {
+final class WebhookListen implements Callable<Integer> {
   private static final int MAX_BODY_BYTES = 16 << 20;
 
   private final Console console;
@@ -38,8 +38,7 @@ public final class WebhookListen implements Callable<Integer> {
       description = "Signing secret of the webhook. Without it, signatures are not verified.")
   private @Nullable String secret;
 
-  /** Creates the command, bound to the given console. */
-  public WebhookListen(Console console) {
+  WebhookListen(Console console) {
     this.console = console;
   }
 

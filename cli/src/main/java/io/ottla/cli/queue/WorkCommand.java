@@ -5,18 +5,17 @@ import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.ServerCommand;
-import io.ottla.client.consumer.ConsumerRecord;
 import io.ottla.client.consumer.Job;
 import io.ottla.client.consumer.OttlaWorker;
 import java.io.IOException;
-import java.io.OutputStream;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -31,17 +30,26 @@ import picocli.CommandLine.Parameters;
     customSynopsis = "./ottla work [OPTIONS] QUEUE -- COMMAND...",
     description = {
       "Runs a command for each event of a queue, with the value on standard input.",
+      "With --json, the input is the complete event.",
       "Exit code 0 acknowledges the event, 65 dead-letters it, and any other code causes"
           + " redelivery.",
       "OTTLA_UID identifies the event, and can serve as an idempotency key.",
       "OTTLA_TOPIC, OTTLA_PARTITION and OTTLA_OFFSET give its position.",
+      "OTTLA_KEY, OTTLA_ID, OTTLA_TIMESTAMP and OTTLA_HEADERS (a JSON object) give its fields.",
+      "TRACEPARENT and TRACESTATE give its trace context.",
       "OTTLA_DELIVERY is the attempt number, starting at 1.",
       "A command receives SIGTERM if its lease is lost.",
+      "At the queue's time limit, it receives SIGTERM, and SIGKILL two seconds later.",
       "SIGINT or SIGTERM lets running commands finish. A second signal kills them."
     })
 public final class WorkCommand extends ServerCommand {
   /** The exit code that dead-letters an event, taken from {@code sysexits.h}. */
   private static final int EX_DATAERR = 65;
+
+  /** The exit code that postpones an event, also from {@code sysexits.h}. */
+  private static final int EX_TEMPFAIL = 75;
+
+  private static final long MAX_POSTPONE_MS = Duration.ofDays(30).toMillis();
 
   /** The exit codes after SIGHUP, SIGINT and SIGTERM. */
   private static final Set<Integer> STOP_SIGNAL_CODES = Set.of(129, 130, 143);
@@ -68,9 +76,18 @@ public final class WorkCommand extends ServerCommand {
       description = "Number of commands to run concurrently. Default: 1.")
   private int parallel = 1;
 
+  @Option(
+      names = "--postpone-ms",
+      paramLabel = "MS",
+      description =
+          "If the command exits with 75, redeliver its event after this time, without using an"
+              + " attempt. Default: 75 is a failure like any other.")
+  private @Nullable Long postponeMs;
+
   @Mixin private ClusterOption cluster;
 
-  private final Set<Process> running = ConcurrentHashMap.newKeySet();
+  private final Set<CommandProcess> running = ConcurrentHashMap.newKeySet();
+  private final AtomicBoolean reportedOmission = new AtomicBoolean();
   private final CountDownLatch stopped = new CountDownLatch(1);
 
   /** Why the worker must exit with an error; null if it need not. */
@@ -85,6 +102,9 @@ public final class WorkCommand extends ServerCommand {
   public Integer call() {
     if (parallel < 1 || parallel > 1000) {
       throw CommandFailure.usage("--parallel must be from 1 to 1000");
+    }
+    if (postponeMs != null && (postponeMs < 1 || postponeMs > MAX_POSTPONE_MS)) {
+      throw CommandFailure.usage("--postpone-ms must be from 1 to " + MAX_POSTPONE_MS);
     }
     OttlaWorker worker = OttlaWorker.of(server(), queue).cluster(cluster.name()).parallel(parallel);
     console().onStopSignals(() -> stop(worker), () -> killCommands(worker));
@@ -103,7 +123,7 @@ public final class WorkCommand extends ServerCommand {
 
   private void killCommands(OttlaWorker worker) {
     abort(worker, "stopped by a second signal");
-    running.forEach(process -> processTree(process).forEach(ProcessHandle::destroyForcibly));
+    running.forEach(CommandProcess::kill);
   }
 
   /** Stops for a reason that is no fault of an event. Failures from now on use no attempts. */
@@ -123,7 +143,7 @@ public final class WorkCommand extends ServerCommand {
   }
 
   private void handle(OttlaWorker worker, Job job) throws Exception {
-    Process process;
+    CommandProcess process;
     try {
       process = launch(job);
     } catch (IOException e) {
@@ -138,6 +158,9 @@ public final class WorkCommand extends ServerCommand {
     if (exitCode == EX_DATAERR) {
       throw new OttlaWorker.RejectedEvent(reason);
     }
+    if (exitCode == EX_TEMPFAIL && postponeMs != null) {
+      throw new OttlaWorker.Postpone(Duration.ofMillis(postponeMs), reason);
+    }
     if (console().isOutputClosed()) {
       abort(worker, "standard output is closed");
     }
@@ -147,41 +170,27 @@ public final class WorkCommand extends ServerCommand {
     throw new IOException(isStopping ? reason + " during shutdown, which uses no attempt" : reason);
   }
 
-  private Process launch(Job job) throws IOException {
-    ConsumerRecord event = job.event();
+  private CommandProcess launch(Job job) throws IOException {
     var builder =
         new ProcessBuilder(command).inheritIO().redirectInput(ProcessBuilder.Redirect.PIPE);
-    builder.environment().put("OTTLA_UID", event.uid());
-    builder.environment().put("OTTLA_TOPIC", event.topic());
-    builder.environment().put("OTTLA_PARTITION", Integer.toString(event.partition()));
-    builder.environment().put("OTTLA_OFFSET", Long.toString(event.offset()));
-    builder.environment().put("OTTLA_DELIVERY", Integer.toString(job.delivery()));
-    return builder.start();
+    boolean isComplete = EventVariables.addTo(builder.environment(), job.event(), job.delivery());
+    if (!isComplete && !json() && !reportedOmission.getAndSet(true)) {
+      printWarning(
+          "the variables omit binary or large keys and headers; use --json to get them", null);
+    }
+    return new CommandProcess(builder.start());
   }
 
-  /** Writes the event's value to the process, and returns its exit code. */
-  private int awaitExit(Process process, Job job) throws InterruptedException {
+  private int awaitExit(CommandProcess process, Job job) throws IOException {
     running.add(process);
-    job.onLeaseLost(() -> processTree(process).forEach(ProcessHandle::destroy));
-    try (OutputStream stdin = process.getOutputStream()) {
-      stdin.write(Objects.requireNonNullElse(job.event().value(), new byte[0]));
-    } catch (IOException e) {
-      // The program may exit without reading its input.
-    }
+    job.onLeaseLost(process::terminate);
     try {
-      return process.waitFor();
+      return process.run(
+          json() ? job.json() : Objects.requireNonNullElse(job.event().value(), new byte[0]));
+    } catch (InterruptedException e) {
+      throw new IOException("the command was terminated", e);
     } finally {
       running.remove(process);
     }
-  }
-
-  /**
-   * Lists the process before its descendants, so that a script is signaled before it can continue
-   * with its next command.
-   */
-  private static List<ProcessHandle> processTree(Process process) {
-    return process.isAlive()
-        ? Stream.concat(Stream.of(process.toHandle()), process.descendants()).toList()
-        : List.of();
   }
 }

@@ -1,4 +1,7 @@
-/** The commands for queues and webhooks: {@code queue}, {@code work} and {@code webhook}. */
+/**
+ * The commands for queues and webhooks: {@code queue}, {@code job}, {@code work} and {@code
+ * webhook}.
+ */
 @NullMarked
 package io.ottla.cli.queue;
 

@@ -20,10 +20,14 @@ import picocli.CommandLine.Option;
 public abstract class ServerCommand implements Callable<Integer> {
   private static final String DEFAULT_URL = "http://127.0.0.1:8080";
 
+  /** Lists the connection options last in the help. The default order of an option is -1. */
+  private static final int CONNECTION_ORDER = 1;
+
   private final Console console;
 
   @Option(
       names = "--url",
+      order = CONNECTION_ORDER,
       paramLabel = "URL",
       description = {
         "Server URL. Use https://NAME:PASSWORD@HOST for Basic authentication.",
@@ -34,6 +38,7 @@ public abstract class ServerCommand implements Callable<Integer> {
 
   @Option(
       names = "--cacert",
+      order = CONNECTION_ORDER,
       paramLabel = "FILE",
       description = {
         "CA certificates (PEM) to trust in addition to the default ones.",
@@ -43,6 +48,7 @@ public abstract class ServerCommand implements Callable<Integer> {
 
   @Option(
       names = "--token",
+      order = CONNECTION_ORDER,
       paramLabel = "TOKEN",
       description = {
         "Access token. Other users of this machine may see it in the process list.",
@@ -52,6 +58,7 @@ public abstract class ServerCommand implements Callable<Integer> {
 
   @Option(
       names = "--cert",
+      order = CONNECTION_ORDER,
       paramLabel = "FILE",
       description = {
         "Client certificate (PEM) to authenticate with instead of a token.",
@@ -61,6 +68,7 @@ public abstract class ServerCommand implements Callable<Integer> {
 
   @Option(
       names = "--cert-key",
+      order = CONNECTION_ORDER,
       paramLabel = "FILE",
       description = {
         "Private key (PEM) of the client certificate, if it is in a separate file.",

@@ -2,6 +2,7 @@ package io.ottla.cli.terminal;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -10,6 +11,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Table {
   private static final String GAP = "  ";
+  private static final Pattern LINE_BREAK_OR_TAB = Pattern.compile("\\R|\\t");
 
   private final String[] header;
   private final List<String[]> rows = new ArrayList<>();
@@ -19,11 +21,15 @@ public final class Table {
     this.header = header;
   }
 
-  /** Adds a row, which must have one cell per column. A null cell is printed as a dash. */
+  /**
+   * Adds a row, which must have one cell per column. A null cell is printed as a dash, and line
+   * breaks and tabs as spaces.
+   */
   public Table addRow(@Nullable Object... cells) {
     String[] row = new String[header.length];
     for (int i = 0; i < row.length; i++) {
-      row[i] = cells[i] == null ? "-" : cells[i].toString();
+      row[i] =
+          cells[i] == null ? "-" : LINE_BREAK_OR_TAB.matcher(cells[i].toString()).replaceAll(" ");
     }
     rows.add(row);
     return this;

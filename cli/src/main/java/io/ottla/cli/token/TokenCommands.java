@@ -49,7 +49,11 @@ public final class TokenCommands {
         paramLabel = "GRANT",
         description = {
           "Permission, as ACTION:[CLUSTER/]TOPIC[@GROUP]; may be repeated.",
-          "Actions: produce, consume, describe. A name may end with *, such as consume:orders-*."
+          "Actions: produce, consume, describe, read, webhook.",
+          "A name may end with *, such as consume:orders-*.",
+          "read:TOPIC?FILTER allows only the events that match a filter named in the server's"
+              + " configuration.",
+          "webhook:TOPIC@NAME manages webhooks, if consume is granted too."
         })
     private List<String> grants = List.of();
 

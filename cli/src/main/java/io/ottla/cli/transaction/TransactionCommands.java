@@ -1,5 +1,6 @@
 package io.ottla.cli.transaction;
 
+import io.ottla.cli.produce.TransactionPublish;
 import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.Confirmation;
@@ -22,6 +23,7 @@ public final class TransactionCommands {
   /** Creates the subcommands, bound to the given console. */
   public static List<Object> subcommands(Console console) {
     return List.of(
+        new TransactionPublish(console),
         new TransactionList(console),
         new TransactionAbort(console),
         new TransactionDeleteId(console));

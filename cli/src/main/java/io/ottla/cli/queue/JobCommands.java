@@ -1,0 +1,219 @@
+package io.ottla.cli.queue;
+
+import io.ottla.cli.terminal.CommandFailure;
+import io.ottla.cli.terminal.Completions;
+import io.ottla.cli.terminal.Confirmation;
+import io.ottla.cli.terminal.Console;
+import io.ottla.cli.terminal.ExitCode;
+import io.ottla.cli.terminal.LowerCaseEnumConverter;
+import io.ottla.cli.terminal.TimestampConverter;
+import io.ottla.client.admin.ChangedJobs;
+import io.ottla.client.admin.JobDescription;
+import io.ottla.client.admin.JobSelector;
+import io.ottla.client.admin.Jobs;
+import io.ottla.client.admin.OttlaAdmin;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The subcommands of {@code ./ottla job}. */
+public final class JobCommands {
+  private JobCommands() {}
+
+  /** Creates the subcommands, bound to the given console. */
+  public static List<Object> subcommands(Console console) {
+    return List.of(
+        new JobList(console),
+        new JobDescribe(console),
+        new JobCancel(console),
+        new JobRunNow(console),
+        new JobReschedule(console));
+  }
+
+  enum State {
+    READY,
+    SCHEDULED,
+    IN_FLIGHT,
+    RETRYING,
+    BLOCKED,
+    UNSCANNED,
+    DEAD
+  }
+
+  static final class StateConverter extends LowerCaseEnumConverter<State> {
+    StateConverter() {
+      super(State.class);
+    }
+  }
+
+  @Command(
+      name = "list",
+      description = "Lists a queue's jobs in one state, by partition and offset.")
+  static final class JobList extends QueueCommands.QueueSubcommand {
+    @Parameters(
+        index = "1",
+        paramLabel = "STATE",
+        converter = StateConverter.class,
+        completionCandidates = StateConverter.class,
+        description = "One of ${COMPLETION-CANDIDATES}.")
+    private State state;
+
+    @Mixin private LimitOption limit;
+
+    JobList(Console console) {
+      super(console);
+    }
+
+    @Override
+    protected int run(OttlaAdmin admin) {
+      Jobs client = admin.jobs(cluster.name());
+      String stateName = state.name().toLowerCase(Locale.ROOT);
+      List<JobDescription> jobs =
+          limit.read(console(), (size, cursor) -> client.list(name, stateName, size, cursor));
+      if (json()) {
+        console().printLine(jsonList("events", jobs, JobDescription::json));
+      } else {
+        QueueTables.printJobs(console(), jobs);
+      }
+      return ExitCode.OK;
+    }
+  }
+
+  /** Base class of the subcommands that select jobs by id or by position. */
+  abstract static class JobSubcommand extends QueueCommands.QueueSubcommand {
+    @Parameters(
+        index = "1",
+        arity = "0..1",
+        paramLabel = "ID",
+        description =
+            "The id with which the job was published. Without it, give --topic, --partition and"
+                + " --offset.")
+    private @Nullable String id;
+
+    @Option(
+        names = "--topic",
+        paramLabel = "TOPIC",
+        completionCandidates = Completions.Topics.class,
+        description = "The event's topic.")
+    private @Nullable String topic;
+
+    @Option(names = "--partition", paramLabel = "N", description = "The event's partition.")
+    private @Nullable Integer partition;
+
+    @Option(names = "--offset", paramLabel = "N", description = "The event's offset.")
+    private @Nullable Long offset;
+
+    JobSubcommand(Console console) {
+      super(console);
+    }
+
+    JobSelector selector() {
+      if (id != null && offset == null) {
+        return JobSelector.id(id, topic, partition);
+      }
+      if (id == null && topic != null && partition != null && offset != null) {
+        return JobSelector.at(topic, partition, offset);
+      }
+      throw CommandFailure.usage("specify either an id, or --topic, --partition and --offset");
+    }
+
+    int report(ChangedJobs result) {
+      String change = result.dueAt() == null ? "cancelled" : "due at " + result.dueAt();
+      for (ChangedJobs.Position job : result.jobs()) {
+        console()
+            .printMessage(
+                "offset %s of %s-%s is %s"
+                    .formatted(job.offset(), job.topic(), job.partition(), change));
+      }
+      if (json()) {
+        console().printLine(result.json());
+      }
+      return ExitCode.OK;
+    }
+  }
+
+  @Command(name = "describe", description = "Shows a job's state, value and history.")
+  static final class JobDescribe extends JobSubcommand {
+
+    JobDescribe(Console console) {
+      super(console);
+    }
+
+    @Override
+    protected int run(OttlaAdmin admin) {
+      List<JobDescription> jobs = admin.jobs(cluster.name()).describe(name, selector());
+      if (json()) {
+        console().printLine(jsonList("events", jobs, JobDescription::json));
+      } else {
+        jobs.forEach(job -> QueueTables.printJob(console(), job));
+      }
+      return ExitCode.OK;
+    }
+  }
+
+  @Command(
+      name = "cancel",
+      description = "Cancels a job that no worker has, or discards a dead letter.")
+  static final class JobCancel extends JobSubcommand {
+    @Mixin private Confirmation confirmation;
+
+    JobCancel(Console console) {
+      super(console);
+    }
+
+    @Override
+    protected int run(OttlaAdmin admin) {
+      JobSelector selector = selector();
+      confirm(confirmation, () -> "cancel this job of queue " + name + "?");
+      return report(admin.jobs(cluster.name()).cancel(name, selector));
+    }
+  }
+
+  @Command(name = "run-now", description = "Makes a scheduled or retrying job due.")
+  static final class JobRunNow extends JobSubcommand {
+
+    JobRunNow(Console console) {
+      super(console);
+    }
+
+    @Override
+    protected int run(OttlaAdmin admin) {
+      return report(admin.jobs(cluster.name()).reschedule(name, selector(), Duration.ZERO));
+    }
+  }
+
+  @Command(name = "reschedule", description = "Changes a job's due time.")
+  static final class JobReschedule extends JobSubcommand {
+    @Option(names = "--delay-ms", paramLabel = "MS", description = "Delay from now, up to 30 days.")
+    private @Nullable Long delayMs;
+
+    @Option(
+        names = "--due-at",
+        paramLabel = "TIME",
+        converter = TimestampConverter.class,
+        description = "Due time: 2026-01-31T12:00Z, or epoch milliseconds.")
+    private @Nullable Long dueAtMs;
+
+    JobReschedule(Console console) {
+      super(console);
+    }
+
+    @Override
+    protected int run(OttlaAdmin admin) {
+      Jobs jobs = admin.jobs(cluster.name());
+      if (delayMs != null && dueAtMs == null) {
+        return report(jobs.reschedule(name, selector(), Duration.ofMillis(delayMs)));
+      }
+      if (dueAtMs != null && delayMs == null) {
+        return report(jobs.reschedule(name, selector(), Instant.ofEpochMilli(dueAtMs)));
+      }
+      throw CommandFailure.usage("specify either --delay-ms or --due-at");
+    }
+  }
+}

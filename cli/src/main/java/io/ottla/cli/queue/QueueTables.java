@@ -1,0 +1,213 @@
+package io.ottla.cli.queue;
+
+import io.ottla.cli.terminal.Console;
+import io.ottla.cli.terminal.Table;
+import io.ottla.client.admin.DeliveryAttempt;
+import io.ottla.client.admin.JobDescription;
+import io.ottla.client.admin.QueueDescription;
+import io.ottla.client.admin.WebhookDescription;
+import io.ottla.client.consumer.ConsumerRecord;
+import java.util.List;
+import java.util.Objects;
+
+/** Prints queues and webhooks as tables. */
+final class QueueTables {
+  private QueueTables() {}
+
+  static void printQueues(Console console, List<QueueDescription> queues) {
+    Table table =
+        new Table(
+            "QUEUE",
+            "CLUSTER",
+            "STATUS",
+            "READY",
+            "IN FLIGHT",
+            "SCHEDULED",
+            "RETRYING",
+            "BLOCKED",
+            "UNSCANNED",
+            "DEAD",
+            "EXPIRED",
+            "DROPPED",
+            "TOPICS");
+    for (QueueDescription queue : queues) {
+      table.addRow(
+          queue.name(),
+          queue.cluster(),
+          queue.status(),
+          queue.newEvents(),
+          queue.inFlight(),
+          queue.scheduled(),
+          queue.retrying(),
+          queue.blocked(),
+          queue.unscanned(),
+          queue.dead(),
+          queue.expired(),
+          queue.dropped(),
+          String.join(" ", queue.topics()));
+    }
+    table.print(console);
+  }
+
+  static void printQueue(Console console, QueueDescription queue) {
+    printQueues(console, List.of(queue));
+    printSection(
+        console,
+        settings(queue)
+            .addRow("lease ms", queue.leaseMs())
+            .addRow("time limit ms", queue.timeLimitMs() == 0 ? null : queue.timeLimitMs()));
+    printBlockedKeys(console, queue);
+    printFailures(console, queue);
+  }
+
+  static void printWebhooks(Console console, List<WebhookDescription> webhooks) {
+    Table table =
+        new Table(
+            "WEBHOOK", "CLUSTER", "STATE", "STATUS", "SUCCESS %", "PENDING", "DEAD", "TOPICS");
+    for (WebhookDescription webhook : webhooks) {
+      QueueDescription queue = webhook.queue();
+      Double rate = webhook.successRate();
+      long pending =
+          queue.newEvents()
+              + queue.inFlight()
+              + queue.scheduled()
+              + queue.retrying()
+              + queue.blocked();
+      table.addRow(
+          queue.name(),
+          queue.cluster(),
+          webhook.state(),
+          queue.status(),
+          rate == null ? null : (int) (100 * rate),
+          pending,
+          queue.dead(),
+          String.join(" ", queue.topics()));
+    }
+    table.print(console);
+  }
+
+  static void printWebhook(Console console, WebhookDescription webhook, boolean withSecrets) {
+    printWebhooks(console, List.of(webhook));
+    Table table =
+        settings(webhook.queue())
+            .addRow("endpoint", webhook.url())
+            .addRow("restricted", webhook.restricted());
+    webhook.forwardHeaders().forEach(name -> table.addRow("forwarded header", name));
+    webhook
+        .headers()
+        .forEach((name, value) -> table.addRow("header", withSecrets ? name + "=" + value : name));
+    if (withSecrets) {
+      table.addRow("secret", webhook.secret());
+    }
+    printSection(console, table);
+    printBlockedKeys(console, webhook.queue());
+    printFailures(console, webhook.queue());
+  }
+
+  static void printAttempts(Console console, List<DeliveryAttempt> attempts) {
+    Table table =
+        new Table(
+            "AT", "STATUS", "MS", "TOPIC", "PARTITION", "OFFSET", "ID", "DELIVERY", "RESPONSE");
+    for (DeliveryAttempt attempt : attempts) {
+      table.addRow(
+          attempt.at(),
+          attempt.status() == 0 ? null : attempt.status(),
+          attempt.durationMs(),
+          attempt.test() ? "(test)" : attempt.topic(),
+          attempt.partition(),
+          attempt.offset(),
+          attempt.id(),
+          attempt.delivery(),
+          attempt.error() == null ? attempt.response() : attempt.error());
+    }
+    table.print(console);
+  }
+
+  static void printJobs(Console console, List<JobDescription> jobs) {
+    Table table =
+        new Table(
+            "TOPIC",
+            "PARTITION",
+            "OFFSET",
+            "ID",
+            "KEY",
+            "STATE",
+            "DELIVERIES",
+            "DUE",
+            "LAST ERROR");
+    for (JobDescription job : jobs) {
+      ConsumerRecord event = job.event();
+      table.addRow(
+          event.topic(),
+          event.partition(),
+          event.offset(),
+          event.id(),
+          event.keyText(),
+          job.state(),
+          job.deliveries(),
+          job.dueAt(),
+          job.lastError());
+    }
+    table.print(console);
+  }
+
+  static void printJob(Console console, JobDescription job) {
+    printJobs(console, List.of(job));
+    printSection(console, new Table("VALUE").addRow(job.event().valueText()));
+    if (!job.history().isEmpty()) {
+      Table table = new Table("AT", "CHANGE", "DELIVERY", "REASON");
+      for (JobDescription.HistoryEntry entry : job.history()) {
+        table.addRow(entry.at(), entry.type(), entry.delivery(), entry.reason());
+      }
+      printSection(console, table);
+    }
+  }
+
+  private static Table settings(QueueDescription queue) {
+    return new Table("SETTING", "VALUE")
+        .addRow("owner", queue.owner())
+        .addRow("filter", queue.filter())
+        .addRow("ordered", queue.ordered())
+        .addRow("max deliveries", queue.maxDeliveries())
+        .addRow("backoff ms", queue.retryBackoffMs() + "-" + queue.retryBackoffMaxMs());
+  }
+
+  private static void printBlockedKeys(Console console, QueueDescription queue) {
+    if (!queue.blockedKeys().isEmpty()) {
+      Table table = new Table("BLOCKED KEY", "EVENTS", "TOPIC", "PARTITION", "FIRST OFFSET");
+      for (QueueDescription.BlockedKey key : queue.blockedKeys()) {
+        String text = key.keyBase64() == null ? key.key() : key.keyBase64() + " (base64)";
+        table.addRow(text, key.blocked(), key.topic(), key.partition(), key.offset());
+      }
+      printSection(console, table);
+    }
+  }
+
+  private static void printFailures(Console console, QueueDescription queue) {
+    if (!queue.blockedBy().isEmpty()) {
+      Table table = new Table("BLOCKED TOPIC", "PARTITION", "OFFSET", "DELIVERIES", "DUE");
+      for (QueueDescription.BlockingEvent event : queue.blockedBy()) {
+        table.addRow(
+            event.topic(),
+            event.partition(),
+            event.offset(),
+            event.deliveries(),
+            Objects.toString(event.dueAt(), "now"));
+      }
+      printSection(console, table);
+    }
+    if (!queue.recentFailures().isEmpty()) {
+      Table table = new Table("FAILED AT", "TOPIC", "PARTITION", "OFFSET", "REASON");
+      for (QueueDescription.Failure failure : queue.recentFailures()) {
+        table.addRow(
+            failure.at(), failure.topic(), failure.partition(), failure.offset(), failure.reason());
+      }
+      printSection(console, table);
+    }
+  }
+
+  private static void printSection(Console console, Table table) {
+    console.printLine("");
+    table.print(console);
+  }
+}

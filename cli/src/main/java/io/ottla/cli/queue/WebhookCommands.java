@@ -1,0 +1,337 @@
+package io.ottla.cli.queue;
+
+import io.ottla.cli.terminal.AdminCommand;
+import io.ottla.cli.terminal.ClusterOption;
+import io.ottla.cli.terminal.CommandFailure;
+import io.ottla.cli.terminal.Completions;
+import io.ottla.cli.terminal.Confirmation;
+import io.ottla.cli.terminal.Console;
+import io.ottla.cli.terminal.ExitCode;
+import io.ottla.cli.terminal.TimestampConverter;
+import io.ottla.client.admin.DeliveryAttempt;
+import io.ottla.client.admin.OttlaAdmin;
+import io.ottla.client.admin.ResentEvents;
+import io.ottla.client.admin.Settings;
+import io.ottla.client.admin.WebhookDescription;
+import io.ottla.client.admin.Webhooks;
+import java.time.Instant;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The subcommands of {@code ./ottla webhook}. */
+public final class WebhookCommands {
+  private WebhookCommands() {}
+
+  /** Creates the subcommands, bound to the given console. */
+  public static List<Object> subcommands(Console console) {
+    return List.of(
+        new WebhookCreate(console),
+        new WebhookList(console),
+        new WebhookDescribe(console),
+        new WebhookAlter(console),
+        new WebhookDelete(console),
+        new WebhookSendTest(console),
+        new WebhookAttempts(console),
+        new WebhookResend(console),
+        new WebhookListen(console));
+  }
+
+  /** Base class of the subcommands that operate on one webhook. */
+  abstract static class WebhookSubcommand extends AdminCommand {
+    @Parameters(index = "0", paramLabel = "WEBHOOK", description = "Webhook name.")
+    String name;
+
+    @Mixin ClusterOption cluster;
+
+    WebhookSubcommand(Console console) {
+      super(console);
+    }
+
+    int print(WebhookDescription webhook, boolean withSecrets) {
+      if (json()) {
+        console().printLine(webhook.json());
+      } else {
+        QueueTables.printWebhook(console(), webhook, withSecrets);
+      }
+      return ExitCode.OK;
+    }
+  }
+
+  @Command(name = "create", description = "Creates a webhook, and prints its signing secret.")
+  static final class WebhookCreate extends WebhookSubcommand {
+    @Parameters(
+        index = "1..*",
+        arity = "1..*",
+        paramLabel = "TOPIC",
+        completionCandidates = Completions.Topics.class,
+        description = "Source topics.")
+    private List<String> topics;
+
+    @Option(
+        names = "--endpoint",
+        paramLabel = "URL",
+        required = true,
+        description = "URL to post the events to.")
+    private String endpoint;
+
+    @Mixin private DeliveryOptions.Create delivery;
+    @Mixin private EndpointOptions options;
+
+    WebhookCreate(Console console) {
+      super(console);
+    }
+
+    @Override
+    protected int run(OttlaAdmin admin) {
+      Settings settings = options.addTo(delivery.settings());
+      return print(admin.webhooks(cluster.name()).create(name, topics, endpoint, settings), true);
+    }
+  }
+
+  @Command(name = "list", description = "Lists webhooks by name.")
+  static final class WebhookList extends AdminCommand {
+    @Option(
+        names = "--search",
+        paramLabel = "TEXT",
+        description = "List only webhooks whose name or URL contains this text.")
+    private @Nullable String search;
+
+    @Option(
+        names = "--state",
+        paramLabel = "STATE",
+        description = "List only webhooks that are sending, throttled, down or paused.")
+    private @Nullable String state;
+
+    @Option(
+        names = "--topic",
+        paramLabel = "TOPIC",
+        completionCandidates = Completions.Topics.class,
+        description = "List only the webhooks of this topic.")
+    private @Nullable String topic;
+
+    @Mixin private LimitOption limit;
+    @Mixin private ClusterOption cluster;
+
+    WebhookList(Console console) {
+      super(console);
+    }
+
+    @Override
+    protected int run(OttlaAdmin admin) {
+      Webhooks client = admin.webhooks(cluster.name());
+      Settings conditions =
+          Settings.NONE.with("search", search).with("state", state).with("topic", topic);
+      List<WebhookDescription> webhooks =
+          limit.read(console(), (size, cursor) -> client.list(conditions, size, cursor));
+      if (json()) {
+        console().printLine(jsonList("webhooks", webhooks, WebhookDescription::json));
+      } else {
+        QueueTables.printWebhooks(console(), webhooks);
+      }
+      return ExitCode.OK;
+    }
+  }
+
+  @Command(name = "describe", description = "Shows a webhook's state and settings.")
+  static final class WebhookDescribe extends WebhookSubcommand {
+    @Option(
+        names = "--with-secrets",
+        description = "Show the signing secret and the values of headers. Implied by --json.")
+    private boolean withSecrets;
+
+    WebhookDescribe(Console console) {
+      super(console);
+    }
+
+    @Override
+    protected int run(OttlaAdmin admin) {
+      return print(admin.webhooks(cluster.name()).describe(name), withSecrets);
+    }
+  }
+
+  @Command(name = "alter", description = "Changes, pauses or resumes a webhook.")
+  static final class WebhookAlter extends WebhookSubcommand {
+    @Option(names = "--endpoint", paramLabel = "URL", description = "URL to post the events to.")
+    private @Nullable String endpoint;
+
+    @Option(
+        names = "--new-secret",
+        description =
+            "Generate and print a signing secret. The previous one also signs for 24 hours.")
+    private boolean newSecret;
+
+    @Mixin private DeliveryOptions.Alter delivery;
+    @Mixin private EndpointOptions options;
+
+    WebhookAlter(Console console) {
+      super(console);
+    }
+
+    @Override
+    protected int run(OttlaAdmin admin) {
+      Settings changes =
+          options
+              .addTo(delivery.settings())
+              .with("url", endpoint)
+              .with("new_secret", newSecret ? true : null);
+      if (changes.isEmpty()) {
+        throw CommandFailure.usage("specify at least one setting to change for webhook " + name);
+      }
+      return print(admin.webhooks(cluster.name()).alter(name, changes), newSecret);
+    }
+  }
+
+  @Command(name = "delete", description = "Deletes a webhook, but not its topics.")
+  static final class WebhookDelete extends WebhookSubcommand {
+    @Mixin private Confirmation confirmation;
+
+    WebhookDelete(Console console) {
+      super(console);
+    }
+
+    @Override
+    protected int run(OttlaAdmin admin) {
+      confirm(confirmation, () -> "delete webhook " + name + " and its pending deliveries?");
+      admin.webhooks(cluster.name()).delete(name);
+      return reportSuccess("deleted webhook " + name);
+    }
+  }
+
+  @Command(
+      name = "test",
+      description = "Sends a test message. Fails unless the endpoint accepts it.")
+  static final class WebhookSendTest extends WebhookSubcommand {
+
+    WebhookSendTest(Console console) {
+      super(console);
+    }
+
+    @Override
+    protected int run(OttlaAdmin admin) {
+      DeliveryAttempt attempt = admin.webhooks(cluster.name()).test(name);
+      if (json()) {
+        console().printLine(attempt.json());
+      } else {
+        QueueTables.printAttempts(console(), List.of(attempt));
+      }
+      return attempt.succeeded() ? ExitCode.OK : ExitCode.FAILED;
+    }
+  }
+
+  @Command(name = "attempts", description = "Lists recent requests to the endpoint, newest first.")
+  static final class WebhookAttempts extends WebhookSubcommand {
+    @Option(
+        names = "--outcome",
+        paramLabel = "OUTCOME",
+        description = "List only requests that succeeded or failed.")
+    private @Nullable String outcome;
+
+    @Option(
+        names = "--id",
+        paramLabel = "ID",
+        description = "The id with which the event was published.")
+    private @Nullable String id;
+
+    @Option(
+        names = "--topic",
+        paramLabel = "TOPIC",
+        completionCandidates = Completions.Topics.class,
+        description = "The event's topic.")
+    private @Nullable String topic;
+
+    @Option(names = "--partition", paramLabel = "N", description = "The event's partition.")
+    private @Nullable Integer partition;
+
+    @Option(names = "--offset", paramLabel = "N", description = "The event's offset.")
+    private @Nullable Long offset;
+
+    @Mixin private LimitOption limit;
+
+    WebhookAttempts(Console console) {
+      super(console);
+    }
+
+    @Override
+    protected int run(OttlaAdmin admin) {
+      Webhooks client = admin.webhooks(cluster.name());
+      Settings conditions =
+          Settings.NONE
+              .with("outcome", outcome)
+              .with("id", id)
+              .with("topic", topic)
+              .with("partition", partition)
+              .with("offset", offset);
+      List<DeliveryAttempt> attempts =
+          limit.read(console(), (size, cursor) -> client.attempts(name, conditions, size, cursor));
+      if (json()) {
+        console().printLine(jsonList("attempts", attempts, DeliveryAttempt::json));
+      } else {
+        QueueTables.printAttempts(console(), attempts);
+      }
+      return ExitCode.OK;
+    }
+  }
+
+  @Command(name = "resend", description = "Sends one event, or the events of a time range, again.")
+  static final class WebhookResend extends WebhookSubcommand {
+    @Option(
+        names = "--topic",
+        paramLabel = "TOPIC",
+        completionCandidates = Completions.Topics.class,
+        description = "The event's topic.")
+    private @Nullable String topic;
+
+    @Option(names = "--partition", paramLabel = "N", description = "The event's partition.")
+    private @Nullable Integer partition;
+
+    @Option(names = "--offset", paramLabel = "N", description = "The event's offset.")
+    private @Nullable Long offset;
+
+    @Option(
+        names = "--since",
+        paramLabel = "TIME",
+        converter = TimestampConverter.class,
+        description = "Earliest event timestamp: 2026-01-31T12:00Z, or epoch milliseconds.")
+    private @Nullable Long sinceMs;
+
+    @Option(
+        names = "--until",
+        paramLabel = "TIME",
+        converter = TimestampConverter.class,
+        description = "End of the time range, exclusive. Default: none.")
+    private @Nullable Long untilMs;
+
+    WebhookResend(Console console) {
+      super(console);
+    }
+
+    @Override
+    protected int run(OttlaAdmin admin) {
+      ResentEvents result = resend(admin.webhooks(cluster.name()));
+      console()
+          .printMessage(
+              "events queued again: %s, already pending: %s"
+                  .formatted(result.count(), result.pending()));
+      if (json()) {
+        console().printLine(result.json());
+      }
+      return ExitCode.OK;
+    }
+
+    private ResentEvents resend(Webhooks webhooks) {
+      if (partition != null && offset != null && sinceMs == null && untilMs == null) {
+        return webhooks.resend(name, topic, partition, offset);
+      }
+      if (sinceMs != null && partition == null && offset == null) {
+        Instant until = untilMs == null ? null : Instant.ofEpochMilli(untilMs);
+        return webhooks.resend(name, topic, Instant.ofEpochMilli(sinceMs), until);
+      }
+      throw CommandFailure.usage(
+          "specify either --partition and --offset, or --since and optionally --until");
+    }
+  }
+}

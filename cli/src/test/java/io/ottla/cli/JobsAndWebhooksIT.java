@@ -1,0 +1,262 @@
+package io.ottla.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.ottla.cli.CliProcess.Result;
+import io.ottla.testkit.FakeServer;
+import io.ottla.testkit.ServerProcess;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import org.awaitility.core.ThrowingRunnable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs the commands for filters, jobs, workers, webhooks and transactions against one server. */
+class JobsAndWebhooksIT {
+  private static final String TRACEPARENT = "00-" + "a".repeat(32) + "-" + "b".repeat(16) + "-01";
+  private static final Map<String, String> TRACE =
+      Map.of("TRACEPARENT", TRACEPARENT, "TRACESTATE", "v=1");
+
+  @TempDir static Path directory;
+  private static ServerProcess server;
+  private static CliProcess cli;
+
+  @BeforeAll
+  static void start() throws IOException, InterruptedException {
+    server = CliProcess.startServer(directory);
+    cli = CliProcess.forServer(server, directory);
+    run("cluster create c1 --brokers 1 --partitions 1");
+  }
+
+  @AfterAll
+  static void stop() throws InterruptedException {
+    server.kill();
+  }
+
+  @Test
+  void filterSelectsEventsAndAGroupCommitsPastTheOthers() throws IOException {
+    run("topic create numbers");
+    pipe("{\"n\":1}\n{\"n\":2}\n{}\n{\"n\":0}\n", "produce numbers");
+
+    for (String options : List.of("", " --group large")) {
+      Result result = attempt("", "consume numbers --filter value.n>1" + options);
+
+      assertThat(result.lines()).containsExactly("{\"n\":2}");
+      assertThat(result.exitCode()).isZero();
+      assertThat(result.err()).contains("the filter failed");
+    }
+    assertThat(run("offset show -g large -t numbers --json")).contains("\"committed\":4");
+  }
+
+  @Test
+  void invalidFilterIsReportedEvenIfTheTopicIsEmpty() throws IOException {
+    run("topic create empty");
+
+    assertThat(attempt("", "consume empty --filter key=1").err())
+        .contains("column", "invalid_filter");
+  }
+
+  @Test
+  void reminderIsListedRescheduledAndCancelledByItsId() throws IOException {
+    createQueue("reminders", "");
+    for (int i = 0; i < 2; i++) {
+      pipe("ada:1\n".repeat(101), "produce reminders -k : --id r --delay-ms 86400000");
+    }
+
+    assertThat(run("job list reminders scheduled --limit 1000"))
+        .hasLineCount(102)
+        .contains("r#101 ada");
+    assertThat(attempt("", "job list reminders scheduled").err()).contains("--limit");
+    run("job reschedule reminders r --delay-ms 3600000");
+    run("job cancel reminders r");
+    run("job run-now reminders --topic reminders --partition 0 --offset 1");
+
+    assertThat(run("job describe reminders r")).contains("rescheduled", "cancelled");
+    awaitOutput("job list reminders ready --json", "\"ottla-id\":\"r#2\"");
+    assertThat(attempt("", "job cancel reminders unknown").exitCode()).isEqualTo(3);
+  }
+
+  @Test
+  void blockedKeyIsShownAndCleared() throws IOException {
+    createQueue("keyed", "--ordered-by-key --filter value>0");
+    pipe("ada:1\nada:2\nada:0\n", "produce keyed -k : --delay-ms 86400000");
+    awaitOutput("queue describe keyed", "ada 1 keyed 0 0");
+
+    run("queue clear-key keyed ada");
+
+    assertThat(run("job list keyed dead")).hasLineCount(3);
+    assertThat(run("queue list")).contains("keyed c1 dead_letters");
+    assertThat(run("queue alter keyed --filter= --json")).contains("\"filter\":null");
+  }
+
+  @Test
+  void commandReceivesTheEventAndCanPostponeIt() throws Exception {
+    createQueue("postponed", "--max-deliveries 1 --lease-ms 600000");
+    pipe("ada:1\n", "produce postponed -k : --id p -H color=red");
+    Path output = directory.resolve("postponed");
+
+    work(
+        "postponed",
+        "--json --postpone-ms 3600000",
+        "{ env; cat; } >\"$0\"; exit 75",
+        () ->
+            assertThat(run("job describe postponed p --json")).contains("\"type\":\"postponed\""));
+
+    assertThat(Files.readString(output))
+        .contains("OTTLA_KEY=ada\n", "OTTLA_ID=p\n", "TRACEPARENT=" + TRACEPARENT, "TRACESTATE=v=1")
+        .containsPattern("OTTLA_HEADERS=.*\"color\":\"red\"")
+        .contains("\"key\":\"ada\",\"value\":1");
+  }
+
+  @Test
+  void timeLimitEndsACommandThatIgnoresItsInputAndSigterm() throws Exception {
+    createQueue("limited", "--time-limit-ms 1000 --retry-backoff-ms 0");
+    pipe("x".repeat(500_000) + "\n", "produce limited");
+    Path pids = Files.createFile(directory.resolve("limited"));
+
+    work(
+        "limited",
+        "",
+        "[ -s \"$0\" ] && exit; trap '' TERM; echo $$ >\"$0\"; exec sleep 600",
+        () -> assertThat(pids).isNotEmptyFile());
+
+    long pid = Long.parseLong(Files.readString(pids).strip());
+    eventually(() -> assertThat(ProcessHandle.of(pid)).isEmpty());
+  }
+
+  @Test
+  void webhookIsCreatedTestedResentAndDeleted() throws IOException {
+    run("topic create hooked");
+    try (FakeServer endpoint = FakeServer.start()) {
+      endpoint.stub("POST /ok", 200, "thanks").stub("POST /bad", 400, "first\nsecond");
+      assertThat(
+              run(
+                  "webhook create hook hooked --filter key=='ada' -H X-Key=s3cret --endpoint "
+                      + endpoint.url()
+                      + "/ok"))
+          .contains("whsec_");
+      pipe("ada:1\nbob:2\n", "produce hooked -k : --id h");
+      awaitOutput("webhook attempts hook --id h", "thanks");
+
+      assertThat(run("webhook resend hook --since 0 --json")).contains("\"count\":1");
+      awaitOutput("webhook describe hook --json", "\"accepted\":2");
+      assertThat(run("webhook resend hook --partition 0 --offset 0 --json"))
+          .contains("\"count\":1");
+      assertThat(run("webhook describe hook")).doesNotContain("whsec_", "s3cret");
+      assertThat(run("webhook describe hook --with-secrets")).contains("whsec_", "s3cret");
+      run("webhook test hook");
+
+      assertThat(
+              run(
+                  "webhook alter hook --paused --no-headers --json --endpoint "
+                      + endpoint.url()
+                      + "/bad"))
+          .doesNotContain("s3cret");
+      Result failed = attempt("", "webhook test hook");
+      assertThat(failed.exitCode()).isEqualTo(1);
+      assertThat(failed.lines().getLast()).contains("400", "first second");
+      assertThat(run("webhook list --state paused")).contains("hook c1 paused");
+      run("webhook delete hook");
+      assertThat(attempt("", "webhook describe hook").exitCode()).isEqualTo(3);
+    }
+  }
+
+  @Test
+  void transactionStoresAllLinesOnceOrNone() throws IOException {
+    run("topic create debits");
+    run("topic create credits");
+    String lines = "{\"topic\":\"debits\",\"value\":1.50}\n{\"topic\":\"credits\",\"value\":2}\n";
+
+    assertThat(
+            attempt(lines + "{\"topic\":\"missing\",\"value\":3}", "transaction publish")
+                .exitCode())
+        .isEqualTo(3);
+    assertThat(attempt(lines + "{\"value\":3}", "transaction publish").err()).contains("line 3");
+    pipe(lines, "transaction publish --idempotency-key t1");
+    pipe(lines, "transaction publish --idempotency-key t1");
+
+    eventually(() -> assertThat(run("consume debits")).isEqualTo("1.50\n"));
+    awaitOutput("consume credits --json", TRACEPARENT);
+  }
+
+  /** Verifies the recipe for optimistic concurrency in docs/recipes.md. */
+  @Test
+  void exactlyOneConcurrentWriterAppendsAVersion() throws Exception {
+    run("topic create accounts");
+    List<FutureTask<Result>> writers = new ArrayList<>();
+    for (int i = 0; i < 8; i++) {
+      String line = "a7:{\"command\":" + i + "}\n";
+      writers.add(inBackground(() -> attempt(line, "produce accounts -k : --id a7/12")));
+    }
+
+    List<Result> results = new ArrayList<>();
+    for (FutureTask<Result> writer : writers) {
+      results.add(writer.get());
+    }
+
+    assertThat(results).filteredOn(result -> result.err().contains("id_reused")).hasSize(7);
+    assertThat(run("consume accounts")).hasLineCount(1);
+  }
+
+  private static void createQueue(String name, String options) throws IOException {
+    run("topic create " + name);
+    run("queue create %s %s %s".formatted(name, name, options));
+  }
+
+  /**
+   * Runs a worker until the assertion holds, and stops it by deleting the queue. The script's
+   * {@code $0} is a file with the queue's name.
+   */
+  private static void work(String queue, String options, String script, ThrowingRunnable until)
+      throws Exception {
+    List<String> arguments = new ArrayList<>(List.of(("work " + queue + " " + options).split(" ")));
+    arguments.addAll(List.of("--", "sh", "-c", script, directory.resolve(queue).toString()));
+    FutureTask<Result> worker = inBackground(() -> cli.run(arguments.toArray(String[]::new)));
+    try {
+      eventually(until);
+    } finally {
+      run("queue delete " + queue);
+    }
+    assertThat(worker.get(1, TimeUnit.MINUTES).err()).contains("queue_not_found");
+  }
+
+  private static FutureTask<Result> inBackground(Callable<Result> command) {
+    var task = new FutureTask<>(command);
+    Thread.startVirtualThread(task);
+    return task;
+  }
+
+  private static void awaitOutput(String command, String expected) {
+    eventually(() -> assertThat(run(command)).contains(expected));
+  }
+
+  private static void eventually(ThrowingRunnable assertion) {
+    await().atMost(Duration.ofMinutes(1)).untilAsserted(assertion);
+  }
+
+  private static String run(String command) throws IOException {
+    return pipe("", command);
+  }
+
+  /** Returns the output of a command that must succeed, without the padding of tables. */
+  private static String pipe(String stdin, String command) throws IOException {
+    Result result = attempt(stdin, command);
+    assertThat(result.exitCode()).as(result.err()).isZero();
+    return Files.readString(result.out()).replaceAll(" +", " ");
+  }
+
+  private static Result attempt(String stdin, String command) throws IOException {
+    return cli.runWithText(stdin, TRACE, command.split(" "));
+  }
+}
