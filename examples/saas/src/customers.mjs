@@ -1,0 +1,88 @@
+// A customer's profile, reminder and webhook.
+import { randomUUID } from 'node:crypto';
+
+const TRIAL_MS = 14 * 86_400_000;
+const MAX_LISTED_ATTEMPTS = 20;
+
+const reminderOf = (id) => `trial-ends-${id}`;
+const webhookOf = (id) => `customer-${id}`;
+const filterOf = (id) => `key == ${JSON.stringify(id)}`;
+
+/** Returns an event for the customer's page and webhook. It must not contain personal data. */
+export function activity(id, type, details) {
+  return { topic: 'activity', key: id, value: { type, customer: id, ...details } };
+}
+
+export class Customers {
+  #ottla;
+
+  constructor(ottla) {
+    this.#ottla = ottla;
+  }
+
+  /** Stores the profile and schedules the reminder atomically. Returns the customer's id. */
+  async signUp(name, email) {
+    const id = randomUUID();
+    await this.#ottla.transaction([
+      { topic: 'customers', key: id, value: { id, name, email } },
+      { topic: 'reminders', key: id, value: {}, delay_ms: TRIAL_MS, headers: { 'ottla-id': reminderOf(id) } },
+      activity(id, 'trial.started'),
+    ]);
+    return id;
+  }
+
+  /** Returns the latest profile, or null if the customer is unknown or erased. */
+  async find(id) {
+    let profile = null;
+    let page;
+    do {
+      page = await this.#ottla.read('customers', { filter: filterOf(id), cursor: page?.cursor });
+      if (page.events.length > 0) profile = page.events.at(-1).value;
+    } while (page.events.length > 0 || page.scan_limit_reached);
+    return profile;
+  }
+
+  /** The tombstone comes last, so that the customer can repeat a request that failed halfway. */
+  async erase(id) {
+    await this.#ottla.webhooks.delete(webhookOf(id)).catch(ignore('queue_not_found'));
+    await this.cancelReminder(id);
+    await this.#ottla.publish('customers', { key: id });
+  }
+
+  moveReminder(id, delayMs) {
+    return this.#ottla.jobs.reschedule('reminder-mails', reminderOf(id), { delay_ms: delayMs });
+  }
+
+  /** Does nothing if the reminder has been sent, or is being sent. */
+  cancelReminder(id) {
+    return this.#ottla.jobs.cancel('reminder-mails', reminderOf(id)).catch(ignore('job_not_found', 'job_not_waiting'));
+  }
+
+  /** Creates the customer's webhook or changes its URL, and returns the signing secret. Ottla rejects internal addresses. */
+  async setWebhook(id, url) {
+    const settings = { topics: ['activity'], filter: filterOf(id), ordered: 'key', url };
+    const webhook = await this.#ottla.webhooks.create(webhookOf(id), settings, { ifNotExists: true });
+    if (webhook.url !== url || webhook.paused) await this.#ottla.webhooks.alter(webhook.name, { url, paused: false });
+    return webhook.secret;
+  }
+
+  async recentAttempts(id) {
+    const attempts = [];
+    for await (const attempt of this.#ottla.webhooks.attempts(webhookOf(id))) {
+      attempts.push(attempt);
+      if (attempts.length === MAX_LISTED_ATTEMPTS) break;
+    }
+    return attempts;
+  }
+
+  /** The position needs no check, because Ottla resends only events that match the webhook's filter. */
+  resend(id, partition, offset) {
+    return this.#ottla.webhooks.resend(webhookOf(id), { topic: 'activity', partition, offset });
+  }
+}
+
+function ignore(...codes) {
+  return (error) => {
+    if (!codes.includes(error.code)) throw error;
+  };
+}

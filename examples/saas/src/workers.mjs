@@ -1,0 +1,31 @@
+// The background jobs. A job can run twice, so external services get its uid as an idempotency key. `acceptWith` publishes the result
+// exactly once, and continues the job's trace.
+import { Rejected } from 'ottla';
+import { activity, Customers } from './customers.mjs';
+
+/** Runs the workers until the signal aborts. Any number of processes may do this. */
+export function runWorkers(ottla, services, signal) {
+  const customers = new Customers(ottla);
+
+  /** If this throws, the payment is retried, and only the same customer's later payments wait. */
+  async function bookPayment(job) {
+    const customer = await customers.find(job.key);
+    if (!customer) throw new Rejected('unknown customer');
+    const cents = job.value.data.object.amount_paid;
+    await customers.cancelReminder(customer.id);
+    await services.book(job.uid, customer, cents);
+    await job.acceptWith([activity(customer.id, 'payment.booked', { cents })]);
+  }
+
+  async function sendReminder(job) {
+    const customer = await customers.find(job.key);
+    if (!customer) return;
+    await services.sendMail(job.uid, customer.email, `Hello ${customer.name}, your trial is ending.`);
+    await job.acceptWith([activity(customer.id, 'reminder.sent')]);
+  }
+
+  return Promise.all([
+    ottla.work('bookkeeping', bookPayment, { concurrency: 8, signal }),
+    ottla.work('reminder-mails', sendReminder, { signal }),
+  ]);
+}
