@@ -144,7 +144,7 @@ final class DataGroupScanner {
     try {
       PartitionScanner.Result result =
           scanners
-              .computeIfAbsent(partition, _ -> new PartitionScanner(topic.name(), partition))
+              .computeIfAbsent(partition, _ -> new PartitionScanner(topic.name(), partition, System::nanoTime))
               .scan(leader.queues().scans(), leader.reader(), recordsProgress);
       failing.remove(partition);
       if (result.hasUnreplicatedProgress()) {

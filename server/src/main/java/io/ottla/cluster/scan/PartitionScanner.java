@@ -13,6 +13,7 @@ import io.ottla.state.queue.ScanTable.Request;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongSupplier;
 
 /**
  * Computes the {@link Scan} commands for all queues of one partition. Not thread-safe.
@@ -25,6 +26,7 @@ final class PartitionScanner {
   private final String topic;
   private final PartitionId partition;
   private final QueueKey partitionKey;
+  private final LongSupplier nanoClock;
 
   /** Includes every queue that was attached at {@link #knownRevision} and still is. */
   private final QueueFilters filters = new QueueFilters();
@@ -39,7 +41,8 @@ final class PartitionScanner {
    */
   record Result(List<Scan> commands, boolean hasMore, boolean hasUnreplicatedProgress) {}
 
-  PartitionScanner(String topic, PartitionId partition) {
+  PartitionScanner(String topic, PartitionId partition, LongSupplier nanoClock) {
+ this.nanoClock = nanoClock;
     this.topic = topic;
     this.partition = partition;
     this.partitionKey = new QueueKey(partition.topicId(), partition.partition(), 0);
@@ -90,12 +93,16 @@ final class PartitionScanner {
     }
     plan.newlyAttached().forEach(filters::put);
     knownRevision = plan.revision();
-    plan.detached().forEach(request -> filters.put(request.sourceId(), request.rules()));
-    plan.rescan().ifPresent(request -> filters.put(request.sourceId(), request.rules()));
+    plan.detached().forEach(request -> filters.put(request.queue()));
+    plan.rescan().ifPresent(request -> filters.put(request.queue()));
   }
 
+  private PassQuota newQuota() {
+ return new PassQuota(nanoClock, filters.hasSeveralOwners());
+}
+
   private Scan rescan(Plan plan, Request request, PartitionReader reader) throws IOException {
-    ScanPass pass = new ScanPass(topic, filters, List.of(request), Long.MAX_VALUE, _ -> false);
+    ScanPass pass = new ScanPass(topic, filters, List.of(request), Long.MAX_VALUE, _ -> false, newQuota());
     long reached = pass.run(reader, partition, request.fromOffset(), request.endOffset());
     return new Scan(plan.revision(), Scope.RESCAN, request.fromOffset(), reached, pass.matches());
   }
@@ -116,7 +123,7 @@ final class PartitionScanner {
             filters,
             detached.stream().filter(request -> request.fromOffset() >= fromOffset).toList(),
             attachedFrom,
-            sourceId -> table.isAttached(partitionKey.withSource(sourceId)));
+            sourceId -> table.isAttached(partitionKey.withSource(sourceId)), newQuota());
     long reached = pass.run(reader, partition, fromOffset, endOffset);
     List<QueueMatches> matches = pass.matches();
     // The first queue to catch up with the partition sets the shared position.

@@ -6,6 +6,7 @@ import io.ottla.content.EventContent;
 import io.ottla.content.Filter;
 import io.ottla.content.FilterIndex;
 import io.ottla.state.queue.ScanRules;
+import io.ottla.state.queue.ScanTable.ScannedQueue;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -25,19 +26,23 @@ final class QueueFilters {
   private final Map<Long, CompiledRules> bySourceId = new HashMap<>();
   private final FilterIndex<CompiledRules> index = new FilterIndex<>();
   private final Set<CompiledRules> unfiltered = new HashSet<>();
+  private final Map<Long, Integer> queueCountByOwner = new HashMap<>();
 
-  record CompiledRules(long sourceId, ScanRules rules, @Nullable Filter filter) {}
+  record CompiledRules(long sourceId, long owner, ScanRules rules, @Nullable Filter filter) {}
 
   /** Adds a queue, or replaces its rules. */
-  void put(long sourceId, ScanRules rules) {
+  void put(ScannedQueue scanned) {
+ long sourceId = scanned.sourceId();
+ ScanRules rules = scanned.rules();
     CompiledRules previous = bySourceId.get(sourceId);
-    if (previous != null && previous.rules().equals(rules)) {
+    if (previous != null && previous.owner() == scanned.owner() && previous.rules().equals(rules)) {
       return;
     }
     Filter filter =
         rules.filter().isEmpty() ? null : COMPILED.get(rules.filter(), QueueFilters::compile);
     remove(sourceId);
-    CompiledRules queue = new CompiledRules(sourceId, rules, filter);
+    CompiledRules queue = new CompiledRules(sourceId, scanned.owner(), rules, filter);
+ queueCountByOwner.merge(queue.owner(), 1, Integer::sum);
     bySourceId.put(sourceId, queue);
     if (filter == null) {
       unfiltered.add(queue);
@@ -57,6 +62,7 @@ final class QueueFilters {
     if (queue != null) {
       index.remove(queue);
       unfiltered.remove(queue);
+ queueCountByOwner.computeIfPresent(queue.owner(), (_, count) -> count == 1 ? null : count - 1);
     }
   }
 
@@ -67,6 +73,10 @@ final class QueueFilters {
       }
     }
   }
+
+  boolean hasSeveralOwners() {
+ return queueCountByOwner.size() > 1;
+ }
 
   int size() {
     return bySourceId.size();

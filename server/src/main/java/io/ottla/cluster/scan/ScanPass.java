@@ -17,7 +17,6 @@ import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -29,11 +28,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * One read of consecutive offsets, which collects the matches of many queues. It ends early after a
  * bounded time or number of matches, but covers at least one offset. Used once, by one thread.
+ *
+ * <p>A queue leaves the pass early if it has no space for more matches, or if its owner has exceeded
+ * the {@link PassQuota}. The pass skips the offsets that no remaining queue needs.
  */
 final class ScanPass {
   private static final int READ_BYTES = 64 * 1024;
-  private static final int MAX_MATCHES = 5000;
-  private static final long MAX_NANOS = Duration.ofMillis(50).toNanos();
+
+  /** Bounds the size of the command. Each match counts, and each queue that has left. */
+  private static final int MAX_RESULTS = 5000;
 
   private final String topic;
   private final QueueFilters filters;
@@ -41,12 +44,12 @@ final class ScanPass {
   private final long attachedFrom;
   private final LongPredicate isAttached;
   private final FilterThrottle throttle = new FilterThrottle();
-  private final long startNanos = System.nanoTime();
+  private final PassQuota quota;
 
-  /** The requests that have space for more matches, by source id. */
+  /** The requests that have not left the pass, by source id. */
   private final Map<Long, Request> openRequests = new HashMap<>();
 
-  /** The offsets at which the other requests have ended. */
+  /** The offsets at which queues have left the pass. */
   private final Map<Long, Long> endOffsets = new HashMap<>();
 
   /** Caches {@link #isAttached}, which takes a lock. */
@@ -70,15 +73,17 @@ final class ScanPass {
       QueueFilters filters,
       List<Request> requests,
       long attachedFrom,
-      LongPredicate isAttached) {
+      LongPredicate isAttached,
+      PassQuota quota) {
     this.topic = topic;
     this.filters = filters;
     this.requests = requests;
     this.attachedFrom = attachedFrom;
     this.isAttached = isAttached;
+    this.quota = quota;
     for (Request request : requests) {
-      openRequests.put(request.sourceId(), request);
-      attached.put(request.sourceId(), false);
+      openRequests.put(request.queue().sourceId(), request);
+      attached.put(request.queue().sourceId(), false);
     }
   }
 
@@ -101,9 +106,9 @@ final class ScanPass {
 
   private boolean isDone() {
     return nextOffset >= endOffset
-        || matchCount >= MAX_MATCHES
+        || matchCount + endOffsets.size() >= MAX_RESULTS
         || (openRequests.isEmpty() && nextOffset < attachedFrom)
-        || (nextOffset > fromOffset && System.nanoTime() - startNanos > MAX_NANOS);
+        || (nextOffset > fromOffset && quota.hasExpired());
   }
 
   private void scanRead(PartitionRead read) throws IOException {
@@ -138,12 +143,38 @@ final class ScanPass {
     if (event != null) {
       throttle.beforeEvaluating(event);
     }
+    int openBefore = openRequests.size();
     for (CompiledRules queue : filters.candidates(event)) {
-      if (takesPart(queue.sourceId(), offset) && isMatch(queue.filter(), event)) {
+      if (!takesPart(queue.sourceId(), offset)) {
+        continue;
+      }
+      if (quota.isExceeded(queue.owner())) {
+        leave(queue.sourceId(), offset);
+      } else if (isMatch(queue, event)) {
         add(queue.sourceId(), toMatch(offset, record, queue.rules().orderedByKey()));
       }
     }
+    quota.countEvent();
     nextOffset = offset + 1;
+    if (openRequests.size() < openBefore && !openRequests.isEmpty()) {
+      skipToNextQueue();
+    }
+  }
+
+  private void skipToNextQueue() {
+    long neededFrom = attachedFrom;
+    for (Request request : openRequests.values()) {
+      neededFrom = Math.min(neededFrom, request.fromOffset());
+    }
+    nextOffset = Math.clamp(neededFrom, nextOffset, endOffset);
+  }
+
+  /** Ends a queue's part in the pass, with its matches complete below an offset. */
+  private void leave(long sourceId, long offset) {
+    openRequests.remove(sourceId);
+    attached.put(sourceId, false);
+    endOffsets.put(sourceId, offset);
+    matches.putIfAbsent(sourceId, List.of());
   }
 
   private boolean takesPart(long sourceId, long offset) {
@@ -153,12 +184,16 @@ final class ScanPass {
         : offset >= attachedFrom && attached.computeIfAbsent(sourceId, isAttached::test);
   }
 
-  private boolean isMatch(@Nullable Filter filter, @Nullable EventContent event) {
+  private boolean isMatch(CompiledRules queue, @Nullable EventContent event) {
+    Filter filter = queue.filter();
     if (filter == null || event == null) {
       return true;
     }
     throttle.beforeEvaluating(event);
-    return filter.evaluate(event) == Filter.Verdict.MATCH;
+    long startNanos = quota.nowNanos();
+    Filter.Verdict verdict = filter.evaluate(event);
+    quota.charge(queue.owner(), startNanos);
+    return verdict == Filter.Verdict.MATCH;
   }
 
   private static Match toMatch(long offset, @Nullable StoredRecord record, boolean needsKey) {
@@ -175,16 +210,15 @@ final class ScanPass {
     matchCount++;
     Request request = openRequests.get(sourceId);
     if (request != null && ofQueue.size() >= request.maxMatches()) {
-      openRequests.remove(sourceId);
-      endOffsets.put(sourceId, match.offset() + 1);
+      leave(sourceId, match.offset() + 1);
     }
   }
 
-  /** Returns the result for each queue with a match, and for each request that the pass reached. */
+  /** Returns the result for each queue that has a match or has left, and for each request that the pass reached. */
   List<QueueMatches> matches() {
     for (Request request : requests) {
       if (request.fromOffset() <= nextOffset) {
-        matches.putIfAbsent(request.sourceId(), List.of());
+        matches.putIfAbsent(request.queue().sourceId(), List.of());
       }
     }
     List<QueueMatches> results = new ArrayList<>();

@@ -126,10 +126,8 @@ final class QueueScan {
 
   /**
    * Admits the matches from the queue's position on, and stops before the first that does not fit.
-   *
-   * @return whether all of them were admitted
    */
-  boolean applyScan(QueueMatches found, long maxEvents, long nowMs) {
+  void applyScan(QueueMatches found, long maxEvents, long nowMs) {
     passTo(nextOffset());
     long endOffset = found.endOffset();
     List<Match> admitted = new ArrayList<>();
@@ -155,7 +153,6 @@ final class QueueScan {
     if (!clearedKeys.isEmpty()) {
       clearedKeys.values().removeIf(clearedBelow -> clearedBelow <= nextOffset());
     }
-    return endOffset == found.endOffset();
   }
 
   /** Like {@link #applyScan}, for the events in {@link #rescan} from an offset on. */

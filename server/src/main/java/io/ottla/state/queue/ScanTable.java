@@ -9,10 +9,8 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
@@ -28,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  * lock.
  *
  * <p>Queues that keep up with a partition are <em>attached</em>: they share one position, so an
- * event costs nothing for a queue that it does not match. A queue that is new, has a new filter or
- * has no space for a match is <em>detached</em>. It has its own position until it has caught up.
+ * event costs nothing for a queue that it does not match. A queue that is new, has a new filter,
+ * has no space for a match or has left a scan early is <em>detached</em>. It has its own position until it has caught up.
  *
  * <h2>Invariant</h2>
  *
@@ -76,20 +74,30 @@ public final class ScanTable {
   private long lowestFreeBytes;
 
   /**
+   * What the leader needs to know to scan for a queue.
+   *
+   * @param owner the fingerprint of the queue's owner
+   */
+  public record ScannedQueue(long sourceId, long owner, ScanRules rules) {
+    private static ScannedQueue of(QueueScan queue) {
+      return new ScannedQueue(queue.sourceId, queue.state.owner, queue.rules);
+    }
+  }
+
+  /**
    * A queue's need for a scan of its own.
    *
    * @param endOffset the exclusive end of the offsets to scan
    * @param maxMatches the number of matches for which the queue has space
    */
   public record Request(
-      long sourceId, ScanRules rules, long fromOffset, long endOffset, long maxMatches) {}
+      ScannedQueue queue, long fromOffset, long endOffset, long maxMatches) {}
 
   /**
    * What the leader is to scan in a partition.
    *
    * @param queueCount at least the number of scanned queues, and at most twice that
-   * @param newlyAttached the rules of the attached queues that the caller does not know, by source
-   *     id
+   * @param newlyAttached the attached queues that the caller does not know
    * @param sharedOffset the replicated position of the attached queues
    * @param resumeOffset where the scan for the attached queues continues
    * @param detached detached queues, beginning with the one whose turn it is
@@ -99,7 +107,7 @@ public final class ScanTable {
       long revision,
       int queueCount,
       int attachedCount,
-      Map<Long, ScanRules> newlyAttached,
+      List<ScannedQueue> newlyAttached,
       long sharedOffset,
       long resumeOffset,
       List<Request> detached,
@@ -135,10 +143,7 @@ public final class ScanTable {
   }
 
   private Plan plan(PartitionScan partition, long knownRevision, long endOffset) {
-    Map<Long, ScanRules> newlyAttached = new HashMap<>();
-    for (QueueScan queue : partition.attached.tailMap(knownRevision, false).values()) {
-      newlyAttached.put(queue.sourceId, queue.rules);
-    }
+    List<ScannedQueue> newlyAttached = partition.attached.tailMap(knownRevision, false).values().stream().map(ScannedQueue::of).toList();
     List<Request> detached = new ArrayList<>();
     Request rescan = null;
     for (QueueScan queue : selectRunnable(partition, endOffset)) {
@@ -148,7 +153,7 @@ public final class ScanTable {
         }
         long space = memory.admissibleEvents(queue);
         detached.add(
-            new Request(queue.sourceId, queue.rules, queue.nextOffset(), endOffset, space));
+            new Request(ScannedQueue.of(queue), queue.nextOffset(), endOffset, space));
       } else if (rescan == null) {
         partition.runnable.addLast(queue);
         rescan = rescanRequest(queue);
@@ -199,7 +204,7 @@ public final class ScanTable {
       }
     }
     // The matches include events between the ranges, which need no space.
-    return new Request(queue.sourceId, queue.rules, ranges.getFirst().first(), endOffset, NEVER);
+    return new Request(ScannedQueue.of(queue), ranges.getFirst().first(), endOffset, NEVER);
   }
 
   /** Returns whether a queue is open in a partition and shares its position. */
@@ -276,12 +281,12 @@ public final class ScanTable {
     return state == null ? null : state.scan;
   }
 
-  /** Sets the rules of a state that {@link QueueMemory} does not count at the moment. */
+  /** Sets the rules of a state that {@link QueueMemory} does not count at the moment. The queue detaches even if they are unchanged, so that the leader learns of a new owner. */
   void setRules(QueueKey key, QueueState state, ScanRules rules, DueIndex index) {
-    if (rules.equals(state.scanRules())) {
+    QueueScan queue = state.scan;
+    if (queue == null && !rules.needsScan()) {
       return;
     }
-    QueueScan queue = state.scan;
     if (queue == null) {
       PartitionScan partition =
           partitions.computeIfAbsent(
@@ -344,8 +349,11 @@ public final class ScanTable {
     memory.release(queue.key(), queue.state);
     if (scan.scope() == Scan.Scope.RESCAN) {
       queue.applyRescan(scan.fromOffset(), found, maxEvents, nowMs);
-    } else if (!queue.applyScan(found, maxEvents, nowMs) && queue.isAttached) {
-      queue.partition.detach(queue);
+    } else {
+      queue.applyScan(found, maxEvents, nowMs);
+      if (queue.isAttached && queue.nextOffset() < scan.endOffset()) {
+        queue.partition.detach(queue);
+      }
     }
     memory.charge(queue.key(), queue.state);
   }

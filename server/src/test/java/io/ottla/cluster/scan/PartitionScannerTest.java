@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.state.queue.QueueCommand;
 import io.ottla.state.queue.QueueCommand.AckType;
+import io.ottla.state.queue.QueueState;
 import io.ottla.state.queue.Scan;
+import io.ottla.state.queue.ScanRules;
 import io.ottla.state.queue.ScanView.BlockedKey;
 import java.io.IOException;
 import java.util.List;
@@ -47,6 +49,39 @@ class PartitionScannerTest {
     partition.apply(0, new Scan(attach.revision(), Scan.Scope.SHARED, 0, 1, List.of()));
 
     assertThat(partition.drain(2)).containsExactly(0L);
+  }
+
+  @Test
+  void slowFiltersDelayOnlyTheQueuesOfTheirOwner() throws IOException {
+    ScannedPartition shared = new ScannedPartition(1 << 24);
+    shared.open(1, "key == 'a'", false);
+    shared.owner = 2;
+    for (int queue = 2; queue <= 300; queue++) {
+      shared.open(queue, "key != 'a'", false);
+    }
+    shared.scan();
+    shared.tickNanos = 200_000;
+    shared.publish("b", "a", "a", "a", "b", "a");
+
+    shared.apply(0, shared.planScans(false).getFirst());
+
+    assertThat(shared.take(1, 10)).containsExactly(1L, 2L, 3L, 5L);
+    for (int queue = 2; queue <= 300; queue++) {
+      assertThat(shared.drain(queue)).containsExactly(0L, 4L);
+    }
+  }
+
+  @Test
+  void passSkipsTheEventsBetweenAFullQueueAndTheNext() throws IOException {
+    for (int i = 0; i < 2000; i++) {
+      partition.publish("a");
+    }
+    partition.open(1, "", true);
+    partition.apply(2, new QueueCommand.Open(1999, false, QueueState.NEVER, 1, new ScanRules("", true)));
+
+    assertThat(partition.drain(2)).containsExactly(1999L);
+
+    assertThat(partition.readCount).isLessThan(1000);
   }
 
   @Test

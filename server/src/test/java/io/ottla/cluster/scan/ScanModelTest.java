@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Compares scanned queues with a model, under lost, late and repeated scans, changed filters,
- * resets, redrives, retention, failovers, splits and a shortage of memory.
+ * resets, redrives, retention, failovers, splits and a shortage of memory or time.
  */
 class ScanModelTest {
   private final long firstSeed = Long.getLong("ottla.seed", System.nanoTime());
@@ -93,6 +93,8 @@ class ScanModelTest {
       }
       for (int step = 0; step < 1500; step++) {
         partition.nowMs += random.nextInt(30);
+        partition.tickNanos = random.nextBoolean() ? 0 : random.nextInt(30_000_000);
+        partition.owner = random.nextInt(2);
         step(queues.get(random.nextInt(queues.size())));
       }
       for (ModelQueue queue : queues) {
@@ -247,7 +249,7 @@ class ScanModelTest {
     private void reset(ModelQueue queue) throws IOException {
       long offset = random.nextLong(partition.startOffset, partition.log.size() + 1L);
       partition.apply(
-          queue.id, new QueueCommand.Open(offset, true, QueueState.NEVER, 1, queue.rules()));
+          queue.id, new QueueCommand.Open(offset, true, QueueState.NEVER, partition.owner, queue.rules()));
       queue.unfinished.clear();
       queue.redriven.clear();
       queue.lastDeliveredByKey.clear();

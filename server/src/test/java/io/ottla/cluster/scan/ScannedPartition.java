@@ -58,10 +58,19 @@ final class ScannedPartition {
   long nowMs = 1_800_000_000_000L;
   long startOffset;
 
+  /** The owner of the queues that are opened next. */
+  long owner = 1;
+
+  /** How far the scanner's clock advances whenever it is read. */
+  long tickNanos;
+
+  int readCount;
+
   private final StateLimits limits;
+  private long clockNanos;
   private QueueTable leader;
   private QueueTable follower;
-  private PartitionScanner scanner = new PartitionScanner("t", ID);
+  private PartitionScanner scanner = new PartitionScanner("t", ID, this::readClock);
 
   /** The key may be null, and the due time is 0 if there is none. */
   record Event(String key, long dueMs) {}
@@ -71,6 +80,11 @@ final class ScannedPartition {
     leader = new QueueTable(() -> limits, () -> 1);
     follower = new QueueTable(() -> limits, () -> 1);
   }
+
+  private long readClock() {
+ clockNanos += tickNanos;
+ return clockNanos;
+}
 
   void publish(String... keys) {
     for (String key : keys) {
@@ -89,7 +103,7 @@ final class ScannedPartition {
   /** Opens a queue at the start of the log, or changes its filter. */
   void open(long queue, String filter, boolean orderedByKey) throws IOException {
     var rules = new ScanRules(filter, orderedByKey);
-    apply(queue, new QueueCommand.Open(0, false, QueueState.NEVER, 1, rules));
+    apply(queue, new QueueCommand.Open(0, false, QueueState.NEVER, owner, rules));
   }
 
   Optional<AckAndTakeResult> apply(long queue, QueueCommand command) throws IOException {
@@ -164,7 +178,7 @@ final class ScannedPartition {
     follower = leader;
     leader = new QueueTable(() -> limits, () -> 1);
     leader.load(checkpoint);
-    scanner = new PartitionScanner("t", ID);
+    scanner = new PartitionScanner("t", ID, this::readClock);
     assertThat(leader.heapBytes()).isEqualTo(follower.heapBytes());
   }
 
@@ -197,6 +211,7 @@ final class ScannedPartition {
   }
 
   private ByteBuffer batchAt(long offset) throws CorruptBatchException {
+    readCount++;
     if (corruptOffsets.contains(offset)) {
       throw new CorruptBatchException("injected");
     }
