@@ -219,6 +219,11 @@ final class QueueMemory {
     return percentOfLimit(SHARED_SCAN_PERCENT) - reservedScanBytes;
   }
 
+  /** Returns by how much the unevictable state of scans exceeds its share. May be negative. */
+  long excessScanBytes() {
+    return unevictableScanBytes - percentOfLimit(SHARED_SCAN_PERCENT + GUARANTEED_SCAN_PERCENT);
+  }
+
   private long percentOfLimit(int percent) {
     return limitBytes / 100 * percent;
   }
@@ -267,8 +272,7 @@ final class QueueMemory {
   void enforceLimit() {
     boolean hasEvicted = true;
     // The one event that each scanned queue may always admit must not displace other state.
-    long scanShareBytes = percentOfLimit(SHARED_SCAN_PERCENT + GUARANTEED_SCAN_PERCENT);
-    long excessBytes = Math.max(0, unevictableScanBytes - scanShareBytes);
+    long excessBytes = Math.max(0, excessScanBytes());
     while (hasEvicted && usage.used() - excessBytes > limitBytes) {
       hasEvicted = evictLeastValuable();
     }

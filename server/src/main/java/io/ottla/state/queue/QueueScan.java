@@ -150,6 +150,10 @@ final class QueueScan {
     deadLetterCleared(cleared);
     passTo(endOffset);
     filtered -= admitted.size() + cleared.size();
+    forgetScannedClears();
+  }
+
+  private void forgetScannedClears() {
     if (!clearedKeys.isEmpty()) {
       clearedKeys.values().removeIf(clearedBelow -> clearedBelow <= nextOffset());
     }
@@ -201,9 +205,10 @@ final class QueueScan {
   /**
    * Dead-letters the events of a key below an offset, except one that is leased.
    *
+   * @param hasSpareMemory if false, only one key at a time is remembered for its unscanned events
    * @return the number of scanned events that this affected
    */
-  long clearKey(long keyHash, long endOffset) {
+  long clearKey(long keyHash, long endOffset, boolean hasSpareMemory) {
     if (keys == null) {
       return 0;
     }
@@ -219,7 +224,9 @@ final class QueueScan {
     events.sort(DeliveryRange.BY_OFFSET);
     deadLetterCleared(events);
     state.unblock();
-    boolean hasSpace = clearedKeys.size() < MAX_CLEARED_KEYS || clearedKeys.containsKey(keyHash);
+    forgetScannedClears();
+ int maxKeys = hasSpareMemory ? MAX_CLEARED_KEYS : 1;
+    boolean hasSpace = clearedKeys.size() < maxKeys || clearedKeys.containsKey(keyHash);
     if (hasSpace && nextOffset() < endOffset) {
       rememberCleared(keyHash, endOffset);
     }

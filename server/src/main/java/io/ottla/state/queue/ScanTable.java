@@ -364,8 +364,9 @@ public final class ScanTable {
     if (queue == null) {
       return Optional.empty();
     }
+    boolean hasSpareMemory = memory.excessScanBytes() < 0;
     memory.release(key, queue.state);
-    long count = queue.clearKey(keyHash, endOffset);
+    long count = queue.clearKey(keyHash, endOffset, hasSpareMemory);
     memory.charge(key, queue.state);
     memory.enforceLimit();
     onChange(queue.state);

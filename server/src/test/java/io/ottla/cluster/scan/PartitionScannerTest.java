@@ -110,6 +110,20 @@ class PartitionScannerTest {
   }
 
   @Test
+  void clearedKeysStayWithinTheLimit() throws IOException {
+    partition.publish("unscanned");
+
+    for (int queue = 1; queue <= 10; queue++) {
+      partition.open(queue, "", true);
+      for (long keyHash = 1; keyHash <= 100; keyHash++) {
+        partition.apply(queue, new QueueCommand.ClearKey(keyHash));
+      }
+    }
+
+    assertThat(partition.heapBytes()).isLessThan(LIMIT_BYTES);
+  }
+
+  @Test
   void queuesWithoutWorkersLeaveSpaceForOthersAndLoseNothing() throws IOException {
     for (int queue = 1; queue <= 4; queue++) {
       partition.open(queue, "key == 'idle'", false);
