@@ -38,14 +38,15 @@ final class QueueLossLog {
 
   /** Logs the totals that have changed in a data group that this node leads. */
   void logChanges(String cluster, ClusterView view, int group, QueueTable table) {
-    Map<Long, Losses> changes = takeChanges(group, table);
-    if (changes.isEmpty()) {
-      return;
+    for (var change : takeChanges(group, table).entrySet()) {
+      view.queueOfSource(change.getKey())
+          .ifPresent(queue -> log(cluster, group, queue, change.getKey(), change.getValue()));
     }
-    for (Queue queue : view.queues()) {
-      for (QueueSource source : queue.sources()) {
-        Losses losses = changes.get(source.id());
-        if (losses != null) {
+  }
+
+  private static void log(String cluster, int group, Queue queue, long sourceId, Losses losses) {
+    for (QueueSource source : queue.sources()) {
+      if (source.id() == sourceId) {
           LOG.warn(
               "queue has lost unfinished events to retention or deletion (expired), or at the"
                   + " queue_state limit (dropped): cluster={} queue={} topic={} group={}"
@@ -56,13 +57,15 @@ final class QueueLossLog {
               group,
               losses.expired(),
               losses.dropped());
-        }
       }
     }
   }
 
   /** Returns the totals to log, by source id, and remembers them as logged. */
   Map<Long, Losses> takeChanges(int group, QueueTable table) {
+    if (!table.takeLossFlag()) {
+ return Map.of();
+}
     Map<Long, Losses> changes = new HashMap<>(table.lossesBySource());
     Map<Long, Losses> previous = logged.put(group, Map.copyOf(changes));
     if (previous != null) {

@@ -1,6 +1,5 @@
 package io.ottla.cluster.maintenance;
 
-import io.ottla.cluster.api.ServingCluster;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Queue.QueueSource;
@@ -17,6 +16,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 /**
  * Computes the commands that make the queue states of the data groups match the metadata. Used only
@@ -27,7 +28,8 @@ import java.util.Set;
  * an open command that this class did not expect, such as a client's reset or a delayed proposal.
  */
 final class QueueReconciler {
-  private final ServingCluster cluster;
+  private final Supplier<ClusterView> views;
+  private final BooleanSupplier readBarrier;
   private final Map<Integer, Pass> previousByGroup = new HashMap<>();
 
   /**
@@ -35,11 +37,24 @@ final class QueueReconciler {
    *
    * @param expectedOpens the table's count of open commands once those of the pass are applied
    * @param differing the states that did not match the view
+   * @param opened the open commands of the pass
    */
-  private record Pass(ClusterView view, long term, long expectedOpens, Set<QueueKey> differing) {}
+  private record Pass(ClusterView view, long term, long expectedOpens, Set<QueueKey> differing, Map<QueueKey, Optional<QueueCommand.Open>> opened) {
+    /** The count alone would miss an unexpected command that takes the place of a lost one. */
+    boolean explains(QueueTable table, long appliedOpens) {
+      return appliedOpens == expectedOpens
+          && opened.keySet().stream().allMatch(key -> table.matches(key, opened.get(key)));
+    }
+  }
 
-  QueueReconciler(ServingCluster cluster) {
-    this.cluster = cluster;
+  /**
+   * Creates a reconciler.
+   *
+   * @param readBarrier blocks until the view is current, and returns whether that succeeded
+   */
+  QueueReconciler(Supplier<ClusterView> views, BooleanSupplier readBarrier) {
+    this.views = views;
+    this.readBarrier = readBarrier;
   }
 
   /**
@@ -47,22 +62,25 @@ final class QueueReconciler {
    * drop of a partition, a close or a change requires a read barrier, and so may block.
    */
   List<DataCommand> diff(int group, long term, QueueTable table) {
-    ClusterView view = cluster.view();
+    ClusterView view = views.get();
     long opens = table.appliedOpens();
-    Set<QueueKey> differing = keysToCompare(group, term, view, table);
+    Set<QueueKey> differing = keysToCompare(group, term, view, table, opens);
     differing.removeIf(key -> table.matches(key, desired(view, group, key)));
-    boolean mayChange = differing.stream().anyMatch(table::contains) && cluster.awaitCurrentView();
-    ClusterView latestView = cluster.view();
+    boolean mayChange = differing.stream().anyMatch(table::contains) && readBarrier.getAsBoolean();
+    ClusterView latestView = views.get();
     List<DataCommand> commands = new ArrayList<>();
+    Map<QueueKey, Optional<QueueCommand.Open>> opened = new HashMap<>();
     for (QueueKey key : differing) {
       Optional<QueueCommand.Open> open = desired(latestView, group, key);
       if (!table.matches(key, open) && (mayChange || !table.contains(key))) {
         commands.add(
             new DataCommand.OfQueue(key, open.isEmpty() ? new QueueCommand.Close() : open.get()));
-        opens += open.isPresent() ? 1 : 0;
+        if (open.isPresent()) {
+ opened.put(key, open);
+}
       }
     }
-    previousByGroup.put(group, new Pass(view, term, opens, differing));
+    previousByGroup.put(group, new Pass(view, term, opens + opened.size(), differing, opened));
     return commands;
   }
 
@@ -75,12 +93,12 @@ final class QueueReconciler {
     return previous != null && previous.differing().isEmpty();
   }
 
-  private Set<QueueKey> keysToCompare(int group, long term, ClusterView view, QueueTable table) {
+  private Set<QueueKey> keysToCompare(int group, long term, ClusterView view, QueueTable table, long opens) {
     Pass previous = previousByGroup.get(group);
     Set<QueueKey> keys = new HashSet<>();
     if (previous == null
         || previous.term() != term
-        || previous.expectedOpens() != table.appliedOpens()
+        || !previous.explains(table, opens)
         || view.topicsChangedSince(previous.view().appliedIndex()).filter(Set::isEmpty).isEmpty()) {
       keys.addAll(table.keys());
       view.queues().forEach(queue -> addKeys(view, group, queue, keys));

@@ -88,7 +88,7 @@ public final class Reconciler implements AutoCloseable {
     this.idleTracker = idleTracker;
     this.cluster = cluster;
     this.queueLosses = new QueueLossLog(cluster.clock().millis());
-    this.queues = new QueueReconciler(cluster);
+    this.queues = new QueueReconciler(cluster::view, cluster::awaitCurrentView);
     this.updateLimits = updateLimits;
     this.loop = Loop.create(Thread.ofVirtual(), "reconciler-" + cluster.name(), this::runOnce);
   }

@@ -2,6 +2,7 @@ package io.ottla.cluster.scan;
 
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.concurrent.Loop;
 import io.ottla.state.partition.CommandResult;
 import io.ottla.state.partition.DataCommand;
@@ -26,7 +27,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Scans the partitions of one data group in turns while its leader is local, and submits the
- * results of each round together. Its thread sleeps without a timer while nothing is left to do.
+ * results of each round together. While nothing is left to do, its thread wakes only once a minute, in case it has missed a signal.
  * {@link #check} and {@link #checkAll} are thread-safe.
  */
 final class DataGroupScanner {
@@ -45,7 +46,7 @@ final class DataGroupScanner {
   private final BooleanSupplier isClosed;
   private final Semaphore wakeups = new Semaphore(0);
   private final Set<PartitionId> changed = ConcurrentHashMap.newKeySet();
-  private volatile boolean hasClusterChanged;
+  private volatile boolean mustCheckAll;
 
   // Used only by the scanner's thread.
   private final Map<PartitionId, PartitionScanner> scanners = new HashMap<>();
@@ -53,6 +54,7 @@ final class DataGroupScanner {
   private int batchBytes;
   private final Set<PartitionId> deferred = new HashSet<>();
   private long deferredUntilNanos;
+  private long nextResyncNanos = System.nanoTime();
 
   /** The partitions whose failure has been logged, and that have not been scanned since. */
   private final Set<PartitionId> failing = new HashSet<>();
@@ -80,15 +82,16 @@ final class DataGroupScanner {
 
   /** Requests a scan of all partitions. Never blocks. */
   void checkAll() {
-    hasClusterChanged = true;
+    mustCheckAll = true;
     wakeups.release();
   }
 
   private boolean runOnce() throws InterruptedException {
-    if (deferred.isEmpty()) {
-      wakeups.acquire();
-    } else {
-      var _ = wakeups.tryAcquire(deferredUntilNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+    long wakeAtNanos = deferred.isEmpty() ? nextResyncNanos : deferredUntilNanos;
+    var _ = wakeups.tryAcquire(wakeAtNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+    if (System.nanoTime() - nextResyncNanos >= 0) {
+      nextResyncNanos = System.nanoTime() + IdleTracker.MAX_SLEEP.toNanos();
+      mustCheckAll = true;
     }
     wakeups.drainPermits();
     if (isClosed.getAsBoolean()) {
@@ -114,11 +117,11 @@ final class DataGroupScanner {
     LeaderReplica leader = group.localLeader().orElse(null);
     if (leader == null) {
       scanners.clear();
-      hasClusterChanged = true;
+      mustCheckAll = true;
       return;
     }
-    if (hasClusterChanged) {
-      hasClusterChanged = false;
+    if (mustCheckAll) {
+      mustCheckAll = false;
       leader.queues().scans().partitions().forEach(key -> partitions.add(partitionOf(key)));
       scanners.keySet().retainAll(partitions);
       failing.retainAll(partitions);

@@ -86,6 +86,9 @@ final class QueueMemory {
   /** The limit in effect. It is checkpointed. */
   long limitBytes;
 
+  /** See {@link QueueTable#takeLossFlag}. Not checkpointed. */
+  boolean lossFlag;
+
   QueueMemory(SortedMap<QueueKey, QueueState> states, LongSupplier clockMs) {
     this.clockMs = clockMs;
     this.states = states;
@@ -124,6 +127,7 @@ final class QueueMemory {
     leasedRanges += state.leased.size();
     countScan(state, 1);
     countJobs(state, 1);
+    lossFlag |= state.lastLossMs == clockMs.getAsLong();
   }
 
   /** Stops counting a state that is about to be modified or removed. */
@@ -286,21 +290,28 @@ final class QueueMemory {
             bySource.computeIfAbsent(key.sourceId(), _ -> new ArrayList<>()).add(key);
           }
         });
-    List<List<QueueKey>> queues = new ArrayList<>(bySource.values());
+    List<EvictionCandidate> queues = new ArrayList<>();
     Map<Long, Long> bytesByOwner = new HashMap<>();
-    queues.forEach(queue -> bytesByOwner.merge(ownerOf(queue), evictableBytes(queue), Long::sum));
+    for (List<QueueKey> partitions : bySource.values()) {
+      var queue = new EvictionCandidate(partitions, ownerOf(partitions), evictableBytes(partitions));
+      queues.add(queue);
+      bytesByOwner.merge(queue.owner(), queue.bytes(), Long::sum);
+    }
     queues.sort(
-        Comparator.<List<QueueKey>>comparingLong(queue -> bytesByOwner.get(ownerOf(queue)))
-            .thenComparingLong(this::evictableBytes)
+        Comparator.<EvictionCandidate>comparingLong(queue -> bytesByOwner.get(queue.owner()))
+            .thenComparingLong(EvictionCandidate::bytes)
             .reversed());
     long evictions = 0;
-    for (List<QueueKey> queue : queues) {
-      if (evictFrom(queue, REASONS) && ++evictions > scannedStates / STATES_PER_EVICTION) {
+    for (EvictionCandidate queue : queues) {
+      if (evictFrom(queue.partitions(), REASONS) && ++evictions > scannedStates / STATES_PER_EVICTION) {
         break;
       }
     }
-    return evictions > 0 || evictFrom(queues.getFirst(), EnumSet.complementOf(REASONS));
+    return evictions > 0 || evictFrom(queues.getFirst().partitions(), EnumSet.complementOf(REASONS));
   }
+
+  /** The states of one source that use memory, and how much of it can be evicted. */
+  private record EvictionCandidate(List<QueueKey> partitions, long owner, long bytes) {}
 
   /**
    * Returns how many leased ranges of a state are exempt from eviction. Revoking a lease repeats

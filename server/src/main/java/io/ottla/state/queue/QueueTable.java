@@ -590,6 +590,13 @@ public final class QueueTable {
     return Optional.ofNullable(states.get(key)).map(state -> state.owner);
   }
 
+  /** Returns, in constant time, whether a queue may have lost events since the previous call. */
+  public synchronized boolean takeLossFlag() {
+    boolean wasSet = memory.lossFlag;
+    memory.lossFlag = false;
+    return wasSet;
+  }
+
   /** Returns the losses of the subscriptions that have any, summed over their partitions. */
   public synchronized Map<Long, Losses> lossesBySource() {
     Map<Long, Losses> losses = new HashMap<>();

@@ -31,6 +31,17 @@ class QueueLossLogTest {
     assertThat(log.takeChanges(1, table)).as("logged by another leader").isEmpty();
   }
 
+  @Test
+  void queuesAreVisitedOnlyAfterANewLoss() {
+    table.apply(new QueueKey(TOPIC, 0, 7), new QueueCommand.Open(0, false, 1), 0, 0);
+    trimAt(1000, 1);
+    assertThat(new QueueLossLog(0).takeChanges(1, table)).containsKey(7L);
+
+    trimAt(2000, 1);
+
+    assertThat(new QueueLossLog(0).takeChanges(1, table)).isEmpty();
+  }
+
   private void trimAt(long timeMs, long startOffset) {
     table.advanceTo(timeMs);
     table.trim(TOPIC, 0, startOffset);

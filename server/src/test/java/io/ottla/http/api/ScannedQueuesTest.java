@@ -3,6 +3,7 @@ package io.ottla.http.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.Collectors;
@@ -48,6 +49,19 @@ class ScannedQueuesTest {
     assertThat(send("PATCH", path, "{'filter':null}").ok(200).get("filter").isNull()).isTrue();
     publish("{'value':4}");
     acceptNext(4);
+  }
+
+  @Test
+  void takeWithoutAWaitFindsAnEarlierPublishOrWaitsForItsScan() {
+    createQueue("'ordered':'key'").ok(201);
+
+    for (int i = 0; i < 20; i++) {
+      publish("{'value':1}");
+      long startNanos = System.nanoTime();
+      if (send("POST", path + "/take", "{'wait_ms':0}").ok(200).get("events").isEmpty()) {
+        assertThat(Duration.ofNanos(System.nanoTime() - startNanos).toSeconds()).isPositive();
+      }
+    }
   }
 
   @Test
