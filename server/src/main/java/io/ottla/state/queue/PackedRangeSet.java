@@ -51,14 +51,10 @@ final class PackedRangeSet {
   private static final int FLAG_BITS = 2;
   private static final DeliveryRange PAGE_START = DeliveryRange.unleased(0, 0, 0, 0);
 
-  // Most sets are empty, so the trees exist only while there are pages.
-  private NavigableMap<Long, Page> byOffset = Collections.emptyNavigableMap();
+  /** Shared by all empty sets, which are the large majority. Never modified. */
+  private static final PageIndex NO_PAGES = new PageIndex();
 
-  /** The pages, keyed by their range that is due first. */
-  private NavigableMap<DeliveryRange, Page> byDue = Collections.emptyNavigableMap();
-
-  private long eventCount;
-  private long heapBytes;
+  private PageIndex index = NO_PAGES;
 
   /** Estimates how many ranges without reasons fit in the given space. */
   static long capacityOf(long bytes) {
@@ -74,7 +70,7 @@ final class PackedRangeSet {
     int next = 0;
     while (next < added.size()) {
       Page page = pageNear(added.get(next).first());
-      Long nextPageOffset = page == null ? null : byOffset.higherKey(page.first);
+      Long nextPageOffset = page == null ? null : index.byOffset.higherKey(page.first);
       List<DeliveryRange> ranges = page == null ? new ArrayList<>() : unlink(page).ranges();
       do {
         ranges.add(added.get(next++));
@@ -86,10 +82,10 @@ final class PackedRangeSet {
 
   /** Removes the events in {@code [first, end)}, and returns how many there were. */
   long remove(long first, long end) {
-    if (eventCount == 0) {
+    if (index.eventCount == 0) {
       return 0;
     }
-    long countBefore = eventCount;
+    long countBefore = index.eventCount;
     List<DeliveryRange> kept = new ArrayList<>();
     for (Page page : new ArrayList<>(overlapping(first, end))) {
       for (DeliveryRange range : unlink(page).ranges()) {
@@ -102,7 +98,7 @@ final class PackedRangeSet {
       }
     }
     store(kept);
-    return countBefore - eventCount;
+    return countBefore - index.eventCount;
   }
 
   /**
@@ -143,7 +139,7 @@ final class PackedRangeSet {
    * same due time, up to the given limits.
    */
   List<DeliveryRange> removeFirstDue(long maxEvents, long maxRanges) {
-    Page page = unlink(byDue.firstEntry().getValue());
+    Page page = unlink(index.byDue.firstEntry().getValue());
     List<DeliveryRange> removed = new ArrayList<>();
     List<DeliveryRange> kept = new ArrayList<>();
     long remaining = maxEvents;
@@ -167,7 +163,7 @@ final class PackedRangeSet {
   long countAmong(long[] offsets) {
     long count = 0;
     int next = 0;
-    for (Page page : byOffset.values()) {
+    for (Page page : index.byOffset.values()) {
       if (next < offsets.length && offsets[next] < page.end) {
         for (DeliveryRange range : page.ranges()) {
           for (; next < offsets.length && offsets[next] < range.end(); next++) {
@@ -197,7 +193,7 @@ final class PackedRangeSet {
 
   /** Visits the ranges in offset order, decoding one page at a time. */
   void forEach(Consumer<DeliveryRange> visitor) {
-    byOffset.values().forEach(page -> page.ranges().forEach(visitor));
+    index.byOffset.values().forEach(page -> page.ranges().forEach(visitor));
   }
 
   boolean overlaps(long first, long end) {
@@ -205,17 +201,17 @@ final class PackedRangeSet {
   }
 
   @Nullable DeliveryRange lowest() {
-    return byOffset.isEmpty() ? null : byOffset.firstEntry().getValue().ranges().getFirst();
+    return index.byOffset.isEmpty() ? null : index.byOffset.firstEntry().getValue().ranges().getFirst();
   }
 
   @Nullable DeliveryRange firstDue() {
-    return byDue.isEmpty() ? null : byDue.firstKey();
+    return index.byDue.isEmpty() ? null : index.byDue.firstKey();
   }
 
   /** Counts the events that are due. Stops early once the count reaches or exceeds the limit. */
   long countDue(long nowMs, long limit) {
     long due = 0;
-    for (Page page : byDue.values()) {
+    for (Page page : index.byDue.values()) {
       if (page.firstDue.dueMs() > nowMs || due >= limit) {
         break;
       }
@@ -244,7 +240,7 @@ final class PackedRangeSet {
   /** Clears the reasons in the lowest page that has any, and returns whether there was one. */
   boolean evictReasons() {
     Optional<Page> page =
-        byOffset.values().stream().filter(candidate -> candidate.hasReasons).findFirst();
+        index.byOffset.values().stream().filter(candidate -> candidate.hasReasons).findFirst();
     if (page.isPresent()) {
       List<DeliveryRange> ranges = unlink(page.get()).ranges();
       ranges.replaceAll(DeliveryRange::withoutLeaseOrReason);
@@ -256,7 +252,7 @@ final class PackedRangeSet {
   /** Removes the page with the fewest events, if there is a page, and returns their number. */
   long evictEvents() {
     Page smallest = null;
-    for (Page page : byOffset.values()) {
+    for (Page page : index.byOffset.values()) {
       if (smallest == null || page.eventCount < smallest.eventCount) {
         smallest = page;
       }
@@ -265,19 +261,19 @@ final class PackedRangeSet {
   }
 
   long eventCount() {
-    return eventCount;
+    return index.eventCount;
   }
 
   long heapBytes() {
-    return heapBytes;
+    return index.heapBytes;
   }
 
   /** Returns the last page that starts at or below an offset, or else the first page, or null. */
   private @Nullable Page pageNear(long offset) {
-    if (byOffset.isEmpty()) {
+    if (index.byOffset.isEmpty()) {
       return null;
     }
-    return Objects.requireNonNullElseGet(byOffset.floorEntry(offset), byOffset::firstEntry)
+    return Objects.requireNonNullElseGet(index.byOffset.floorEntry(offset), index.byOffset::firstEntry)
         .getValue();
   }
 
@@ -286,7 +282,7 @@ final class PackedRangeSet {
     if (page == null || page.first >= end || first >= end) {
       return List.of();
     }
-    return byOffset.subMap(page.first, page.end > first, end, false).values();
+    return index.byOffset.subMap(page.first, page.end > first, end, false).values();
   }
 
   /** Stores ranges, which must all lie between two adjacent pages. Modifies the list. */
@@ -313,31 +309,29 @@ final class PackedRangeSet {
   }
 
   private void link(Page page) {
-    if (byOffset.isEmpty()) {
-      byOffset = new TreeMap<>();
-      byDue = new TreeMap<>(DeliveryRange.BY_DUE);
+    if (index.byOffset.isEmpty()) {
+      index = new PageIndex();
     }
-    byOffset.put(page.first, page);
-    byDue.put(page.firstDue, page);
-    eventCount += page.eventCount;
-    heapBytes += PAGE_BYTES + page.bytes.length;
+    index.byOffset.put(page.first, page);
+    index.byDue.put(page.firstDue, page);
+    index.eventCount += page.eventCount;
+    index.heapBytes += PAGE_BYTES + page.bytes.length;
   }
 
   private Page unlink(Page page) {
-    byOffset.remove(page.first);
-    byDue.remove(page.firstDue);
-    if (byOffset.isEmpty()) {
-      byOffset = Collections.emptyNavigableMap();
-      byDue = Collections.emptyNavigableMap();
-    }
-    eventCount -= page.eventCount;
-    heapBytes -= PAGE_BYTES + page.bytes.length;
+    index.byOffset.remove(page.first);
+    index.byDue.remove(page.firstDue);
+    index.eventCount -= page.eventCount;
+    index.heapBytes -= PAGE_BYTES + page.bytes.length;
+    if (index.byOffset.isEmpty()) {
+ index = NO_PAGES;
+}
     return page;
   }
 
   void writeTo(DataOutput out) throws IOException {
-    out.writeInt(byOffset.size());
-    for (Page page : byOffset.values()) {
+    out.writeInt(index.byOffset.size());
+    for (Page page : index.byOffset.values()) {
       out.writeInt(page.bytes.length);
       out.write(page.bytes);
     }
@@ -404,6 +398,17 @@ final class PackedRangeSet {
       ranges.add(new DeliveryRange(first, end, deliveries, dueMs, 0, reason));
     }
     return ranges;
+  }
+
+  /** The pages of a set, and their totals. */
+  private static final class PageIndex {
+    final NavigableMap<Long, Page> byOffset = new TreeMap<>();
+
+    /** The pages, keyed by their range that is due first. */
+    final NavigableMap<DeliveryRange, Page> byDue = new TreeMap<>(DeliveryRange.BY_DUE);
+
+    long eventCount;
+    long heapBytes;
   }
 
   /** At least one encoded range, and a summary that answers most queries. Immutable. */

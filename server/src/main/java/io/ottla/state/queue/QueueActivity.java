@@ -1,6 +1,10 @@
 package io.ottla.state.queue;
 
+import io.ottla.storage.record.CorruptBatchException;
+import io.ottla.storage.record.Varint;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
@@ -16,13 +20,16 @@ public final class QueueActivity {
   /** The number of intervals that are kept. */
   public static final int INTERVAL_COUNT = 60;
 
-  private static final int[] NO_COUNTS = new int[0];
+  private static final byte[] NO_COUNTS = new byte[0];
+  private static final int MAX_VARINT_BYTES = 5;
 
-  /** Ring buffers by interval number, allocated on first use. */
-  private int[] accepted = NO_COUNTS;
-
-  private int[] failed = NO_COUNTS;
+  // The number of the latest interval with any activity, and its counts.
   private long lastInterval;
+  private int accepted;
+  private int failed;
+
+  /** The counts of the intervals before it, newest first, as pairs of varints without trailing zeros. */
+  private byte[] earlierCounts = NO_COUNTS;
 
   /** Counts are complete only after this time, which is that of the restored checkpoint. */
   long sinceMs = Long.MIN_VALUE;
@@ -59,54 +66,68 @@ public final class QueueActivity {
   }
 
   void countAccepted(long events, long nowMs) {
-    accepted = add(accepted, events, nowMs);
+    advanceTo(nowMs / INTERVAL_MS);
+    accepted = Math.clamp(accepted + events, 0, Integer.MAX_VALUE);
     lastAcceptMs = nowMs;
   }
 
   void countFailed(long events, long nowMs) {
-    failed = add(failed, events, nowMs);
+    advanceTo(nowMs / INTERVAL_MS);
+    failed = Math.clamp(failed + events, 0, Integer.MAX_VALUE);
   }
 
-  private int[] add(int[] counts, long events, long nowMs) {
-    long interval = nowMs / INTERVAL_MS;
-    lastInterval = Math.max(lastInterval, interval - INTERVAL_COUNT);
-    while (lastInterval < interval) {
-      lastInterval++;
-      clear(accepted, lastInterval);
-      clear(failed, lastInterval);
+  private void advanceTo(long interval) {
+    if (interval <= lastInterval) {
+      return;
     }
-    int[] allocated = counts.length == 0 ? new int[INTERVAL_COUNT] : counts;
-    int slot = slotOf(interval);
-    allocated[slot] = Math.clamp(allocated[slot] + events, 0, Integer.MAX_VALUE);
-    return allocated;
+    List<Throughput> newestFirst = decode();
+    byte[] encoded = new byte[2 * INTERVAL_COUNT * MAX_VARINT_BYTES];
+    int position = 0;
+    int usedBytes = 0;
+    for (int age = 1; age < INTERVAL_COUNT; age++) {
+      Throughput counts = countsIn(newestFirst, interval - age);
+      position = Varint.put(encoded, position, counts.accepted());
+      position = Varint.put(encoded, position, counts.failed());
+      usedBytes = counts.equals(Throughput.NONE) ? usedBytes : position;
+    }
+    earlierCounts = Arrays.copyOf(encoded, usedBytes);
+    lastInterval = interval;
+    accepted = 0;
+    failed = 0;
   }
 
-  private static void clear(int[] counts, long interval) {
-    if (counts.length > 0) {
-      counts[slotOf(interval)] = 0;
+  /** Returns the counts from {@link #lastInterval} backwards. */
+  private List<Throughput> decode() {
+    List<Throughput> newestFirst = new ArrayList<>(List.of(new Throughput(accepted, failed)));
+    ByteBuffer in = ByteBuffer.wrap(earlierCounts);
+    try {
+      while (in.hasRemaining()) {
+        newestFirst.add(new Throughput(Varint.read(in), Varint.read(in)));
+      }
+    } catch (CorruptBatchException e) {
+      throw new IllegalStateException("cannot decode a queue's throughput", e);
     }
+    return newestFirst;
   }
 
   /** Returns the intervals up to the one that contains a time, oldest first; empty if unknown. */
   List<Optional<Throughput>> throughput(long untilMs) {
     List<Optional<Throughput>> intervals = new ArrayList<>();
+    List<Throughput> newestFirst = decode();
     long last = untilMs / INTERVAL_MS;
     for (long interval = last - INTERVAL_COUNT + 1; interval <= last; interval++) {
       boolean isKnown =
           interval * INTERVAL_MS > sinceMs && interval > lastInterval - INTERVAL_COUNT;
       intervals.add(
           isKnown
-              ? Optional.of(new Throughput(countIn(accepted, interval), countIn(failed, interval)))
+              ? Optional.of(countsIn(newestFirst, interval))
               : Optional.empty());
     }
     return intervals;
   }
 
-  private int countIn(int[] counts, long interval) {
-    return counts.length == 0 || interval > lastInterval ? 0 : counts[slotOf(interval)];
-  }
-
-  private static int slotOf(long interval) {
-    return Math.floorMod(interval, INTERVAL_COUNT);
+  private Throughput countsIn(List<Throughput> newestFirst, long interval) {
+    long age = lastInterval - interval;
+    return age < 0 || age >= newestFirst.size() ? Throughput.NONE : newestFirst.get((int) age);
   }
 }
