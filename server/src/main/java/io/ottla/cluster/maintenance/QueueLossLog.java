@@ -47,16 +47,16 @@ final class QueueLossLog {
   private static void log(String cluster, int group, Queue queue, long sourceId, Losses losses) {
     for (QueueSource source : queue.sources()) {
       if (source.id() == sourceId) {
-          LOG.warn(
-              "queue has lost unfinished events to retention or deletion (expired), or at the"
-                  + " queue_state limit (dropped): cluster={} queue={} topic={} group={}"
-                  + " expiredTotal={} droppedTotal={}",
-              cluster,
-              queue.name(),
-              source.topic(),
-              group,
-              losses.expired(),
-              losses.dropped());
+        LOG.warn(
+            "queue has lost unfinished events to retention or deletion (expired), or at the"
+                + " queue_state limit (dropped): cluster={} queue={} topic={} group={}"
+                + " expiredTotal={} droppedTotal={}",
+            cluster,
+            queue.name(),
+            source.topic(),
+            group,
+            losses.expired(),
+            losses.dropped());
       }
     }
   }
@@ -64,8 +64,8 @@ final class QueueLossLog {
   /** Returns the totals to log, by source id, and remembers them as logged. */
   Map<Long, Losses> takeChanges(int group, QueueTable table) {
     if (!table.takeLossFlag()) {
- return Map.of();
-}
+      return Map.of();
+    }
     Map<Long, Losses> changes = new HashMap<>(table.lossesBySource());
     Map<Long, Losses> previous = logged.put(group, Map.copyOf(changes));
     if (previous != null) {

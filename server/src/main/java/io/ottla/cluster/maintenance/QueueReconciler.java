@@ -39,7 +39,12 @@ final class QueueReconciler {
    * @param differing the states that did not match the view
    * @param opened the open commands of the pass
    */
-  private record Pass(ClusterView view, long term, long expectedOpens, Set<QueueKey> differing, Map<QueueKey, Optional<QueueCommand.Open>> opened) {
+  private record Pass(
+      ClusterView view,
+      long term,
+      long expectedOpens,
+      Set<QueueKey> differing,
+      Map<QueueKey, Optional<QueueCommand.Open>> opened) {
     /** The count alone would miss an unexpected command that takes the place of a lost one. */
     boolean explains(QueueTable table, long appliedOpens) {
       return appliedOpens == expectedOpens
@@ -76,8 +81,8 @@ final class QueueReconciler {
         commands.add(
             new DataCommand.OfQueue(key, open.isEmpty() ? new QueueCommand.Close() : open.get()));
         if (open.isPresent()) {
- opened.put(key, open);
-}
+          opened.put(key, open);
+        }
       }
     }
     previousByGroup.put(group, new Pass(view, term, opens + opened.size(), differing, opened));
@@ -93,7 +98,8 @@ final class QueueReconciler {
     return previous != null && previous.differing().isEmpty();
   }
 
-  private Set<QueueKey> keysToCompare(int group, long term, ClusterView view, QueueTable table, long opens) {
+  private Set<QueueKey> keysToCompare(
+      int group, long term, ClusterView view, QueueTable table, long opens) {
     Pass previous = previousByGroup.get(group);
     Set<QueueKey> keys = new HashSet<>();
     if (previous == null

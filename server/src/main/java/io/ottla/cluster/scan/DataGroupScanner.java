@@ -27,8 +27,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Scans the partitions of one data group in turns while its leader is local, and submits the
- * results of each round together. While nothing is left to do, its thread wakes only once a minute, in case it has missed a signal.
- * {@link #check} and {@link #checkAll} are thread-safe.
+ * results of each round together. While nothing is left to do, its thread wakes only once a minute,
+ * in case it has missed a signal. {@link #check} and {@link #checkAll} are thread-safe.
  */
 final class DataGroupScanner {
   private static final Logger LOG = LoggerFactory.getLogger(DataGroupScanner.class);
@@ -147,7 +147,8 @@ final class DataGroupScanner {
     try {
       PartitionScanner.Result result =
           scanners
-              .computeIfAbsent(partition, _ -> new PartitionScanner(topic.name(), partition, System::nanoTime))
+              .computeIfAbsent(
+                  partition, _ -> new PartitionScanner(topic.name(), partition, System::nanoTime))
               .scan(leader.queues().scans(), leader.reader(), recordsProgress);
       failing.remove(partition);
       if (result.hasUnreplicatedProgress()) {

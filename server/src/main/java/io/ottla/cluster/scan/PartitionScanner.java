@@ -42,7 +42,7 @@ final class PartitionScanner {
   record Result(List<Scan> commands, boolean hasMore, boolean hasUnreplicatedProgress) {}
 
   PartitionScanner(String topic, PartitionId partition, LongSupplier nanoClock) {
- this.nanoClock = nanoClock;
+    this.nanoClock = nanoClock;
     this.topic = topic;
     this.partition = partition;
     this.partitionKey = new QueueKey(partition.topicId(), partition.partition(), 0);
@@ -98,11 +98,12 @@ final class PartitionScanner {
   }
 
   private PassQuota newQuota() {
- return new PassQuota(nanoClock, filters.hasSeveralOwners());
-}
+    return new PassQuota(nanoClock, filters.hasSeveralOwners());
+  }
 
   private Scan rescan(Plan plan, Request request, PartitionReader reader) throws IOException {
-    ScanPass pass = new ScanPass(topic, filters, List.of(request), Long.MAX_VALUE, _ -> false, newQuota());
+    ScanPass pass =
+        new ScanPass(topic, filters, List.of(request), Long.MAX_VALUE, _ -> false, newQuota());
     long reached = pass.run(reader, partition, request.fromOffset(), request.endOffset());
     return new Scan(plan.revision(), Scope.RESCAN, request.fromOffset(), reached, pass.matches());
   }
@@ -123,7 +124,8 @@ final class PartitionScanner {
             filters,
             detached.stream().filter(request -> request.fromOffset() >= fromOffset).toList(),
             attachedFrom,
-            sourceId -> table.isAttached(partitionKey.withSource(sourceId)), newQuota());
+            sourceId -> table.isAttached(partitionKey.withSource(sourceId)),
+            newQuota());
     long reached = pass.run(reader, partition, fromOffset, endOffset);
     List<QueueMatches> matches = pass.matches();
     // The first queue to catch up with the partition sets the shared position.

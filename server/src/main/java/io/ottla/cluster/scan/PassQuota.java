@@ -6,8 +6,8 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
- * Limits the duration of one {@link ScanPass}, and the part of it that each owner's filters may use.
- * Not thread-safe.
+ * Limits the duration of one {@link ScanPass}, and the part of it that each owner's filters may
+ * use. Not thread-safe.
  *
  * <p>An owner's first evaluation is always allowed, so its queues make progress. The time of an
  * owner that exceeds its quota does not count against the pass, so the others keep theirs.

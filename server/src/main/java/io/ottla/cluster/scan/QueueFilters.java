@@ -32,8 +32,8 @@ final class QueueFilters {
 
   /** Adds a queue, or replaces its rules. */
   void put(ScannedQueue scanned) {
- long sourceId = scanned.sourceId();
- ScanRules rules = scanned.rules();
+    long sourceId = scanned.sourceId();
+    ScanRules rules = scanned.rules();
     CompiledRules previous = bySourceId.get(sourceId);
     if (previous != null && previous.owner() == scanned.owner() && previous.rules().equals(rules)) {
       return;
@@ -42,7 +42,7 @@ final class QueueFilters {
         rules.filter().isEmpty() ? null : COMPILED.get(rules.filter(), QueueFilters::compile);
     remove(sourceId);
     CompiledRules queue = new CompiledRules(sourceId, scanned.owner(), rules, filter);
- queueCountByOwner.merge(queue.owner(), 1, Integer::sum);
+    queueCountByOwner.merge(queue.owner(), 1, Integer::sum);
     bySourceId.put(sourceId, queue);
     if (filter == null) {
       unfiltered.add(queue);
@@ -62,7 +62,8 @@ final class QueueFilters {
     if (queue != null) {
       index.remove(queue);
       unfiltered.remove(queue);
- queueCountByOwner.computeIfPresent(queue.owner(), (_, count) -> count == 1 ? null : count - 1);
+      queueCountByOwner.computeIfPresent(
+          queue.owner(), (_, count) -> count == 1 ? null : count - 1);
     }
   }
 
@@ -75,8 +76,8 @@ final class QueueFilters {
   }
 
   boolean hasSeveralOwners() {
- return queueCountByOwner.size() > 1;
- }
+    return queueCountByOwner.size() > 1;
+  }
 
   int size() {
     return bySourceId.size();

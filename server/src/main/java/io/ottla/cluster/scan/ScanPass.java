@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  * One read of consecutive offsets, which collects the matches of many queues. It ends early after a
  * bounded time or number of matches, but covers at least one offset. Used once, by one thread.
  *
- * <p>A queue leaves the pass early if it has no space for more matches, or if its owner has exceeded
- * the {@link PassQuota}. The pass skips the offsets that no remaining queue needs.
+ * <p>A queue leaves the pass early if it has no space for more matches, or if its owner has
+ * exceeded the {@link PassQuota}. The pass skips the offsets that no remaining queue needs.
  */
 final class ScanPass {
   private static final int READ_BYTES = 64 * 1024;
@@ -214,7 +214,10 @@ final class ScanPass {
     }
   }
 
-  /** Returns the result for each queue that has a match or has left, and for each request that the pass reached. */
+  /**
+   * Returns the result for each queue that has a match or has left, and for each request that the
+   * pass reached.
+   */
   List<QueueMatches> matches() {
     for (Request request : requests) {
       if (request.fromOffset() <= nextOffset) {

@@ -201,7 +201,9 @@ final class PackedRangeSet {
   }
 
   @Nullable DeliveryRange lowest() {
-    return index.byOffset.isEmpty() ? null : index.byOffset.firstEntry().getValue().ranges().getFirst();
+    return index.byOffset.isEmpty()
+        ? null
+        : index.byOffset.firstEntry().getValue().ranges().getFirst();
   }
 
   @Nullable DeliveryRange firstDue() {
@@ -273,7 +275,8 @@ final class PackedRangeSet {
     if (index.byOffset.isEmpty()) {
       return null;
     }
-    return Objects.requireNonNullElseGet(index.byOffset.floorEntry(offset), index.byOffset::firstEntry)
+    return Objects.requireNonNullElseGet(
+            index.byOffset.floorEntry(offset), index.byOffset::firstEntry)
         .getValue();
   }
 
@@ -324,8 +327,8 @@ final class PackedRangeSet {
     index.eventCount -= page.eventCount;
     index.heapBytes -= PAGE_BYTES + page.bytes.length;
     if (index.byOffset.isEmpty()) {
- index = NO_PAGES;
-}
+      index = NO_PAGES;
+    }
     return page;
   }
 

@@ -28,7 +28,10 @@ public final class QueueActivity {
   private int accepted;
   private int failed;
 
-  /** The counts of the intervals before it, newest first, as pairs of varints without trailing zeros. */
+  /**
+   * The counts of the intervals before it, newest first, as pairs of varints without trailing
+   * zeros.
+   */
   private byte[] earlierCounts = NO_COUNTS;
 
   /** Counts are complete only after this time, which is that of the restored checkpoint. */
@@ -118,10 +121,7 @@ public final class QueueActivity {
     for (long interval = last - INTERVAL_COUNT + 1; interval <= last; interval++) {
       boolean isKnown =
           interval * INTERVAL_MS > sinceMs && interval > lastInterval - INTERVAL_COUNT;
-      intervals.add(
-          isKnown
-              ? Optional.of(countsIn(newestFirst, interval))
-              : Optional.empty());
+      intervals.add(isKnown ? Optional.of(countsIn(newestFirst, interval)) : Optional.empty());
     }
     return intervals;
   }

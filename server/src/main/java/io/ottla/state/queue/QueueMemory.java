@@ -199,15 +199,17 @@ final class QueueMemory {
   /**
    * Returns how many events a scan may add to a queue, which is at least 1 if it has none. Queues
    * that only read ahead of their workers leave half of the shared space to those that must look
-   * past undeliverable events.
+   * past undeliverable events. Those at most double with each scan, since its first match may
+   * already be deliverable.
    */
   long admissibleEvents(QueueScan queue) {
     long pending = queue.pendingEvents();
-    long events = eventsWithin(queue, percentOfLimit(SHARED_SCAN_PERCENT));
-    if (queue.hasReadyEvent(clockMs.getAsLong())) {
-      long readAhead = pending + eventsWithin(queue, percentOfLimit(SHARED_SCAN_PERCENT / 2));
-      events = Math.min(events, Math.clamp(readAhead, MIN_READ_AHEAD, MAX_READ_AHEAD) - pending);
+    long readAhead = pending + eventsWithin(queue, percentOfLimit(SHARED_SCAN_PERCENT / 2));
+    long wanted = Math.clamp(readAhead, MIN_READ_AHEAD, MAX_READ_AHEAD) - pending;
+    if (!queue.hasReadyEvent(clockMs.getAsLong())) {
+      wanted = Math.max(wanted, pending);
     }
+    long events = Math.min(wanted, eventsWithin(queue, percentOfLimit(SHARED_SCAN_PERCENT)));
     return Math.max(events, pending == 0 ? 1 : 0);
   }
 
@@ -293,7 +295,8 @@ final class QueueMemory {
     List<EvictionCandidate> queues = new ArrayList<>();
     Map<Long, Long> bytesByOwner = new HashMap<>();
     for (List<QueueKey> partitions : bySource.values()) {
-      var queue = new EvictionCandidate(partitions, ownerOf(partitions), evictableBytes(partitions));
+      var queue =
+          new EvictionCandidate(partitions, ownerOf(partitions), evictableBytes(partitions));
       queues.add(queue);
       bytesByOwner.merge(queue.owner(), queue.bytes(), Long::sum);
     }
@@ -303,11 +306,13 @@ final class QueueMemory {
             .reversed());
     long evictions = 0;
     for (EvictionCandidate queue : queues) {
-      if (evictFrom(queue.partitions(), REASONS) && ++evictions > scannedStates / STATES_PER_EVICTION) {
+      if (evictFrom(queue.partitions(), REASONS)
+          && ++evictions > scannedStates / STATES_PER_EVICTION) {
         break;
       }
     }
-    return evictions > 0 || evictFrom(queues.getFirst().partitions(), EnumSet.complementOf(REASONS));
+    return evictions > 0
+        || evictFrom(queues.getFirst().partitions(), EnumSet.complementOf(REASONS));
   }
 
   /** The states of one source that use memory, and how much of it can be evicted. */

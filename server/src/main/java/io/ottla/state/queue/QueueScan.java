@@ -225,7 +225,7 @@ final class QueueScan {
     deadLetterCleared(events);
     state.unblock();
     forgetScannedClears();
- int maxKeys = hasSpareMemory ? MAX_CLEARED_KEYS : 1;
+    int maxKeys = hasSpareMemory ? MAX_CLEARED_KEYS : 1;
     boolean hasSpace = clearedKeys.size() < maxKeys || clearedKeys.containsKey(keyHash);
     if (hasSpace && nextOffset() < endOffset) {
       rememberCleared(keyHash, endOffset);

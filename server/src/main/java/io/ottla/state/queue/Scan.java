@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  * it late or twice is harmless; see {@link ScanTable}. Kind 5. Immutable.
  *
  * @param revision the {@link ScanTable.Plan#revision} on which the scan is based
- * @param queues each detached queue that took part, and each attached queue that has a match or whose part ends early
+ * @param queues each detached queue that took part, and each attached queue that has a match or
+ *     whose part ends early
  */
 public record Scan(
     long revision, Scope scope, long fromOffset, long endOffset, List<QueueMatches> queues)

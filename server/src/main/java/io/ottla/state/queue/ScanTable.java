@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Queues that keep up with a partition are <em>attached</em>: they share one position, so an
  * event costs nothing for a queue that it does not match. A queue that is new, has a new filter,
- * has no space for a match or has left a scan early is <em>detached</em>. It has its own position until it has caught up.
+ * has no space for a match or has left a scan early is <em>detached</em>. It has its own position
+ * until it has caught up.
  *
  * <h2>Invariant</h2>
  *
@@ -90,8 +91,7 @@ public final class ScanTable {
    * @param endOffset the exclusive end of the offsets to scan
    * @param maxMatches the number of matches for which the queue has space
    */
-  public record Request(
-      ScannedQueue queue, long fromOffset, long endOffset, long maxMatches) {}
+  public record Request(ScannedQueue queue, long fromOffset, long endOffset, long maxMatches) {}
 
   /**
    * What the leader is to scan in a partition.
@@ -143,7 +143,10 @@ public final class ScanTable {
   }
 
   private Plan plan(PartitionScan partition, long knownRevision, long endOffset) {
-    List<ScannedQueue> newlyAttached = partition.attached.tailMap(knownRevision, false).values().stream().map(ScannedQueue::of).toList();
+    List<ScannedQueue> newlyAttached =
+        partition.attached.tailMap(knownRevision, false).values().stream()
+            .map(ScannedQueue::of)
+            .toList();
     List<Request> detached = new ArrayList<>();
     Request rescan = null;
     for (QueueScan queue : selectRunnable(partition, endOffset)) {
@@ -152,8 +155,7 @@ public final class ScanTable {
           partition.runnable.addLast(queue);
         }
         long space = memory.admissibleEvents(queue);
-        detached.add(
-            new Request(ScannedQueue.of(queue), queue.nextOffset(), endOffset, space));
+        detached.add(new Request(ScannedQueue.of(queue), queue.nextOffset(), endOffset, space));
       } else if (rescan == null) {
         partition.runnable.addLast(queue);
         rescan = rescanRequest(queue);
@@ -281,7 +283,10 @@ public final class ScanTable {
     return state == null ? null : state.scan;
   }
 
-  /** Sets the rules of a state that {@link QueueMemory} does not count at the moment. The queue detaches even if they are unchanged, so that the leader learns of a new owner. */
+  /**
+   * Sets the rules of a state that {@link QueueMemory} does not count at the moment. The queue
+   * detaches even if they are unchanged, so that the leader learns of a new owner.
+   */
   void setRules(QueueKey key, QueueState state, ScanRules rules, DueIndex index) {
     QueueScan queue = state.scan;
     if (queue == null && !rules.needsScan()) {

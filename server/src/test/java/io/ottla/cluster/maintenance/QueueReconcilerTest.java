@@ -14,6 +14,7 @@ import io.ottla.state.metadata.Queue.QueueSettings;
 import io.ottla.state.metadata.Queue.QueueSource;
 import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.partition.DataCommand;
+import io.ottla.state.queue.QueueCommand;
 import io.ottla.state.queue.QueueTable;
 import io.ottla.state.queue.RetryPolicy;
 import java.io.IOException;
@@ -56,7 +57,8 @@ class QueueReconcilerTest {
       while (!delayed.isEmpty() && random.nextInt(4) > 0) {
         DataCommand.OfQueue command = delayed.remove(random.nextInt(delayed.size()));
         if (random.nextInt(10) > 0) {
-          table.apply(command.key(), command.command(), 0, 0);
+          var key = new QueueTable.QueueKey(TOPIC, command.partition(), command.sourceId());
+          table.apply(key, QueueCommand.read(command.payload()), 0, 0);
         }
       }
     }
@@ -68,9 +70,13 @@ class QueueReconcilerTest {
     Optional<String> filter = Optional.of("value > " + random.nextInt(3));
     var settings = new QueueSettings(0, 1000, RetryPolicy.DEFAULT, false, false, filter, false, 0);
     var sources = List.of(new QueueSource(index, "t", TOPIC, List.of()));
-    var created = new Queue(new UUID(9, index), name, sources, settings, Optional.empty(), new Owner("token:a"));
+    var created =
+        new Queue(
+            new UUID(9, index), name, sources, settings, Optional.empty(), new Owner("token:a"));
     Optional<Queue> after =
-        random.nextInt(4) == 0 ? Optional.empty() : Optional.of(before.orElse(created).with(settings));
+        random.nextInt(4) == 0
+            ? Optional.empty()
+            : Optional.of(before.orElse(created).with(settings));
     apply(new MetadataCommand.ReplaceQueue(name, before, after));
   }
 

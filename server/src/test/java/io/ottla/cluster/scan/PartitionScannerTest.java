@@ -77,7 +77,8 @@ class PartitionScannerTest {
       partition.publish("a");
     }
     partition.open(1, "", true);
-    partition.apply(2, new QueueCommand.Open(1999, false, QueueState.NEVER, 1, new ScanRules("", true)));
+    partition.apply(
+        2, new QueueCommand.Open(1999, false, QueueState.NEVER, 1, new ScanRules("", true)));
 
     assertThat(partition.drain(2)).containsExactly(1999L);
 

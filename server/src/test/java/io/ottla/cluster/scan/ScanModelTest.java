@@ -249,7 +249,8 @@ class ScanModelTest {
     private void reset(ModelQueue queue) throws IOException {
       long offset = random.nextLong(partition.startOffset, partition.log.size() + 1L);
       partition.apply(
-          queue.id, new QueueCommand.Open(offset, true, QueueState.NEVER, partition.owner, queue.rules()));
+          queue.id,
+          new QueueCommand.Open(offset, true, QueueState.NEVER, partition.owner, queue.rules()));
       queue.unfinished.clear();
       queue.redriven.clear();
       queue.lastDeliveredByKey.clear();

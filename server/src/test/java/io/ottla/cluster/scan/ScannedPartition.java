@@ -82,9 +82,9 @@ final class ScannedPartition {
   }
 
   private long readClock() {
- clockNanos += tickNanos;
- return clockNanos;
-}
+    clockNanos += tickNanos;
+    return clockNanos;
+  }
 
   void publish(String... keys) {
     for (String key : keys) {

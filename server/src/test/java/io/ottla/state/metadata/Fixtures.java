@@ -6,10 +6,10 @@ import java.util.List;
 import java.util.UUID;
 
 /** Test data shared by the metadata tests. */
-final class Fixtures {
+public final class Fixtures {
   private Fixtures() {}
 
-  static ClusterIdentity identity(int number, int brokerCount) {
+  public static ClusterIdentity identity(int number, int brokerCount) {
     List<BrokerIdentity> brokers = new ArrayList<>();
     for (int id = 1; id <= brokerCount; id++) {
       brokers.add(new BrokerIdentity(id, "127.0.0.1", 8080, 100));
