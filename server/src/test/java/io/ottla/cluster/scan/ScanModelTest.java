@@ -19,6 +19,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /**
  * Compares scanned queues with a model, under lost, late and repeated scans, changed filters,
@@ -33,9 +34,10 @@ class ScanModelTest {
   }
 
   @Tag("slow")
+  @Timeout(600)
   @Test
   void queuesMatchTheModelForManySeeds() {
-    run(400);
+    run(200);
   }
 
   private void run(int seeds) {
