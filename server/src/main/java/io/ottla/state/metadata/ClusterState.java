@@ -52,6 +52,6 @@ record ClusterState(
         @JsonInclude(JsonInclude.Include.NON_ABSENT)
         Optional<ClusterPhase> phase,
     @JsonProperty("incoming_webhooks")
-        @JacksonInject(value = "empty_list", useInput = OptBoolean.TRUE)
+        @JacksonInject(value = "no_elements", useInput = OptBoolean.TRUE)
         @JsonInclude(JsonInclude.Include.NON_EMPTY)
         List<IncomingWebhook> incomingWebhooks) {}
