@@ -23,6 +23,7 @@ import io.ottla.cli.terminal.ErrorReporter;
 import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.token.CertsCommand;
 import io.ottla.cli.token.TokenCommands;
+import io.ottla.cli.topic.IncomingWebhookCommands;
 import io.ottla.cli.topic.TopicCommands;
 import io.ottla.cli.transaction.TransactionCommands;
 import java.util.List;
@@ -50,6 +51,7 @@ final class CommandTree {
           "job",
           "work",
           "webhook",
+          "incoming-webhook",
           "apply",
           "export",
           "broker",
@@ -118,6 +120,8 @@ final class CommandTree {
       case "work" -> new CommandLine(new WorkCommand(console));
       case "webhook" ->
           commandGroup("Manages outgoing webhooks.", WebhookCommands.subcommands(console));
+      case "incoming-webhook" ->
+          commandGroup("Manages incoming webhooks.", IncomingWebhookCommands.subcommands(console));
       case "apply" -> new CommandLine(new ApplyCommand(console));
       case "export" -> new CommandLine(new ExportCommand(console));
       case "broker" ->

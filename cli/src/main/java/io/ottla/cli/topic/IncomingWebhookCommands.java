@@ -1,0 +1,266 @@
+package io.ottla.cli.topic;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.ottla.cli.terminal.AdminCommand;
+import io.ottla.cli.terminal.ClusterOption;
+import io.ottla.cli.terminal.CommandFailure;
+import io.ottla.cli.terminal.Completions;
+import io.ottla.cli.terminal.Confirmation;
+import io.ottla.cli.terminal.Console;
+import io.ottla.cli.terminal.ExitCode;
+import io.ottla.cli.terminal.Table;
+import io.ottla.client.admin.IncomingWebhookDescription;
+import io.ottla.client.admin.IncomingWebhooks;
+import io.ottla.client.admin.OttlaAdmin;
+import io.ottla.client.admin.Settings;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The subcommands of {@code ./ottla incoming-webhook}. */
+public final class IncomingWebhookCommands {
+  private static final String SECRET_FILE_HELP =
+      "File with the provider's secret, or - for standard input.";
+  private static final int MAX_SECRET_FILE_BYTES = 4096;
+
+  private IncomingWebhookCommands() {}
+
+  /** Creates the subcommands, bound to the given console. */
+  public static List<Object> subcommands(Console console) {
+    return List.of(
+        new IncomingCreate(console),
+        new IncomingList(console),
+        new IncomingDescribe(console),
+        new IncomingAlter(console),
+        new IncomingDelete(console));
+  }
+
+  private static Table table(List<IncomingWebhookDescription> webhooks) {
+    Table table =
+        new Table("WEBHOOK", "TOPIC", "VERIFICATION", "ACCEPTED", "REPEATED", "REJECTED", "PATH");
+    for (IncomingWebhookDescription webhook : webhooks) {
+      table.addRow(
+          webhook.name(),
+          webhook.topic(),
+          webhook.verification(),
+          webhook.accepted(),
+          webhook.repeated(),
+          webhook.rejected(),
+          webhook.path());
+    }
+    return table;
+  }
+
+  /** Base class of the subcommands that operate on one webhook. */
+  abstract static class IncomingSubcommand extends AdminCommand {
+    @Parameters(index = "0", paramLabel = "WEBHOOK", description = "Name of the incoming webhook.")
+    String name;
+
+    @Mixin private ClusterOption cluster;
+
+    IncomingSubcommand(Console console) {
+      super(console);
+    }
+
+    IncomingWebhooks webhooks(OttlaAdmin admin) {
+      return admin.incomingWebhooks(cluster.name());
+    }
+
+    /** A secret is not an argument, because other users of the machine can see arguments. */
+    String readSecret(String file) {
+      try (InputStream in =
+          file.equals("-") ? console().in() : Files.newInputStream(Path.of(file))) {
+        return new String(in.readNBytes(MAX_SECRET_FILE_BYTES), UTF_8).strip();
+      } catch (IOException e) {
+        throw CommandFailure.usage("--secret-file must name a readable file");
+      }
+    }
+
+    int print(IncomingWebhookDescription webhook) {
+      if (json()) {
+        console().printLine(webhook.json());
+        return ExitCode.OK;
+      }
+      table(List.of(webhook)).print(console());
+      if (!webhook.recentRejections().isEmpty()) {
+        Table table = new Table("REJECTED AT", "STATUS", "CODE", "REASON");
+        for (IncomingWebhookDescription.Rejection rejection : webhook.recentRejections()) {
+          table.addRow(rejection.at(), rejection.status(), rejection.code(), rejection.detail());
+        }
+        console().printLine("");
+        table.print(console());
+      }
+      return ExitCode.OK;
+    }
+  }
+
+  static final class IncomingOptions {
+    @Option(
+        names = "--id-from",
+        paramLabel = "SOURCE",
+        description =
+            "Header or JSON Pointer with the event's id; '' for none. Default: the provider's id.")
+    private @Nullable String idFrom;
+
+    @Option(
+        names = "--key-from",
+        paramLabel = "SOURCE",
+        description = "Header or JSON Pointer with the event's key; '' for none.")
+    private @Nullable String keyFrom;
+
+    @Option(
+        names = "--keep-headers",
+        split = ",",
+        paramLabel = "NAME",
+        description = "Request headers to store with the event; '' for none.")
+    private @Nullable List<String> keepHeaders;
+
+    @Option(
+        names = "--tolerance-ms",
+        paramLabel = "MS",
+        description = "Maximum age of a signed timestamp. Default: 300000.")
+    private @Nullable Integer toleranceMs;
+
+    Settings settings() {
+      return Settings.NONE
+          .with("id_from", idFrom)
+          .with("key_from", keyFrom)
+          .with("keep_headers", List.of("").equals(keepHeaders) ? List.of() : keepHeaders)
+          .with("tolerance_ms", toleranceMs);
+    }
+  }
+
+  @Command(name = "create", description = "Lets a provider publish to a topic without a token.")
+  static final class IncomingCreate extends IncomingSubcommand {
+    @Parameters(
+        index = "1",
+        paramLabel = "TOPIC",
+        completionCandidates = Completions.Topics.class,
+        description = "Topic that stores the requests.")
+    private String topic;
+
+    @Option(
+        names = "--verification",
+        required = true,
+        paramLabel = "METHOD",
+        description = "standard_webhooks, github, stripe or password.")
+    private String verification;
+
+    @Option(
+        names = "--secret-file",
+        required = true,
+        paramLabel = "FILE",
+        description = SECRET_FILE_HELP)
+    private String secretFile;
+
+    @Mixin private IncomingOptions options;
+
+    IncomingCreate(Console console) {
+      super(console);
+    }
+
+    @Override
+    protected int run(OttlaAdmin admin) {
+      return print(
+          webhooks(admin)
+              .create(name, topic, verification, readSecret(secretFile), options.settings()));
+    }
+  }
+
+  @Command(name = "list", description = "Lists the incoming webhooks of one or all clusters.")
+  static final class IncomingList extends AdminCommand {
+    @Mixin private ClusterOption cluster;
+
+    IncomingList(Console console) {
+      super(console);
+    }
+
+    @Override
+    protected int run(OttlaAdmin admin) {
+      List<IncomingWebhookDescription> webhooks = admin.incomingWebhooks(cluster.name()).list(null);
+      if (json()) {
+        console()
+            .printLine(jsonList("incoming_webhooks", webhooks, IncomingWebhookDescription::json));
+      } else {
+        table(webhooks).print(console());
+      }
+      return ExitCode.OK;
+    }
+  }
+
+  @Command(name = "describe", description = "Shows request counts and recent rejections.")
+  static final class IncomingDescribe extends IncomingSubcommand {
+    IncomingDescribe(Console console) {
+      super(console);
+    }
+
+    @Override
+    protected int run(OttlaAdmin admin) {
+      return print(webhooks(admin).describe(name));
+    }
+  }
+
+  @Command(name = "alter", description = "Changes an incoming webhook, or rotates its secret.")
+  static final class IncomingAlter extends IncomingSubcommand {
+    @Option(
+        names = "--topic",
+        paramLabel = "TOPIC",
+        completionCandidates = Completions.Topics.class,
+        description = "Topic that stores the requests.")
+    private @Nullable String topic;
+
+    @Option(names = "--secret-file", paramLabel = "FILE", description = SECRET_FILE_HELP)
+    private @Nullable String secretFile;
+
+    @Option(
+        names = "--previous-secret-ttl-ms",
+        paramLabel = "MS",
+        description =
+            "How much longer the previous secret is valid. 0 revokes it. Default: 24 hours.")
+    private @Nullable Integer previousSecretTtlMs;
+
+    @Mixin private IncomingOptions options;
+
+    IncomingAlter(Console console) {
+      super(console);
+    }
+
+    @Override
+    protected int run(OttlaAdmin admin) {
+      Settings changes =
+          options
+              .settings()
+              .with("topic", topic)
+              .with("secret", secretFile == null ? null : readSecret(secretFile))
+              .with("previous_secret_ttl_ms", previousSecretTtlMs);
+      if (changes.isEmpty()) {
+        throw CommandFailure.usage("specify at least one setting to change for " + name);
+      }
+      return print(webhooks(admin).alter(name, changes));
+    }
+  }
+
+  @Command(name = "delete", description = "Deletes an incoming webhook, but not its topic.")
+  static final class IncomingDelete extends IncomingSubcommand {
+    @Mixin private Confirmation confirmation;
+
+    IncomingDelete(Console console) {
+      super(console);
+    }
+
+    @Override
+    protected int run(OttlaAdmin admin) {
+      confirm(confirmation, () -> "delete incoming webhook " + name + " and its secret?");
+      webhooks(admin).delete(name);
+      return reportSuccess("deleted incoming webhook " + name);
+    }
+  }
+}
