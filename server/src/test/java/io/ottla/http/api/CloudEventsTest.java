@@ -148,7 +148,11 @@ class CloudEventsTest {
         .ok(201);
 
     assertThat(api.get("/events?partition=0&offset=0&topic=" + name).text())
-        .contains("[1.10, 2]", "\"ce_count\":\"5\"", "application/json", "\"value_text\":\"<é/>\"")
+        .contains(
+            "[1.10, 2]",
+            "\"ce_count\":\"5\"",
+            "application/json",
+            Base64.getEncoder().encodeToString("<é/>".getBytes(UTF_8)))
         .doesNotContain("subject");
   }
 
@@ -267,9 +271,7 @@ class CloudEventsTest {
   }
 
   private static byte[] valueOf(JsonNode event) {
-    if (event.has("value_text")) {
-      return event.get("value_text").asString().getBytes(UTF_8);
-    }
+
     if (event.has("value_base64")) {
       return Base64.getDecoder().decode(event.get("value_base64").asString());
     }

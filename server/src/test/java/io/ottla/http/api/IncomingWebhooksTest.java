@@ -37,8 +37,8 @@ class IncomingWebhooksTest {
 
   private static final String SECRET = "whsec_" + "A".repeat(32);
   private static final String NEXT_SECRET = "whsec_" + "B".repeat(32);
-  private static final String STORED = "{\"stored\":1,\"repeated\":0}";
-  private static final String REPEATED = "{\"stored\":0,\"repeated\":1}";
+  private static final String STORED = "{\"stored\":1,\"repeated\":0}\n";
+  private static final String REPEATED = "{\"stored\":0,\"repeated\":1}\n";
 
   private final String name = "i-" + UUID.randomUUID();
   private Api api = DEPLOYMENT.api();
@@ -74,7 +74,8 @@ class IncomingWebhooksTest {
     assertThat(deliver(form, headers).text()).isEqualTo(REPEATED);
     deliver(form + "x", headers).problem(401, "invalid_signature");
 
-    assertThat(events().findValuesAsString("value_text")).containsExactly(form);
+    assertThat(events().findValuesAsString("value_base64"))
+        .containsExactly(Base64.getEncoder().encodeToString(form.getBytes(UTF_8)));
     assertThat(events().findValue("headers").propertyNames())
         .containsExactly("content-type", "x-github-event", "ottla-id");
     assertThat(describe().toString()).contains("\"accepted\":1,\"repeated\":1,\"rejected\":1");
@@ -129,7 +130,7 @@ class IncomingWebhooksTest {
     deliver("x", "Content-Encoding", "zstd").problem(415, "unsupported_encoding");
 
     assertThat(events().toString())
-        .contains("\"value_base64\":\"/w==\"", "\"value_text\":\"\"", parent)
+        .contains("\"value_base64\":\"/w==\"", "\"value_base64\":\"\"", parent)
         .doesNotContain(basic, SECRET);
   }
 

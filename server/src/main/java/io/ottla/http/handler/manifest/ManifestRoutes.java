@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import tools.jackson.databind.PropertyNamingStrategies;
 import tools.jackson.dataformat.yaml.YAMLMapper;
 import tools.jackson.dataformat.yaml.YAMLWriteFeature;
 
@@ -94,6 +95,7 @@ public final class ManifestRoutes {
   /** Builds its mapper for each call, because exports are rare and should not slow down startup. */
   private static String toYaml(Manifests.Export export) {
     return YAMLMapper.builder()
+        .propertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)
         .disable(YAMLWriteFeature.WRITE_DOC_START_MARKER, YAMLWriteFeature.SPLIT_LINES)
         .enable(YAMLWriteFeature.INDENT_ARRAYS_WITH_INDICATOR)
         .build()

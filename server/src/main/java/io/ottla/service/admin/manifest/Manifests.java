@@ -1,7 +1,6 @@
 package io.ottla.service.admin.manifest;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.annotation.JsonProperty;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.platform.result.ErrorCode;
@@ -173,8 +172,7 @@ public final class Manifests {
       List<Map<String, Object>> topics,
       List<Map<String, Object>> queues,
       List<Map<String, Object>> webhooks,
-      @JsonProperty("incoming_webhooks") @JsonInclude(JsonInclude.Include.NON_EMPTY)
-          List<Map<String, Object>> incomingWebhooks) {}
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Map<String, Object>> incomingWebhooks) {}
 
   /**
    * Exports one snapshot of a cluster's metadata, without internal topics.

@@ -2240,7 +2240,13 @@ paths:
         content:
           application/json:
             schema: {$ref: '#/components/schemas/NewQueue'}
-            example: {name: senders, topics: [liked]}
+            examples:
+              unordered:
+                summary: A queue for all events
+                value: {name: senders, topics: [liked]}
+              keyed:
+                summary: A queue for new events, in order by key
+                value: {name: mailers, topics: [liked], ordered: key, from: latest}
       responses:
         '201':
           description: The queue. `new` is its initial backlog.
@@ -2637,7 +2643,12 @@ paths:
 
   /queue/{name}/clear-key:
     parameters:
-      - $ref: '#/components/parameters/QueueName'
+      - name: name
+        in: path
+        required: true
+        description: The name of the queue
+        schema: {type: string}
+        example: mailers
       - $ref: '#/components/parameters/Cluster'
     post:
       operationId: clearQueueKey
