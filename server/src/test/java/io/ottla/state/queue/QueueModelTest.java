@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import com.fasterxml.jackson.annotation.JacksonInject;
 import java.io.File;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -92,7 +93,10 @@ class QueueModelTest {
         Files.writeString(
             directory.resolve(type + ".java"),
             source.replace(original, mutation).replaceAll("import .*Nullable;|@Nullable", ""));
-    String classPath = Path.of(codeLocation(DeliveryRange.class).toURI()).toString();
+    String classPath =
+        Path.of(codeLocation(DeliveryRange.class).toURI())
+            + File.pathSeparator
+            + Path.of(codeLocation(JacksonInject.class).toURI());
     assertThat(
             ToolProvider.getSystemJavaCompiler()
                 .run(
