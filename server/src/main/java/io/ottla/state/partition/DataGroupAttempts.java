@@ -7,7 +7,6 @@ import io.ottla.state.webhook.LoggedAttempt;
 import java.io.IOException;
 import java.util.Set;
 import java.util.function.Supplier;
-import org.junit.jupiter.api.Tag;
 
 /** The attempt logs of a data group's webhooks, as a {@link StateComponent}. */
 record DataGroupAttempts(AttemptTable table) implements StateComponent {
