@@ -6,9 +6,11 @@ import io.ottla.client.consumer.OttlaConsumer;
 import io.ottla.client.consumer.OttlaReader;
 import io.ottla.client.consumer.OttlaWorker;
 import io.ottla.client.consumer.ReadRequest;
+import io.ottla.client.producer.ProducerRecord;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import sun.misc.Signal;
@@ -20,7 +22,7 @@ public final class ContractClient {
 
   public static void main(String[] arguments) throws Exception {
     switch (arguments[0]) {
-      case "work" -> work(arguments[1]);
+      case "work" -> work(arguments[1], Integer.parseInt(arguments[3]));
       case "consume" -> consume(arguments[1]);
       default -> read(arguments[1]);
     }
@@ -40,8 +42,8 @@ public final class ContractClient {
         });
   }
 
-  private static void work(String queue) {
-    OttlaWorker worker = OttlaWorker.of(URL, queue);
+  private static void work(String queue, int concurrency) {
+    OttlaWorker worker = OttlaWorker.of(URL, queue).parallel(concurrency);
     onSigterm(worker::close);
     worker.run(ContractClient::handleJob);
   }
@@ -69,6 +71,10 @@ public final class ContractClient {
 
   private static void handleJob(Job job) throws Exception {
     handle(job.event(), job.delivery());
+    if (action(job.event()).equals("accept-with")) {
+      String topic = job.event().topic() + "-results";
+      job.acceptWith(List.of(ProducerRecord.ofJson(topic, null, "\"result\"")));
+    }
     if (action(job.event()).equals("wait-for-lost-lease") && job.delivery() == 1) {
       CountDownLatch lost = new CountDownLatch(1);
       job.onLeaseLost(lost::countDown);
@@ -88,6 +94,7 @@ public final class ContractClient {
       case "reject" -> throw new OttlaWorker.RejectedEvent("\ud800" + "🫖".repeat(300));
       case "retry-soon" -> throw new OttlaWorker.RetryLater(Duration.ofMillis(1), "busy");
       case "retry-in-20-days" -> throw new OttlaWorker.RetryLater(Duration.ofDays(20), "busy");
+      case "postpone" -> throw new OttlaWorker.Postpone(Duration.ofHours(1), "busy");
       case "wait" -> {
         while (!Files.exists(Path.of(System.getenv("FINISH_FILE")))) {
           Thread.sleep(50);

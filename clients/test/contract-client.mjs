@@ -2,9 +2,9 @@
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Ottla, Rejected, RetryLater } from 'ottla';
+import { Ottla, Postpone, Rejected, RetryLater } from 'ottla';
 
-const [mode, name, handlerName] = process.argv.slice(2);
+const [mode, name, handlerName, concurrency] = process.argv.slice(2);
 const ottla = new Ottla(process.env.OTTLA_URL);
 const stop = new AbortController();
 process.on('SIGTERM', () => {
@@ -32,6 +32,10 @@ async function handle(job) {
       throw new RetryLater(1.5, 'busy');
     case 'retry-in-20-days':
       throw new RetryLater(20 * 86_400_000, 'busy');
+    case 'postpone':
+      throw new Postpone(3_600_000, 'busy');
+    case 'accept-with':
+      return job.acceptWith([{ topic: `${name}-results`, value: 'result' }]);
     case 'wait':
       while (!existsSync(process.env.FINISH_FILE)) await sleep(50);
       break;
@@ -47,6 +51,6 @@ async function handle(job) {
 }
 
 const handler = { handle, *generator() {}, async *asyncGenerator() {} }[handlerName];
-if (mode === 'work') await ottla.work(name, handler, stop.signal);
+if (mode === 'work') await ottla.work(name, handler, { concurrency: Number(concurrency), signal: stop.signal });
 if (mode === 'consume') await ottla.consume(name, { group: name, signal: stop.signal }, handler);
 if (mode === 'read') for await (const event of ottla.stream(name)) await handler(event);

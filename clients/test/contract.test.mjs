@@ -1,8 +1,8 @@
 // Runs each row of the table in docs/workers.md against each client. Only that table can exempt a client from a case.
 //
-// Each library has a test program with the arguments `work|consume|read NAME HANDLER`. Its handler prints "start OFFSET DELIVERY", and
-// then does what the event's value says, such as "fail", or "wait" until $FINISH_FILE exists. On SIGTERM, the program stops its client
-// and logs "stopping". A second SIGTERM forces the stop.
+// Each library has a test program with the arguments `work|consume|read NAME HANDLER CONCURRENCY`. Its handler prints
+// "start OFFSET DELIVERY", and then does what the event's value says, such as "fail", or "wait" until $FINISH_FILE exists. On SIGTERM,
+// the program stops its client and logs "stopping". A second SIGTERM forces the stop.
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
@@ -22,13 +22,19 @@ const clients = {
     failureLog: /in fail_in_handler.*broken/s,
     unusableHandlers: ['coroutine', 'wrapped_coroutine', 'generator', 'async_generator'],
   },
+  asyncio: {
+    command: (...args) => ['python3', 'contract_async_client.py', ...args],
+    failureLog: /in fail_in_handler.*broken/s,
+    unusableHandlers: ['generator', 'async_generator'],
+  },
   Java: {
     command: (...args) => ['java', '-XX:TieredStopAtLevel=1', '-cp', 'lib/*:classes', 'ContractClient', ...args],
     failureLog: /broken\s+at ContractClient.failInHandler/,
   },
   CLI: {
-    command(mode, name, handler) {
-      if (mode === 'work') return ['ottla', 'work', name, '--', ...(handler === 'handle' ? ['sh', 'contract-command.sh'] : [handler])];
+    command(mode, name, handler, concurrency) {
+      const program = handler === 'handle' ? ['sh', 'contract-command.sh'] : [handler];
+      if (mode === 'work') return ['ottla', 'work', name, '--parallel', concurrency, '--postpone-ms', '3600000', '--', ...program];
       return ['ottla', 'consume', name, '--follow', '--format', 'start %o 1\\n%v\\n', ...(mode === 'consume' ? ['--group', name] : [])];
     },
     failureLog: /exit code 3/,
@@ -89,6 +95,7 @@ class Program {
 class Fixture {
   /** Sees the body of each request of the client. It may return another body, or throw to drop the request. */
   intercept = () => {};
+  concurrency = 1;
 
   static async create(t, server, client, name) {
     const fixture = Object.assign(new Fixture(), { t, server, client, name });
@@ -103,7 +110,7 @@ class Fixture {
   }
 
   start(mode, handler = 'handle') {
-    return new Program(this.t, this.client.command(mode, this.name, handler), this.proxy.url);
+    return new Program(this.t, this.client.command(mode, this.name, handler, String(this.concurrency)), this.proxy.url);
   }
 
   async createQueue(values, settings) {
@@ -131,7 +138,7 @@ class Fixture {
   /** Asserts that exactly these offsets are available for their first delivery. */
   async assertUntried(...offsets) {
     const { events } = await this.queue('/take', { max_events: 10 });
-    assert.deepEqual(events.map((event) => [event.offset, event.delivery]), offsets.map((offset) => [offset, 1]));
+    assert.deepEqual(events.map((event) => [event.offset, event.delivery]).sort(), offsets.map((offset) => [offset, 1]));
   }
 
   async committed() {
@@ -171,13 +178,14 @@ async function loseLease(fixture, { acceptFirst }) {
 }
 
 async function forceStop(fixture, action) {
-  const worker = await fixture.startWorker([action], { max_deliveries: 1 });
-  await worker.awaitCalls(1);
+  const actions = Array(fixture.concurrency).fill(action);
+  const worker = await fixture.startWorker(actions, { max_deliveries: 1 });
+  await worker.awaitCalls(actions.length);
   await worker.stop();
   await worker.stop();
 
   assert.notEqual(await worker.exitCode, 0);
-  await fixture.assertUntried(0);
+  await fixture.assertUntried(...actions.keys());
 }
 
 async function assertRejectsHandlers(fixture, mode) {
@@ -228,6 +236,60 @@ const cases = {
 
   async 'invalid-retry-delay'(fixture) {
     assert.match(await failOneEvent(fixture, 'retry-in-20-days', { lease_ms: 600_000 }), /Retry delay rejected.*retention/);
+  },
+
+  async postpone(fixture) {
+    const worker = await fixture.startWorker(['postpone'], { max_deliveries: 1 });
+    await fixture.awaitCounts({ scheduled: 1, dead: 0 });
+    await fixture.queue('/reschedule', { topic: fixture.name, partition: 0, offset: 0, delay_ms: 0 });
+    await worker.awaitCalls(2);
+
+    assert.deepEqual(worker.calls, ['0 1', '0 1']);
+    assert.doesNotMatch(worker.log, /failed/);
+  },
+
+  async 'time-limit'(fixture) {
+    const worker = await fixture.startWorker(['wait'], { time_limit_ms: 2000, max_deliveries: 1 });
+    await fixture.awaitCounts({ dead: 1 });
+    assert.match((await fixture.queue('/dead')).events[0].reason, /time limit/);
+    // A renewal can learn of the limit just before the worker's own timer.
+    await until(() => /(Time limit exceeded|Lease lost).*offset=0/.test(worker.log));
+
+    await fixture.publish(['ok']);
+    await worker.awaitCalls(2);
+    assert.deepEqual(worker.calls, ['0 1', '1 1']);
+  },
+
+  async concurrency(fixture) {
+    fixture.concurrency = 3;
+    const worker = await fixture.startWorker(['wait', 'wait', 'wait', 'wait']);
+    await worker.awaitCalls(3);
+    await worker.stop();
+    worker.finishHandler();
+
+    assert.equal(await worker.exitCode, 0);
+    assert.equal((await fixture.queue()).accepted, 3);
+    await fixture.assertUntried(3);
+  },
+
+  async transaction(fixture) {
+    const trace = { traceparent: `00-${'1'.repeat(32)}-${'2'.repeat(16)}-01`, tracestate: 'a=b' };
+    const renewals = () => fixture.proxy.requests.filter((request) => request.includes('"renew"')).length;
+    await fixture.server.request('/topic', { name: `${fixture.name}-results` });
+    // Hold the response until a renewal has found the lease ended, and the worker has sent another one.
+    const dropped = fixture.proxy.dropResponse(/^POST \/transaction/, () => {
+      const before = renewals();
+      return until(() => renewals() >= before + 2);
+    });
+    const worker = await fixture.startWorker([], { lease_ms: 3000 });
+    await fixture.server.request('/events', { topic: fixture.name, value: 'accept-with', headers: trace });
+    await dropped;
+    await fixture.publish(['ok']);
+    await fixture.awaitCounts({ accepted: 2 });
+
+    const results = await fixture.server.events(`${fixture.name}-results`);
+    assert.deepEqual(results.map(({ value, headers }) => [value, headers]), [['result', trace]]);
+    assert.doesNotMatch(worker.log, /Lease lost|Handler failed/);
   },
 
   async 'unusual-values'(fixture) {
@@ -312,6 +374,11 @@ const cases = {
   },
 
   'forced-stop': (fixture) => forceStop(fixture, 'wait'),
+
+  'concurrent-forced-stop'(fixture) {
+    fixture.concurrency = 2;
+    return forceStop(fixture, 'wait');
+  },
 
   'caught-interrupt': (fixture) => forceStop(fixture, 'return-on-interrupt'),
 

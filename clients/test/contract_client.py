@@ -8,9 +8,9 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from ottla import Ottla, Rejected, RetryLater
+from ottla import NewEvent, Ottla, Postpone, Rejected, RetryLater
 
-mode, name, handler_name = sys.argv[1:]
+mode, name, handler_name, concurrency = sys.argv[1:]
 ottla = Ottla(os.environ["OTTLA_URL"])
 stop = threading.Event()
 
@@ -27,7 +27,7 @@ def fail_in_handler():
 
 
 def handle(job):
-    print("start", job.offset, getattr(job, "delivery", 1), flush=True)
+    print(f"start {job.offset} {getattr(job, 'delivery', 1)}\n", end="", flush=True)  # One write, so that threads do not interleave.
     match job.value:
         case "fail":
             fail_in_handler()
@@ -41,6 +41,10 @@ def handle(job):
             raise RetryLater(0.0015, "busy")
         case "retry-in-20-days":
             raise RetryLater(20 * 86_400, "busy")
+        case "postpone":
+            raise Postpone(3600, "busy")
+        case "accept-with":
+            job.accept_with([NewEvent(f"{name}-results", "result")])
         case "wait":
             while not os.path.exists(os.environ["FINISH_FILE"]):
                 time.sleep(0.05)
@@ -73,7 +77,7 @@ signal.signal(signal.SIGTERM, on_sigterm)
 handler = globals()[handler_name]
 match mode:
     case "work":
-        ottla.work(name, handler, stop=stop)
+        ottla.work(name, handler, concurrency=int(concurrency), stop=stop)
     case "consume":
         ottla.consume(name, handler, group=name, stop=stop)
     case "read":

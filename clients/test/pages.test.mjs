@@ -84,6 +84,18 @@ test('the pages', async (suite) => {
     await tour(t, ['python3', 'tour.py']);
   });
 
+  await it('the workers of the client guide have types, and send only the mail that was not cancelled', async (t) => {
+    await run(t, ['npx', 'tsc', '--strict', '--module', 'nodenext', '--target', 'es2022', extract('reminders.ts', server)]);
+    await run(t, ['python3', '-m', 'mypy', '--strict', extract('reminders.py', server)]);
+    for (const command of [['node', 'reminders.js'], ['python3', 'reminders.py']]) {
+      const program = start(t, command, env);
+      await until(() => program.output);
+      assert.equal(await program.kill('SIGTERM'), 0);
+      assert.equal(program.output, 'Reminding bob\n');
+      for (const path of ['queue/expiry-mails', 'topic/expiries']) await fetch(`${server.url}/${path}`, { method: 'DELETE' });
+    }
+  });
+
   await it('each publisher stores its order once, though it runs twice', async (t) => {
     const publishers = { 'publish.mjs': ['node'], 'publish.py': ['python3'], 'Publish.java': ['java', '-cp', 'lib/*'] };
     for (const [name, command] of Object.entries(publishers)) {

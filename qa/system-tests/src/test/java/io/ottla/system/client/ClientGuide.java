@@ -1,6 +1,7 @@
 package io.ottla.system.client;
 
 import io.ottla.client.ServerAddress;
+import io.ottla.client.admin.JobSelector;
 import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.client.admin.Settings;
 import io.ottla.client.consumer.ConsumerConfig;
@@ -11,6 +12,7 @@ import io.ottla.client.producer.OttlaProducer;
 import io.ottla.client.producer.ProducerConfig;
 import io.ottla.client.producer.ProducerRecord;
 import java.time.Duration;
+import java.util.List;
 
 /**
  * The code examples of {@code docs/java.md}. {@link JavaExampleTest} checks that the marked blocks
@@ -56,6 +58,20 @@ final class ClientGuide {
       var request = new ReadRequest(null, "web-orders", 500, 1_000_000, Duration.ZERO);
       var page = reader.read(request, 0, "earliest");
       System.out.println(page.records() + ", continue at " + page.nextOffset());
+    }
+    // docs/java.md: end
+  }
+
+  static void cancel(String url) {
+    // docs/java.md: cancel
+    try (var admin = new OttlaAdmin(url);
+        var producer = new OttlaProducer(ProducerConfig.builder(url).build())) {
+      admin.createTopic(null, "renewals", Settings.NONE);
+      var byKey = Settings.NONE.with("ordered", "key");
+      admin.createQueue(null, "renewal-mails", List.of("renewals"), byKey);
+      var reminder = ProducerRecord.ofJson("renewals", "u42", "{}").withId("renewal-u42");
+      producer.send(reminder.withDelay(Duration.ofDays(3))).join();
+      admin.jobs(null).cancel("renewal-mails", JobSelector.id("renewal-u42"));
     }
     // docs/java.md: end
   }

@@ -29,7 +29,7 @@ class JavaExampleTest {
 
     assertThat(documented)
         .isEqualTo(extractBlocks(markedBlock, Files.readString(sourceFile)))
-        .hasSize(4);
+        .hasSize(5);
   }
 
   private static List<String> extractBlocks(Pattern pattern, String text) {

@@ -1,0 +1,180 @@
+// Tests the Node client's resources, jobs, filters, transactions and tracing against a real server. .ci/libraries runs this file.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { Ottla, Rejected, traceContextOf, withTraceContext } from 'ottla';
+import { serve, startOttla, startProxy, until } from './harness.mjs';
+
+const range = (length) => Array.from({ length }, (_, n) => n);
+const traceOf = (n) => ({ traceparent: `00-${String(n + 1).repeat(32)}-${'f'.repeat(16)}-01`, tracestate: `n=${n}` });
+
+async function collect(iterable) {
+  const items = [];
+  for await (const item of iterable) items.push(item);
+  return items;
+}
+
+test('the Node client in a backend', async (suite) => {
+  const server = await startOttla(suite);
+  const stored = async (topic) => (await server.events(topic)).map((event) => event.value);
+  const fill = (topic, values, fields) => server.request('/events', { topic, events: values.map((value) => ({ value, ...fields })) });
+  let tests = 0;
+  const it = (claim, body) =>
+    suite.test(claim, { timeout: 180_000 }, async (t) => {
+      const name = `b${tests++}`;
+      const results = `${name}-results`;
+      for (const topic of [name, results]) await server.request('/topic', { name: topic, partitions: 1 });
+      const proxy = await startProxy(t, server.url);
+      const warnings = [];
+      const stop = new AbortController();
+      t.after(() => stop.abort());
+      const ottla = new Ottla(proxy.url, { cluster: 'main', warn: (message) => warnings.push(message) });
+      await body({ t, name, results, proxy, warnings, stop, ottla });
+    });
+
+  await it('manages each kind of resource', async ({ ottla, name, proxy }) => {
+    const kinds = [
+      [ottla.topics, {}, 'retention_ms', 86_400_000],
+      [ottla.queues, { topics: [name], ordered: 'key' }, 'filter', 'key == "a"'],
+      [ottla.webhooks, { topics: [name], url: 'http://127.0.0.1:9/' }, 'paused', true],
+      [ottla.incomingWebhooks, { topic: name, verification: 'github', secret: 's'.repeat(20) }, 'key_from', '/user'],
+    ];
+    for (const [resources, settings, field, value] of kinds) {
+      const dropped = proxy.dropResponse(/^POST/);
+      assert.equal((await resources.create('managed', settings, { ifNotExists: true })).name, 'managed');
+      await dropped;
+      await assert.rejects(resources.create('managed', settings), { status: 409 });
+      assert.equal((await resources.alter('managed', { [field]: value }))[field], value);
+      assert.ok((await collect(resources.list())).some((resource) => resource.name === 'managed'));
+      await resources.delete('managed');
+      await assert.rejects(resources.describe('managed'), { status: 404 });
+      for (const invalid of ['', '..', undefined]) await assert.rejects(resources.delete(invalid), TypeError);
+    }
+    const manifest = 'topics: [{name: declared}]';
+    for (const dryRun of [true, false]) assert.equal((await ottla.apply(manifest, { dryRun })).changes.length, 1);
+    assert.equal((await ottla.apply(manifest)).unchanged, 1);
+  });
+
+  await it('lists and changes jobs', async ({ ottla, name, proxy, stop }) => {
+    await ottla.queues.create(name, { topics: [name] });
+    await server.request('/events', { topic: name, events: range(150).map((n) => ({ id: `a&b+${n}`, value: n, delay_ms: 3_600_000 })) });
+    const jobs = await collect(ottla.jobs.list(name, 'scheduled'));
+    assert.deepEqual(jobs.map((job) => job.id), range(150).map((n) => `a&b+${n}`));
+
+    proxy.dropResponse(/cancel/);
+    assert.deepEqual(await ottla.jobs.cancel(name, 'a&b+0'), [{ topic: name, partition: 0, offset: 0 }]);
+    await ottla.jobs.runNow(name, jobs[7]);
+    await ottla.work(name, () => {
+      stop.abort();
+      throw new Rejected('never');
+    }, stop.signal);
+
+    const [job] = await ottla.jobs.describe(name, 'a&b+7');
+    assert.deepEqual([job.state, job.history[0].type], ['dead', 'rescheduled']);
+    assert.deepEqual([await ottla.jobs.redrive(name, []), await ottla.jobs.redrive(name, [job])], [0, 1]);
+    await assert.rejects(ottla.jobs.cancel(name, 'absent'), { code: 'job_not_found' });
+  });
+
+  await it('keeps the order of each key with concurrent handlers, while one key fails', async ({ ottla, name, stop }) => {
+    await ottla.queues.create(name, { topics: [name], ordered: 'key', retry_backoff_ms: 3_600_000 });
+    for (const key of ['bad', 'a', 'b']) await fill(name, range(10), { key });
+    const seen = { a: [], b: [] };
+    const working = ottla.work(name, (job) => seen[job.key].push(job.value), { concurrency: 4, signal: stop.signal });
+    await until(async () => (await ottla.queues.describe(name)).accepted === 20);
+    stop.abort();
+    await working;
+
+    assert.deepEqual(seen, { a: range(10), b: range(10) });
+    assert.deepEqual(await ottla.jobs.clearKey(name, Buffer.from('bad')), { dead: 10, complete: true });
+    await assert.rejects(ottla.work(name, () => {}, { concurrency: 0 }), RangeError);
+  });
+
+  await it('tests a webhook, lists its attempts and resends events', async ({ t, ottla, name }) => {
+    const url = await serve(t, (request, response) => response.end('thanks'));
+    await ottla.webhooks.create(name, { topics: [name], url });
+    const attempts = () => collect(ottla.webhooks.attempts(name, { limit: 2 }));
+    await fill(name, range(3));
+    await until(async () => (await attempts()).length === 3);
+
+    assert.deepEqual(await ottla.webhooks.resend(name, { since: new Date(1000) }), { count: 3, pending: 0 });
+    await until(async () => (await attempts()).length === 6);
+    assert.equal((await ottla.webhooks.resend(name, (await attempts())[0])).count, 1);
+    assert.equal((await ottla.webhooks.test(name)).response, 'thanks');
+  });
+
+  await it('filters reads, streams and consumers', async ({ ottla, name, warnings, stop }) => {
+    await fill(name, [{ n: 1 }, { n: 5 }, {}, { n: 6 }]);
+    const filter = 'value.n > 2';
+    const { events, cursor } = await ottla.read(name, { filter, maxEvents: 1 });
+    assert.deepEqual(events.map((event) => event.offset), [1]);
+    assert.equal((await ottla.stream(name, { filter, cursor }).next()).value.offset, 3);
+
+    const offsets = [];
+    await ottla.consume(name, { group: name, filter, signal: stop.signal }, (event) => offsets.push(event.offset) === 2 && stop.abort());
+    assert.deepEqual(offsets, [1, 3]);
+    assert.match(warnings.join(), /filter cannot evaluate/);
+    await assert.rejects(ottla.read(name, { filter: 'key == absent' }), { code: 'invalid_filter', field: 'filter', line: 1, column: 8 });
+  });
+
+  await it('preserves the text of values', async ({ ottla, name, stop }) => {
+    const texts = ['1970670598291982291', '{"value": [ 1.10, {"events":[]} ]}', '"\\\\"', '"\\",]}:🫖"', '[]', '"null"'];
+    for (const value_text of [...texts, '{', undefined]) await ottla.publish(name, { key: 'value', value_text, headers: { value: '"' } });
+    assert.deepEqual((await ottla.read(name)).events.map((event) => event.rawValue), [...texts, undefined, undefined]);
+
+    await ottla.queues.create(name, { topics: [name] });
+    await ottla.work(name, (job) => stop.abort(job.rawValue), stop.signal);
+    assert.equal(stop.signal.reason, texts[0]);
+  });
+
+  await it('commits a transaction once, or not at all', async ({ ottla, name, results, proxy }) => {
+    const events = [{ topic: name, value: 1 }, { topic: results, value: 2 }];
+    proxy.dropResponse(/^POST/);
+    assert.deepEqual(await ottla.transaction(events), { repeated: true });
+    for (const n of [0, 1]) {
+      assert.deepEqual(await withTraceContext(traceOf(n), () => ottla.transaction(events, { id: 'once' })), { repeated: n > 0 });
+    }
+    await assert.rejects(ottla.transaction([...events, { topic: 'absent', value: 3 }]), { code: 'topic_not_found', appended: false });
+
+    assert.deepEqual([await stored(name), await stored(results)], [[1, 1], [2, 2]]);
+  });
+
+  await it('transforms each event once despite a lost response and an evicted member', async ({ ottla, name, results, proxy, stop }) => {
+    await fill(name, range(30), { headers: traceOf(0) });
+    proxy.dropResponse(/^POST \/transaction/);
+    let evicted = false;
+    const options = { group: name, filter: 'value < 30', maxEvents: 5, signal: stop.signal };
+    const transforming = ottla.transform(name, options, async ({ value }) => {
+      if (value === 12 && !evicted) {
+        evicted = true;
+        const { consumers } = await server.request(`/consumer?group=${name}`);
+        await ottla.request('DELETE', `/consumer/${consumers[0].consumer_id}`);
+      }
+      return value < 20 ? [{ topic: results, value }] : [];
+    });
+    const caughtUp = () => Promise.race([transforming, until(() => server.hasCommittedAll(name, name))]);
+    await caughtUp();
+    await fill(name, [30]);
+    await caughtUp();
+    stop.abort();
+    await transforming;
+
+    assert.deepEqual((await server.events(results)).map((event) => [event.value, event.headers]), range(20).map((n) => [n, traceOf(0)]));
+  });
+
+  await it('gives the results of concurrent handlers the traces of their own jobs', async ({ ottla, name, results, stop }) => {
+    await ottla.queues.create(name, { topics: [name] });
+    for (const value of [0, 1]) await withTraceContext(traceOf(value), () => ottla.publish(name, { value }));
+    await ottla.publish(name, { value: 2, headers: { traceparent: 'not\na header' } });
+    const producer = ottla.producer(results);
+    let started = 0;
+    const handle = async ({ value }) => {
+      if (++started === 3) stop.abort();
+      await until(() => started === 3);
+      await producer.send({ value });
+    };
+    await withTraceContext(traceOf(8), () => ottla.work(name, handle, { concurrency: 3, signal: stop.signal }));
+    await new Ottla(server.url, { traceContext: () => traceOf(3) }).publish(results, { value: 3 });
+
+    const events = (await server.events(results)).sort((a, b) => a.value - b.value);
+    assert.deepEqual(events.map(traceContextOf), [traceOf(0), traceOf(1), {}, traceOf(3)]);
+  });
+});

@@ -1,0 +1,83 @@
+"""The asyncio program that contract.test.mjs runs. That file describes its arguments and output."""
+
+import asyncio
+import os
+import signal
+import sys
+from contextlib import suppress
+
+from ottla import AsyncOttla, NewEvent, Postpone, Rejected, RetryLater
+
+mode, name, handler_name, concurrency = sys.argv[1:]
+ottla = AsyncOttla(os.environ["OTTLA_URL"])
+stop = asyncio.Event()
+
+
+def on_sigterm(main_task):
+    if stop.is_set():
+        main_task.cancel()
+    stop.set()
+    print("stopping", file=sys.stderr)
+
+
+async def fail_in_handler():
+    raise ValueError("broken")
+
+
+async def return_when_cancelled():
+    with suppress(asyncio.CancelledError):
+        await asyncio.Future()
+    print("notified", flush=True)
+
+
+async def handle(job):
+    print("start", job.offset, getattr(job, "delivery", 1), flush=True)
+    match job.value:
+        case "fail":
+            await fail_in_handler()
+        case "fail-unusually":
+            raise asyncio.CancelledError
+        case "fail-in-future":
+            return [asyncio.create_task(fail_in_handler())]
+        case "reject":
+            raise Rejected("\ud800" + "🫖" * 300)
+        case "retry-soon":
+            raise RetryLater(0.0015, "busy")
+        case "retry-in-20-days":
+            raise RetryLater(20 * 86_400, "busy")
+        case "postpone":
+            raise Postpone(3600, "busy")
+        case "accept-with":
+            await job.accept_with([NewEvent(f"{name}-results", "result")])
+        case "wait":
+            while not os.path.exists(os.environ["FINISH_FILE"]):
+                await asyncio.sleep(0.05)
+        case "wait-for-lost-lease" | "return-on-interrupt" if job.delivery == 1:
+            await return_when_cancelled()
+        case "fail-after-stop":
+            await stop.wait()
+            await fail_in_handler()
+
+
+def generator(job):
+    yield
+
+
+async def async_generator(job):
+    yield
+
+
+async def main():
+    asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, on_sigterm, asyncio.current_task())
+    handler = globals()[handler_name]
+    match mode:
+        case "work":
+            await ottla.work(name, handler, concurrency=int(concurrency), stop=stop)
+        case "consume":
+            await ottla.consume(name, handler, group=name, stop=stop)
+        case "read":
+            async for event in ottla.stream(name):
+                await handler(event)
+
+
+asyncio.run(main())

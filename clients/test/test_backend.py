@@ -1,0 +1,210 @@
+"""Tests resources, jobs, filters, transactions and tracing through `AsyncOttla`, which calls `Ottla`. .ci/libraries runs this file."""
+
+import asyncio
+import json
+import logging
+import random
+import threading
+import unittest
+from datetime import UTC, datetime, timedelta
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+from ottla import AsyncOttla, NewEvent, OttlaError, use_trace_context
+from ottla.testing import TemporaryServer
+
+
+def setUpModule():
+    global server
+    for logger in "ottla", "asyncio":
+        logging.getLogger(logger).setLevel(logging.ERROR)
+    server = unittest.enterModuleContext(TemporaryServer())
+
+
+def trace_of(n):
+    return {"traceparent": f"00-{n + 1:032}-{1:016}-01", "tracestate": f"n={n}"}
+
+
+async def until(condition):
+    async with asyncio.timeout(120):
+        while not condition():
+            await asyncio.sleep(0.1)
+
+
+def random_value(rng, depth):
+    if depth == 0 or rng.random() < 0.3:
+        return rng.choice([1, -2.5, True, "".join(rng.choices('"\\{}[],: 🫖', k=5))])
+    values = [random_value(rng, depth - 1) for _ in range(rng.randrange(4))]
+    return rng.choice([values, dict(zip(["value", "events", '"'], values))])
+
+
+class Endpoint(BaseHTTPRequestHandler):
+    def do_POST(self):
+        self.rfile.read(int(self.headers["Content-Length"]))
+        self.send_response_only(204)
+        self.end_headers()
+
+
+class BackendTest(unittest.IsolatedAsyncioTestCase):
+    async def asyncSetUp(self):
+        self.name = self._testMethodName
+        self.results = f"{self.name}-results"
+        self.stop = asyncio.Event()
+        cluster = server.client.topics.create(self.name, partitions=1)["cluster"]
+        self.ottla = await self.enterAsyncContext(AsyncOttla(server.url, cluster=cluster))
+        await self.ottla.topics.create(self.results, partitions=1)
+
+    async def fill(self, values, **fields):
+        async with self.ottla.producer(self.name) as producer:
+            futures = await asyncio.gather(*(producer.send(value, **fields) for value in values))
+        return await asyncio.gather(*futures)
+
+    def stored(self, topic):
+        return server.client.request("GET", f"/events?topic={topic}&partition=0")["events"]
+
+    async def error_of(self, call):
+        with self.assertRaises(OttlaError) as caught:
+            await call
+        return caught.exception
+
+    def test_has_every_method_of_the_blocking_client(self):
+        def public_names(client):
+            return {name for name in dir(client) if not name.startswith("_")}
+
+        self.assertEqual(public_names(self.ottla), public_names(server.client))
+        for name in public_names(server.client) & vars(server.client).keys():
+            self.assertEqual(public_names(getattr(self.ottla, name)), public_names(getattr(server.client, name)))
+
+    async def test_manages_each_kind_of_resource(self):
+        for resources, settings, field, value in [
+            (self.ottla.topics, {}, "retention_ms", 86_400_000),
+            (self.ottla.queues, {"topics": [self.name], "start": "latest", "filter": "key == 'a'"}, "filter", None),
+            (self.ottla.webhooks, {"topics": [self.name], "url": "http://127.0.0.1:9/"}, "paused", True),
+            (self.ottla.incoming_webhooks, {"topic": self.name, "verification": "github", "secret": "s" * 20}, "key_from", "/user"),
+        ]:
+            for exist_ok in False, True:
+                created = await resources.create("managed", exist_ok=exist_ok, **settings)
+                self.assertEqual(resources.create.__annotations__["return"].__annotations__.keys() - created.keys(), set())
+            self.assertEqual((await self.error_of(resources.create("managed", **settings))).status, 409)
+            self.assertEqual((await resources.alter("managed", **{field: value}))[field], value)
+            self.assertIn("managed", [resource["name"] async for resource in resources.list()])
+            await resources.delete("managed")
+            self.assertEqual((await self.error_of(resources.describe("managed"))).status, 404)
+        for dry_run, unchanged in (True, 0), (False, 0), (False, 1):
+            self.assertEqual((await self.ottla.apply("topics: [{name: declared}]", dry_run=dry_run))["unchanged"], unchanged)
+
+    async def test_lists_and_changes_jobs(self):
+        jobs = self.ottla.jobs
+        tomorrow = datetime.now(UTC).replace(microsecond=0) + timedelta(days=1)
+        await self.ottla.queues.create(self.name, [self.name])
+        await self.fill(range(150), delay=3600)
+        await self.ottla.publish(self.name, 150, id="a&b +", due_at=tomorrow)
+        scheduled = [job async for job in jobs.list(self.name, "scheduled")]
+        self.assertEqual([job.value for job in scheduled], list(range(151)))
+
+        await jobs.run_now(self.name, scheduled[0])
+        await jobs.reschedule(self.name, scheduled[1], due_at=tomorrow)
+        self.assertEqual(await jobs.cancel(self.name, "a&b +"), [{"topic": self.name, "partition": 0, "offset": 150}])
+
+        changed = [(await jobs.describe(self.name, job))[0] for job in (scheduled[0], scheduled[1], "a&b +")]
+        self.assertEqual([job.state for job in changed], ["ready", "scheduled", "cancelled"])
+        self.assertEqual([changed[1].due_at, scheduled[150].due_at], [tomorrow, tomorrow])
+
+    async def test_clears_a_key_and_redrives_it(self):
+        await self.ottla.queues.create(self.name, [self.name], ordered="key")
+        await self.fill(range(3), key=b"\xff")
+        await until(lambda: server.client.queues.describe(self.name)["blocked"] == 2)
+
+        self.assertEqual(await self.ottla.jobs.clear_key(self.name, b"\xff"), {"dead": 3, "complete": True})
+        dead = [job async for job in self.ottla.jobs.list(self.name, "dead")]
+        self.assertEqual([await self.ottla.jobs.redrive(self.name, some) for some in ([], dead[:1], None)], [0, 1, 2])
+
+    async def test_tests_a_webhook_and_resends_events(self):
+        endpoint = self.enterContext(ThreadingHTTPServer(("127.0.0.1", 0), Endpoint))
+        threading.Thread(target=endpoint.serve_forever, args=[0.05]).start()
+        self.addCleanup(endpoint.shutdown)
+        webhooks = self.ottla.webhooks
+        await webhooks.create(self.name, [self.name], f"http://127.0.0.1:{endpoint.server_port}/")
+        await self.fill(range(60))
+        await self.ottla.publish(self.name, 60, id="last")
+        await until(lambda: len(list(server.client.webhooks.attempts(self.name, outcome="succeeded"))) == 61)
+
+        [attempt] = [attempt async for attempt in webhooks.attempts(self.name, event="last", outcome="succeeded")]
+        self.assertEqual((await webhooks.test(self.name))["status"], 204)
+        await webhooks.alter(self.name, paused=True)
+        self.assertEqual(await webhooks.resend(self.name, attempt), {"count": 1, "pending": 0})
+        self.assertEqual(await webhooks.resend_range(self.name, datetime(2000, 1, 1, tzinfo=UTC)), {"count": 60, "pending": 1})
+
+    async def test_filters_reads_and_streams(self):
+        await self.fill([{}, {"n": 5}, {"n": 1}, {"n": 6}])
+        page = await self.ottla.read(self.name, filter="value.n > 2", max_events=1)
+        self.assertEqual(([event.offset for event in page.events], page.filter_errors), ([1], 1))
+        self.assertEqual((await anext(self.ottla.stream(self.name, filter="value.n > 2", cursor=page.cursor))).offset, 3)
+
+        error = await self.error_of(self.ottla.read(self.name, filter="key == absent"))
+        self.assertEqual((error.code, error.column), ("invalid_filter", 8))
+        self.assertRaises(TypeError, server.client.consume, self.name, print, group="g", filtre="true")
+
+    async def test_preserves_the_text_of_values(self):
+        rng = random.Random(1)
+        texts = ["0.12345678901234567890123"] + [json.dumps(random_value(rng, 4), ensure_ascii=False) for _ in range(200)]
+        await self.fill([text.encode() for text in texts] + [b"{", None], key="value")
+
+        read = [(event.raw_value, event.value) for event in (await self.ottla.read(self.name)).events]
+        self.assertEqual(read, [(text, json.loads(text)) for text in texts] + [(None, b"{"), (None, None)])
+
+    async def test_commits_a_transaction_once_or_not_at_all(self):
+        events = [NewEvent(self.name, 1), NewEvent(self.results, 2)]
+        for n in 0, 1:
+            with use_trace_context(trace_of(n)):
+                self.assertEqual((await self.ottla.transaction(events, id="once")).repeated, n > 0)
+        self.assertIs((await self.error_of(self.ottla.transaction([*events, NewEvent("absent", 3)]))).appended, False)
+
+        stored = [(event["value"], event["headers"]) for event in self.stored(self.name) + self.stored(self.results)]
+        self.assertEqual(stored, [(1, trace_of(0)), (2, trace_of(0))])
+
+    async def test_transforms_each_event_once_despite_an_evicted_member(self):
+        await self.fill(range(31))
+        seen = []
+
+        async def convert(event):
+            seen.append(event.value)
+            if len(seen) == 12:
+                [member] = (await self.ottla.request("GET", f"/consumer?group={self.name}"))["consumers"]
+                await self.ottla.request("DELETE", f"/consumer/{member['consumer_id']}")
+            if event.value == 30:
+                self.stop.set()
+            return [NewEvent(self.results, event.value)]
+
+        await self.ottla.transform(self.name, convert, group=self.name, filter="value > 0", max_events=5, stop=self.stop)
+
+        self.assertEqual([event["value"] for event in self.stored(self.results)], list(range(1, 31)))
+
+    async def test_gives_results_of_concurrent_handlers_their_own_traces(self):
+        await self.ottla.queues.create(self.name, [self.name])
+        for n in range(3):
+            async with AsyncOttla(server.url, trace_context=lambda: trace_of(n)) as traced:
+                await traced.publish(self.name, n)
+        all_started = asyncio.Barrier(3)
+
+        async def handle(job):
+            await all_started.wait()
+            self.stop.set()
+            await self.ottla.publish(self.results, job.value)
+
+        await self.ottla.work(self.name, handle, concurrency=3, stop=self.stop)
+
+        traces = {event.value: event.trace_context for event in (await self.ottla.read(self.results)).events}
+        self.assertEqual(traces, {n: trace_of(n) for n in range(3)})
+
+    async def test_renews_a_lease_while_the_event_loop_is_blocked(self):
+        await self.ottla.queues.create(self.name, [self.name], lease_ms=3000, retry_backoff_ms=0)
+        await self.fill([1])
+        taken = []
+
+        async def handle(job):
+            self.stop.set()
+            taken.append(server.client.request("POST", f"/queue/{self.name}/take", {"wait_ms": 4000})["events"])
+
+        await self.ottla.work(self.name, handle, stop=self.stop)
+
+        self.assertEqual(taken, [[]])

@@ -1,0 +1,181 @@
+package io.ottla.system.client;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.ottla.client.OttlaException;
+import io.ottla.client.ServerAddress;
+import io.ottla.client.admin.JobDescription;
+import io.ottla.client.admin.JobSelector;
+import io.ottla.client.admin.OttlaAdmin;
+import io.ottla.client.admin.ResentEvents;
+import io.ottla.client.admin.Settings;
+import io.ottla.client.consumer.ConsumerConfig;
+import io.ottla.client.consumer.ConsumerRecord;
+import io.ottla.client.consumer.OttlaConsumer;
+import io.ottla.client.consumer.OttlaReader;
+import io.ottla.client.consumer.Page;
+import io.ottla.client.consumer.ReadRequest;
+import io.ottla.client.producer.OttlaProducer;
+import io.ottla.client.producer.ProducerConfig;
+import io.ottla.client.producer.ProducerRecord;
+import io.ottla.system.SharedServer;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInfo;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Tests the Java client's jobs, webhooks, filters and transactions against a running server. */
+class BackendClientIT {
+  @RegisterExtension private static final SharedServer SERVER = new SharedServer();
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+  private final String url = SERVER.url().toString();
+  private final OttlaAdmin admin = new OttlaAdmin(url);
+  private final OttlaProducer producer = new OttlaProducer(ProducerConfig.builder(url).build());
+  private final OttlaReader reader = new OttlaReader(ServerAddress.of(url));
+
+  /** The name of the test's topic, and of its queue or group. */
+  private String name;
+
+  @BeforeEach
+  void createTopic(TestInfo test) {
+    name = test.getTestMethod().orElseThrow().getName();
+    admin.createTopic(null, name, Settings.NONE.with("partitions", 1));
+  }
+
+  @AfterEach
+  void closeClients() {
+    reader.close();
+    producer.close();
+    admin.close();
+  }
+
+  @Test
+  void guideCancelsItsReminder() {
+    ClientGuide.cancel(url);
+
+    assertThat(admin.jobs(null).describe("renewal-mails", JobSelector.id("renewal-u42")))
+        .extracting(JobDescription::state)
+        .containsExactly("cancelled");
+    admin.deleteQueue(null, "renewal-mails");
+  }
+
+  @Test
+  void jobsAreListedRescheduledAndCleared() {
+    var jobs = admin.jobs("c1");
+    admin.createQueue(null, name, List.of(name), Settings.NONE.with("ordered", "key"));
+    publish("0", "1.10", "2");
+    await().atMost(TIMEOUT).until(() -> admin.describeQueue(null, name).blocked() == 2);
+
+    var first = jobs.list(name, "blocked", 1, null);
+    var rest = jobs.list(name, "blocked", 10, first.next());
+    var selector = JobSelector.at(name, 0, 0);
+    Instant dueAt = jobs.reschedule(name, selector, Duration.ofHours(1)).dueAt();
+
+    assertThat(Stream.concat(first.items().stream(), rest.items().stream()))
+        .extracting(job -> job.event().valueText())
+        .containsExactly("1.10", "2");
+    assertThat(jobs.describe(name, selector).getFirst().dueAt()).isNotNull().isEqualTo(dueAt);
+    assertThat(jobs.clearKey(name, null, "k".getBytes(UTF_8)).dead()).isEqualTo(3);
+    assertThat(jobs.redrive(name)).isEqualTo(3);
+    admin.deleteQueue(null, name);
+  }
+
+  @Test
+  void webhookDeliversToIncomingWebhook() {
+    var webhooks = admin.webhooks("c1");
+    var incoming = admin.incomingWebhooks("c1");
+    String secret = "whsec_" + "A".repeat(32);
+    String path = incoming.create(name, name, "standard_webhooks", secret, Settings.NONE).path();
+    // The copies have no key, so the filter keeps them from being sent again.
+    var settings = Settings.NONE.with("secret", secret).with("filter", "key == 'k'");
+    var webhook =
+        webhooks.create(name, List.of(name), SERVER.url().resolve(path).toString(), settings);
+    var succeeded = Settings.NONE.with("outcome", "succeeded");
+
+    publish("7");
+    await()
+        .atMost(TIMEOUT)
+        .until(() -> !webhooks.attempts(name, succeeded, 1, null).items().isEmpty());
+
+    assertThat(stored()).extracting(ConsumerRecord::valueText).containsExactly("7", "7");
+    assertThat(webhook.toString()).doesNotContain(secret);
+    assertThat(webhooks.list(Settings.NONE.with("topic", name), 10, null).items()).hasSize(1);
+    assertThat(incoming.list(name)).hasSize(1);
+    webhooks.alter(name, Settings.NONE.with("paused", true));
+    assertThat(webhooks.resend(name, null, 0, 0)).isEqualTo(new ResentEvents(1, 0));
+    assertThat(webhooks.resend(name, null, Instant.EPOCH, null)).isEqualTo(new ResentEvents(0, 1));
+    incoming.delete(name);
+    assertThat(webhooks.test(name).succeeded()).isFalse();
+    webhooks.delete(name);
+  }
+
+  @Test
+  void filteredTopicReadContinuesAtItsCursor() {
+    publish("{}", "{\"n\":5}", "{\"n\":1}", "{\"n\":6}");
+    var request = new ReadRequest(null, name, 1, 1000, TIMEOUT).withFilter("value.n > 2");
+
+    Page first = reader.readTopic(request, "earliest", null);
+    Page second = reader.readTopic(request, "earliest", first.cursor());
+
+    assertThat(first.records()).extracting(ConsumerRecord::offset).containsExactly(1L);
+    assertThat(first.filterErrors()).isEqualTo(1);
+    assertThat(second.records()).extracting(ConsumerRecord::offset).containsExactly(3L);
+  }
+
+  @Test
+  void transactionWithIdIsStoredOnce() {
+    var trace = Map.of("traceparent", "00-" + "1".repeat(32) + "-" + "2".repeat(16) + "-01");
+    var records = List.of(ProducerRecord.ofJson(name, null, "1").withTraceContext(trace));
+
+    producer.sendTransaction(records, name);
+
+    assertThat(producer.sendTransaction(records, name)).isTrue();
+    await().atMost(TIMEOUT).until(() -> !stored().isEmpty());
+    assertThat(stored()).extracting(ConsumerRecord::traceContext).containsExactly(trace);
+  }
+
+  @Test
+  void failedTransactionClosesConsumerAndKeepsItsInput() {
+    publish("0", "1");
+    var config =
+        ConsumerConfig.builder(url).group(name).filter("value == 1").autoCommit(false).build();
+    try (var consumer = new OttlaConsumer(config)) {
+      consumer.subscribe(name);
+      assertThat(consumer.poll(TIMEOUT)).hasSize(1);
+      var invalid = List.of(ProducerRecord.ofJson(name + "-absent", null, "2"));
+      assertThatThrownBy(() -> consumer.commitWith(invalid)).isInstanceOf(OttlaException.class);
+      assertThatThrownBy(consumer::commitSync).hasMessageContaining("closed");
+    }
+
+    try (var consumer = new OttlaConsumer(config)) {
+      consumer.subscribe(name);
+      assertThat(consumer.poll(TIMEOUT)).hasSize(1);
+      var results = List.of(ProducerRecord.ofJson(name, null, "2"));
+      consumer.commitWith(results);
+      consumer.commitWith(results);
+    }
+
+    await().atMost(TIMEOUT).until(() -> stored().size() > 2);
+    assertThat(stored()).extracting(ConsumerRecord::valueText).containsExactly("0", "1", "2");
+  }
+
+  private void publish(String... values) {
+    for (String value : values) {
+      producer.send(ProducerRecord.ofJson(name, "k", value)).join();
+    }
+  }
+
+  private List<ConsumerRecord> stored() {
+    return reader.read(new ReadRequest(null, name, 100, 100_000, Duration.ZERO), 0, 0).records();
+  }
+}
