@@ -26,7 +26,8 @@ function resendButton(commands, webhook, attempt) {
     const { count } = await resend(webhook, { topic, partition, offset });
     return count > 0 ? `${jobName(attempt)} will be sent again.` : `${jobName(attempt)} is already waiting to be sent.`;
   };
-  return !attempt.test && canManageQueue(webhook) && commands.button('Resend', { perform });
+  const command = { title: `Resend ${jobName(attempt)}`, text: 'The endpoint will receive this event again, with the same webhook-id.', submitLabel: 'Resend the event', perform };
+  return !attempt.test && canManageQueue(webhook) && commands.button('Resend', command);
 }
 
 function resendRangeCommand(webhook) {

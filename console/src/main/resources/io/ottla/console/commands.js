@@ -51,8 +51,13 @@ export function useCommands(onChange = () => {}) {
   const button = (label, command, properties = {}) =>
     h('button', { type: 'button', 'aria-disabled': state.isRunning, onClick: () => state.isRunning || start(command), ...properties }, label);
   const output = [
-    message && h(Notice, null, message),
-    h(ErrorNotice, { problem: state.problem }),
+    (message || state.problem) &&
+      h(
+        'div',
+        { class: 'result' },
+        message ? h(Notice, null, message) : h(ErrorNotice, { problem: state.problem }),
+        button('✕', { perform: async () => '' }, { class: 'plain', 'aria-label': 'Dismiss' }),
+      ),
     pending && h(CommandDialog, { command: pending, perform, onClose: () => setPending(null) }),
   ];
   return { button, output };

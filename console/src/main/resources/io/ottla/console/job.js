@@ -79,14 +79,20 @@ function waitingJobButtons(commands, queue, job) {
   const post = (resource, fields) => sendJson('POST', pathOf('queue', queue.name, resource), { cluster: queue.cluster, topic, partition, offset, ...fields });
   const isDelayed = job.state === 'scheduled' || job.state === 'retrying';
   return [
-    isDelayed && commands.button('Run now', { perform: () => post('reschedule', { delay_ms: 0 }).then(() => `${jobName(job)} is due now.`) }),
+    isDelayed &&
+      commands.button('Run now', {
+        title: `Run ${jobName(job)} now`,
+        text: 'This event will be delivered without waiting for its due time.',
+        submitLabel: 'Run',
+        perform: () => post('reschedule', { delay_ms: 0 }).then(() => `${jobName(job)} is due now.`),
+      }),
     commands.button('Reschedule', {
       title: `Reschedule ${jobName(job)}`,
       submitLabel: 'Save',
       fields: [{ name: 'due_at_ms', label: 'Due time', parse: parseTime, input: { type: 'datetime-local', required: true, hint: `${timeZoneHint()} At most 30 days from now.` } }],
       perform: async (fields) => `${jobName(job)} is due at ${timeToSecond((await post('reschedule', fields)).due_at)}.`,
     }),
-    commands.button('Cancel', {
+    commands.button(queue.webhook ? 'Cancel delivery' : 'Cancel job', {
       title: `Cancel ${jobName(job)}`,
       text: `This event will not be delivered by ${queue.name}. It remains in its topic.`,
       submitLabel: 'Cancel permanently',

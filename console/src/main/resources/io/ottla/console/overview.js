@@ -91,7 +91,7 @@ function Activity({ clusters, topics, groups, queues = [], webhooks = { total: 0
         ['Published', rate(sum(topics, 'published_per_second')), 'events/s'],
         ['Read', rate(sum(topics, 'read_per_second')), 'events/s'],
         ['Lag of active groups', number(sum(groups.value?.filter((group) => group.members > 0), 'lag')), 'events'],
-        ...(queues.length + webhooks.total > 0 ? [['Queue and webhook backlog', number(backlog), 'events']] : []),
+        ...(queues.length + webhooks.total > 0 ? [['Delivery backlog', number(backlog), 'events']] : []),
         ['Stored', bytes(sum(topics, 'size_bytes'))],
       ],
     }),

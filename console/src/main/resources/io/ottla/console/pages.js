@@ -2,7 +2,7 @@
 
 import { useLive } from './live.js';
 import { h, useEffect, useState } from './preact.js';
-import { Rows } from './table.js';
+import { clusterColumn, Rows } from './table.js';
 import { Loaded } from './ui.js';
 
 /** The number of rows to request for one page. */
@@ -26,8 +26,9 @@ export function PagedTable({ label, columns, keyOf, empty, revision, intervalMs,
   }, [revision]);
   const next = live.value?.next;
   const isFirst = cursors.length === 1;
+  const table = (rows) => h(Rows, { label, columns: [...columns, ...clusterColumn(rows)], rows, keyOf, isShort: true });
   return [
-    h(Loaded, { live }, ({ rows }) => (rows.length > 0 ? h(Rows, { label, columns, rows, keyOf, isShort: true }) : h('p', { class: 'empty' }, isFirst ? empty : 'No more entries.'))),
+    h(Loaded, { live }, ({ rows }) => (rows.length > 0 ? table(rows) : h('p', { class: 'empty' }, isFirst ? empty : 'No more entries.'))),
     (next || !isFirst) &&
       h(
         'nav',

@@ -73,11 +73,15 @@ export function QueueTabs({ queue, tab, firstTabs = [], onChange, children }) {
   return [
     queue.blocked_by.length > 0 && h(BlockingEvents, { queue }),
     h(Tabs, { label: 'Jobs and settings', base: [resourceOf(queue), queue.cluster, queue.name], tabs, current: tab }),
-    children,
-    (tab === 'blocked' || queue.stalled) && h(BlockedKeys, { queue, onChange }),
-    state && h(Jobs, { key: tab, queue, state, onChange }),
-    (tab === 'retrying' || tab === 'dead') && queue.recent_failures.length > 0 && h(RecentFailures, { queue }),
-    tab === 'settings' && h(QueueSettings, { queue }),
+    h(
+      'div',
+      { class: 'tab-content' },
+      children,
+      (tab === 'blocked' || queue.stalled) && h(BlockedKeys, { queue, onChange }),
+      state && h(Jobs, { key: tab, queue, state, onChange }),
+      (tab === 'retrying' || tab === 'dead') && queue.recent_failures.length > 0 && h(RecentFailures, { queue }),
+      tab === 'settings' && h(QueueSettings, { queue }),
+    ),
     (query.job || query.id) && h(JobDialog, { key: `${query.job} ${query.id}`, queue, reference: query.job, id: query.id, onChange }),
   ];
 }
@@ -120,7 +124,7 @@ function BlockedKeys({ queue, onChange }) {
   const commands = useCommands(onChange);
   const canClear = (row) => canManageQueue(queue) && keyText(row) !== null;
   const columns = [
-    { name: 'key', isFlexible: true, show: (row) => (keyText(row) === null ? h('i', null, 'not available') : h('code', { dir: 'auto' }, keyText(row))) },
+    { name: 'key', show: (row) => (keyText(row) === null ? h('i', null, 'not available') : h('code', { dir: 'auto' }, keyText(row))) },
     { name: 'blocked', isNumber: true, show: (row) => number(row.blocked) },
     jobColumn('waiting for'),
     { name: 'actions', isActions: true, show: (row) => canClear(row) && commands.button('Clear key', clearKeyCommand(queue, row)) },

@@ -37,6 +37,7 @@ export function Queues() {
     ...QUEUE_COLUMNS,
     ...QUEUE_COUNT_COLUMNS,
     { name: 'oldest', isNumber: true, isMinor: true, value: (queue) => msSince(queue.oldest_at), show: (queue) => age(msSince(queue.oldest_at)) },
+    { name: 'owner', isMinor: true, value: (queue) => queue.owner },
     { name: 'topics', isMinor: true, value: (queue) => queue.topics.join(', ') },
     ...clusterColumn(rows),
     { name: 'actions', isActions: true, isMinor: true, show: (queue) => canManageQueue(queue) && pauseButton(commands, queue) },

@@ -10,21 +10,25 @@ import { Loaded, Section } from './ui.js';
 /** The minimum number of intervals shown, even if the server started more recently. */
 const MIN_INTERVALS = 30;
 
+/** The minimum number of minutes in the chart of a queue. */
+const MIN_QUEUE_MINUTES = 10;
+
 /**
  * Builds the chart properties for the last hour, starting at the first available sample.
  *
  * @param {string} title the displayed time span is appended to it
  * @param {{until: number, interval_ms: number}} history
  * @param {!Array<{name: string, values: !Array<?number>}>} series
+ * @param {number=} minIntervals
  */
-function chartOf(title, history, series) {
+function chartOf(title, history, series, minIntervals = MIN_INTERVALS) {
   const count = series[0].values.length;
   const known = series.map(({ values }) => values.findIndex((value) => value !== null)).filter((first) => first >= 0);
-  const first = Math.max(0, Math.min(count - MIN_INTERVALS, ...known));
+  const first = Math.max(0, Math.min(count - minIntervals, ...known));
   const until = history.until || Date.now();
   const minutes = Math.round(((count - first) * history.interval_ms) / 60_000);
   return {
-    label: `${title}, last ${minutes === 60 ? 'hour' : `${minutes} minutes`}`,
+    label: `${title}, last ${minutes >= 59 ? 'hour' : `${minutes} minutes`}`,
     times: Array.from({ length: count - first }, (_, index) => until - (count - 1 - first - index) * history.interval_ms),
     series: series.map((each) => ({ ...each, values: each.values.slice(first) })),
   };
@@ -75,15 +79,22 @@ export function LagHistory({ cluster, group }) {
   return h(Loaded, { live }, (history) => h(Chart, { format: rate, ...chartOf('Lag', history, [{ name: 'lag', values: history.lag }]) }));
 }
 
-/** A chart of the successful and failed attempts of a queue or webhook over the last hour. The last minute is incomplete. */
+/**
+ * A chart of the successful and failed attempts of a queue or webhook, since the first one of the last hour. The current minute is incomplete
+ * and would look like a drop, so it is shown only if it already has more attempts than the previous one.
+ */
 export function QueueThroughput({ cluster, name }) {
   const live = useLive((signal) => get(pathOf('queue', name, 'history'), { cluster }, signal), [cluster, name], 10_000);
   return h(Loaded, { live }, ({ until, interval_ms, accepted, failed }) => {
-    const lastStartMs = Math.floor(Date.parse(until) / interval_ms) * interval_ms;
+    const totals = accepted.map((count, index) => count + failed[index]);
+    const omitted = totals.at(-1) > totals.at(-2) ? 0 : 1;
+    const end = totals.length - omitted;
+    const start = Math.max(0, Math.min(end - MIN_QUEUE_MINUTES, totals.findIndex((total) => total > 0) - 1));
+    const lastStartMs = (Math.floor(Date.parse(until) / interval_ms) - omitted) * interval_ms;
     const series = [
-      { name: 'succeeded', values: accepted },
-      { name: 'failed', values: failed, isFailure: true },
+      { name: 'succeeded', values: accepted.slice(start, end) },
+      { name: 'failed', values: failed.slice(start, end), isFailure: true },
     ];
-    return h(Chart, { format: rate, ...chartOf('Attempts per minute', { until: lastStartMs, interval_ms }, series) });
+    return h(Chart, { format: rate, ...chartOf('Attempts per minute', { until: lastStartMs, interval_ms }, series, MIN_QUEUE_MINUTES) });
   });
 }

@@ -85,7 +85,7 @@ export function HealthStatus({ tone, children }) {
 
 /** The key statistics of a view, each with a name, a value and an optional unit. */
 export function Stats({ stats }) {
-  return h('dl', { class: 'stats' }, stats.map(([name, value, unit]) => h('div', { key: name }, h('dt', null, name), h('dd', null, value, unit && h('small', null, ` ${unit}`)))));
+  return h('dl', { class: 'stats' }, stats.map(([name, value, unit]) => h('div', { key: name }, h('dt', null, name), h('dd', null, value, unit && [' ', h('small', null, unit)]))));
 }
 
 /** The delete button, placed at the end of a view, away from routine actions. `children` describes what will be deleted. */

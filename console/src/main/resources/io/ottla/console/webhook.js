@@ -10,7 +10,7 @@ import { h, useState } from './preact.js';
 import { backlogOf, conditionOf } from './queue-health.js';
 import { alter, editCommand, pauseButton, SECRET_FIELD, sourceProperties } from './queue-settings.js';
 import { QueueSummary, QueueTabs } from './queue.js';
-import { Badge, CopyButton, Loaded, View } from './ui.js';
+import { Badge, CopyButton, Loaded, Notice, View } from './ui.js';
 
 /** A webhook with its endpoint, attempts, unfinished events and settings. */
 export function Webhook({ cluster, name, tab = '' }) {
@@ -23,6 +23,7 @@ export function Webhook({ cluster, name, tab = '' }) {
     { title: `Webhook ${name}`, status: webhook && h(Badge, conditionOf(webhook)), actions: webhook && canManageQueue(webhook) && buttons() },
     commands.output,
     h(Loaded, { live }, () => [
+      conditionOf(webhook).name === 'ok' && webhook.last_attempt?.succeeded === false && h(Notice, { kind: 'warning' }, 'No events are being retried, but the latest attempt failed.'),
       h(QueueSummary, { queue: webhook, ...summaryOf(webhook, commands) }),
       h(QueueTabs, { queue: webhook, tab, firstTabs: [['', 'Attempts']], onChange: live.reload }, tab === '' && h(Attempts, { webhook, onChange: live.reload })),
     ]),

@@ -102,10 +102,11 @@ class QueuePageIT {
     console.click("Save");
     assertThat(console.text("trial-7 is due at " + day + " 08:30:00.")).isVisible();
     console.click("Run now");
+    console.click("Run");
     assertThat(console.text("Nothing is scheduled")).isVisible();
     assertThat(console.link("Ready 1")).isVisible();
     console.search("Job id", "trial-7");
-    console.click("Cancel");
+    console.click("Cancel job");
     console.click("Cancel permanently");
 
     assertThat(console.field("History").locator("strong"))

@@ -71,6 +71,7 @@ class WebhookPageIT {
     console.text("Advanced settings").click();
     console.field("Custom headers").fill("X-Tenant: a:b");
     console.click("Create");
+    assertThat(console.status()).hasText("Healthy");
     assertThat(console.text(urlReturning(200))).isVisible();
 
     console.post("/events?topic=invoices", "{'id':'invoice-1','value':{'total':17}}", 201);
@@ -81,12 +82,17 @@ class WebhookPageIT {
     assertThat(console.dialog()).containsText("total: 17");
     console.click("Close");
     console.click("Resend");
+    console.click("Resend the event");
     assertThat(console.stat("Delivered")).hasText("2");
     console.click("Resend a time range");
     console.field("Since").fill("2020-01-01T00:00");
     console.click("Resend events");
     assertThat(console.text("1 event will be sent again.")).isVisible();
     assertThat(console.stat("Success rate")).hasText("100% of 3 attempts");
+    console.search("Event id", "invoice-2");
+    assertThat(console.text("No matching attempts")).isVisible();
+    console.search("Event id", "invoice-1");
+    assertThat(console.rows("Attempts")).hasCount(3);
     console.click("Failed");
     assertThat(console.text("No matching attempts")).isVisible();
   }
