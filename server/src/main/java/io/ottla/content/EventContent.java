@@ -18,6 +18,7 @@ public final class EventContent {
   private final long keyAndHeaderBytes;
   private @Nullable Object key;
   private @Nullable Map<String, Object> headers;
+  private boolean isValueShared;
   private boolean isValueParsed;
   private Optional<SizedValue> entireValue = Optional.empty();
 
@@ -85,6 +86,18 @@ public final class EventContent {
       isValueParsed = true;
     }
     return entireValue;
+  }
+
+  /**
+   * Like {@link #entireValue}, but empty for the first filter, which is often the only one and
+   * parses just its own fields.
+   */
+  Optional<SizedValue> sharedValue() {
+    if (isValueShared || isValueParsed) {
+      return entireValue();
+    }
+    isValueShared = true;
+    return Optional.empty();
   }
 
   /** Parses parts of the value, without caching. Returns empty if they have too many elements. */

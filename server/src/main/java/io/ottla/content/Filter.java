@@ -2,6 +2,7 @@ package io.ottla.content;
 
 import dev.cel.runtime.CelEvaluationException;
 import dev.cel.runtime.CelRuntime;
+import dev.cel.runtime.CelVariableResolver;
 import io.ottla.platform.result.ServiceResult;
 import java.util.Map;
 import java.util.Optional;
@@ -26,7 +27,7 @@ public final class Filter implements EventPredicate {
   private static final int OVERHEAD_BYTES = 512;
 
   /** Measured on chains of operators, which need the most. */
-  private static final int COMPILED_BYTES_PER_CHAR = 160;
+  private static final int COMPILED_BYTES_PER_CHAR = 168;
 
   private final String text;
   private final CelRuntime.Program program;
@@ -105,8 +106,12 @@ public final class Filter implements EventPredicate {
     if (value.isEmpty()) {
       return Verdict.ERROR;
     }
+    CelVariableResolver variables = name -> resolve(name, event, value.get());
+    if (analysis.missingFieldCheck().isError(variables)) {
+      return Verdict.ERROR;
+    }
     try {
-      Object result = program.eval(name -> resolve(name, event, value.get()));
+      Object result = program.eval(variables);
       if (result instanceof Boolean matches) {
         return matches ? Verdict.MATCH : Verdict.NO_MATCH;
       }
@@ -116,10 +121,7 @@ public final class Filter implements EventPredicate {
     }
   }
 
-  /**
-   * Returns the value to evaluate, or empty if that would cost too much. Prefers the entire value,
-   * which is parsed once for all filters.
-   */
+  /** Returns the value to evaluate, or empty if that would cost too much. */
   private Optional<SizedValue> affordableValue(EventContent event) {
     long budget = MAX_COST - analysis.cost(event.headerCount(), event.keyAndHeaderBytes());
     Predicate<SizedValue> isAffordable =
@@ -128,7 +130,7 @@ public final class Filter implements EventPredicate {
       return Optional.of(SizedValue.NULL).filter(isAffordable);
     }
     return event
-        .entireValue()
+        .sharedValue()
         .filter(isAffordable)
         .or(() -> event.value(analysis.projection()).filter(isAffordable));
   }

@@ -44,6 +44,7 @@ final class FilterAnalysis {
   private static final int CONVERSION_COST_PER_CHAR = 32;
 
   private final CelExpr root;
+  private final MissingFieldCheck missingFieldCheck;
   private final boolean allowsAuth;
   private Projection projection = Projection.SHALLOW;
   private boolean usesValue;
@@ -71,6 +72,7 @@ final class FilterAnalysis {
 
   private FilterAnalysis(CelExpr root, boolean allowsAuth) {
     this.root = root;
+    this.missingFieldCheck = MissingFieldCheck.of(root);
     this.allowsAuth = allowsAuth;
   }
 
@@ -82,6 +84,10 @@ final class FilterAnalysis {
 
   CelExpr root() {
     return root;
+  }
+
+  MissingFieldCheck missingFieldCheck() {
+    return missingFieldCheck;
   }
 
   boolean usesValue() {

@@ -74,14 +74,18 @@ final class FilterBench implements Callable<Integer> {
       IntStream.range(first, first + BATCH_EVENTS).forEach(number -> events.add(event(number)));
       site.api().post(path, batch).expect(201);
     }
+    // Warm up with all filters first, because each new one causes recompilation.
     for (String filter : SCAN_FILTERS) {
       scan(site, filtered(path, filter));
+    }
+    for (String filter : SCAN_FILTERS) {
       System.out.printf(
           Locale.ROOT,
           "%-42s %,10.0f events per CPU second%n",
           filter,
           scan(site, filtered(path, filter)));
     }
+    measureDelivery(site, path, "publishing only", List.of());
     for (String template : STREAM_FILTERS) {
       measureStreams(site, path, template);
     }
@@ -112,23 +116,29 @@ final class FilterBench implements Callable<Integer> {
             EventSource.open(
                 site.api().url(), filtered(path, template.formatted(key(i))) + "&from=latest", ""));
       }
-      deliver(site, path, streams);
-      double cpuBefore = cpuSeconds(site);
-      long startNanos = System.nanoTime();
-      deliver(site, path, streams);
-      double elapsedSeconds = (System.nanoTime() - startNanos) / 1e9;
-      System.out.printf(
-          Locale.ROOT,
-          "%-42s %10.2f cores for %,d streams at %.0f events/s, including publishing%n",
-          template.formatted("KEY"),
-          (cpuSeconds(site) - cpuBefore) / elapsedSeconds,
-          streamCount,
-          rate * seconds / elapsedSeconds);
+      measureDelivery(site, path, template.formatted("KEY"), streams);
     } finally {
       for (EventSource stream : streams) {
         stream.close();
       }
     }
+  }
+
+  private void measureDelivery(
+      BenchCluster site, String path, String label, List<EventSource> streams)
+      throws IOException, InterruptedException {
+    deliver(site, path, streams);
+    double cpuBefore = cpuSeconds(site);
+    long startNanos = System.nanoTime();
+    deliver(site, path, streams);
+    double elapsedSeconds = (System.nanoTime() - startNanos) / 1e9;
+    System.out.printf(
+        Locale.ROOT,
+        "%-42s %10.2f cores for %,d streams at %.0f events/s, including publishing%n",
+        label,
+        (cpuSeconds(site) - cpuBefore) / elapsedSeconds,
+        streams.size(),
+        rate * seconds / elapsedSeconds);
   }
 
   /** Publishes single events at a fixed rate, and checks that each stream has received its own. */
@@ -139,6 +149,9 @@ final class FilterBench implements Callable<Integer> {
       TimeUnit.NANOSECONDS.sleep(
           startNanos + TimeUnit.SECONDS.toNanos(number) / rate - System.nanoTime());
       site.api().post(path, event(number)).expect(201);
+    }
+    if (streams.isEmpty()) {
+      return;
     }
     for (int number = 0; number < rate * seconds; number++) {
       JsonNode received = streams.get(number % streamCount).readEvent(TIMEOUT).orElseThrow().json();
