@@ -59,17 +59,20 @@ public record MemoryBudget(
   /** Footprint of one partition replica: its log, file names and indexes. */
   private static final int PARTITION_REPLICA_BYTES = 3 * 1024;
 
-  /** Footprint of a queue's state in one partition replica, without unfinished events. */
+  /**
+   * Footprint of a queue's state in one partition replica, without unfinished events. A queue that
+   * needs scans counts at least twice.
+   */
   private static final int QUEUE_PARTITION_REPLICA_BYTES = 720;
 
   /**
-   * Queues get an additional eighth of the heap above this size, up to {@link
+   * Queues get an additional third of the heap above this size, up to {@link
    * #MAX_EXTRA_QUEUE_BYTES}. With 1 GiB, one server can then give each of 10,000 customers a
    * filtered queue on a topic with three partitions.
    */
   private static final long EXTRA_QUEUE_HEAP_BYTES = 512L << 20;
 
-  private static final long MAX_EXTRA_QUEUE_BYTES = 56L << 20;
+  private static final long MAX_EXTRA_QUEUE_BYTES = 128L << 20;
 
   /**
    * Footprint of the cached entries of a group's current and previous journal files. The replicas
@@ -110,7 +113,7 @@ public record MemoryBudget(
     long usableBytes = heapBytes / 100 * MAX_HEAP_PERCENT;
     int maxBrokers = Math.clamp(heapBytes / 10 * 3 / BROKER_BYTES, MIN_BROKERS, Integer.MAX_VALUE);
     long extraQueueBytes =
-        Math.clamp((heapBytes - EXTRA_QUEUE_HEAP_BYTES) / 8, 0, MAX_EXTRA_QUEUE_BYTES);
+        Math.clamp((heapBytes - EXTRA_QUEUE_HEAP_BYTES) / 3, 0, MAX_EXTRA_QUEUE_BYTES);
     long percentBytes = (usableBytes - extraQueueBytes - (long) maxBrokers * BROKER_BYTES) / 100;
     MemoryBudget budget =
         new MemoryBudget(

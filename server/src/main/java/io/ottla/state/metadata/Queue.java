@@ -27,8 +27,8 @@ public record Queue(
     @JsonProperty("settings") QueueSettings settings,
     @JsonProperty("webhook") Optional<Webhook> webhook,
     @JsonProperty("owner") Owner owner) {
-  /** A filter counts as one more queue for this many characters. */
-  private static final int FILTER_CHARS_PER_QUEUE = 128;
+  private static final int MIN_SCANNED_WEIGHT = 2;
+  private static final int FILTER_CHARS_PER_WEIGHT = 32;
 
   public Queue {
     sources = List.copyOf(sources);
@@ -168,9 +168,18 @@ public record Queue(
 
   /** Returns how much this definition counts against the limit on queues, which is at least 1. */
   long usage() {
-    return 1L
-        + settings.filter().orElse("").length() / FILTER_CHARS_PER_QUEUE
-        + webhook.map(Webhook::additionalUsage).orElse(0);
+    return weight() + webhook.map(Webhook::additionalUsage).orElse(0);
+  }
+
+  /**
+   * Returns how often this queue and each of its partitions count against their limits. Scans need
+   * further state in each partition, including an index of the values that the filter compares.
+   */
+  long weight() {
+    int filterChars = settings.filter().orElse("").length();
+    return settings.isScanned()
+        ? Math.max(MIN_SCANNED_WEIGHT, Math.ceilDiv(filterChars, FILTER_CHARS_PER_WEIGHT))
+        : 1;
   }
 
   boolean consumes(String topic) {

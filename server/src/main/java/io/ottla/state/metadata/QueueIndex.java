@@ -15,7 +15,7 @@ import org.pcollections.TreePMap;
  * cost of a command does not grow with the number of queues. No total is 0. Immutable.
  *
  * @param usageByOwner the sum of {@link Queue#usage}, by owner id
- * @param sourceCounts the number of sources in each group
+ * @param sourceCounts the number of sources in each group, each multiplied by {@link Queue#weight}
  * @param scannedByTopic the number of queues that need scans, by topic name
  */
 record QueueIndex(
@@ -49,7 +49,7 @@ record QueueIndex(
     for (QueueSource source : queue.sources()) {
       sources = sign > 0 ? sources.plus(source.id(), queue) : sources.minus(source.id());
       var group = new SourceGroup(queue.owner().id(), source.topic(), source.startOffsets().size());
-      counts = add(counts, group, sign);
+      counts = add(counts, group, sign * queue.weight());
       if (queue.settings().isScanned()) {
         scanned = add(scanned, source.topic(), sign);
       }

@@ -52,12 +52,12 @@ class StateBudgetTest {
   }
 
   @Test
-  void documentedHeapFitsTenThousandQueuesOnThreePartitions() {
+  void documentedHeapFitsTenThousandFilteredQueuesOnThreePartitions() {
     // The serial collector does not report one survivor space as part of a heap of 1 GiB.
     StateLimits limits = new StateBudget(MemoryBudget.ofHeap(989L << 20)).limitsFor(3, ONE_CLUSTER);
 
-    assertThat(limits.check(StateKind.QUEUES, "owner", 0, 0, 10_000)).isEmpty();
-    assertThat(limits.check(StateKind.QUEUE_PARTITIONS, "owner", 0, 0, 30_000)).isEmpty();
+    assertThat(limits.check(StateKind.QUEUES, "owner", 0, 0, 2 * 10_000)).isEmpty();
+    assertThat(limits.check(StateKind.QUEUE_PARTITIONS, "owner", 0, 0, 2 * 30_000)).isEmpty();
   }
 
   @Test

@@ -49,6 +49,22 @@ class MetadataUsageTest {
         StateKind.PARTITIONS, new MetadataCommand.CreateTopic(new UUID(8, 8), "u", 1, large));
   }
 
+  @ParameterizedTest
+  @EnumSource(names = {"QUEUES", "QUEUE_PARTITIONS"})
+  void longFilterCountsAsManyQueuesInEachPartition(StateKind kind) throws IOException {
+    setLimit(kind, 20);
+    apply(grow(kind, GREEDY));
+    Queue queue = metadata.view().queues().iterator().next();
+    Optional<String> filter = Optional.of("key in [" + "1,".repeat(500) + "1]");
+    var settings =
+        new Queue.QueueSettings(0, 1000, queue.settings().retry(), false, false, filter, false, 0);
+
+    assertRejected(
+        kind,
+        new MetadataCommand.ReplaceQueue(
+            queue.name(), Optional.of(queue), Optional.of(queue.with(settings))));
+  }
+
   @Test
   void rejectedTopicsAreBoundedAndExpire() {
     ClusterView view = ClusterView.empty();
