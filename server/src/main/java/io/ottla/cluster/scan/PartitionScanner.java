@@ -31,6 +31,7 @@ final class PartitionScanner {
   /** Includes every queue that was attached at {@link #knownRevision} and still is. */
   private final QueueFilters filters = new QueueFilters();
 
+  private final BatchDecoder decoder = new BatchDecoder();
   private long knownRevision;
 
   /**
@@ -104,7 +105,7 @@ final class PartitionScanner {
   private Scan rescan(Plan plan, Request request, PartitionReader reader) throws IOException {
     ScanPass pass =
         new ScanPass(topic, filters, List.of(request), Long.MAX_VALUE, _ -> false, newQuota());
-    long reached = pass.run(reader, partition, request.fromOffset(), request.endOffset());
+    long reached = pass.run(reader, decoder, partition, request.fromOffset(), request.endOffset());
     return new Scan(plan.revision(), Scope.RESCAN, request.fromOffset(), reached, pass.matches());
   }
 
@@ -126,7 +127,7 @@ final class PartitionScanner {
             attachedFrom,
             sourceId -> table.isAttached(partitionKey.withSource(sourceId)),
             newQuota());
-    long reached = pass.run(reader, partition, fromOffset, endOffset);
+    long reached = pass.run(reader, decoder, partition, fromOffset, endOffset);
     List<QueueMatches> matches = pass.matches();
     // The first queue to catch up with the partition sets the shared position.
     boolean isShared = reached >= (plan.attachedCount() == 0 ? endOffset : attachedFrom);

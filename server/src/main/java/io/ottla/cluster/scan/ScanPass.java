@@ -88,13 +88,16 @@ final class ScanPass {
   }
 
   /** Scans a prefix of {@code [from, end)}, and returns the exclusive end of that prefix. */
-  long run(PartitionReader reader, PartitionId partition, long from, long end) throws IOException {
+  long run(PartitionReader reader, BatchDecoder decoder, PartitionId partition, long from, long end)
+      throws IOException {
     fromOffset = from;
     nextOffset = from;
     endOffset = end;
     while (!isDone()) {
       try {
-        scanRead(reader.read(partition.topicId(), partition.partition(), nextOffset, READ_BYTES));
+        scanRead(
+            reader.read(partition.topicId(), partition.partition(), nextOffset, READ_BYTES),
+            decoder);
       } catch (CorruptBatchException e) {
         examine(nextOffset, null);
       } finally {
@@ -111,7 +114,7 @@ final class ScanPass {
         || (nextOffset > fromOffset && quota.hasExpired());
   }
 
-  private void scanRead(PartitionRead read) throws IOException {
+  private void scanRead(PartitionRead read, BatchDecoder decoder) throws IOException {
     if (read instanceof PartitionRead.OutOfRange(var offsets)
         && nextOffset < offsets.logStartOffset()) {
       // The trim has moved every queue to the new start.
@@ -122,7 +125,7 @@ final class ScanPass {
       throw new IOException("this replica does not have offset " + nextOffset);
     }
     for (RecordBatch batch : RecordBatches.iterate(batches.bytes())) {
-      for (StoredRecord record : batch.isControl() ? List.<StoredRecord>of() : batch.records()) {
+      for (StoredRecord record : decoder.recordsOf(batch)) {
         if (record.offset() >= nextOffset && record.offset() < endOffset) {
           examine(record.offset(), record);
           if (isDone()) {

@@ -9,9 +9,9 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.stream.LongStream;
 
 /**
@@ -42,7 +42,7 @@ final class KeyChains {
   private final PackedLongMap keyByHead = new PackedLongMap();
 
   /** The chains by key. None is empty. */
-  private final TreeMap<Long, Chain> chains = new TreeMap<>();
+  private Map<Long, Chain> chains = new HashMap<>();
 
   private long chainedEvents;
 
@@ -120,7 +120,7 @@ final class KeyChains {
       successors.add(new KeyedOffset(chain.removeFirst(), head.keyHash()));
       chainedEvents--;
       if (chain.size == 0) {
-        chains.remove(head.keyHash());
+        removeChain(head.keyHash());
       }
     }
     finished = new ArrayList<>();
@@ -141,6 +141,9 @@ final class KeyChains {
   void removeChain(long keyHash) {
     Chain chain = chains.remove(keyHash);
     chainedEvents -= chain == null ? 0 : chain.size;
+    if (chains.isEmpty()) {
+      chains = new HashMap<>(); // A hash table does not shrink.
+    }
   }
 
   List<Long> keysWithLongestChains(int maxKeys) {

@@ -33,8 +33,8 @@ final class LeasedRangeSet {
   final PackedRangeSet takeTimes = new PackedRangeSet();
 
   void add(DeliveryRange range) {
-    DeliveryRange next = ceiling(range.first());
-    if (range.count() <= 0 || (next != null && next.first() < range.end())) {
+    Map.Entry<Long, DeliveryRange> lower = byOffset.lowerEntry(range.end());
+    if (range.count() <= 0 || (lower != null && lower.getValue().end() > range.first())) {
       throw new IllegalStateException("range is empty or overlaps another: first=" + range.first());
     }
     if (byOffset.isEmpty()) {
@@ -99,7 +99,7 @@ final class LeasedRangeSet {
     List<DeliveryRange> slices = new ArrayList<>();
     for (DeliveryRange range = ceiling(first);
         range != null && range.first() < end;
-        range = ceiling(range.end())) {
+        range = range.end() < end ? ceiling(range.end()) : null) {
       slices.add(range.slice(first, end));
     }
     return slices;

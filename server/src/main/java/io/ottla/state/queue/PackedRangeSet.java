@@ -197,7 +197,7 @@ final class PackedRangeSet {
   }
 
   boolean overlaps(long first, long end) {
-    return !within(first, end, 1).isEmpty();
+    return index.eventCount > 0 && !within(first, end, 1).isEmpty();
   }
 
   @Nullable DeliveryRange lowest() {
@@ -216,6 +216,10 @@ final class PackedRangeSet {
     for (Page page : index.byDue.values()) {
       if (page.firstDue.dueMs() > nowMs || due >= limit) {
         break;
+      }
+      if (page.lastDueMs <= nowMs) {
+        due += page.eventCount;
+        continue;
       }
       for (DeliveryRange range : page.ranges()) {
         due += range.dueMs() <= nowMs ? range.count() : 0;

@@ -213,6 +213,11 @@ final class QueueMemory {
     return Math.max(events, pending == 0 ? 1 : 0);
   }
 
+  /** Returns how many of the {@link #admissibleEvents} the leader should look for. */
+  long eventsToScan(QueueScan queue) {
+    return Math.min(admissibleEvents(queue), queue.wantedMatches(clockMs.getAsLong()));
+  }
+
   private long eventsWithin(QueueScan queue, long sharedBytes) {
     long held = queue.reservedBytes();
     long guaranteed = equalShare(queue.state, percentOfLimit(GUARANTEED_SCAN_PERCENT)) - held;

@@ -49,6 +49,7 @@ final class QueueScan {
    */
   private static final long ADMISSION_TIME_UNIT_MS = 4096;
 
+  private static final int MIN_READY_EVENTS = 256;
   private static final int MAX_CLEARED_KEYS = 100;
   private static final int CLEARED_KEY_BYTES = 90;
   private static final String KEY_CLEARED = "its key was cleared";
@@ -270,6 +271,21 @@ final class QueueScan {
         + state.leased.eventCount()
         + state.retrying.eventCount()
         + blocked.eventCount();
+  }
+
+  /**
+   * Returns how many matches the leader should look for in the backlog of this queue. While workers
+   * are busy with a queue that is ordered by key, that is only what they need next: the further it
+   * reads ahead, the more events are blocked, and each of those costs several updates.
+   */
+  long wantedMatches(long nowMs) {
+    if (keys == null || state.leased.eventCount() == 0 || rescan.eventCount() > 0) {
+      return QueueState.NEVER;
+    }
+    long wanted = Math.max(MIN_READY_EVENTS, 2 * state.leased.eventCount());
+    return state.untried.countDue(nowMs, wanted) < wanted
+        ? Math.max(wanted, blocked.eventCount() / 2)
+        : 0;
   }
 
   boolean hasReadyEvent(long nowMs) {

@@ -154,7 +154,7 @@ public final class ScanTable {
         if (detached.isEmpty()) {
           partition.runnable.addLast(queue);
         }
-        long space = memory.admissibleEvents(queue);
+        long space = memory.eventsToScan(queue);
         detached.add(new Request(ScannedQueue.of(queue), queue.nextOffset(), endOffset, space));
       } else if (rescan == null) {
         partition.runnable.addLast(queue);
@@ -193,8 +193,7 @@ public final class ScanTable {
   }
 
   private boolean hasSpace(QueueScan queue) {
-    return memory.admissibleEvents(queue)
-        >= Math.clamp(queue.pendingEvents() / 4, 1, RESUME_EVENTS);
+    return memory.eventsToScan(queue) >= Math.clamp(queue.pendingEvents() / 4, 1, RESUME_EVENTS);
   }
 
   private static Request rescanRequest(QueueScan queue) {

@@ -96,9 +96,12 @@ public final class RecentBatches {
     return batches.getFirst();
   }
 
-  /** A sequential read replaces the oldest one, and does not discard those of scattered readers. */
+  /**
+   * Replaces the oldest read, unless a scattered reader had to go back and thus needs more of them.
+   */
   private static List<Read> prepend(Read newest, List<Read> older, boolean isScattered) {
-    int maxReads = isScattered ? MAX_SCATTERED_READS : Math.max(MIN_READS, older.size());
+    boolean grows = isScattered && newest.baseOffset() < older.getFirst().baseOffset();
+    int maxReads = grows ? MAX_SCATTERED_READS : Math.max(MIN_READS, older.size());
     List<Read> reads = new ArrayList<>(List.of(newest));
     long bytes = newest.memoryBytes();
     for (Read read : older) {
