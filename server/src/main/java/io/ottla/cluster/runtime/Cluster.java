@@ -11,20 +11,17 @@ import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.directory.space.DiskSpaceMonitor;
 import io.ottla.cluster.directory.space.DiskSpaceMonitor.Level;
-import io.ottla.cluster.directory.space.Shortage;
 import io.ottla.cluster.maintenance.MaintenanceTasks;
 import io.ottla.cluster.maintenance.ScrubThrottler;
 import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.concurrent.RecurringTask;
 import io.ottla.platform.disk.Descriptors;
-import io.ottla.platform.disk.Disk;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.replication.copy.CopyContext;
 import io.ottla.replication.transport.ClusterNetwork;
-import io.ottla.replication.transport.RaftBrokerConfig;
 import io.ottla.state.limit.LimitExceeded;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateLimits;
@@ -33,14 +30,9 @@ import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataResult;
-import io.ottla.state.metadata.MetadataStateMachine;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.DataGroupStateMachine;
-import io.ottla.state.partition.PartitionDirectories;
 import io.ottla.storage.catalog.CatalogSnapshot;
-import io.ottla.storage.segment.OpenFileCache;
-import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -217,8 +209,14 @@ public final class Cluster implements ServingCluster {
     return new Broker(
         broker,
         brokerDirectories.directory(broker.id()),
-        new ClusterBrokerContext(),
+        new ClusterBrokerContext(
+            this, context, network, this::newApplyListener, failed -> lifecycle.onFailure(failed)),
         settings.maxOpenFilesPerBroker());
+  }
+
+  private ReplicaApplyListener newApplyListener() {
+    return new ReplicaApplyListener(
+        waiters, queueSignals, identity().offsetsTopicId(), catalogWriter, maintenance.scrubber());
   }
 
   /**
@@ -624,73 +622,6 @@ public final class Cluster implements ServingCluster {
       mode.closeBrokers();
     } finally {
       clock.close();
-    }
-  }
-
-  private final class ClusterBrokerContext implements Broker.BrokerContext {
-    @Override
-    public Disk disk() {
-      return context.disk();
-    }
-
-    @Override
-    public boolean prepareDirectory(int brokerId) throws IOException {
-      return brokerDirectories.prepare(brokerId, locator.inSyncRemoteBrokers());
-    }
-
-    @Override
-    public void quarantine(int brokerId, List<Path> paths) throws IOException {
-      brokerDirectories.quarantineParts(brokerId, paths);
-    }
-
-    @Override
-    public RaftBrokerConfig raftConfig(int brokerId, Path directory, boolean wasMember) {
-      return new RaftBrokerConfig(
-          brokerId,
-          directory,
-          network,
-          context.disk(),
-          clock.clock(),
-          brokers().size() == 1
-              ? settings.replication().forSingleReplica()
-              : settings.replication(),
-          wasMember,
-          copies,
-          () -> featureLevel() >= FeatureLevel.TOPIC_SETTINGS);
-    }
-
-    @Override
-    public MetadataStateMachine newMetadataStateMachine() {
-      return mode.newMetadataStateMachine();
-    }
-
-    @Override
-    public DataGroupStateMachine newDataStateMachine(
-        int group, PartitionDirectories directories, OpenFileCache files) {
-      return new DataGroupStateMachine(
-          group,
-          context.disk(),
-          directories,
-          files,
-          mode.partitionListener(
-              group,
-              new ReplicaApplyListener(
-                  waiters,
-                  queueSignals,
-                  identity().offsetsTopicId(),
-                  catalogWriter,
-                  maintenance.scrubber())),
-          requester -> locator.otherReplicas(group, requester));
-    }
-
-    @Override
-    public Optional<Shortage> currentShortage(Path directory) {
-      return spaceMonitor.detectShortage(directory);
-    }
-
-    @Override
-    public void onBrokerFailure(int brokerId) {
-      lifecycle.onFailure(brokers().get(brokerId - 1));
     }
   }
 

@@ -35,6 +35,15 @@ final class CompactionHistories implements StateComponent {
     histories.put(partition, get(partition).with(pass, firstTombstoneOffset));
   }
 
+  CommandResult apply(DataCommand.CompleteCompaction complete, PartitionTable partitions) {
+    PartitionId id = new PartitionId(complete.topicId(), complete.partition());
+    if (!partitions.contains(id)) {
+      return CommandResult.NO_SUCH_PARTITION;
+    }
+    add(id, complete.pass(), complete.firstTombstoneOffset());
+    return CommandResult.DONE;
+  }
+
   @Override
   public Tag tag() {
     return Tag.COMPACTION_HISTORIES;

@@ -28,10 +28,7 @@ import io.ottla.state.partition.PartitionDirectories.OwnedDirectory;
 import io.ottla.state.producer.ExpiredProducerIds;
 import io.ottla.state.producer.IdDedupToken.Fingerprint;
 import io.ottla.state.producer.IdWindow;
-import io.ottla.state.queue.QueueCommand;
 import io.ottla.state.queue.QueueTable;
-import io.ottla.state.queue.QueueTable.QueueKey;
-import io.ottla.state.queue.Scan;
 import io.ottla.state.transaction.TransactionCommand.EndTransaction;
 import io.ottla.state.webhook.AttemptTable;
 import io.ottla.storage.log.PartitionLog;
@@ -432,16 +429,16 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
               entry.index() << ORDINAL_BITS | ordinal);
       case AppendAt append -> appender.appendAt(append, entry);
       case RestoreIds restore -> appender.restoreIds(restore, entry);
-      case OfQueue queue -> applyQueueCommand(queue);
+      case OfQueue queue -> queues.apply(queue, this);
       case OfTransaction transaction -> transactions.apply(transaction, entry);
-      case DataCommand.FencePartitionCount fence -> fence(fence);
+      case DataCommand.FencePartitionCount fence -> fences.apply(fence, partitions);
       case AlterPartition alter -> alter(alter);
       case DropPartition drop ->
           drop(partitions.remove(new PartitionId(drop.topicId(), drop.partition())));
       case AdvanceLogStartOffset trim -> trim(trim);
       case DataCommand.OfSegments change ->
           SegmentCommands.apply(change, findForUpdate(change.topicId(), change.partition()));
-      case DataCommand.CompleteCompaction complete -> completeCompaction(complete);
+      case DataCommand.CompleteCompaction complete -> compactions.apply(complete, partitions);
       case DataCommand.LogAttempt log -> attempts.apply(log, this);
       case DataCommand.Padding _ -> CommandResult.DONE;
       case ExpireProducers expire -> producers.expire(expire);
@@ -480,41 +477,6 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     }
   }
 
-  private CommandResult applyQueueCommand(OfQueue command) throws IOException {
-    PartitionReplica replica = find(command.topicId(), command.partition());
-    if (replica == null) {
-      return CommandResult.NO_SUCH_PARTITION;
-    }
-    QueueKey key = new QueueKey(command.topicId(), command.partition(), command.sourceId());
-    QueueCommand queueCommand = QueueCommand.read(command.payload());
-    // Like a consumer, a queue may start past the last stable offset, unless it also delivers the
-    // scheduled events before its start.
-    long endOffset =
-        queueCommand instanceof QueueCommand.Open open && !open.includesEarlierScheduled()
-            ? replica.endOffset()
-            : replica.lastStableOffset();
-    if (queueCommand instanceof QueueCommand.ChangeJob change) {
-      var exceeded = queues.table().checkChange(key, change, endOffset);
-      if (exceeded.isPresent()) {
-        return new CommandResult.OverLimit(exceeded.get());
-      }
-    }
-    var result = queues.table().apply(key, queueCommand, replica.startOffset(), endOffset);
-    if (queueCommand instanceof QueueCommand.Close) {
-      attempts.table().remove(key);
-    }
-    if (queueCommand instanceof QueueCommand.Open) {
-      listener.onAppend(key.topicId(), key.partition(), replica.endOffset());
-    }
-    if (queueCommand instanceof QueueCommand.Open || queueCommand instanceof QueueCommand.Close) {
-      changes().afterDefinitionChange();
-    }
-    if (!(queueCommand instanceof Scan)) {
-      listener.onQueueChange(key);
-    }
-    return result.<CommandResult>map(CommandResult.QueueOutcome::new).orElse(CommandResult.DONE);
-  }
-
   private CommandResult create(CreatePartition create, long firstOffset, long incarnation)
       throws IOException {
     PartitionId id = new PartitionId(create.topicId(), create.partition());
@@ -530,24 +492,6 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     eventIds.enforceLimit();
     attempts.table().enforceLimit();
     transactions.enforceLimits();
-    return CommandResult.DONE;
-  }
-
-  private CommandResult fence(DataCommand.FencePartitionCount fence) {
-    PartitionId id = new PartitionId(fence.topicId(), fence.partition());
-    if (!partitions.contains(id)) {
-      return CommandResult.NO_SUCH_PARTITION;
-    }
-    fences.raise(id, fence.partitionCount());
-    return CommandResult.DONE;
-  }
-
-  private CommandResult completeCompaction(DataCommand.CompleteCompaction complete) {
-    PartitionId id = new PartitionId(complete.topicId(), complete.partition());
-    if (!partitions.contains(id)) {
-      return CommandResult.NO_SUCH_PARTITION;
-    }
-    compactions.add(id, complete.pass(), complete.firstTombstoneOffset());
     return CommandResult.DONE;
   }
 
@@ -615,17 +559,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
       replica.kafkaProducers().release();
       eventIds.drop(replica.metadata().id());
       components.forEach(component -> component.dropPartition(replica.metadata().id()));
-      try {
-        replica.log().close();
-        replica.completeDrop(directories.markDeleted(replica.directoryName(), replica.metadata()));
-      } catch (IOException e) {
-        replica.failDrop(e);
-        throw e;
-      } catch (RuntimeException | Error e) {
-        // Otherwise the checkpoint thread would wait forever.
-        replica.failDrop(new IOException(e));
-        throw e;
-      }
+      replica.closeAndMarkDeleted(directories);
       directoriesToDelete.add(replica.directoryName());
       listener.onDrop(replica.topicId(), replica.partition());
     }

@@ -39,6 +39,15 @@ final class PartitionCountFences implements StateComponent {
     fences.merge(partition, partitionCount, Math::max);
   }
 
+  CommandResult apply(DataCommand.FencePartitionCount fence, PartitionTable partitions) {
+    PartitionId id = new PartitionId(fence.topicId(), fence.partition());
+    if (!partitions.contains(id)) {
+      return CommandResult.NO_SUCH_PARTITION;
+    }
+    raise(id, fence.partitionCount());
+    return CommandResult.DONE;
+  }
+
   @Override
   public Tag tag() {
     return Tag.PARTITION_COUNT_FENCES;

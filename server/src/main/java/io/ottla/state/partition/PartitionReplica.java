@@ -246,18 +246,22 @@ public final class PartitionReplica {
     dropped = true;
   }
 
-  /** Records that the dropped partition's directory has been renamed. */
-  void completeDrop(String newDirectoryName) {
-    directoryName = newDirectoryName;
-    deletedDirectoryName.complete(newDirectoryName);
-  }
-
   /**
-   * Records that the dropped partition's directory could not be renamed, which is fatal for the
-   * broker.
+   * Closes a dropped partition's log and renames its directory. A failure also fails the broker.
    */
-  void failDrop(IOException failure) {
-    deletedDirectoryName.completeExceptionally(failure);
+  void closeAndMarkDeleted(PartitionDirectories directories) throws IOException {
+    try {
+      log().close();
+      directoryName = directories.markDeleted(directoryName, metadata());
+      deletedDirectoryName.complete(directoryName);
+    } catch (IOException e) {
+      deletedDirectoryName.completeExceptionally(e);
+      throw e;
+    } catch (RuntimeException | Error e) {
+      // Otherwise the checkpoint thread would wait forever.
+      deletedDirectoryName.completeExceptionally(new IOException(e));
+      throw e;
+    }
   }
 
   /** Blocks until the dropped partition's directory has been renamed, and returns its new name. */

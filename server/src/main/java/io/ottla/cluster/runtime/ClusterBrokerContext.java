@@ -1,0 +1,87 @@
+package io.ottla.cluster.runtime;
+
+import io.ottla.cluster.directory.identity.FeatureLevel;
+import io.ottla.cluster.directory.space.Shortage;
+import io.ottla.platform.disk.Disk;
+import io.ottla.replication.transport.ClusterNetwork;
+import io.ottla.replication.transport.RaftBrokerConfig;
+import io.ottla.state.metadata.MetadataStateMachine;
+import io.ottla.state.partition.DataGroupStateMachine;
+import io.ottla.state.partition.PartitionDirectories;
+import io.ottla.storage.segment.OpenFileCache;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * Gives a broker what it needs from its cluster. It is created while the cluster is still being
+ * constructed, so it looks up the cluster's parts on each call. Thread-safe.
+ */
+record ClusterBrokerContext(
+    Cluster cluster,
+    ClusterContext context,
+    ClusterNetwork network,
+    Supplier<ReplicaApplyListener> applyListener,
+    Consumer<Broker> onFailure)
+    implements Broker.BrokerContext {
+  @Override
+  public Disk disk() {
+    return context.disk();
+  }
+
+  @Override
+  public boolean prepareDirectory(int brokerId) throws IOException {
+    return cluster.brokerDirectories().prepare(brokerId, cluster.locator().inSyncRemoteBrokers());
+  }
+
+  @Override
+  public void quarantine(int brokerId, List<Path> paths) throws IOException {
+    cluster.brokerDirectories().quarantineParts(brokerId, paths);
+  }
+
+  @Override
+  public RaftBrokerConfig raftConfig(int brokerId, Path directory, boolean wasMember) {
+    return new RaftBrokerConfig(
+        brokerId,
+        directory,
+        network,
+        context.disk(),
+        cluster.clock(),
+        cluster.brokers().size() == 1
+            ? context.settings().replication().forSingleReplica()
+            : context.settings().replication(),
+        wasMember,
+        cluster.copies(),
+        () -> cluster.featureLevel() >= FeatureLevel.TOPIC_SETTINGS);
+  }
+
+  @Override
+  public MetadataStateMachine newMetadataStateMachine() {
+    return cluster.mode().newMetadataStateMachine();
+  }
+
+  @Override
+  public DataGroupStateMachine newDataStateMachine(
+      int group, PartitionDirectories directories, OpenFileCache files) {
+    return new DataGroupStateMachine(
+        group,
+        context.disk(),
+        directories,
+        files,
+        cluster.mode().partitionListener(group, applyListener.get()),
+        requester -> cluster.locator().otherReplicas(group, requester));
+  }
+
+  @Override
+  public Optional<Shortage> currentShortage(Path directory) {
+    return cluster.spaceMonitor().detectShortage(directory);
+  }
+
+  @Override
+  public void onBrokerFailure(int brokerId) {
+    onFailure.accept(cluster.brokers().get(brokerId - 1));
+  }
+}
