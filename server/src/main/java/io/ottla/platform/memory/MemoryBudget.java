@@ -61,7 +61,8 @@ public record MemoryBudget(
 
   /**
    * Footprint of a queue's state in one partition replica, without unfinished events. A queue that
-   * needs scans counts at least twice.
+   * needs scans counts at least twice. After an hour of deliveries, the measured sizes are 706
+   * bytes, 913 with a filter, and 1,169 with order by key.
    */
   private static final int QUEUE_PARTITION_REPLICA_BYTES = 720;
 

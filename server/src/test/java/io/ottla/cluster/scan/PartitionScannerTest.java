@@ -72,6 +72,25 @@ class PartitionScannerTest {
   }
 
   @Test
+  void backlogIsScannedOnlyAsFarAsBusyWorkersNeed() throws IOException {
+    ScannedPartition busy = new ScannedPartition(1 << 24);
+    for (int i = 0; i < 2000; i++) {
+      busy.publish("k" + i);
+    }
+    busy.open(1, "", true);
+    busy.tickNanos = 100_000_000;
+    busy.apply(0, busy.planScans(true).getFirst());
+    busy.tickNanos = 0;
+    assertThat(busy.take(1, 1)).containsExactly(0L);
+
+    busy.scan();
+
+    assertThat(busy.counts(1).ready()).isBetween(100L, 1000L);
+    assertThat(busy.counts(1).scanOrNone().stalledPartitions()).isZero();
+    assertThat(busy.drain(1)).hasSize(1999);
+  }
+
+  @Test
   void passSkipsTheEventsBetweenAFullQueueAndTheNext() throws IOException {
     for (int i = 0; i < 2000; i++) {
       partition.publish("a");

@@ -2087,11 +2087,11 @@ paths:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [data_loss_not_allowed, topic_exists, queue_exists, incoming_webhook_exists, group_protocol]
         '422':
-          description: A topic cannot have the declared settings
+          description: A topic or queue cannot have the declared settings
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [partitions_cannot_shrink, compression_unavailable, topic_compacted, delay_exceeds_retention]
+              x-codes: [partitions_cannot_shrink, compression_unavailable, topic_compacted, delay_exceeds_retention, invalid_filter]
         '429':
           description: The declared resources exceed a limit
           headers:
@@ -2258,7 +2258,7 @@ paths:
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/TopicNotFound'}
         '409': {$ref: '#/components/responses/QueueConflict'}
-        '422': {$ref: '#/components/responses/TopicCompacted'}
+        '422': {$ref: '#/components/responses/UnusableTopicOrFilter'}
         '429': {$ref: '#/components/responses/TooManyQueues'}
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -2332,7 +2332,7 @@ paths:
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/QueueOrTopicNotFound'}
-        '422': {$ref: '#/components/responses/TopicCompacted'}
+        '422': {$ref: '#/components/responses/UnusableTopicOrFilter'}
         '429': {$ref: '#/components/responses/TooManyQueues'}
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -2737,7 +2737,7 @@ paths:
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/TopicNotFound'}
         '409': {$ref: '#/components/responses/QueueConflict'}
-        '422': {$ref: '#/components/responses/TopicCompacted'}
+        '422': {$ref: '#/components/responses/UnusableTopicOrFilter'}
         '429': {$ref: '#/components/responses/TooManyQueues'}
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -2830,6 +2830,8 @@ paths:
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/QueueNotFound'}
+        '422': {$ref: '#/components/responses/UnusableTopicOrFilter'}
+        '429': {$ref: '#/components/responses/TooManyQueues'}
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
@@ -4037,12 +4039,14 @@ components:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
           x-codes: [delay_exceeds_retention]
-    TopicCompacted:
-      description: '`topic_compacted`: queues do not support compacted topics, because compaction could remove undelivered events'
+    UnusableTopicOrFilter:
+      description: |
+        `topic_compacted`: queues do not support compacted topics, because compaction could remove undelivered events.
+        `invalid_filter`: the filter is malformed or unsupported; see `column`.
       content:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
-          x-codes: [topic_compacted]
+          x-codes: [topic_compacted, invalid_filter]
     TooManyQueues:
       description: '`too_many_queues`: the limit on queues, on their partitions or on the topics of one queue is reached'
       content:
