@@ -156,6 +156,7 @@ class IncomingWebhooksTest {
   }
 
   @Test
+  @Tag("slow")
   void stalledAnonymousBodiesLeaveMemoryForProducers() throws Exception {
     byte[] start =
         "POST /ingest/none HTTP/1.1\r\nHost: localhost\r\nContent-Length: 4194304\r\n\r\n"

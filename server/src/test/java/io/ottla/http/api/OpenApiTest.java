@@ -111,7 +111,10 @@ class OpenApiTest {
     for (Operation operation : api.operations()) {
       for (ApiRequest example : generator.examples(operation)) {
         for (Mutation mutation : generator.mutations(example)) {
-          RawResponse response = send(mutation.request());
+          RawResponse response = exchange(mutation.request());
+          for (String violation : validator.validate(operation, response)) {
+            violations.add(violation + ": " + mutation + "\n  " + response);
+          }
           sent++;
           boolean conforms =
               mutation.kind() == Kind.ALLOWED
@@ -220,6 +223,14 @@ class OpenApiTest {
 
   /** Sends a request and asserts that the response conforms to the description. */
   private static RawResponse send(ApiRequest request) throws IOException {
+    RawResponse response = exchange(request);
+    assertThat(validator.validate(request.operation(), response))
+        .as("%s returned %s", request, response)
+        .isEmpty();
+    return response;
+  }
+
+  private static RawResponse exchange(ApiRequest request) throws IOException {
     Optional<RawResponse> response = Optional.empty();
     if (connection != null) {
       connection.send(request.bytes("127.0.0.1"));
@@ -238,9 +249,7 @@ class OpenApiTest {
       connection.close();
       connection = null;
     }
-    assertThat(validator.validate(request.operation(), response.get()))
-        .as("%s returned %s", request, response.get())
-        .isEmpty();
+
     return response.get();
   }
 }

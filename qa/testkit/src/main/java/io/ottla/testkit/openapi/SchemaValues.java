@@ -34,6 +34,11 @@ final class SchemaValues {
     List<JsonNode> values = new ArrayList<>();
     schema.path("enum").forEach(values::add);
     schema.path("examples").forEach(values::add);
+    if (!schema.has("type")) {
+      for (String keyword : List.of("anyOf", "oneOf")) {
+        schema.path(keyword).forEach(alternative -> values.addAll(allowed(alternative)));
+      }
+    }
     if (!values.isEmpty()) {
       return values;
     }
@@ -157,7 +162,10 @@ final class SchemaValues {
       if (schema.has("maximum")) {
         numbers.add(Long.toString(schema.get("maximum").asLong() + 1));
       }
-      numbers.add("9".repeat(40));
+      // Where a string is allowed too, a number may be used as text.
+      if (!types.containsAll(Set.of("string", "number"))) {
+        numbers.add("9".repeat(40));
+      }
     }
     return numbers;
   }

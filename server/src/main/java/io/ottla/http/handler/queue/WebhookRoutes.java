@@ -339,7 +339,7 @@ public final class WebhookRoutes {
     Optional<String> topic = fields.text("topic");
     OptionalInt number = fields.partition();
     if (topic.isPresent() && queue.partition(topic.get(), 0).isEmpty()) {
-      throw fields.invalid("topic", "must be one of the webhook's topics");
+      throw fields.invalid("topic", "is not a topic of this webhook");
     }
     ServedQueue selected =
         queue

@@ -2829,7 +2829,7 @@ paths:
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
-        '404': {$ref: '#/components/responses/QueueNotFound'}
+        '404': {$ref: '#/components/responses/QueueOrTopicNotFound'}
         '422': {$ref: '#/components/responses/UnusableTopicOrFilter'}
         '429': {$ref: '#/components/responses/TooManyQueues'}
         '500': {$ref: '#/components/responses/ServerError'}
@@ -6019,7 +6019,7 @@ components:
           description: All headers to add to each request, with at most 4,096 characters in total
           type: [object, 'null']
           maxProperties: 20
-          additionalProperties: {type: string}
+          additionalProperties: {type: [string, number, boolean]}
         forward_headers: {description: The event headers to send as request headers, type: [array, 'null'], maxItems: 20, items: {type: string}}
         ca_certificate: {description: PEM certificates to trust instead of the public CAs; empty for none, type: [string, 'null'], maxLength: 8192}
         restricted:
@@ -6047,7 +6047,7 @@ components:
           description: All headers to add to each request, with at most 4,096 characters in total
           type: [object, 'null']
           maxProperties: 20
-          additionalProperties: {type: string}
+          additionalProperties: {type: [string, number, boolean]}
         forward_headers: {description: The event headers to send as request headers, type: [array, 'null'], maxItems: 20, items: {type: string}}
         ca_certificate: {description: PEM certificates to trust instead of the public CAs; empty for none, type: [string, 'null'], maxLength: 8192}
         restricted:
