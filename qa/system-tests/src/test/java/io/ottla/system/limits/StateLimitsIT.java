@@ -41,6 +41,8 @@ import tools.jackson.databind.JsonNode;
  * the server while all kinds are full, and then frees each kind. The tests build on each other.
  *
  * <p>An outbox drains by itself, so it is full only while concurrent transactions keep arriving.
+ *
+ * <p>To fill only some kinds, set {@code ottla.kinds} to a regular expression.
  */
 @Tag("slow")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
@@ -91,6 +93,7 @@ class StateLimitsIT {
   List<StateKind> kinds() {
     return Stream.concat(FILLED_FIRST.stream(), List.of(StateKind.values()).reversed().stream())
         .distinct()
+        .filter(kind -> kind.name().matches(System.getProperty("ottla.kinds", ".*")))
         .toList();
   }
 
