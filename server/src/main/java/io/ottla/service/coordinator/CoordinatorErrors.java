@@ -67,17 +67,20 @@ public final class CoordinatorErrors {
               ErrorCode.ASSIGNMENT_TOO_LARGE,
               "the assignment would exceed the partition limit per consumer; subscribe to fewer"
                   + " topics, or start other members of the group first");
-      case GroupError.FilterDiffers(String memberId) ->
-          ServiceError.of(
-                  ErrorCode.FILTER_DIFFERS,
-                  "the filter differs from that of consumer "
-                      + memberId
-                      + "; the members of a group share their offsets, so use the same filter"
-                      + " or another group, or delete that consumer")
-              .inField("filter");
+      case GroupError.FilterDiffers(String memberId) -> filterDiffers(memberId);
       case GroupError.GroupActive() ->
           ServiceError.of(ErrorCode.GROUP_ACTIVE, "the group has active members");
     };
+  }
+
+  private static ServiceError filterDiffers(String memberId) {
+    return ServiceError.of(
+            ErrorCode.FILTER_DIFFERS,
+            "the filter differs from that of consumer "
+                + memberId
+                + "; the members of a group share their offsets, so use the same filter"
+                + " or another group, or delete that consumer")
+        .inField("filter");
   }
 
   /** Returns the retriable error for a failure of {@link ServingCluster#awaitCurrentView}. */

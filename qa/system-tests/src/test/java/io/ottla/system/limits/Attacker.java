@@ -128,10 +128,7 @@ final class Attacker implements AutoCloseable {
           new Attack(this::widenQueue, 4)
               .rejectedWith("too_many_queues")
               .freedBy(() -> delete(queuePath(0)));
-      case INCOMING_WEBHOOKS ->
-          new Attack(this::createIncomingWebhook, 16)
-              .rejectedWith("too_many_incoming_webhooks")
-              .freedBy(() -> delete("/incoming-webhook/" + padded("incoming-0", "x")));
+      case INCOMING_WEBHOOKS -> attackOnIncomingWebhooks();
       case HTTP_PRODUCER_STATE ->
           new Attack(this::publishWithSequence, 16)
               .rejectedWith("too_many_producers")
@@ -156,19 +153,31 @@ final class Attacker implements AutoCloseable {
               .freedBy(() -> delete("/transactional-id?prefix=attacker-"));
       case TRANSACTION_FENCES ->
           new Attack(kafka((producer, number) -> abort(producer, number, DATA_GROUPS)), 128);
-      case OPEN_TRANSACTIONS ->
-          new Attack(kafka(Attacker::beginTransaction), 32)
-              .rejectedWith("COORDINATOR_LOAD_IN_PROGRESS")
-              .freedBy(() -> abortTransactions("open"));
-      case PENDING_OFFSETS ->
-          new Attack(kafka(Attacker::sendOffset), 24)
-              .rejectedWith("COORDINATOR_LOAD_IN_PROGRESS")
-              .freedBy(() -> abortTransactions("pending"));
+      case OPEN_TRANSACTIONS -> attackOnOpenTransactions();
+      case PENDING_OFFSETS -> attackOnPendingOffsets();
       case TRANSACTION_OUTBOX ->
           new Attack(_ -> commitLargeTransaction(), 2).rejectedWith("too_many_transactions");
       case IDEMPOTENCY_KEYS -> new Attack(this::commitWithKey, 1024);
       case WEBHOOK_ATTEMPTS -> new Attack(attemptLogs::grow, 1);
     };
+  }
+
+  private Attack attackOnIncomingWebhooks() {
+    return new Attack(this::createIncomingWebhook, 16)
+        .rejectedWith("too_many_incoming_webhooks")
+        .freedBy(() -> delete("/incoming-webhook/" + padded("incoming-0", "x")));
+  }
+
+  private Attack attackOnOpenTransactions() {
+    return new Attack(kafka(Attacker::beginTransaction), 32)
+        .rejectedWith("COORDINATOR_LOAD_IN_PROGRESS")
+        .freedBy(() -> abortTransactions("open"));
+  }
+
+  private Attack attackOnPendingOffsets() {
+    return new Attack(kafka(Attacker::sendOffset), 24)
+        .rejectedWith("COORDINATOR_LOAD_IN_PROGRESS")
+        .freedBy(() -> abortTransactions("pending"));
   }
 
   /** Returns a step that aborts a transaction in many partitions. Aborted ranges have no limit. */

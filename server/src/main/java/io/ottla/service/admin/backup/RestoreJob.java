@@ -361,11 +361,17 @@ final class RestoreJob implements BackupVisitor, AutoCloseable {
           new MetadataCommand.FinishRestore(
               topicIds, request.replaysQueues() ? Map.of() : endOffsets));
     }
+    return reportCompletion(published, skippedTopics, groups);
+  }
+
+  private RestoreBackup.RestoreResult reportCompletion(
+      List<Topic> published, List<String> skippedTopics, long groups) {
+    List<String> topicNames = published.stream().map(Topic::name).toList();
     Cluster cluster = target().cluster();
     ClusterView view = cluster.view();
     List<String> existingQueues =
         view.queues().stream()
-            .filter(queue -> queue.topics().stream().anyMatch(endOffsets::containsKey))
+            .filter(queue -> queue.topics().stream().anyMatch(topicNames::contains))
             .map(Queue::name)
             .toList();
     LOG.info(
@@ -386,7 +392,7 @@ final class RestoreJob implements BackupVisitor, AutoCloseable {
     }
     return new RestoreBackup.RestoreResult(
         cluster.name(),
-        published.stream().map(Topic::name).toList(),
+        topicNames,
         groups,
         skippedTopics,
         existingQueues,
