@@ -13,7 +13,6 @@ import org.jspecify.annotations.Nullable;
  * @param cluster the cluster name
  * @param owner the owner, such as {@code token:shop}
  * @param topics the topics that the queue reads
- * @param state {@code paused}, {@code blocked} (see {@code blockedBy}) or {@code open}
  * @param status the queue's health, such as {@code ok}, {@code failing} or {@code no_workers}; see
  *     {@code docs/jobs.md}. A server of an earlier version reports none, which gives {@code
  *     unknown}
@@ -43,7 +42,6 @@ public record QueueDescription(
     String cluster,
     String owner,
     List<String> topics,
-    String state,
     String status,
     @Nullable String filter,
     String ordered,
@@ -135,13 +133,11 @@ public record QueueDescription(
   }
 
   static QueueDescription of(Fields fields) {
-    List<BlockingEvent> blockedBy = fields.objects("blocked_by", BlockingEvent::of);
     return new QueueDescription(
         fields.text("name"),
         fields.text("cluster"),
         fields.text("owner"),
         fields.texts("topics"),
-        fields.flag("paused") ? "paused" : blockedBy.isEmpty() ? "open" : "blocked",
         Objects.requireNonNullElse(fields.optionalText("status"), "unknown"),
         fields.optionalText("filter"),
         String.valueOf(fields.members().getOrDefault("ordered", false)),
@@ -160,7 +156,7 @@ public record QueueDescription(
         fields.number("expired"),
         fields.number("dropped"),
         fields.objects("recent_failures", Failure::of),
-        blockedBy,
+        fields.objects("blocked_by", BlockingEvent::of),
         fields.objects("blocked_keys", BlockedKey::of),
         fields.json());
   }
