@@ -114,6 +114,20 @@ public final class OttlaProducer implements AutoCloseable {
    * @throws IllegalArgumentException if the id is malformed
    */
   public boolean sendTransaction(List<ProducerRecord> records, @Nullable String id) {
+    return sendTransaction(records, id, Map.of());
+  }
+
+  /**
+   * Like {@link #sendTransaction(List, String)}, with a trace context. Unlike the records' own
+   * headers, it may differ when an id is sent again.
+   *
+   * @param records the records
+   * @param id the idempotency key, or null
+   * @param traceContext see {@link ProducerRecord#withTraceContext}; malformed values are dropped
+   * @return whether an earlier request had already committed the transaction
+   */
+  public boolean sendTransaction(
+      List<ProducerRecord> records, @Nullable String id, Map<String, String> traceContext) {
     String key = id == null ? UUID.randomUUID().toString() : id;
     if (!key.matches("[ -~]{1,256}")) {
       throw new IllegalArgumentException("id must have 1 to 256 printable ASCII characters");
@@ -121,6 +135,12 @@ public final class OttlaProducer implements AutoCloseable {
     List<byte[]> events = records.stream().map(ProducerRecord::toJson).toList();
     Request request =
         Transactions.request(config.cluster, Map.of(), events).header("Idempotency-Key", key);
+    for (String name : List.of("traceparent", "tracestate")) {
+      String value = traceContext.getOrDefault(name, "");
+      if (value.matches("[ -~]{1,512}")) {
+        request.header(name, value);
+      }
+    }
     return Transactions.commit(transport, request, config.deliveryTimeout);
   }
 

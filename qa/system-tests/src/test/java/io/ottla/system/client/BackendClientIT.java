@@ -133,11 +133,11 @@ class BackendClientIT {
   }
 
   @Test
-  void transactionWithIdIsStoredOnce() {
+  void transactionWithIdIsStoredOnceDespiteAnotherTrace() {
     var trace = Map.of("traceparent", "00-" + "1".repeat(32) + "-" + "2".repeat(16) + "-01");
-    var records = List.of(ProducerRecord.ofJson(name, null, "1").withTraceContext(trace));
+    var records = List.of(ProducerRecord.ofJson(name, null, "1"));
 
-    producer.sendTransaction(records, name);
+    producer.sendTransaction(records, name, trace);
 
     assertThat(producer.sendTransaction(records, name)).isTrue();
     await().atMost(TIMEOUT).until(() -> !stored().isEmpty());
