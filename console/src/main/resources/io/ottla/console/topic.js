@@ -41,7 +41,7 @@ export function Topic({ cluster, name, tab = '' }) {
 function StorageSummary({ cluster, name }) {
   const topic = useLive((signal) => get(pathOf('topic', name), { cluster }, signal), [], 30_000).value;
   const size = topic?.partitions.reduce((sum, partition) => sum + sizeOf(partition), 0);
-  return topic && h('span', { class: 'muted' }, `${bytes(size)} in ${pluralize(topic.num_partitions, 'partition')} · Retention: ${retentionOf(topic)} ·`);
+  return topic && h('span', { class: 'muted minor' }, `${bytes(size)} in ${pluralize(topic.num_partitions, 'partition')} · Retention: ${retentionOf(topic)} ·`);
 }
 
 /** Returns a replica's lag behind the partition leader, in events; null if the replica is offline. */
