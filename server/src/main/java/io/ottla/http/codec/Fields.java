@@ -181,6 +181,14 @@ public final class Fields {
     return OptionalLong.of(number);
   }
 
+  /** Returns the {@code id} field that selects a published event, or empty if it is absent. */
+  public Optional<String> eventId() throws InvalidJsonException {
+    if (hasText("id", "")) {
+      throw invalid("id", "must not be empty");
+    }
+    return text("id");
+  }
+
   /** Returns the {@code partition} field, or empty if it is absent. */
   public OptionalInt partition() throws InvalidJsonException {
     return integer("partition", 0, MAX_PARTITION);

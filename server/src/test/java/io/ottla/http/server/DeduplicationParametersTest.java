@@ -32,6 +32,8 @@ class DeduplicationParametersTest {
           "application/json",
           MediaType.NDJSON,
           "application/x-ndjson",
+          MediaType.CLOUD_EVENTS,
+          "application/cloudevents+json",
           MediaType.BYTES,
           "application/octet-stream");
   private static final List<String> HEADERS =
@@ -56,6 +58,9 @@ class DeduplicationParametersTest {
         List<Callable<Void>> probes = new ArrayList<>();
         for (Route route : deployment.routes()) {
           for (MediaType type : route.handlers().keySet()) {
+            if (type == MediaType.ANY) {
+              continue; // a provider chooses its own headers, and id_from selects among them
+            }
             probes.add(
                 () -> {
                   probe(server.port(), route, type);

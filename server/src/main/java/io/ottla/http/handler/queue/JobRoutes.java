@@ -104,26 +104,29 @@ public final class JobRoutes {
   }
 
   private Reply describe(Request request) throws InvalidJsonException, ProblemException {
-    List<Job> jobs = select(request, request.fields(SELECTOR_FIELDS), CONSUME);
+    Fields fields = request.fields(SELECTOR_FIELDS);
+    List<Job> jobs = select(request, fields, parseSelector(fields), CONSUME);
     JsonBuffer out = new JsonBuffer(512).raw('{');
     writeJobs(out, jobs, true);
     return Reply.json(200, out.raw('}'));
   }
 
   private Reply cancel(Request request) throws InvalidJsonException, ProblemException {
-    List<Job> selected = select(request, request.fields(SELECTOR_FIELDS), MANAGE_QUEUE);
+    Fields fields = request.fields(SELECTOR_FIELDS);
+    List<Job> selected = select(request, fields, parseSelector(fields), MANAGE_QUEUE);
     List<Job> jobs = orProblem(services.jobs().cancel(selected));
     return Reply.json(200, new CancelledJson(jobs.stream().map(JobPositionJson::of).toList()));
   }
 
   private Reply reschedule(Request request) throws InvalidJsonException, ProblemException {
     Fields fields = request.fields(RESCHEDULE_FIELDS);
+    Selector selector = parseSelector(fields);
     OptionalLong delayMs = fields.longInteger("delay_ms", 0, Event.MAX_DELAY_MS);
     OptionalLong dueAtMs = fields.longInteger("due_at_ms", 0, Long.MAX_VALUE);
     if (delayMs.isPresent() == dueAtMs.isPresent()) {
       throw fields.invalid("delay_ms", "or due_at_ms is required, but not both; 0 means now");
     }
-    List<Job> selected = select(request, fields, MANAGE_QUEUE);
+    List<Job> selected = select(request, fields, selector, MANAGE_QUEUE);
     long nowMs = selected.getFirst().event().partition().cluster().clock().millis();
     long dueMs = Math.max(nowMs, dueAtMs.orElse(nowMs + delayMs.orElse(0)));
     if (dueMs - nowMs > Event.MAX_DELAY_MS) {
@@ -137,11 +140,10 @@ public final class JobRoutes {
             jobs.stream().map(JobPositionJson::of).toList(), Instant.ofEpochMilli(dueMs)));
   }
 
-  private List<Job> select(Request request, Fields fields, Action action)
+  private List<Job> select(Request request, Fields fields, Selector selector, Action action)
       throws InvalidJsonException, ProblemException {
     Optional<String> topic = fields.text("topic");
     OptionalInt number = fields.partition();
-    Selector selector = parseSelector(fields);
     ServedQueue queue = findQueue(request, fields, action);
     if (topic.isPresent()) {
       queue = queue.filtered(partition -> partition.topic().name().equals(topic.get()));
@@ -160,7 +162,7 @@ public final class JobRoutes {
   }
 
   private static Selector parseSelector(Fields fields) throws InvalidJsonException {
-    Optional<String> id = fields.text("id");
+    Optional<String> id = fields.eventId();
     OptionalLong offset = fields.longInteger("offset", 0, Long.MAX_VALUE);
     if (id.isPresent() == offset.isPresent()) {
       throw fields.invalid("id", "or offset is required, but not both");

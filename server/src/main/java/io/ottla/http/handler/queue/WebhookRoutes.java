@@ -328,7 +328,7 @@ public final class WebhookRoutes {
     return new AttemptQuery(
         outcome.map("succeeded"::equals),
         fields.longInteger("offset", 0, Long.MAX_VALUE),
-        fields.text("id"),
+        fields.eventId(),
         after.map(HexFormat::fromHexDigitsToLong).orElse(Long.MAX_VALUE),
         fields.integer("limit", 1, AttemptQuery.MAX_LIMIT).orElse(DEFAULT_ATTEMPTS_PER_PAGE));
   }
