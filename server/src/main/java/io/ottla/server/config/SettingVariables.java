@@ -31,6 +31,10 @@ final class SettingVariables {
           "OTTLA_PARTITION",
           "OTTLA_OFFSET",
           "OTTLA_UID",
+          "OTTLA_TIMESTAMP",
+          "OTTLA_KEY",
+          "OTTLA_ID",
+          "OTTLA_HEADERS",
           "OTTLA_DELIVERY");
 
   /**

@@ -148,7 +148,7 @@ class NodesTest {
             JsonNode audit = nodes.api(node).get("/audit?outcome=changed&max_entries=1").ok(200);
             assertThat(audit.get("node").asInt()).isEqualTo(controller);
             assertThat(audit.get("entries").get(0).get("fields").asString())
-                .isEqualTo("{\"name\":\"a?b\"}");
+                .isEqualTo("{\"name\":\"a\\u0020b\"}");
           }
         });
   }
