@@ -5,7 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.ottla.cluster.append.Event;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.Utf8;
+import io.ottla.http.wire.head.MediaType;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.service.webhook.ContentTypes;
 import io.ottla.storage.record.Header;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -79,6 +81,7 @@ record CloudEvent(Map<String, String> attributes, @Nullable ByteBuffer data) {
     if (!"1.0".equals(attributes.get("specversion"))) {
       throw invalid("specversion", "must be 1.0");
     }
+    validateContentType();
     // A consumer's SDK would fail on these values, and could not read past the event.
     for (Map.Entry<String, String> attribute : attributes.entrySet()) {
       if (!hasValidType(attribute.getKey(), attribute.getValue())) {
@@ -86,6 +89,20 @@ record CloudEvent(Map<String, String> attributes, @Nullable ByteBuffer data) {
             attribute.getKey(),
             attribute.getKey().equals("time") ? "must be an RFC 3339 timestamp" : "must be a URI");
       }
+    }
+  }
+
+  private void validateContentType() throws InvalidJsonException {
+    String contentType = attributes.get(CONTENT_TYPE);
+    if (contentType == null) {
+      return;
+    }
+    if (!ContentTypes.isMediaType(contentType)) {
+      throw invalid(CONTENT_TYPE, "must be a media type, such as application/json");
+    }
+    // This type indicates the structured mode, so SDKs would take the attributes from the data.
+    if (MediaType.isCloudEventFormat(contentType)) {
+      throw invalid(CONTENT_TYPE, "must not be an event format; use application/json");
     }
   }
 

@@ -15,7 +15,7 @@ import tools.jackson.core.ObjectReadContext;
 import tools.jackson.core.json.JsonFactory;
 
 /** Chooses the {@code Content-Type} of a webhook request. Stateless. */
-final class ContentTypes {
+public final class ContentTypes {
   private static final String BINARY = "application/octet-stream";
   private static final JsonFactory JSON =
       JsonFactory.builder().disable(JsonFactory.Feature.CANONICALIZE_PROPERTY_NAMES).build();
@@ -31,6 +31,11 @@ final class ContentTypes {
 
   private ContentTypes() {}
 
+  /** Returns whether the text is a media type that a webhook would send. */
+  public static boolean isMediaType(String text) {
+    return MEDIA_TYPE.matcher(text).matches();
+  }
+
   /**
    * Returns the event's last valid {@code content-type} header, or else a type that fits the body.
    */
@@ -44,7 +49,7 @@ final class ContentTypes {
       byte[] value = header.value();
       if (value != null && header.name().equalsIgnoreCase("content-type")) {
         String type = new String(value, ISO_8859_1);
-        if (MEDIA_TYPE.matcher(type).matches()) {
+        if (isMediaType(type)) {
           return Optional.of(type);
         }
       }

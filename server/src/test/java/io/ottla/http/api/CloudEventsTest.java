@@ -167,6 +167,8 @@ class CloudEventsTest {
             "{$,'time':'now'}",
             "{$,'dataschema':'a b'}",
             "{$,'x':{}}",
+            "{$,'datacontenttype':'json'}",
+            "{$,'data':{},'datacontenttype':'application/cloudevents+json'}",
             "{$,'data_base64':'!'}",
             "{$,'data':1,'data_base64':''}",
             "{$,'data':{},'datacontenttype':'text/xml'}",
