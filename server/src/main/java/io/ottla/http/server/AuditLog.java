@@ -59,6 +59,10 @@ public final class AuditLog {
       @Nullable Principal principal,
       @Nullable Request request,
       int status) {
+    if (head.target().path().startsWith("/ingest/") && (route == null || route.isAnonymous())) {
+      // These paths are public, so anyone could flood the log. Webhooks count their own rejections.
+      return;
+    }
     boolean isDenied = DENIED_STATUSES.contains(status);
     if (isDenied || isChange(route)) {
       AuditEntry entry =

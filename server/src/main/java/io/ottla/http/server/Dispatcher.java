@@ -72,16 +72,12 @@ final class Dispatcher {
       new Permission.AllResources(Action.ADMINISTER);
 
   private static final int MAX_END_USER_BODY_BYTES = 16 * 1024;
-  private static final int ANONYMOUS_MEMORY_PERCENT = 25;
 
   private final HostCheck hostCheck;
   private final AuthenticationFilter authFilter;
   private final SlowClientMonitor slowClients;
   private final MemoryPool requestPool;
-
-  /** The part of {@link #requestPool} that the bodies of anonymous routes may occupy. */
-  private final MemoryPool anonymousPool;
-
+  private final AnonymousBodies anonymousBodies;
   private final int maxBodyBytes;
   private final OpenStreams streams;
   private final StreamingRequestBody.BodyContext bodyContext;
@@ -119,7 +115,7 @@ final class Dispatcher {
     this.authFilter = authFilter;
     this.slowClients = slowClients;
     this.requestPool = requestPool;
-    this.anonymousPool = requestPool.share(ANONYMOUS_MEMORY_PERCENT);
+    this.anonymousBodies = new AnonymousBodies(requestPool);
     this.maxBodyBytes = maxBodyBytes;
     this.streams = streams;
     this.router = new NodeRouter(hostCheck);
@@ -229,12 +225,17 @@ final class Dispatcher {
       counts.recordResponse(exchange.route, reply);
       audit.write(
           request, client, exchange.route, exchange.principal, exchange.request, reply.status());
+      if (exchange.route != null && exchange.route.isAnonymous()) {
+        anonymousBodies.beginTransfer(
+            client, reader); // the body is held until the response is sent
+      }
       return sendResponse(request, client, body, reply, memory);
     } catch (DataReader.InsufficientDataAvailableException e) {
       throw new CloseConnectionException("The client disconnected.", e);
     } catch (InterruptedException e) {
       throw new CloseConnectionException("The server is stopping.", e);
     } finally {
+      anonymousBodies.endTransfer();
       streams.release(client);
       authFilter.onRequestComplete(client);
       inFlight.decrementAndGet();
@@ -449,8 +450,7 @@ final class Dispatcher {
       BodyHandler bodyHandler = selectHandler(found.route(), headers.all(), body);
       if (bodyHandler instanceof BodyHandler.Buffered(RequestHandler _, int maxBytes)
           && body.exists()) {
-        reader.setPool(found.route().isAnonymous() ? anonymousPool : requestPool);
-        reader.read(body, Math.min(maxBytes, maxBodyBytesFor(exchange.principal)));
+        readBody(found.route(), client, exchange, maxBytes);
       }
       markReceived(client);
       Request parsed =
@@ -480,6 +480,16 @@ final class Dispatcher {
     } catch (RuntimeException | Error e) {
       LOG.error("request failed: path={}", RequestErrors.sanitize(request.target().path()), e);
       return RequestErrors.toReply(INTERNAL_ERROR, isProduce, handlerStarted);
+    }
+  }
+
+  private void readBody(Route route, MonitoredClient client, Exchange exchange, int maxRouteBytes)
+      throws ProblemException {
+    int maxBytes = Math.min(maxRouteBytes, maxBodyBytesFor(exchange.principal));
+    if (route.isAnonymous()) {
+      anonymousBodies.read(client, exchange.reader, exchange.body, maxBytes);
+    } else {
+      exchange.reader.read(exchange.body, maxBytes);
     }
   }
 

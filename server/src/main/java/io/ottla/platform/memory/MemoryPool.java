@@ -39,9 +39,13 @@ public final class MemoryPool {
     this.parent = parent;
   }
 
-  /** Returns a pool that reserves from this one, up to a percentage of its capacity. */
-  public MemoryPool share(int percent) {
-    return new MemoryPool(limitBytes / 100 * percent, reclaimer, this);
+  /**
+   * Returns a pool that reserves from this one, up to a percentage of its capacity.
+   *
+   * @param shareReclaimer see {@link #MemoryPool(long, Runnable)}
+   */
+  public MemoryPool share(int percent, Runnable shareReclaimer) {
+    return new MemoryPool(limitBytes / 100 * percent, shareReclaimer, this);
   }
 
   /** Reserves memory without blocking. Returns false and reserves nothing if not enough is free. */

@@ -4,6 +4,7 @@ import static io.ottla.security.authorization.Action.DESCRIBE;
 
 import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.api.AuthorizedTopicResolver;
+import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.Done;
@@ -114,6 +115,29 @@ public final class IncomingWebhooks {
               ErrorCode.CLUSTER_REQUIRED,
               "several clusters have this incoming webhook, so \"cluster\" is required");
     };
+  }
+
+  /**
+   * Returns a webhook's definition after a read barrier. A cached one may have a revoked secret,
+   * because a node that is cut off from the metadata leader can still publish. Waits a few seconds
+   * for an election, and then fails with {@code NO_LEADER}.
+   */
+  public static ServiceResult<WebhookRef> confirm(WebhookRef cached) {
+    ServingCluster cluster = cached.cluster();
+    String name = cached.webhook().name();
+    return LeaderRetry.call(
+        cluster,
+        () -> {
+          if (!cluster.awaitCurrentView()) {
+            return ServiceResult.rejected(
+                ErrorCode.NO_LEADER, "this node cannot confirm that the secret is still valid");
+          }
+          return cluster
+              .view()
+              .incomingWebhook(name)
+              .map(webhook -> ServiceResult.ok(new WebhookRef(cluster, webhook)))
+              .orElseGet(() -> notFound(name));
+        });
   }
 
   private List<WebhookRef> findCached(

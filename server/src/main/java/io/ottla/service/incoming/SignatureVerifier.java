@@ -36,6 +36,7 @@ import javax.crypto.spec.SecretKeySpec;
 public final class SignatureVerifier {
   private static final String ALGORITHM = "HmacSHA256";
   private static final Pattern SECRET = Pattern.compile("[!-~][ -~]{14,254}[!-~]");
+  private static final Pattern VARIABLE = Pattern.compile("\\$\\{\\w+}|^\\$[A-Z][A-Z0-9_]*$");
   private static final Pattern EPOCH_SECONDS = Pattern.compile("[0-9]{1,12}");
 
   private SignatureVerifier() {}
@@ -67,6 +68,10 @@ public final class SignatureVerifier {
     if (!SECRET.matcher(secret).matches()) {
       return Optional.of(
           "must have 16 to 256 printable ASCII characters, and no surrounding spaces");
+    }
+    if (VARIABLE.matcher(secret).find()) {
+      // Everyone who can read the manifest would know this secret.
+      return Optional.of("contains a variable that was not replaced; use envsubst");
     }
     try {
       keyOf(method, secret);

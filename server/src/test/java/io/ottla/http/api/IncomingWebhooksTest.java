@@ -153,27 +153,32 @@ class IncomingWebhooksTest {
         .containsExactlyInAnyOrder(
             "invalid_signature", "topic_not_found", "id_reused", "invalid_request");
     assertThat(describe().toString()).contains("\"topic_exists\":false").doesNotContain("private");
+    assertThat(api.get("/audit").text()).doesNotContain("/ingest/");
   }
 
   @Test
   @Tag("slow")
-  void stalledAnonymousBodiesLeaveMemoryForProducers() throws Exception {
+  void stalledAnonymousBodiesLeaveMemoryForProducersAndProviders() throws Exception {
+    create("password", ",'id_from':'/id'").ok(201);
     byte[] start =
-        "POST /ingest/none HTTP/1.1\r\nHost: localhost\r\nContent-Length: 4194304\r\n\r\n"
+        "POST /ingest/none HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1048576\r\n\r\n"
             .getBytes(UTF_8);
-    // Each connection makes the server allocate 4 MiB. Together they need half of the pool.
-    long count = MemoryBudget.ofThisProcess().requestBytes() / (8 << 20);
+    // Each connection holds 1 MiB, less the initial buffer. Together they fill the anonymous share.
+    long heldBytes = (1 << 20) - 4096;
+    long count = MemoryBudget.ofThisProcess().requestBytes() / 100 * 25 / heldBytes;
     List<Socket> sockets = new ArrayList<>();
     try {
       for (long i = 0; i < count; i++) {
         sockets.add(new Socket(InetAddress.getLoopbackAddress(), DEPLOYMENT.port()));
-        sockets.getLast().getOutputStream().write(Arrays.copyOf(start, 1_100_000));
+        sockets.getLast().getOutputStream().write(Arrays.copyOf(start, 300_000));
       }
+      await().atMost(EmbeddedNodes.TIMEOUT).until(() -> DEPLOYMENT.inFlightRequests() >= count);
 
-      await()
-          .atMost(EmbeddedNodes.TIMEOUT)
-          .until(() -> api.get("/metrics").text().contains("code=\"overloaded\""));
       send("POST", "/events", "{'topic':'$','value':'" + "x".repeat(900_000) + "'}").ok(201);
+      // A stalled client is disconnected only once the server has read enough to fill the share.
+      do {
+        deliverWith(SECRET, "x".repeat(1 << 20)).invalid("id_from");
+      } while (DEPLOYMENT.inFlightRequests() >= count);
     } finally {
       for (Socket socket : sockets) {
         socket.close();
@@ -208,6 +213,8 @@ class IncomingWebhooksTest {
     for (String setting :
         List.of(
             "'secret':'short'",
+            "'secret':'\\u0024{STRIPE_WEBHOOK_SECRET}'",
+            "'secret':'\\u0024STRIPE_WEBHOOK_SECRET'",
             "'verification':'stripe'",
             "'verification':'none'",
             "'tolerance_ms':5000",
@@ -267,6 +274,11 @@ class IncomingWebhooksTest {
 
       assertThat(events()).hasSize(1);
       assertThat(describe().toString()).contains("\"accepted\":1,\"repeated\":2,\"rejected\":3");
+
+      nodes.stop(1);
+      nodes.stop(2);
+      assertThat(deliverWith(NEXT_SECRET, "{'id':3}").problem(503, "no_leader").toString())
+          .contains("cannot confirm that the secret is still valid");
     }
   }
 

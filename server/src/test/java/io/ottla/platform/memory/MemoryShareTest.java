@@ -8,7 +8,7 @@ class MemoryShareTest {
   @Test
   void shareIsBoundedByItsOwnLimitAndByItsParent() {
     MemoryPool parent = new MemoryPool(100);
-    MemoryPool share = parent.share(25);
+    MemoryPool share = parent.share(25, () -> {});
 
     assertThat(share.tryReserve(25)).isTrue();
     assertThat(share.tryReserve(1)).isFalse();

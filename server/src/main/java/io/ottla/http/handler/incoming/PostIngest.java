@@ -62,14 +62,14 @@ final class PostIngest implements RequestHandler {
     Problem problem;
     try {
       var provided = new ProviderRequest(request);
-      Optional<String> failure =
-          SignatureVerifier.check(ref.webhook(), provided.signedParts(), webhooks.clock().millis());
-      if (failure.isPresent()) {
-        throw new ProblemException(Problem.of(401, "invalid_signature", failure.get()));
+      verify(ref.webhook(), provided);
+      WebhookRef current = orProblem(IncomingWebhooks.confirm(ref));
+      if (!current.webhook().equals(ref.webhook())) {
+        verify(current.webhook(), provided);
       }
       request.queryFields(QUERY_FIELDS);
-      IngestedJson result = publish(ref, provided.toEvents(ref.webhook().mapping()));
-      webhooks.statistics().recordSuccess(ref.webhook(), result.stored() > 0);
+      IngestedJson result = publish(current, provided.toEvents(current.webhook().mapping()));
+      webhooks.statistics().recordSuccess(current.webhook(), result.stored() > 0);
       return Reply.json(200, result);
     } catch (InvalidJsonException e) {
       problem = Problem.of(e.error());
@@ -80,6 +80,14 @@ final class PostIngest implements RequestHandler {
         .statistics()
         .recordRejection(ref.webhook(), problem.status(), problem.code(), problem.detail());
     throw new ProblemException(problem);
+  }
+
+  private void verify(IncomingWebhook webhook, ProviderRequest request) throws ProblemException {
+    long nowMs = services.incomingWebhooks().clock().millis();
+    Optional<String> failure = SignatureVerifier.check(webhook, request.signedParts(), nowMs);
+    if (failure.isPresent()) {
+      throw new ProblemException(Problem.of(401, "invalid_signature", failure.get()));
+    }
   }
 
   private IngestedJson publish(WebhookRef ref, List<Event> events) throws ProblemException {

@@ -3,6 +3,7 @@ package io.ottla.http.wire.body;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.platform.memory.MemoryPool;
+import java.time.Duration;
 import java.util.Arrays;
 
 /**
@@ -30,17 +31,24 @@ public final class BodyReader implements AutoCloseable {
   private static final byte[] EMPTY = new byte[0];
 
   private MemoryPool memory;
+  private Duration memoryTimeout = Duration.ZERO;
   private byte[] bytes = EMPTY;
   private int lengthBytes;
-  private long reservedBytes;
+  private volatile long reservedBytes;
 
   public BodyReader(MemoryPool memory) {
     this.memory = memory;
   }
 
-  /** Replaces the pool from which memory is reserved. Must be called before {@link #read}. */
-  public void setPool(MemoryPool pool) {
+  /** Makes {@link #read} reserve from another pool, and wait for it up to the given time. */
+  public void setPool(MemoryPool pool, Duration timeout) {
     memory = pool;
+    memoryTimeout = timeout;
+  }
+
+  /** Returns whether the body occupies pool memory. Any thread may call this. */
+  public boolean holdsMemory() {
+    return reservedBytes > 0;
   }
 
   /** Returns the buffer, whose first {@link #lengthBytes} bytes are the body. */
@@ -94,11 +102,11 @@ public final class BodyReader implements AutoCloseable {
     if (contentLength > lengthBytes) {
       newCapacity = (int) Math.min(newCapacity, contentLength);
     }
-    long additionalBytes = Math.max(0, newCapacity - INITIAL_BUFFER_BYTES) - reservedBytes;
-    if (!memory.tryReserve(additionalBytes)) {
+    long neededBytes = Math.max(0, newCapacity - INITIAL_BUFFER_BYTES);
+    if (!memory.reserve(neededBytes - reservedBytes, memoryTimeout)) {
       throw ProblemException.overloaded();
     }
-    reservedBytes += additionalBytes;
+    reservedBytes = neededBytes;
     bytes = Arrays.copyOf(bytes, newCapacity);
   }
 
