@@ -54,6 +54,9 @@ import org.apache.ratis.util.TimeDuration;
  * as the only other member of the group, and as the log appender for that member.
  */
 final class BareReplica implements AutoCloseable {
+  /** The JUnit resource to lock: all replicas name their threads alike, and tests look them up. */
+  static final String THREAD_NAMES = "BareReplica thread names";
+
   static final RaftPeerId SELF = RaftPeerId.valueOf("self");
   static final RaftPeerId PEER = RaftPeerId.valueOf("peer");
 

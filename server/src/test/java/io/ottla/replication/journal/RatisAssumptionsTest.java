@@ -34,12 +34,14 @@ import org.apache.ratis.util.TimeDuration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
  * Tests the undocumented behavior of Ratis that Ottla relies on. After a Ratis upgrade, a failure
  * means that the code named in {@code docs/internals/ratis.md} is no longer correct.
  */
 @ExtendWith(UnpatchedRatis.class)
+@ResourceLock(BareReplica.THREAD_NAMES)
 class RatisAssumptionsTest {
   private final Disk disk = new SystemDisk();
 

@@ -25,11 +25,13 @@ import org.apache.ratis.util.TimeDuration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
  * Tests Ratis with and without the classes of {@code ratis-patch}. If a test of the unpatched
  * library fails after an upgrade, the patch may be unnecessary.
  */
+@ResourceLock(BareReplica.THREAD_NAMES)
 class RatisPatchesTest {
   @Test
   @ExtendWith(UnpatchedRatis.class)

@@ -14,12 +14,14 @@ import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
  * Reproduces the behavior of Ratis that Ottla works around. After a Ratis upgrade, a failure means
  * that the workaround named in {@code docs/internals/ratis.md} may be unnecessary.
  */
 @ExtendWith(UnpatchedRatis.class)
+@ResourceLock(BareReplica.THREAD_NAMES)
 class RatisWorkaroundsTest {
   @Test
   void resentEntryIsAckedBeforeItsFsync(@TempDir Path directory) throws Exception {
