@@ -50,6 +50,7 @@ class MetadataCodecTest {
         new MetadataCommand.FinishRestore(List.of(ID), Map.of("liked", List.of(7L))),
         new MetadataCommand.AbandonRestore(ID),
         new MetadataCommand.ReplaceQueue("q", Optional.empty(), Optional.empty()),
+        new MetadataCommand.ReplaceIncomingWebhook("w", Optional.empty(), Optional.empty()),
         new MetadataCommand.SplitCells(Fixtures.identity(7, 3).split(2, 200)));
   }
 
