@@ -7,6 +7,7 @@ import io.ottla.platform.result.ServiceResult;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A compiled condition on events, in a subset of the <a href="https://cel.dev">Common Expression
@@ -30,9 +31,11 @@ public final class Filter implements EventPredicate {
   private static final int COMPILED_BYTES_PER_CHAR = 168;
 
   private final String text;
-  private final CelRuntime.Program program;
   private final FilterAnalysis analysis;
   private final Map<String, Object> claims;
+
+  /** Null until a restored filter is first evaluated. Racing threads compute equal programs. */
+  private volatile CelRuntime.@Nullable Program program;
 
   /** The result of evaluating a filter. */
   public enum Verdict {
@@ -47,7 +50,7 @@ public final class Filter implements EventPredicate {
 
   Filter(
       String text,
-      CelRuntime.Program program,
+      CelRuntime.@Nullable Program program,
       FilterAnalysis analysis,
       Map<String, Object> claims) {
     this.text = text;
@@ -65,6 +68,14 @@ public final class Filter implements EventPredicate {
    */
   public static ServiceResult<Filter> compile(String text) {
     return FilterCompiler.compileCached(text);
+  }
+
+  /**
+   * Returns a filter that {@link #compile} has accepted before. Most of the compilation is deferred
+   * until its first evaluation, so thousands can be indexed quickly.
+   */
+  public static Filter restore(String text) {
+    return FilterCompiler.restore(text);
   }
 
   /** Like {@link #compile}, for an optional filter. */
@@ -111,7 +122,7 @@ public final class Filter implements EventPredicate {
       return Verdict.ERROR;
     }
     try {
-      Object result = program.eval(variables);
+      Object result = program().eval(variables);
       if (result instanceof Boolean matches) {
         return matches ? Verdict.MATCH : Verdict.NO_MATCH;
       }
@@ -133,6 +144,15 @@ public final class Filter implements EventPredicate {
         .sharedValue()
         .filter(isAffordable)
         .or(() -> event.value(analysis.projection()).filter(isAffordable));
+  }
+
+  private CelRuntime.Program program() {
+    CelRuntime.Program current = program;
+    if (current == null) {
+      current = FilterCompiler.compile(text, false).toOptional().orElseThrow().program();
+      program = current;
+    }
+    return current;
   }
 
   private Optional<Object> resolve(String name, EventContent event, SizedValue value) {

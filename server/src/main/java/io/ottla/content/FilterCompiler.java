@@ -84,6 +84,23 @@ final class FilterCompiler {
     return result;
   }
 
+  /** See {@link Filter#restore}. */
+  static Filter restore(String text) {
+    Filter cached = CACHE.getIfPresent(text);
+    if (cached != null) {
+      return cached;
+    }
+    // The caller may restore thousands in a row.
+    FilterThrottle.yieldIfVirtual();
+    try {
+      CelAbstractSyntaxTree parsed = COMPILER.parse(text).getAst();
+      FilterAnalysis analysis = FilterAnalysis.of(parsed.getExpr(), false);
+      return new Filter(text, null, analysis, Map.of());
+    } catch (CelValidationException | FilterAnalysis.UnsupportedExpressionException e) {
+      throw new IllegalStateException("a stored filter is invalid", e);
+    }
+  }
+
   private static ServiceResult<Filter> compileThrottled(String text) {
     PERMITS.acquireUninterruptibly();
     try {

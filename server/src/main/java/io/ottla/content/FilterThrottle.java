@@ -55,7 +55,7 @@ public final class FilterThrottle {
 
   /** Lets other requests run even if there is only one carrier thread. */
   @SuppressWarnings("ThreadPriorityCheck")
-  private static void yieldIfVirtual() {
+  static void yieldIfVirtual() {
     if (Thread.currentThread().isVirtual()) {
       Thread.yield();
     }

@@ -38,8 +38,7 @@ final class QueueFilters {
     if (previous != null && previous.owner() == scanned.owner() && previous.rules().equals(rules)) {
       return;
     }
-    Filter filter =
-        rules.filter().isEmpty() ? null : COMPILED.get(rules.filter(), QueueFilters::compile);
+    Filter filter = rules.filter().isEmpty() ? null : COMPILED.get(rules.filter(), Filter::restore);
     remove(sourceId);
     CompiledRules queue = new CompiledRules(sourceId, scanned.owner(), rules, filter);
     queueCountByOwner.merge(queue.owner(), 1, Integer::sum);
@@ -49,12 +48,6 @@ final class QueueFilters {
     } else {
       index.put(queue, filter);
     }
-  }
-
-  private static Filter compile(String text) {
-    return Filter.compile(text)
-        .toOptional()
-        .orElseThrow(() -> new IllegalStateException("a queue's stored filter is invalid"));
   }
 
   private void remove(long sourceId) {
