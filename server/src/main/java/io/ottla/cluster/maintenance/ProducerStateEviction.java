@@ -50,13 +50,13 @@ public final class ProducerStateEviction {
   }
 
   private void sweep(DataGroup group, LeaderReplica leader) {
-    if (leader.usage(StateKind.KAFKA_PRODUCER_STATE).exceedsHalf()) {
+    if (leader.producerUsage(StateKind.KAFKA_PRODUCER_STATE).exceedsHalf()) {
       ProducerExpiry.expireKafkaProducers(group, cluster.clock(), KAFKA_IDLE_TIMEOUT);
     }
     var evict =
         new EvictSequences(
             clock.millis() - IDLE_THRESHOLD.toMillis(), SequenceWindow.MIN_SEQUENCES);
-    if (leader.usage(StateKind.HTTP_PRODUCER_STATE).exceedsHalf() && leader.wouldEvict(evict)) {
+    if (leader.producerUsage(StateKind.HTTP_PRODUCER_STATE).exceedsHalf() && leader.wouldEvict(evict)) {
       group.accumulator().submitAndAwait(List.of(evict));
     }
   }

@@ -315,6 +315,16 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     return report.summarize(StateKind.Scope.DATA_GROUP, limits());
   }
 
+  @Override
+  public StateUsage producerUsage(StateKind kind) {
+    UsageReport report = new UsageReport();
+    producers.reportUsage(report);
+    return report.summarize(StateKind.Scope.DATA_GROUP, limits()).stream()
+        .filter(usage -> usage.kind() == kind)
+        .findAny()
+        .orElseThrow();
+  }
+
   List<StateComponent> components() {
     return components;
   }
