@@ -56,7 +56,8 @@ public final class ProducerStateEviction {
     var evict =
         new EvictSequences(
             clock.millis() - IDLE_THRESHOLD.toMillis(), SequenceWindow.MIN_SEQUENCES);
-    if (leader.producerUsage(StateKind.HTTP_PRODUCER_STATE).exceedsHalf() && leader.wouldEvict(evict)) {
+    if (leader.producerUsage(StateKind.HTTP_PRODUCER_STATE).exceedsHalf()
+        && leader.wouldEvict(evict)) {
       group.accumulator().submitAndAwait(List.of(evict));
     }
   }

@@ -14,6 +14,7 @@ import tools.jackson.core.JsonToken;
 import tools.jackson.core.ObjectReadContext;
 import tools.jackson.dataformat.yaml.YAMLFactory;
 import tools.jackson.dataformat.yaml.YAMLParser;
+import tools.jackson.dataformat.yaml.YAMLReadFeature;
 
 /**
  * A node of a YAML document, with its line number. Scalars are kept as written, without type
@@ -78,8 +79,16 @@ public sealed interface YamlNode {
       int line = (int) yaml.substring(0, unprintable.end()).lines().count();
       throw new InvalidYamlException(line, "special characters are not allowed");
     }
-    LoadSettings settings = LoadSettings.builder().setCodePointLimit(MAX_CODE_POINTS).build();
-    YAMLFactory factory = new YAMLFactory().rebuild().loadSettings(settings).build();
+    LoadSettings settings =
+        LoadSettings.builder()
+            .setCodePointLimit(MAX_CODE_POINTS)
+            .setAllowDuplicateKeys(true)
+            .build();
+    YAMLFactory factory =
+        YAMLFactory.builder()
+            .enable(YAMLReadFeature.EMPTY_STRING_AS_NULL)
+            .loadSettings(settings)
+            .build();
     try (var parser =
         (YAMLParser) factory.createParser(ObjectReadContext.empty(), readerOf(yaml))) {
       YamlNode document =

@@ -262,11 +262,13 @@ class OwnershipTest {
 
   @Test
   void webhookAttemptsAreVisibleOnlyWithTheirTopic() throws Exception {
+    // Another test leaves a transaction open in "private", which would hold back the event.
+    server.ok("root", "POST /topic {'name':'audit','partitions':1}");
     server.ok(
         "root",
         "POST /webhook"
-            + " {'name':'team-mixed','topics':['extra','private'],'url':'http://127.0.0.1:1'}");
-    server.ok("root", "POST /events {'topic':'private','value':1,'id':'foreign'}");
+            + " {'name':'team-mixed','topics':['extra','audit'],'url':'http://127.0.0.1:1'}");
+    server.ok("root", "POST /events {'topic':'audit','value':1,'id':'foreign'}");
     String describe = "GET /webhook/team-mixed/attempts";
 
     Awaitility.await()
