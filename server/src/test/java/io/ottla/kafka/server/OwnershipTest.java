@@ -204,14 +204,15 @@ class OwnershipTest {
   @Test
   void onlyOwnerChangesQueueOverHttp() throws Exception {
     server.ok("ada", "POST /queue {'name':'team-jobs','topics':['orders']}");
+    server.ok("ada", "POST /events {'topic':'orders','value':1,'id':'a'}");
     assertForbidden("ada", "PATCH /queue/team-jobs {'topics':['private']}");
 
     for (String request :
         List.of(
             "PATCH /queue/team-jobs {'paused':true}",
-            "PATCH /queue/team-jobs {'topics':['extra']}",
-            "POST /queue/team-jobs/cancel?id=a",
             "POST /queue/team-jobs/reschedule?id=a&delay_ms=0",
+            "POST /queue/team-jobs/cancel?id=a",
+            "PATCH /queue/team-jobs {'topics':['extra']}",
             "POST /queue/team-jobs/redrive",
             "DELETE /queue/team-jobs/dead",
             "DELETE /queue/team-jobs")) {
