@@ -22,6 +22,7 @@ import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
@@ -132,7 +133,8 @@ final class FilterCompiler {
       String text, CelAbstractSyntaxTree parsed, boolean allowsAuth) throws CelValidationException {
     try {
       FilterAnalysis analysis = FilterAnalysis.of(parsed.getExpr(), allowsAuth);
-      CelRuntime.Program program = RUNTIME.createProgram(COMPILER.check(parsed).getAst());
+      CelRuntime.Program program =
+          RUNTIME.createProgram(withDynamicDispatch(COMPILER.check(parsed).getAst()));
       return ServiceResult.ok(new Filter(text, program, analysis, Map.of()));
     } catch (FilterAnalysis.UnsupportedExpressionException e) {
       CelSource source = parsed.getSource();
@@ -144,6 +146,17 @@ final class FilterCompiler {
     } catch (CelEvaluationException e) {
       return invalid(CelSourceLocation.NONE, e.getMessage());
     }
+  }
+
+  /**
+   * Makes each call select its overload by the actual arguments. For an operand such as {@code
+   * value['a']}, cel-java's checker keeps only the first overload that could apply.
+   */
+  private static CelAbstractSyntaxTree withDynamicDispatch(CelAbstractSyntaxTree checked) {
+    var references = new HashMap<>(checked.getReferenceMap());
+    references.values().removeIf(reference -> !reference.overloadIds().isEmpty());
+    return CelAbstractSyntaxTree.newCheckedAst(
+        checked.getExpr(), checked.getSource(), references, checked.getTypeMap());
   }
 
   private static ServiceResult<Filter> invalid(CelSourceLocation location, String reason) {

@@ -52,6 +52,18 @@ class RestoredFilterTest {
                 assertThat(verdicts(Filter.restore(filter.text()))).isEqualTo(verdicts(filter)));
   }
 
+  @Test
+  void indexHasTheVerdictsOfAFieldSelection() {
+    assertThat(
+            List.of(
+                "double(%s) >= 1.0",
+                "int(%s) == 1", "size(%s) > 0", "%s < 2", "2.0 < %s", "'1' in %s"))
+        .allSatisfy(
+            condition ->
+                assertThat(verdicts(Filter.restore(condition.formatted("value['a']"))))
+                    .isEqualTo(verdicts(Filter.restore(condition.formatted("value.a")))));
+  }
+
   private static List<Filter.Verdict> verdicts(Filter filter) {
     return VALUES.stream()
         .map(value -> UTF_8.encode("{\"a\":" + value + "}"))
