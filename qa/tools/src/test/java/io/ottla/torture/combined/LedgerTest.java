@@ -145,7 +145,8 @@ class LedgerTest {
 
     assertThat(ledger.undelivered(ledger.committedJobs()))
         .map(line -> line.substring(0, line.indexOf(' ')))
-        .containsExactly("unordered-queue", "healthy-webhook", "http-group", "kafka-group");
+        .containsExactly(
+            "unordered-queue", "keyed-queue", "healthy-webhook", "http-group", "kafka-group");
   }
 
   @Test
