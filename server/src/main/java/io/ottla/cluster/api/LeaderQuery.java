@@ -24,6 +24,7 @@ import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.producer.SequenceProgress;
 import io.ottla.state.queue.QueueCommand.QueueRules;
 import io.ottla.state.queue.QueueTable.QueueKey;
+import io.ottla.state.queue.ScanTable.ScanProgress;
 import io.ottla.state.transaction.OpenTransactions.FirstWrite;
 import io.ottla.state.transaction.OpenTransactions.OpenTransaction;
 import io.ottla.state.transaction.TransactionalId;
@@ -193,6 +194,17 @@ public sealed interface LeaderQuery<T> extends RpcRequest<T> {
     @Override
     public AdvanceLogStartOffset execute(LeaderReplica leader) {
       return TrimPlanner.nextStep(leader, id, targetOffset);
+    }
+  }
+
+  /**
+   * Fetches the progress of a partition's scan that only the leader has. Requires feature level 2.
+   */
+  @JsonTypeName("unreplicated_scan")
+  record UnreplicatedScan(QueueKey partitionKey) implements LeaderQuery<Optional<ScanProgress>> {
+    @Override
+    public Optional<ScanProgress> execute(LeaderReplica leader) {
+      return leader.queues().scans().unreplicatedProgress(partitionKey);
     }
   }
 

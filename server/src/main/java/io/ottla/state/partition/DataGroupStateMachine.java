@@ -501,6 +501,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     limits.set(newLimits);
     eventIds.enforceLimit();
     attempts.table().enforceLimit();
+    queues.table().onLimitsChanged();
     transactions.enforceLimits();
     return CommandResult.DONE;
   }

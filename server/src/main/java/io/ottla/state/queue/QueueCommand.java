@@ -215,7 +215,7 @@ public sealed interface QueueCommand
   }
 
   default byte[] toBytes() {
-    return QueueTable.encode(
+    return QueueCodec.encode(
         out -> {
           switch (this) {
             case Open open -> {

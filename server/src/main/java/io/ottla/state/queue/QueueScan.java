@@ -178,6 +178,7 @@ final class QueueScan {
     }
     filtered += rescan.remove(fromOffset, endOffset) - admitted.size();
     admit(admitted, nowMs);
+    state.rescheduled.remove(fromOffset, Math.min(endOffset, nextOffset()));
   }
 
   /** Adds matches, which are in offset order, to the queue's unfinished events. */

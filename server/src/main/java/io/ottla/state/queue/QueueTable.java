@@ -13,11 +13,9 @@ import io.ottla.state.queue.QueueCommand.QueueRules;
 import io.ottla.state.queue.QueueState.AckAndTakeResult;
 import io.ottla.storage.record.Delay;
 import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -143,6 +141,17 @@ public final class QueueTable {
     memory.setLimit(limits.get().of(StateKind.QUEUE_STATE));
     if (isSweepDue) {
       List.copyOf(indexes.keySet()).forEach(this::sweep);
+      scans.recheckFull();
+    }
+  }
+
+  /**
+   * Resumes the scans for which new limits have made space, because no further entry may follow.
+   */
+  public synchronized void onLimitsChanged() {
+    // At feature level 1, which has no scans, all builds must adopt a limit with the next entry.
+    if (!scans.isEmpty()) {
+      memory.setLimit(limits.get().of(StateKind.QUEUE_STATE));
       scans.recheckFull();
     }
   }
@@ -506,9 +515,14 @@ public final class QueueTable {
    * @param ranges in offset order, and below the new log start offset
    */
   public synchronized void trimAborted(UUID topicId, int partition, List<AbortedRange> ranges) {
+    long endOffset = ranges.isEmpty() ? 0 : ranges.getLast().end();
     statesOf(new QueueKey(topicId, partition, 0))
         .forEach(
             (key, state) -> {
+              // Scans admit no aborted records, so thousands of queues usually have none left.
+              if (state.scan != null && state.lowestPendingOffset() >= endOffset) {
+                return;
+              }
               memory.release(key, state);
               ranges.forEach(range -> state.trimAborted(indexOf(key), range, nowMs));
               memory.charge(key, state);
@@ -632,7 +646,7 @@ public final class QueueTable {
    * queues and no scheduled events.
    */
   public synchronized byte[] toBytes() {
-    return isEmpty() ? new byte[0] : encode(this::writeTo);
+    return isEmpty() ? new byte[0] : QueueCodec.encode(this::writeTo);
   }
 
   private void writeTo(DataOutputStream out) throws IOException {
@@ -640,11 +654,11 @@ public final class QueueTable {
     out.writeLong(memory.limitBytes);
     out.writeInt(states.size());
     for (var entry : states.entrySet()) {
-      entry.getValue().writeTo(writeKey(entry.getKey(), out));
+      entry.getValue().writeTo(QueueCodec.writeKey(entry.getKey(), out));
     }
     out.writeInt(indexes.size());
     for (var entry : indexes.entrySet()) {
-      entry.getValue().writeTo(writeKey(entry.getKey(), out));
+      entry.getValue().writeTo(QueueCodec.writeKey(entry.getKey(), out));
     }
     scans.writeTo(out);
   }
@@ -658,10 +672,10 @@ public final class QueueTable {
     nowMs = in.readLong();
     memory.limitBytes = in.readLong();
     for (int remaining = in.readInt(); remaining > 0; remaining--) {
-      memory.add(readKey(in), QueueState.readFrom(in));
+      memory.add(QueueCodec.readKey(in), QueueState.readFrom(in));
     }
     for (int remaining = in.readInt(); remaining > 0; remaining--) {
-      indexes.put(readKey(in), DueIndex.readFrom(in));
+      indexes.put(QueueCodec.readKey(in), DueIndex.readFrom(in));
     }
     indexes.forEach((key, index) -> indexUsage.add(key.topicId().toString(), index.heapBytes()));
     scans.readFrom(in);
@@ -669,31 +683,5 @@ public final class QueueTable {
       state.activity.sinceMs = nowMs;
       state.advanceEpoch(nowMs);
     }
-  }
-
-  static DataOutputStream writeKey(QueueKey key, DataOutputStream out) throws IOException {
-    out.writeLong(key.topicId().getMostSignificantBits());
-    out.writeLong(key.topicId().getLeastSignificantBits());
-    out.writeInt(key.partition());
-    out.writeLong(key.sourceId());
-    return out;
-  }
-
-  static QueueKey readKey(DataInputStream in) throws IOException {
-    return new QueueKey(new UUID(in.readLong(), in.readLong()), in.readInt(), in.readLong());
-  }
-
-  interface Encoder {
-    void writeTo(DataOutputStream out) throws IOException;
-  }
-
-  static byte[] encode(Encoder encoder) {
-    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    try {
-      encoder.writeTo(new DataOutputStream(bytes));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-    return bytes.toByteArray();
   }
 }

@@ -113,6 +113,14 @@ public final class ScanTable {
       List<Request> detached,
       Optional<Request> rescan) {}
 
+  /** Offsets in which the leader found no match for any queue that was attached at a revision. */
+  public record ScanProgress(long revision, long fromOffset, long endOffset) {
+    /** Returns the command that replicates this progress. */
+    public Scan toCommand() {
+      return new Scan(revision, Scan.Scope.SHARED, fromOffset, endOffset, List.of());
+    }
+  }
+
   ScanTable(Object lock, NavigableMap<QueueKey, QueueState> states, QueueMemory memory) {
     this.lock = lock;
     this.states = states;
@@ -227,6 +235,20 @@ public final class ScanTable {
       if (partition != null && partition.lastAttachRevision <= revision) {
         partition.examinedOffset = endOffset;
       }
+    }
+  }
+
+  /**
+   * Returns what {@link #markExamined} has recorded beyond the replicated position, if anything.
+   */
+  public Optional<ScanProgress> unreplicatedProgress(QueueKey partitionKey) {
+    synchronized (lock) {
+      return Optional.ofNullable(partitions.get(partitionKey))
+          .filter(partition -> partition.examinedOffset > partition.nextOffset)
+          .map(
+              partition ->
+                  new ScanProgress(
+                      partition.revision, partition.nextOffset, partition.examinedOffset));
     }
   }
 
@@ -406,7 +428,7 @@ public final class ScanTable {
     }
     out.writeInt(partitions.size());
     for (var entry : partitions.entrySet()) {
-      QueueTable.writeKey(entry.getKey(), out);
+      QueueCodec.writeKey(entry.getKey(), out);
       out.writeLong(entry.getValue().nextOffset);
       out.writeLong(entry.getValue().revision);
       out.writeLong(entry.getValue().lastAttachRevision);
@@ -415,7 +437,7 @@ public final class ScanTable {
         states.values().stream().map(state -> state.scan).filter(Objects::nonNull).toList();
     out.writeInt(queues.size());
     for (QueueScan queue : queues) {
-      queue.writeTo(QueueTable.writeKey(queue.key(), out));
+      queue.writeTo(QueueCodec.writeKey(queue.key(), out));
     }
   }
 
@@ -425,7 +447,7 @@ public final class ScanTable {
       return;
     }
     for (int remaining = in.readInt(); remaining > 0; remaining--) {
-      QueueKey key = QueueTable.readKey(in);
+      QueueKey key = QueueCodec.readKey(in);
       PartitionScan partition = new PartitionScan(key.topicId(), key.partition());
       partition.nextOffset = in.readLong();
       partition.revision = in.readLong();
@@ -433,7 +455,7 @@ public final class ScanTable {
       partitions.put(key, partition);
     }
     for (int remaining = in.readInt(); remaining > 0; remaining--) {
-      QueueKey key = QueueTable.readKey(in);
+      QueueKey key = QueueCodec.readKey(in);
       QueueState state = Objects.requireNonNull(states.get(key));
       PartitionScan partition = Objects.requireNonNull(partitions.get(key.withSource(0)));
       QueueScan queue = QueueScan.readFrom(in, state, partition, key.sourceId());

@@ -75,6 +75,7 @@ class LargestMessagesTest {
         """);
     add(MessageShape.of().withBuffers(MAX_BATCH_BYTES), "read_partition segment_batch");
     add(MessageShape.of(IdWindow.Snapshot.IDS_PER_CHUNK), "event_ids");
+    add(MessageShape.of(), "unreplicated_scan");
     add(MessageShape.of(EVENTS_WITH_IDS), "find_event_ids");
     add(MessageShape.of(Topic.MAX_PARTITIONS), "topic_configs");
     add(MessageShape.of(LIMITS.of(StateKind.QUEUE_PARTITIONS) / 3), "webhook_attempts");

@@ -3,9 +3,11 @@ package io.ottla.cluster.scan;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.state.queue.AbortedRange;
 import io.ottla.state.queue.QueueCommand;
 import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueState;
+import io.ottla.state.queue.Resend;
 import io.ottla.state.queue.Scan;
 import io.ottla.state.queue.ScanRules;
 import io.ottla.state.queue.ScanView.BlockedKey;
@@ -218,5 +220,53 @@ class PartitionScannerTest {
     partition.scan();
 
     assertThat(partition.take(1, 1)).containsExactly(0L);
+  }
+
+  @Test
+  void higherLimitEndsAStallWithoutAFurtherEntry() throws IOException {
+    partition.open(1, "", true);
+    for (int i = 0; i < 500; i++) {
+      partition.schedule("k" + i, partition.nowMs + 60_000);
+    }
+    partition.publish("now");
+    assertThat(partition.drain(1)).isEmpty();
+
+    partition.setLimit(100 * LIMIT_BYTES);
+    partition.scan();
+
+    assertThat(partition.counts(1).ready()).isOne();
+  }
+
+  @Test
+  void abortedRangesAreAppliedOnlyToQueuesThatHaveNotPassedThem() throws IOException {
+    partition.open(1, "key == 'a'", false);
+    partition.publish("a", "aborted");
+    partition.scan();
+    partition.ack(1, AckType.REJECT, partition.take(1, 1).getFirst());
+    partition.open(2, "key == 'a'", false);
+
+    partition.trimAborted(new AbortedRange(1, 2));
+    assertThat(partition.counts(1).dead()).isOne();
+    partition.trim(2);
+
+    assertThat(partition.counts(1).expired()).isOne();
+    assertThat(partition.counts(2).expired()).isOne();
+    assertThat(partition.counts(2).aborted()).isOne();
+  }
+
+  @Test
+  void newDueTimeIsForgottenWhenItsJobIsFilteredOut() throws IOException {
+    partition.open(1, "key == 'a'", false);
+    partition.publish("a");
+    assertThat(partition.drain(1)).containsExactly(0L);
+    partition.apply(1, new Resend(List.of(0L)));
+    partition.apply(1, new QueueCommand.ChangeJob(0, partition.nowMs + 60_000, 0));
+    partition.open(1, "key == 'b'", false);
+    partition.scan();
+
+    partition.open(1, "key == 'a'", false);
+    partition.apply(1, new Resend(List.of(0L)));
+
+    assertThat(partition.drain(1)).containsExactly(0L);
   }
 }

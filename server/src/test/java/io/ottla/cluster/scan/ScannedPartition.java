@@ -9,6 +9,7 @@ import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionRead;
 import io.ottla.state.partition.PartitionReader;
+import io.ottla.state.queue.AbortedRange;
 import io.ottla.state.queue.DeliveryRange;
 import io.ottla.state.queue.QueueCommand;
 import io.ottla.state.queue.QueueCommand.Ack;
@@ -66,7 +67,7 @@ final class ScannedPartition {
 
   int readCount;
 
-  private final StateLimits limits;
+  private StateLimits limits;
   private long clockNanos;
   private QueueTable leader;
   private QueueTable follower;
@@ -161,6 +162,17 @@ final class ScannedPartition {
       scan();
     }
     return delivered;
+  }
+
+  void setLimit(long limitBytes) {
+    limits = limits.with(StateKind.QUEUE_STATE, limitBytes);
+    leader.onLimitsChanged();
+    follower.onLimitsChanged();
+  }
+
+  void trimAborted(AbortedRange range) {
+    leader.trimAborted(ID.topicId(), ID.partition(), List.of(range));
+    follower.trimAborted(ID.topicId(), ID.partition(), List.of(range));
   }
 
   void trim(long offset) {

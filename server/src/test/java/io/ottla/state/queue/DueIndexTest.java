@@ -30,7 +30,7 @@ class DueIndexTest {
       long dueByMs = random.nextInt(1000);
       index.removeIf(dueByMs, entry -> entry.offset() % 7 != 0);
       model.removeIf(entry -> entry.dueMs() <= dueByMs && entry.offset() % 7 != 0);
-      byte[] checkpoint = QueueTable.encode(index::writeTo);
+      byte[] checkpoint = QueueCodec.encode(index::writeTo);
       index = DueIndex.readFrom(new DataInputStream(new ByteArrayInputStream(checkpoint)));
 
       assertThat(index.heapBytes()).as("seed %d", seed).isEqualTo(10L * model.size());

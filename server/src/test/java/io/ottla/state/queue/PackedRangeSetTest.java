@@ -34,7 +34,7 @@ class PackedRangeSetTest {
       }
       if (step % 100 == 0) {
         compare(set, model);
-        byte[] checkpoint = QueueTable.encode(set::writeTo);
+        byte[] checkpoint = QueueCodec.encode(set::writeTo);
         long heapBytes = set.heapBytes();
         set = new PackedRangeSet();
         set.readFrom(new DataInputStream(new ByteArrayInputStream(checkpoint)));
