@@ -10,6 +10,7 @@ import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Queue.QueueSettings;
 import io.ottla.state.metadata.Queue.QueueSource;
 import io.ottla.state.metadata.Topic;
+import io.ottla.state.partition.PartitionId;
 import io.ottla.state.queue.QueueActivity;
 import io.ottla.state.queue.QueueActivity.LastSeen;
 import io.ottla.state.queue.QueueActivity.Throughput;
@@ -19,10 +20,15 @@ import io.ottla.state.queue.QueueTable.QueueKey;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Optional;
+import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.LongStream;
 
 /**
  * A view of a queue, restricted to the partitions that a principal may access and has selected.
@@ -36,6 +42,9 @@ public record ServedQueue(
     Optional<QueryBatch> batch) {
   /** The maximum number of events that one request may take or acknowledge. */
   public static final int MAX_EVENTS_PER_REQUEST = 10_000;
+
+  /** The number of events per partition that are read to find the oldest. */
+  private static final int MAX_AGE_READS = 32;
 
   static ServedQueue of(ServingCluster cluster, Queue queue, Predicate<QueuePartition> filter) {
     QueueSettings settings = queue.settings();
@@ -138,8 +147,12 @@ public record ServedQueue(
 
   private ServiceResult<ServedQueue> checkReady() {
     ServiceResult<ServedQueue> result = queryAll(new QueueQuery.UntilDueMs()).map(_ -> this);
-    if (result instanceof ServiceResult.Rejected<?>) {
-      batch.ifPresent(QueryBatch::clear);
+    if (result instanceof ServiceResult.Rejected<?> && batch.isPresent()) {
+      // A list must not wait for each queue that is deleted meanwhile.
+      if (refresh().isEmpty()) {
+        return Queues.notFound(queue.name());
+      }
+      batch.get().clear();
     }
     return result;
   }
@@ -237,12 +250,34 @@ public record ServedQueue(
 
   /** Returns approximately when the oldest unfinished event became due. Empty if there is none. */
   public Optional<Instant> oldestPendingTime() {
-    var oldestDue = batchedQuery(new QueueQuery.OldestDue());
-    return partitions.stream()
-        .flatMap(
-            partition ->
-                partition.earliestDueSinceMs(oldestDue.apply(partition).orElse(List.of())).stream()
-                    .mapToObj(Instant::ofEpochMilli))
+    return oldestPendingTimeOf(List.of(this));
+  }
+
+  /**
+   * Returns the earliest {@link #oldestPendingTime} of some queues of one cluster. It reads only
+   * the lowest of their offsets in each partition, however many queues share it.
+   */
+  public static Optional<Instant> oldestPendingTimeOf(List<ServedQueue> queues) {
+    record Candidates(QueuePartition partition, NavigableSet<Long> offsets) {
+      LongStream dueSinceMs() {
+        return partition
+            .earliestDueSinceMs(offsets.stream().limit(MAX_AGE_READS).toList())
+            .stream();
+      }
+    }
+    Map<PartitionId, Candidates> byPartition = new HashMap<>();
+    for (ServedQueue served : queues) {
+      var oldestDue = served.batchedQuery(new QueueQuery.OldestDue());
+      for (QueuePartition partition : served.partitions) {
+        Candidates candidates =
+            byPartition.computeIfAbsent(
+                partition.id(), _ -> new Candidates(partition, new TreeSet<>()));
+        oldestDue.apply(partition).ifPresent(candidates.offsets()::addAll);
+      }
+    }
+    return byPartition.values().stream()
+        .flatMapToLong(Candidates::dueSinceMs)
+        .mapToObj(Instant::ofEpochMilli)
         .min(Instant::compareTo);
   }
 }

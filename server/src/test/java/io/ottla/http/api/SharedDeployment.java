@@ -3,6 +3,7 @@ package io.ottla.http.api;
 import io.ottla.http.handler.metrics.KafkaStats;
 import io.ottla.platform.disk.MemoryTempDirs;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.service.Services;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
@@ -40,6 +41,10 @@ final class SharedDeployment implements BeforeAllCallback, AfterAllCallback {
    */
   Api api() {
     return new Api(this::port);
+  }
+
+  Services services() {
+    return deployment.services();
   }
 
   URI url() {

@@ -13,7 +13,6 @@ import io.ottla.http.routing.Request;
 import io.ottla.http.routing.RequestHandler;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
@@ -24,8 +23,6 @@ import io.ottla.service.queue.ServedQueue;
 import io.ottla.service.webhook.Webhooks;
 import io.ottla.state.metadata.IncomingWebhook;
 import io.ottla.state.partition.LeaderReplica;
-import io.ottla.state.queue.QueueState.QueueCounts;
-import io.ottla.state.queue.ScanView.ScanCounts;
 import io.ottla.state.transaction.TransactionalId;
 import io.prometheus.metrics.config.EscapingScheme;
 import io.prometheus.metrics.expositionformats.ExpositionFormatWriter;
@@ -44,12 +41,13 @@ import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
 /**
@@ -62,6 +60,7 @@ public final class GetMetrics implements RequestHandler {
 
   private final Services services;
   private final ServerCounts counts;
+  private final Map<UUID, QueueOutcomeTotals> outcomesByCluster = new ConcurrentHashMap<>();
   private final ExpositionFormatWriter textWriter = PrometheusTextFormatWriter.create();
   private final ExpositionFormatWriter openMetricsWriter = OpenMetricsTextFormatWriter.create();
 
@@ -113,9 +112,11 @@ public final class GetMetrics implements RequestHandler {
                 scrape.add(Metric.CERTIFICATE_EXPIRY, expiry.get().getEpochSecond(), audience));
     addRequests(scrape);
     services.webhooks().statistics().ifPresent(senders -> addWebhookSenders(scrape, senders));
+    if (names.isEmpty()
+        || QueueMetrics.METRICS.stream().map(Metric::fullName).anyMatch(names.get()::contains)) {
+      addQueues(scrape);
+    }
     for (ServingCluster cluster : services.servedClusters()) {
-      ServedQueue.batched(services.queues(Permissions.ALL, Action.DESCRIBE).listCached(cluster))
-          .forEach(queue -> addQueue(scrape, queue));
       addTransactions(scrape, cluster);
       addIncomingWebhooks(scrape, cluster);
     }
@@ -219,58 +220,22 @@ public final class GetMetrics implements RequestHandler {
     }
   }
 
-  /** Adds a queue's metrics. Only the controller adds the counts, if they are available. */
-  private void addQueue(Scrape scrape, ServedQueue queue) {
-    if (queue.queue().webhook().isPresent()) {
-      String state = services.webhooks().stateOnThisNode(queue.queue()).text();
-      scrape.add(Metric.WEBHOOK_STATE, 1, queue.cluster().name(), queue.queue().name(), state);
+  private void addQueues(Scrape scrape) {
+    var clusters = services.servedClusters();
+    outcomesByCluster
+        .keySet()
+        .retainAll(
+            clusters.stream()
+                .filter(ServingCluster::isController)
+                .map(ServingCluster::id)
+                .toList());
+    for (ServingCluster cluster : clusters) {
+      List<ServedQueue> queues =
+          services.queues(Permissions.ALL, Action.DESCRIBE).listCached(cluster);
+      QueueOutcomeTotals totals =
+          outcomesByCluster.computeIfAbsent(cluster.id(), _ -> new QueueOutcomeTotals());
+      new QueueMetrics(scrape, cluster).add(queues, services.webhooks(), totals);
     }
-    if (queue.cluster().isController()
-        && queue.counts() instanceof ServiceResult.Ok<QueueCounts>(QueueCounts totals)) {
-      String cluster = queue.cluster().name();
-      String name = queue.queue().name();
-      Map.of(
-              "new",
-              totals.ready(),
-              "in_flight",
-              totals.inFlight(),
-              "scheduled",
-              totals.scheduled(),
-              "retrying",
-              totals.retrying(),
-              "dead",
-              totals.dead())
-          .forEach((state, count) -> scrape.add(Metric.QUEUE_EVENTS, count, cluster, name, state));
-      Map.of(
-              "accepted",
-              totals.accepted(),
-              "failed",
-              totals.failed(),
-              "cancelled",
-              totals.cancelled(),
-              "expired",
-              totals.expired(),
-              "aborted",
-              totals.aborted(),
-              "dropped",
-              totals.dropped())
-          .forEach(
-              (outcome, count) -> scrape.add(Metric.QUEUE_OUTCOMES, count, cluster, name, outcome));
-      long ageSeconds =
-          queue
-              .oldestPendingTime()
-              .map(timestamp -> timestamp.until(Instant.now()).toSeconds())
-              .orElse(0L);
-      scrape.add(Metric.QUEUE_OLDEST, Math.max(0, ageSeconds), cluster, name);
-      totals.scan().ifPresent(counts -> addScanCounts(scrape, counts, cluster, name));
-    }
-  }
-
-  private static void addScanCounts(Scrape scrape, ScanCounts counts, String cluster, String name) {
-    scrape.add(Metric.QUEUE_EVENTS, counts.blocked(), cluster, name, "blocked");
-    scrape.add(Metric.QUEUE_EVENTS, counts.unscanned(), cluster, name, "unscanned");
-    scrape.add(Metric.QUEUE_OUTCOMES, counts.filtered(), cluster, name, "filtered");
-    scrape.add(Metric.QUEUE_STALLED, counts.stalledPartitions(), cluster, name);
   }
 
   private static void addTransactions(Scrape scrape, ServingCluster cluster) {

@@ -42,7 +42,8 @@ enum Metric {
   WEBHOOK_STATE(
       GAUGE,
       "ottla_webhook_state",
-      "1 for the current state of a webhook on this node: sending, throttled, down or paused.",
+      "1 for the current state of a webhook on this node: sending, throttled, down or paused."
+          + " For (other), the number of webhooks in that state.",
       "cluster",
       "queue",
       "state"),

@@ -273,7 +273,14 @@ public final class QueueRoutes {
             .toList();
     List<QueueJson> queues = new ArrayList<>();
     for (ServedQueue queue : ServedQueue.batched(selected)) {
-      queues.add(QueueJson.of(services, request.permissions(), queue));
+      try {
+        queues.add(QueueJson.of(services, request.permissions(), queue));
+      } catch (ProblemException e) {
+        // A queue that was deleted meanwhile is omitted.
+        if (queue.refresh().isPresent()) {
+          throw e;
+        }
+      }
     }
     return Reply.json(200, new QueueListJson(queues));
   }

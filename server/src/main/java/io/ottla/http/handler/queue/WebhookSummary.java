@@ -61,7 +61,7 @@ final class WebhookSummary {
     WebhookSummary summary = new WebhookSummary();
     for (ServedQueue webhook : ServedQueue.batched(webhooks)) {
       try {
-        summary.add(orProblem(webhook.awaitReady()), stateOf.apply(webhook));
+        summary.add(webhook, stateOf.apply(webhook));
       } catch (ProblemException e) {
         if (webhook.refresh().isPresent()) {
           throw e;
@@ -74,7 +74,7 @@ final class WebhookSummary {
   private void add(ServedQueue webhook, WebhookState state) throws ProblemException {
     QueueCounts total = QueueCounts.NONE;
     for (Topic topic : webhook.topics()) {
-      QueueCounts counts = orProblem(webhook.forTopic(topic).counts());
+      QueueCounts counts = countsOf(webhook.forTopic(topic));
       lagByTopic.merge(webhook.cluster().name() + "/" + topic.name(), backlogOf(counts), Math::max);
       total = total.plus(counts);
     }
@@ -84,14 +84,25 @@ final class WebhookSummary {
     backlog += backlogOf(total);
   }
 
+  private static QueueCounts countsOf(ServedQueue webhook) throws ProblemException {
+    Optional<QueueCounts> counts = webhook.counts().toOptional();
+    return counts.isPresent()
+        ? counts.get()
+        : orProblem(webhook.awaitReady().then(ServedQueue::counts));
+  }
+
+  /** Makes further queries only if the counts leave the health open. */
   private static QueueHealth healthOf(ServedQueue webhook, QueueCounts counts)
       throws ProblemException {
     boolean isBlocked =
-        webhook.queue().settings().ordered() && !FailuresJson.of(webhook).blockedBy().isEmpty();
+        webhook.queue().settings().ordered()
+            && counts.unfinished() > 0
+            && !FailuresJson.of(webhook).blockedBy().isEmpty();
+    boolean dependsOnActivity = counts.retrying() + counts.expired() + counts.dropped() > 0;
     return QueueHealth.of(
         webhook.queue(),
         counts,
-        orProblem(webhook.lastSeen()),
+        dependsOnActivity ? orProblem(webhook.lastSeen()) : Optional.empty(),
         isBlocked,
         webhook.cluster().clock().millis());
   }

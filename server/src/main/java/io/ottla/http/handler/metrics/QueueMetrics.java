@@ -1,0 +1,136 @@
+package io.ottla.http.handler.metrics;
+
+import io.ottla.cluster.api.ServingCluster;
+import io.ottla.service.queue.ServedQueue;
+import io.ottla.service.webhook.WebhookState;
+import io.ottla.service.webhook.Webhooks;
+import io.ottla.state.queue.QueueState.QueueCounts;
+import io.ottla.state.queue.ScanView.ScanCounts;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+
+/**
+ * Adds the metrics of one cluster's queues and webhooks to a scrape. Only the controller adds
+ * counts, and only those that are available. Used once, by one thread.
+ *
+ * <p>The first {@link #MAX_NAMED} have their own series, queues before webhooks. The others are
+ * aggregated as {@link Scrape#OTHER}. But for each condition with an alert on a count or a state,
+ * the same number of them is named in that one series, so that the alert identifies them.
+ */
+final class QueueMetrics {
+  /** The metrics that this class adds. */
+  static final Set<Metric> METRICS =
+      Set.of(
+          Metric.WEBHOOK_STATE,
+          Metric.QUEUE_EVENTS,
+          Metric.QUEUE_OLDEST,
+          Metric.QUEUE_STALLED,
+          Metric.QUEUE_OUTCOMES);
+
+  private static final int MAX_NAMED = 200;
+
+  private final Scrape scrape;
+  private final ServingCluster cluster;
+  private final Map<String, Integer> countByCondition = new HashMap<>();
+
+  QueueMetrics(Scrape scrape, ServingCluster cluster) {
+    this.scrape = scrape;
+    this.cluster = cluster;
+  }
+
+  /** Adds the queues, which must be in the same order in each scrape. May block. */
+  void add(List<ServedQueue> queues, Webhooks webhooks, QueueOutcomeTotals totals) {
+    Comparator<ServedQueue> webhooksLast =
+        Comparator.comparing(queue -> queue.queue().webhook().isPresent());
+    List<ServedQueue> sorted = ServedQueue.batched(queues.stream().sorted(webhooksLast).toList());
+    List<ServedQueue> named = sorted.subList(0, Math.min(sorted.size(), MAX_NAMED));
+    List<ServedQueue> others = sorted.subList(named.size(), sorted.size());
+    named.forEach(queue -> addWebhookState(queue, queue.queue().name(), webhooks));
+    others.forEach(queue -> addWebhookState(queue, Scrape.OTHER, webhooks));
+    if (cluster.isController()) {
+      named.forEach(this::addNamed);
+      addOthers(others, totals);
+    }
+  }
+
+  private void addWebhookState(ServedQueue queue, String label, Webhooks webhooks) {
+    if (queue.queue().webhook().isPresent()) {
+      WebhookState state = webhooks.stateOnThisNode(queue.queue());
+      boolean isFailing = state == WebhookState.DOWN || state == WebhookState.THROTTLED;
+      String stateLabel = isFailing ? labelWith(state.text(), queue, label) : label;
+      scrape.add(Metric.WEBHOOK_STATE, 1, cluster.name(), stateLabel, state.text());
+    }
+  }
+
+  /** Returns the name of a queue that has a condition, or its usual label if too many have it. */
+  private String labelWith(String condition, ServedQueue queue, String usualLabel) {
+    int count = countByCondition.merge(condition, 1, Integer::sum);
+    return count <= MAX_NAMED ? queue.queue().name() : usualLabel;
+  }
+
+  private void addNamed(ServedQueue queue) {
+    Optional<QueueCounts> counts = queue.counts().toOptional();
+    if (counts.isPresent()) {
+      String name = queue.queue().name();
+      addGauges(queue, name, counts.get());
+      addOutcomes(name, QueueOutcomeTotals.outcomesOf(counts.get()));
+      addAge(name, queue.oldestPendingTime());
+    }
+  }
+
+  private void addOthers(List<ServedQueue> queues, QueueOutcomeTotals totals) {
+    long version = totals.version();
+    Map<UUID, Optional<QueueCounts>> countsById = new HashMap<>();
+    List<ServedQueue> unfinished = new ArrayList<>();
+    for (ServedQueue queue : queues) {
+      Optional<QueueCounts> counts = queue.counts().toOptional();
+      countsById.put(queue.queue().id(), counts);
+      counts.ifPresent(available -> addGauges(queue, Scrape.OTHER, available));
+      if (counts.isPresent() && counts.get().unfinished() > 0) {
+        unfinished.add(queue);
+      }
+    }
+    addOutcomes(Scrape.OTHER, totals.update(version, countsById));
+    if (!queues.isEmpty()) {
+      addAge(Scrape.OTHER, ServedQueue.oldestPendingTimeOf(ServedQueue.batched(unfinished)));
+    }
+  }
+
+  private void addGauges(ServedQueue queue, String label, QueueCounts counts) {
+    addEvents(label, "new", counts.ready());
+    addEvents(label, "in_flight", counts.inFlight());
+    addEvents(label, "scheduled", counts.scheduled());
+    addEvents(label, "retrying", counts.retrying());
+    addEvents(counts.dead() > 0 ? labelWith("dead", queue, label) : label, "dead", counts.dead());
+    if (counts.scan().isPresent()) {
+      ScanCounts scan = counts.scan().get();
+      addEvents(label, "blocked", scan.blocked());
+      addEvents(label, "unscanned", scan.unscanned());
+      long stalled = scan.stalledPartitions();
+      String stalledLabel = stalled > 0 ? labelWith("stalled", queue, label) : label;
+      scrape.add(Metric.QUEUE_STALLED, stalled, cluster.name(), stalledLabel);
+    }
+  }
+
+  private void addEvents(String label, String state, long count) {
+    scrape.add(Metric.QUEUE_EVENTS, count, cluster.name(), label, state);
+  }
+
+  private void addOutcomes(String label, Map<String, Long> outcomes) {
+    outcomes.forEach(
+        (outcome, count) ->
+            scrape.add(Metric.QUEUE_OUTCOMES, count, cluster.name(), label, outcome));
+  }
+
+  private void addAge(String label, Optional<Instant> oldest) {
+    long ageSeconds = oldest.map(time -> time.until(Instant.now()).toSeconds()).orElse(0L);
+    scrape.add(Metric.QUEUE_OLDEST, Math.max(0, ageSeconds), cluster.name(), label);
+  }
+}
