@@ -9,7 +9,6 @@ import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.ServerCommand;
 import io.ottla.client.OttlaException;
 import io.ottla.client.admin.OttlaAdmin;
-import io.ottla.client.admin.PartitionDescription;
 import io.ottla.client.admin.TopicDescription;
 import io.ottla.client.consumer.OttlaReader;
 import io.ottla.client.consumer.ReadRequest;
@@ -22,6 +21,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -153,7 +153,7 @@ public final class ConsumeCommand extends ServerCommand {
           new ReadContext(
               admin,
               reader,
-              admin.describeTopic(cluster.name(), topic),
+              describeTopic(admin),
               follow ? Retrier.withoutTimeout(console()) : Retrier.withDefaultTimeout(console()));
       if (filter != null) {
         validateFilter(context);
@@ -165,8 +165,47 @@ public final class ConsumeCommand extends ServerCommand {
     }
   }
 
+  /**
+   * What a run reads with.
+   *
+   * @param topic null if the caller may not describe the topic
+   */
   private record ReadContext(
-      OttlaAdmin admin, OttlaReader reader, TopicDescription topic, Retrier retrier) {}
+      OttlaAdmin admin, OttlaReader reader, @Nullable TopicDescription topic, Retrier retrier) {}
+
+  /** Returns null if that is forbidden, because a {@code read} grant may still allow reading. */
+  private @Nullable TopicDescription describeTopic(OttlaAdmin admin) {
+    try {
+      return admin.describeTopic(cluster.name(), topic);
+    } catch (OttlaException e) {
+      if (group == null && e.code().equals("forbidden")) {
+        return null;
+      }
+      throw e;
+    }
+  }
+
+  private @Nullable String clusterName(ReadContext context) {
+    return context.topic() == null ? cluster.name() : context.topic().cluster();
+  }
+
+  /** Returns the bounds of the selected partitions at the start of the run. */
+  private List<PartitionBounds> initialBounds(ReadContext context) throws InterruptedException {
+    return context.topic() == null
+        ? context.retrier().call(() -> currentBounds(context))
+        : selectPartitions(PartitionBounds.of(context.topic()));
+  }
+
+  /** Queries the bounds of the selected partitions, without retries. */
+  private List<PartitionBounds> currentBounds(ReadContext context) {
+    if (context.topic() != null) {
+      return selectPartitions(
+          PartitionBounds.of(context.admin().describeTopic(clusterName(context), topic)));
+    }
+    return partition == null
+        ? selectPartitions(PartitionBounds.readAll(context.reader(), cluster.name(), topic))
+        : List.of(PartitionBounds.read(context.reader(), cluster.name(), topic, partition));
+  }
 
   /**
    * Returns the filter for a time range. Timestamps can be out of order, so no range of offsets is
@@ -216,7 +255,7 @@ public final class ConsumeCommand extends ServerCommand {
   /** Has the server check the filter, which it would not see if there is nothing to read. */
   private void validateFilter(ReadContext context) {
     try {
-      context.reader().read(request(context.topic(), 1).withMaxWait(Duration.ZERO), 0, "latest");
+      context.reader().read(request(context, 1).withMaxWait(Duration.ZERO), 0, "latest");
     } catch (OttlaException e) {
       if (!e.retriable()) {
         throw e;
@@ -225,11 +264,16 @@ public final class ConsumeCommand extends ServerCommand {
   }
 
   private int readTopic(ReadContext context, Printer printer) throws InterruptedException {
-    List<PartitionDescription> partitions = selectPartitions(context.topic());
+    List<PartitionBounds> partitions = initialBounds(context);
     Map<Integer, Long> endOffsets = resolveEndOffsets(context, partitions);
     int maxBytes =
         Math.clamp(TOTAL_FETCH_BYTES / partitions.size(), MIN_FETCH_BYTES, MAX_FETCH_BYTES);
-    TopicConsumeLoop loop = new TopicConsumeLoop(request(context.topic(), maxBytes), printer);
+    ReadRequest request = request(context, maxBytes);
+    // A filtered read would wait for a future match after it has reached the end. A read grant can
+    // have a filter too.
+    boolean mayBeFiltered = filter != null || context.topic() == null;
+    TopicConsumeLoop loop =
+        new TopicConsumeLoop(mayBeFiltered ? request.withMaxWait(Duration.ZERO) : request, printer);
     List<TopicConsumeLoop.Source> sources =
         partitions.stream()
             .map(
@@ -264,18 +308,17 @@ public final class ConsumeCommand extends ServerCommand {
    * Returns whether every partition has a leader. Only a leader's end offset is reliable, because
    * followers may lack the newest events.
    */
-  private static boolean allHaveLeaders(List<PartitionDescription> partitions) {
-    return partitions.stream().allMatch(info -> info.leader() != null);
+  private static boolean allHaveLeaders(List<PartitionBounds> partitions) {
+    return partitions.stream().allMatch(PartitionBounds::hasLeader);
   }
 
-  /** Blocks until all selected partitions have a leader, and returns their new descriptions. */
-  private List<PartitionDescription> awaitLeaders(ReadContext context) throws InterruptedException {
+  /** Blocks until all selected partitions have a leader, and returns their new bounds. */
+  private List<PartitionBounds> awaitLeaders(ReadContext context) throws InterruptedException {
     return context
         .retrier()
         .call(
             () -> {
-              List<PartitionDescription> current =
-                  selectPartitions(context.admin().describeTopic(context.topic().cluster(), topic));
+              List<PartitionBounds> current = currentBounds(context);
               if (!allHaveLeaders(current)) {
                 throw OttlaException.noResponse(
                     "no_leader",
@@ -287,8 +330,7 @@ public final class ConsumeCommand extends ServerCommand {
   }
 
   /** Returns the partition given by {@code --partition}, or all partitions without that option. */
-  private List<PartitionDescription> selectPartitions(TopicDescription description) {
-    List<PartitionDescription> partitions = description.partitions();
+  private List<PartitionBounds> selectPartitions(List<PartitionBounds> partitions) {
     if (partition == null) {
       boolean byOffset = start instanceof ReadPosition.Offset || end instanceof ReadPosition.Offset;
       if (byOffset && partitions.size() > 1) {
@@ -310,10 +352,10 @@ public final class ConsumeCommand extends ServerCommand {
    * transaction does not delay the other partitions.
    */
   private Map<Integer, Long> resolveEndOffsets(
-      ReadContext context, List<PartitionDescription> partitions) throws InterruptedException {
-    TimeLookup timeLookup = new TimeLookup(context.reader(), context.topic());
+      ReadContext context, List<PartitionBounds> partitions) throws InterruptedException {
+    TimeLookup timeLookup = new TimeLookup(context.reader(), clusterName(context), topic);
     Map<Integer, Long> endOffsets = new TreeMap<>();
-    for (PartitionDescription info : partitions) {
+    for (PartitionBounds info : partitions) {
       long offset =
           switch (end) {
             case ReadPosition.Timestamp _ when group == null -> info.endOffset();
@@ -327,8 +369,7 @@ public final class ConsumeCommand extends ServerCommand {
     return endOffsets;
   }
 
-  private PartitionSource createSource(
-      ReadContext context, PartitionDescription info, Printer printer) {
+  private PartitionSource createSource(ReadContext context, PartitionBounds info, Printer printer) {
     return start instanceof ReadPosition.Timestamp(long timestampMs)
         ? PartitionSource.atTime(
             context.reader(), context.retrier(), printer, info.partition(), timestampMs)
@@ -342,11 +383,9 @@ public final class ConsumeCommand extends ServerCommand {
    */
   private LongSupplier topicLag(ReadContext context, List<TopicConsumeLoop.Source> sources) {
     return () -> {
-      List<PartitionDescription> partitions =
-          context.admin().describeTopic(context.topic().cluster(), topic).partitions();
-      return sources.stream()
-          .mapToLong(
-              source -> source.events().lag(partitions.get(source.partition()).lastStableOffset()))
+      List<PartitionBounds> partitions = currentBounds(context);
+      return IntStream.range(0, sources.size())
+          .mapToLong(i -> sources.get(i).events().lag(partitions.get(i).lastStableOffset()))
           .sum();
     };
   }
@@ -357,7 +396,7 @@ public final class ConsumeCommand extends ServerCommand {
         new GroupConsumeLoop(
             context.reader(),
             context.admin(),
-            request(context.topic(), MAX_FETCH_BYTES),
+            request(context, MAX_FETCH_BYTES),
             context.retrier(),
             printer,
             console());
@@ -367,7 +406,7 @@ public final class ConsumeCommand extends ServerCommand {
           case ReadPosition.Timestamp(long timestampMs) -> Long.toString(timestampMs);
           default -> "earliest";
         };
-    List<PartitionDescription> partitions = context.topic().partitions();
+    List<PartitionBounds> partitions = initialBounds(context);
     Map<Integer, Long> endOffsets =
         follow
             ? null
@@ -388,11 +427,7 @@ public final class ConsumeCommand extends ServerCommand {
 
   private LongSupplier groupLag(String groupName, ReadContext context) {
     return () ->
-        context
-            .admin()
-            .groupOffsets(context.topic().cluster(), groupName, topic)
-            .partitions()
-            .stream()
+        context.admin().groupOffsets(clusterName(context), groupName, topic).partitions().stream()
             .mapToLong(progress -> progress.lag() == null ? 0 : progress.lag())
             .sum();
   }
@@ -429,9 +464,9 @@ public final class ConsumeCommand extends ServerCommand {
     }
   }
 
-  private ReadRequest request(TopicDescription description, int maxBytes) {
+  private ReadRequest request(ReadContext context, int maxBytes) {
     int maxEvents = Math.clamp(count, 1, MAX_FETCH_EVENTS);
-    return new ReadRequest(description.cluster(), topic, maxEvents, maxBytes, POLL_TIMEOUT, filter);
+    return new ReadRequest(clusterName(context), topic, maxEvents, maxBytes, POLL_TIMEOUT, filter);
   }
 
   /**

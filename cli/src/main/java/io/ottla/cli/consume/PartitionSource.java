@@ -21,6 +21,8 @@ final class PartitionSource {
   /** Maximum number of consecutive empty responses tolerated before the end offset is reached. */
   static final int MAX_EMPTY_RESPONSES = 30;
 
+  private static final Duration STALLED_WAIT = Duration.ofSeconds(1);
+
   private final OttlaReader reader;
   private final int partition;
   private final Retrier retrier;
@@ -97,9 +99,8 @@ final class PartitionSource {
         printer.reportOpenTransaction(partition);
       }
       long fetchOffset = nextOffset;
-      // A filtered read would wait for a future match after it has reached the end.
-      boolean mayWait = request.filter() == null || blockedByTransaction || emptyResponses > 0;
-      events.addAll(fetch(mayWait ? request : request.withMaxWait(Duration.ZERO)));
+      boolean mustWait = blockedByTransaction || emptyResponses > 0;
+      events.addAll(fetch(mustWait ? request.withMaxWait(STALLED_WAIT) : request));
       boolean isStalled = nextOffset == fetchOffset && !blockedByTransaction;
       emptyResponses = isStalled ? emptyResponses + 1 : 0;
       if (emptyResponses > MAX_EMPTY_RESPONSES) {

@@ -1,7 +1,6 @@
 package io.ottla.cli.consume;
 
 import io.ottla.cli.terminal.TimestampConverter;
-import io.ottla.client.admin.PartitionDescription;
 import java.util.regex.Pattern;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
@@ -27,7 +26,7 @@ sealed interface ReadPosition {
    * Resolves this position to an offset in the partition. Returns -1 for a timestamp, which only
    * the server can resolve.
    */
-  default long offsetIn(PartitionDescription partition) {
+  default long offsetIn(PartitionBounds partition) {
     return switch (this) {
       case Beginning() -> partition.startOffset();
       case End() -> partition.lastStableOffset();
@@ -42,7 +41,7 @@ sealed interface ReadPosition {
    * Like {@link #offsetIn}, but for a stop position, where the end includes every acknowledged
    * event.
    */
-  default long stopOffsetIn(PartitionDescription partition) {
+  default long stopOffsetIn(PartitionBounds partition) {
     return this instanceof End ? partition.endOffset() : offsetIn(partition);
   }
 

@@ -1,13 +1,13 @@
 package io.ottla.cli.consume;
 
-import io.ottla.client.admin.TopicDescription;
 import io.ottla.client.consumer.OttlaReader;
 import io.ottla.client.consumer.Page;
 import io.ottla.client.consumer.ReadRequest;
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 
 /** Looks up offsets by timestamp in a topic's partitions. Thread-safe. */
-public record TimeLookup(OttlaReader reader, TopicDescription topic) {
+public record TimeLookup(OttlaReader reader, @Nullable String cluster, String topic) {
   /**
    * Returns the offset of the first event at or after the timestamp, or the partition's end offset
    * if there is none. Blocks for one request.
@@ -15,7 +15,7 @@ public record TimeLookup(OttlaReader reader, TopicDescription topic) {
    * @param timestampMs timestamp in epoch milliseconds
    */
   public long offsetAt(int partition, long timestampMs) {
-    ReadRequest request = new ReadRequest(topic.cluster(), topic.name(), 1, 1, Duration.ZERO);
+    ReadRequest request = new ReadRequest(cluster, topic, 1, 1, Duration.ZERO);
     Page page = reader.read(request, partition, Long.toString(timestampMs));
     return page.events().isEmpty() ? page.nextOffset() : page.events().getFirst().record().offset();
   }

@@ -288,7 +288,8 @@ public final class OffsetCommands {
         default -> {
           long timestampMs = Long.parseLong(target.position);
           try (OttlaReader reader = new OttlaReader(server())) {
-            TimeLookup timeLookup = new TimeLookup(reader, description);
+            TimeLookup timeLookup =
+                new TimeLookup(reader, description.cluster(), description.name());
             for (PartitionDescription partition : description.partitions()) {
               targetOffsets.put(
                   partition.partition(), timeLookup.offsetAt(partition.partition(), timestampMs));

@@ -1,6 +1,8 @@
 package io.ottla.client.consumer;
 
+import io.ottla.client.OttlaException;
 import io.ottla.client.ServerAddress;
+import io.ottla.client.wire.Fields;
 import io.ottla.client.wire.Request;
 import io.ottla.client.wire.Transport;
 import java.time.Duration;
@@ -69,6 +71,28 @@ public final class OttlaReader implements AutoCloseable {
   public Page readTopic(ReadRequest request, String from, @Nullable String cursor) {
     Request read = eventsRequest(request).query("partition", "all").query("from", from);
     return fetch(request, withCursor(read, cursor));
+  }
+
+  /**
+   * Looks up the end of a partition. A {@code read} grant is sufficient.
+   *
+   * @param cluster the cluster name; may be null if unambiguous
+   * @param topic the topic name
+   * @param partition the partition number
+   * @return the offsets, which may come from a follower if there is no leader
+   * @throws OttlaException for example with code {@code partition_out_of_range}
+   */
+  public PartitionEnd endOf(@Nullable String cluster, String topic, int partition) {
+    Request request =
+        eventsRequest(new ReadRequest(cluster, topic, 1, 1, Duration.ZERO))
+            .query("partition", partition)
+            .query("from", "latest")
+            .timeout(TIMEOUT);
+    Fields fields = PageParser.read(transport.send(request).orThrow()).otherFields();
+    return new PartitionEnd(
+        fields.number("end_offset"),
+        fields.number("last_stable_offset"),
+        !fields.has("leader") || fields.isTrue("leader"));
   }
 
   /**
