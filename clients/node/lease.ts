@@ -1,3 +1,4 @@
+import { TimeLimit } from './time-limit.js';
 import { commitTransaction, type TransactionEvent } from './transaction.js';
 import { OttlaError, type Transport } from './transport.js';
 
@@ -21,6 +22,7 @@ export class Lease {
   readonly #loss = new AbortController();
   readonly lost = this.#loss.signal;
   #durationMs: number;
+  #timeLimitMs: number | undefined;
   #renewedAtMs = performance.now();
   #timedOut = false;
   #accepted = false;
@@ -49,27 +51,27 @@ export class Lease {
 
   /** Renews the lease until `work` has ended, or stops waiting for it at the time limit. */
   async renewDuring(work: () => Promise<void>, timeLimitMs?: number): Promise<void> {
+    const timeLimit = new TimeLimit();
+    timeLimit.set(timeLimitMs);
+    this.#timeLimitMs = timeLimitMs;
     let working = true;
     const renewAndReschedule = async () => {
       const result = await this.#renew();
       if (!working || this.#accepted) return;
+      timeLimit.set(this.#timeLimitMs);
       // A renewal also reports a loss if this worker's own transaction has ended the lease.
       if (!this.#transaction && (result === 'lost' || (result === 'failed' && this.#hasExpired()))) this.markLost();
       else renewalTimer = setTimeout(renewAndReschedule, this.#durationMs / 3);
     };
     let renewalTimer = setTimeout(renewAndReschedule, this.#durationMs / 3);
-    let limitTimer: NodeJS.Timeout | undefined;
-    const timeLimit = new Promise((resolve) => {
-      if (timeLimitMs) limitTimer = setTimeout(resolve, timeLimitMs, 'exceeded');
-    });
     try {
       // If the handler has not awaited its transaction, a plain accept could overtake it and lose its events.
       const finished = work().then(() => this.#transaction);
-      if ((await Promise.race([finished, timeLimit])) === 'exceeded') this.#markTimedOut();
+      if ((await Promise.race([finished, timeLimit.exceeded])) === 'exceeded') this.#markTimedOut();
     } finally {
       working = false;
       clearTimeout(renewalTimer);
-      clearTimeout(limitTimer);
+      timeLimit.set(undefined);
       // A blocked event loop prevents renewals, and an accept does not reveal that another worker has finished the event.
       if (!this.lost.aborted && !this.#accepted && this.#hasExpired() && (await this.#renew()) === 'lost') this.markLost();
     }
@@ -112,6 +114,7 @@ export class Lease {
     const firstTimeoutMs = Math.ceil(this.#durationMs / 3);
     try {
       const response = await send(firstTimeoutMs).catch(() => send(2 * firstTimeoutMs));
+      this.#timeLimitMs = response.time_limit_ms;
       if (response.lost.length > 0) return 'lost';
       this.#renewedAtMs = sentAtMs;
       this.#durationMs = response.lease_ms;

@@ -127,6 +127,12 @@ class Fixture {
     return this.server.request(`/queue/${this.name}${path}`, body);
   }
 
+  async alterQueue(changes) {
+    const request = { method: 'PATCH', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(changes) };
+    const response = await fetch(`${this.server.url}/queue/${this.name}`, request);
+    assert.ok(response.ok, await response.text());
+  }
+
   awaitCounts(expected) {
     return until(async () => {
       const queue = await this.queue();
@@ -258,6 +264,26 @@ const cases = {
     await fixture.publish(['ok']);
     await worker.awaitCalls(2);
     assert.deepEqual(worker.calls, ['0 1', '1 1']);
+  },
+
+  async 'added-time-limit'(fixture) {
+    fixture.concurrency = 2;
+    const worker = await fixture.startWorker(['wait', 'wait', 'ok'], { lease_ms: 3000, max_deliveries: 1 });
+    await worker.awaitCalls(2);
+    await fixture.alterQueue({ time_limit_ms: 3000 });
+
+    await worker.awaitCalls(3);
+  },
+
+  async 'raised-time-limit'(fixture) {
+    const worker = await fixture.startWorker(['wait'], { lease_ms: 3000, time_limit_ms: 6000 });
+    await worker.awaitCalls(1);
+    await fixture.alterQueue({ time_limit_ms: 600_000 });
+    assert.deepEqual((await fixture.queue('/take', { wait_ms: 7000 })).events, []);
+    worker.finishHandler();
+
+    await fixture.awaitCounts({ accepted: 1 });
+    assert.deepEqual(worker.calls, ['0 1']);
   },
 
   async concurrency(fixture) {

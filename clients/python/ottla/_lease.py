@@ -42,6 +42,17 @@ class Lease:
         self._queue = queue
         self._duration = duration
         self._renewed_at = time.monotonic()
+        #: The `time.monotonic` value of the time limit. A renewal can change it.
+        self.deadline = math.inf
+        self._limited_since = math.inf
+
+    def update_time_limit(self, response: Any) -> None:
+        """Applies the limit of a take or renewal response. As on the server, it counts from when the attempt first had a limit."""
+        if limit_ms := response.get("time_limit_ms"):
+            self._limited_since = min(self._limited_since, time.monotonic())
+            self.deadline = self._limited_since + limit_ms / 1000
+        else:
+            self.deadline = math.inf
 
     @contextmanager
     def renewing(self) -> Iterator[None]:
@@ -105,6 +116,7 @@ class Lease:
         except OttlaError as error:
             LOG.warning("Lease renewal failed: %s: %s", self.label, error)
             return "failed"
+        self.update_time_limit(response)
         if response["lost"]:
             return "lost"
         self._renewed_at = sent_at

@@ -1,5 +1,6 @@
 """Queue workers, as specified in docs/workers.md."""
 
+import math
 import threading
 import time
 import uuid
@@ -18,6 +19,8 @@ from ._transport import LOG, OttlaError, back_off
 _POLL_WAIT_MS = 2000
 # How long a stopping worker retries an acknowledgement.
 _FINAL_ACK_SECONDS = 10
+# How soon a loop notices that a renewal has shortened the time limit.
+_DEADLINE_CHECK_SECONDS = 1
 _MAX_REASON_CHARS = 200
 _MAX_CONCURRENCY = 1000
 
@@ -73,10 +76,10 @@ class _WorkerLoop:
     def run(self) -> None:
         try:
             while response := self._take():
-                time_limit = response.get("time_limit_ms", 0) / 1000 or None
                 for event in response["events"]:
                     lease = Lease(self._queue, event, response["lease_ms"] / 1000)
-                    self._process(Job(**vars(parse_event(event)), delivery=event["delivery"], _lease=lease), lease, time_limit)
+                    lease.update_time_limit(response)
+                    self._process(Job(**vars(parse_event(event)), delivery=event["delivery"], _lease=lease), lease)
         finally:
             self._worker.exiting = True
             self._release_handler_thread()
@@ -102,13 +105,13 @@ class _WorkerLoop:
                 return response
         return None
 
-    def _process(self, job: Job, lease: Lease, time_limit: float | None) -> None:
+    def _process(self, job: Job, lease: Lease) -> None:
         if self._worker.is_stopping():
             self._acknowledge(lease, "return")
             return
         try:
             with lease.renewing():
-                self._run_handler(job, lease, time_limit)
+                self._run_handler(job, lease)
         except (UnusableHandler, KeyboardInterrupt, SystemExit) as error:
             self._worker.exiting = True
             # An event that makes its handler exit with an error must use attempts, or it would stop every worker forever.
@@ -128,15 +131,17 @@ class _WorkerLoop:
             elif not lease.accepted:
                 self._finished = lease
 
-    def _run_handler(self, job: Job, lease: Lease, time_limit: float | None) -> None:
+    def _run_handler(self, job: Job, lease: Lease) -> None:
         """Python cannot abort a thread, so a handler that this loop may have to abandon runs on another one."""
-        if time_limit is None and self._worker.concurrency == 1:
+        if lease.deadline == math.inf and self._worker.concurrency == 1:
             run_handler(self._worker.handle, job)
             return
         self._handler_thread = self._handler_thread or DaemonExecutor("ottla-handler")
         handled = self._handler_thread.submit(lambda: run_handler(self._worker.handle, job))
+        done: set[Future[None]] = set()
         try:
-            done, _ = wait([handled, self._worker.interrupted], time_limit, FIRST_COMPLETED)
+            while not done and (remaining := lease.deadline - time.monotonic()) > 0:
+                done, _ = wait([handled, self._worker.interrupted], min(remaining, _DEADLINE_CHECK_SECONDS), FIRST_COMPLETED)
         except BaseException:
             lease.abandon()
             raise

@@ -10,6 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
 
 /**
  * The lease on one event. It is lost if the server says so, at the time limit, or if renewals fail
@@ -28,6 +29,7 @@ final class Lease {
   private volatile boolean timedOut;
   private volatile boolean accepting;
   private volatile boolean accepted;
+  private volatile LongConsumer timeLimitListener = limitMs -> {};
   private volatile Future<?> nextRenewal = CompletableFuture.completedFuture(null);
 
   private enum Renewal {
@@ -70,6 +72,11 @@ final class Lease {
     if (lost.complete(null) && !timedOut) {
       queue.warn("Lease lost, the event may be processed twice: " + label);
     }
+  }
+
+  /** Sets the listener that gets the queue's time limit after each renewal, in milliseconds. */
+  void onTimeLimitReported(LongConsumer listener) {
+    timeLimitListener = listener;
   }
 
   boolean isTimedOut() {
@@ -145,6 +152,7 @@ final class Lease {
     long sentAtNanos = System.nanoTime();
     try {
       PageParser.Parsed response = sendRenewal();
+      timeLimitListener.accept(response.otherFields().count("time_limit_ms"));
       if (QueueClient.reportsLoss(response)) {
         return Renewal.LOST;
       }

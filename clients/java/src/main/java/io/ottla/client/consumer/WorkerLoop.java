@@ -6,8 +6,6 @@ import io.ottla.client.wire.Fields;
 import io.ottla.client.wire.Request;
 import java.time.Duration;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -153,11 +151,10 @@ final class WorkerLoop implements Runnable {
     if (!enterHandler(lease)) {
       return Outcome.RETURN;
     }
+    var timeLimit = new TimeLimit(timer, () -> timeOut(lease));
+    timeLimit.set(timeLimitMs);
+    lease.onTimeLimitReported(timeLimit::set);
     lease.scheduleRenewals(timer);
-    Future<?> timeLimit =
-        timeLimitMs == 0
-            ? CompletableFuture.completedFuture(null)
-            : timer.schedule(() -> timeOut(lease), timeLimitMs, TimeUnit.MILLISECONDS);
     try {
       handler.handle(job);
       return Outcome.ACCEPT;
@@ -170,14 +167,14 @@ final class WorkerLoop implements Runnable {
       return outcomeOf(failure);
     } finally {
       leaveHandler();
-      timeLimit.cancel(false);
+      timeLimit.cancel();
       lease.stopRenewals();
     }
   }
 
   private void timeOut(Lease lease) {
     synchronized (this) {
-      if (handlerThread == null || !lease.equals(handlerLease)) {
+      if (handlerThread == null || !lease.equals(handlerLease) || lease.isTimedOut()) {
         return;
       }
       lease.markTimedOut();
