@@ -7,7 +7,6 @@ import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.ServerCommand;
 import io.ottla.cli.terminal.TraceVariables;
-import io.ottla.client.Header;
 import io.ottla.client.OttlaException;
 import io.ottla.client.producer.OttlaProducer;
 import io.ottla.client.producer.ProducerConfig;
@@ -97,25 +96,24 @@ public final class TransactionPublish extends ServerCommand {
     return records;
   }
 
-  private ProducerRecord toRecord(Event event) throws InvalidLineException {
+  private static ProducerRecord toRecord(Event event) throws InvalidLineException {
     if (event.topic() == null) {
       throw new InvalidLineException("has no topic");
     }
-    List<Header> headers = TraceVariables.addTo(event.headers(), console());
     return new ProducerRecord(
         event.topic(),
         event.partition(),
         event.timestamp(),
         event.key(),
         event.value(),
-        headers,
+        event.headers(),
         null);
   }
 
   private boolean commit(List<ProducerRecord> records) {
     ProducerConfig config = ProducerConfig.builder(server()).cluster(cluster.name()).build();
     try (var producer = new OttlaProducer(config)) {
-      return producer.sendTransaction(records, idempotencyKey);
+      return producer.sendTransaction(records, idempotencyKey, TraceVariables.contextOf(console()));
     } catch (OttlaException e) {
       if (e.appended().equals(Optional.of(OttlaException.Appended.NO))) {
         throw e;

@@ -2,8 +2,10 @@ package io.ottla.cli.terminal;
 
 import io.ottla.client.Header;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 
 /**
  * Carries W3C trace context between event headers and the environment variables {@code TRACEPARENT}
@@ -22,6 +24,18 @@ public final class TraceVariables {
     return header.toUpperCase(Locale.ROOT);
   }
 
+  /** Returns the environment's trace context, by header name. */
+  public static Map<String, String> contextOf(Console console) {
+    Map<String, String> context = new LinkedHashMap<>();
+    for (String name : HEADERS) {
+      String value = console.env(variableOf(name));
+      if (value != null) {
+        context.put(name, value);
+      }
+    }
+    return context;
+  }
+
   /** Returns the headers with the environment's trace context, unless they have their own. */
   public static List<Header> addTo(List<Header> headers, Console console) {
     if (console.env(variableOf(TRACEPARENT)) == null
@@ -29,12 +43,7 @@ public final class TraceVariables {
       return headers;
     }
     List<Header> result = new ArrayList<>(headers);
-    for (String name : HEADERS) {
-      String value = console.env(variableOf(name));
-      if (value != null) {
-        result.add(Header.of(name, value));
-      }
-    }
+    contextOf(console).forEach((name, value) -> result.add(Header.of(name, value)));
     return result;
   }
 }
