@@ -86,7 +86,7 @@ class HandlerTasks:
         return outcome.result()
 
     def _start(self, handler: Callable[[], Awaitable[_R]], outcome: Future[_R], cancel_when: Future[None] | None) -> None:
-        task = self._loop.create_task(_await_handler(handler))
+        task = self._loop.create_task(_await_handler(handler, cancel_when))
         self._tasks.add(task)
         task.add_done_callback(lambda _: self._finish(task, outcome))
         if self._cancelled:
@@ -116,8 +116,11 @@ class _StopSignal(threading.Event):
         return super().is_set() or (self._source is not None and self._source.is_set())
 
 
-async def _await_handler(handler: Callable[[], Awaitable[_R]]) -> _R:
+async def _await_handler(handler: Callable[[], Awaitable[_R]], cancel_when: Future[None] | None) -> _R:
     """Returns only when a handler's work has finished. Also waits for the futures that it returns, alone or in a list or tuple."""
+    # After the loop was blocked, this task can run before its cancellation arrives.
+    if cancel_when and cancel_when.done():
+        raise asyncio.CancelledError
     awaitable = handler()
     if not inspect.isawaitable(awaitable):
         raise UnusableHandler(f"The handler returned {awaitable!r}, which cannot be awaited. Use an async function without yield.")
