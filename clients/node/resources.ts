@@ -93,13 +93,22 @@ export class Webhooks extends Resources<Webhook, NewWebhook, WebhookChanges, Web
     const total = { count: 0, pending: 0 };
     let after: string | undefined;
     do {
-      const body = { ...selection, after };
-      const result: ResentEvents & { next: string | null } = await this.transport.sendIdempotent('POST', ['webhook', name, 'resend'], body);
+      const result = await this.transport.retry(() => this.#resendPage(name, selection, after));
       total.count += result.count;
       total.pending += result.pending;
       after = result.next ?? undefined;
     } while (after);
     return total;
+  }
+
+  async #resendPage(name: string, selection: object, after?: string): Promise<ResentEvents & { next: string | null }> {
+    try {
+      return await this.transport.request('POST', this.transport.path(['webhook', name, 'resend']), { ...selection, after });
+    } catch (error) {
+      // Space becomes free as the earlier pages are delivered. Starting again would repeat them.
+      const isFull = error instanceof OttlaError && error.code === 'too_many_queues';
+      throw isFull && after ? new OttlaError({ ...error, detail: error.message, retriable: true }) : error;
+    }
   }
 }
 

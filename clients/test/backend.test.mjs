@@ -101,6 +101,16 @@ test('the Node client in a backend', async (suite) => {
     assert.equal((await ottla.webhooks.test(name)).response, 'thanks');
   });
 
+  await it('continues a resend when the queue has space again', async ({ t }) => {
+    const bodies = [{ count: 1000, pending: 0, next: 'a-1000' }, { code: 'too_many_queues' }, { count: 5, pending: 0, next: null }];
+    const url = await serve(t, (request, response) => {
+      const body = bodies.shift();
+      response.writeHead(body.code ? 429 : 200, { 'Content-Type': body.code ? 'application/problem+json' : 'application/json' });
+      response.end(JSON.stringify(body));
+    });
+    assert.deepEqual(await new Ottla(url, { warn() {} }).webhooks.resend('hook', { since: 0 }), { count: 1005, pending: 0 });
+  });
+
   await it('filters reads, streams and consumers', async ({ ottla, name, warnings, stop }) => {
     await fill(name, [{ n: 1 }, { n: 5 }, {}, { n: 6 }]);
     const filter = 'value.n > 2';

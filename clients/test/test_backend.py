@@ -5,9 +5,11 @@ import json
 import logging
 import random
 import threading
+import time
 import unittest
 from datetime import UTC, datetime, timedelta
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from unittest.mock import patch
 
 from ottla import AsyncOttla, NewEvent, OttlaError, use_trace_context
 from ottla.testing import TemporaryServer
@@ -134,6 +136,11 @@ class BackendTest(unittest.IsolatedAsyncioTestCase):
         self.assertEqual(await webhooks.resend(self.name, attempt), {"count": 1, "pending": 0})
         self.assertEqual(await webhooks.resend_range(self.name, datetime(2000, 1, 1, tzinfo=UTC)), {"count": 60, "pending": 1})
 
+    async def test_continues_a_resend_when_the_queue_has_space_again(self):
+        first, last = {"count": 1000, "pending": 0, "next": "a-1000"}, {"count": 5, "pending": 0, "next": None}
+        with patch("ottla._transport.Transport.request", side_effect=[first, OttlaError("too_many_queues", "full"), last]):
+            self.assertEqual(await self.ottla.webhooks.resend_range("hook", datetime.now(UTC)), {"count": 1005, "pending": 0})
+
     async def test_filters_reads_and_streams(self):
         await self.fill([{}, {"n": 5}, {"n": 1}, {"n": 6}])
         page = await self.ottla.read(self.name, filter="value.n > 2", max_events=1)
@@ -195,6 +202,22 @@ class BackendTest(unittest.IsolatedAsyncioTestCase):
 
         traces = {event.value: event.trace_context for event in (await self.ottla.read(self.results)).events}
         self.assertEqual(traces, {n: trace_of(n) for n in range(3)})
+
+    async def test_does_not_start_a_job_that_timed_out_while_the_event_loop_was_blocked(self):
+        await self.ottla.queues.create(self.name, [self.name], ordered="key", time_limit_ms=1000, max_deliveries=1)
+        await self.fill(range(3), key="k")
+        started = []
+
+        async def handle(job):
+            started.append(job.value)
+            while server.client.queues.describe(self.name)["dead"] < 3:
+                time.sleep(0.1)
+            self.stop.set()
+
+        async with asyncio.timeout(120):
+            await self.ottla.work(self.name, handle, stop=self.stop)
+
+        self.assertNotIn(1, started[1:])
 
     async def test_renews_a_lease_while_the_event_loop_is_blocked(self):
         await self.ottla.queues.create(self.name, [self.name], lease_ms=3000, retry_backoff_ms=0)

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator, Mapping, Sequence
 from datetime import datetime
+from functools import partial
 from typing import Any, ClassVar, Generic, Literal, TypeVar, Unpack, cast
 
 from . import models
@@ -155,11 +156,20 @@ class Webhooks(_Resources[models.Webhook]):
         total = models.ResentEvents(count=0, pending=0)
         after = None
         while True:
-            result = self._transport.send_idempotent("POST", self._path(name, "resend"), selection | encode("after", after))
+            result = self._transport.retry(partial(self._resend_page, name, selection, after))
             total["count"] += result["count"]
             total["pending"] += result["pending"]
             if not (after := result.get("next")):
                 return total
+
+    def _resend_page(self, name: str, selection: dict[str, object], after: str | None) -> Any:
+        try:
+            return self._transport.request("POST", self._path(name, "resend"), selection | encode("after", after))
+        except OttlaError as error:
+            # Space becomes free as the earlier pages are delivered. Starting again would repeat them.
+            if after and error.code == "too_many_queues":
+                error.retriable = True
+            raise
 
 
 class IncomingWebhooks(_Resources[models.IncomingWebhook]):

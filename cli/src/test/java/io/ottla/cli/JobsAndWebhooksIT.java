@@ -173,6 +173,20 @@ class JobsAndWebhooksIT {
   }
 
   @Test
+  void resendContinuesAtItsCursorWhenTheQueueHasSpaceAgain() throws IOException {
+    try (FakeServer full = FakeServer.start()) {
+      String resend = "POST /webhook/hook/resend";
+      full.stub(resend, 200, "{\"count\":1000,\"pending\":0,\"next\":\"a-1000\"}")
+          .stub(
+              resend, 429, "{\"code\":\"too_many_queues\",\"detail\":\"full\",\"retriable\":false}")
+          .stub(resend, 200, "{\"count\":5,\"pending\":0,\"next\":null}");
+
+      assertThat(run("webhook resend hook --since 0 --json --url " + full.url()))
+          .contains("\"count\":1005");
+    }
+  }
+
+  @Test
   void transactionStoresAllLinesOnceOrNone() throws IOException {
     run("topic create debits");
     run("topic create credits");
@@ -184,8 +198,11 @@ class JobsAndWebhooksIT {
         .isEqualTo(3);
     assertThat(attempt(lines + "{\"value\":3}", "transaction publish").err()).contains("line 3");
     pipe(lines, "transaction publish --idempotency-key t1");
-    pipe(lines, "transaction publish --idempotency-key t1");
+    var otherTrace = Map.of("TRACEPARENT", TRACEPARENT.replace('a', 'c'));
+    Result retry =
+        cli.runWithText(lines, otherTrace, "transaction", "publish", "--idempotency-key", "t1");
 
+    assertThat(retry.err()).contains("already committed");
     eventually(() -> assertThat(run("consume debits")).isEqualTo("1.50\n"));
     awaitOutput("consume credits --json", TRACEPARENT);
   }
