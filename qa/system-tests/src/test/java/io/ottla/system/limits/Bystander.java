@@ -66,12 +66,14 @@ final class Bystander implements AutoCloseable {
             .flatMap(type -> Collections.nCopies(partitionCount, name + "/" + type).stream())
             .toList();
     assertThat(consume(name, expected.size())).containsExactlyInAnyOrderElementsOf(expected);
-    assertThat(take(name, expected.size(), "reject")).containsExactlyInAnyOrderElementsOf(expected);
+    assertThat(take(name, name, expected.size(), "reject"))
+        .containsExactlyInAnyOrderElementsOf(expected);
     api.post("/queue/" + name + "/redrive", Api.object()).expect(200);
-    assertThat(take(name, expected.size(), "accept")).containsExactlyInAnyOrderElementsOf(expected);
+    assertThat(take(name, name, expected.size(), "accept"))
+        .containsExactlyInAnyOrderElementsOf(expected);
     cancelReminder(name);
     api.delete("/queue/" + name).expect(204);
-    assertThat(take(scanned, expected.size(), "accept"))
+    assertThat(take(scanned, name, expected.size(), "accept"))
         .containsExactlyInAnyOrderElementsOf(expected);
     api.delete("/queue/" + scanned).expect(204);
   }
@@ -183,16 +185,16 @@ final class Bystander implements AutoCloseable {
         name, count, () -> api.get("/events?wait_ms=1000&consumer_id=" + id).expect(200));
   }
 
-  private List<String> take(String name, int count, String acknowledgement) {
+  private List<String> take(String queue, String name, int count, String acknowledgement) {
     ObjectNode request = Api.object().put("max_events", count).put("wait_ms", 1000);
     return collect(
         name,
         count,
         () -> {
-          JsonNode taken = api.post("/queue/" + name + "/take", request).expect(200);
+          JsonNode taken = api.post("/queue/" + queue + "/take", request).expect(200);
           if (!taken.get("events").isEmpty()) {
             api.post(
-                    "/queue/" + name + "/ack",
+                    "/queue/" + queue + "/ack",
                     Api.object().set(acknowledgement, taken.get("lease")))
                 .expect(200);
           }
