@@ -92,8 +92,14 @@ public final class Queues {
                             view -> foundInCache || lookUp(candidate, view, name).isPresent())
                         || exists(candidate, name))
             .toList();
-    return candidates.size() == 1
-        ? find(candidates.getFirst(), name)
+    if (candidates.size() == 1) {
+      return find(candidates.getFirst(), name);
+    }
+    // A cluster that is starting may not have the queue, so workers must get a retriable error.
+    Optional<ServingCluster> unconfirmed =
+        candidates.stream().filter(candidate -> !exists(candidate, name)).findFirst();
+    return unconfirmed.isPresent()
+        ? ServiceResult.rejected(unconfirmed.get().staleViewError())
         : resolver.cluster(clusterName).then(candidate -> find(candidate, name));
   }
 
