@@ -55,6 +55,10 @@ record FieldPath(String variable, List<String> fields) {
     return variable.equals(VALUE);
   }
 
+  boolean isKeyOrHeader() {
+    return variable.equals(KEY) || variable.equals(HEADERS);
+  }
+
   private FieldPath child(String field) {
     return new FieldPath(variable, Stream.concat(fields.stream(), Stream.of(field)).toList());
   }

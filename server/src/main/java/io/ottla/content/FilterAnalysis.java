@@ -1,6 +1,7 @@
 package io.ottla.content;
 
 import dev.cel.common.Operator;
+import dev.cel.common.ast.CelConstant;
 import dev.cel.common.ast.CelExpr;
 import java.util.List;
 import java.util.Map;
@@ -34,6 +35,13 @@ final class FilterAnalysis {
               Operator.INDEX)
           .map(Operator::getFunction)
           .collect(Collectors.toUnmodifiableSet());
+
+  private static final Set<CelConstant.Kind> NUMBERS_AND_BOOLEANS =
+      Set.of(
+          CelConstant.Kind.INT64_VALUE,
+          CelConstant.Kind.UINT64_VALUE,
+          CelConstant.Kind.DOUBLE_VALUE,
+          CelConstant.Kind.BOOLEAN_VALUE);
 
   /** The cost of one operation per element of its operands. cel-java visits each one. */
   private static final int COST_PER_ELEMENT = 200;
@@ -190,5 +198,27 @@ final class FilterAnalysis {
     }
     visitAll(call.target().stream().toList());
     visitAll(call.args());
+    if (call.args().stream().anyMatch(FilterAnalysis::isKeyOrHeader)) {
+      rejectNumbersAndBooleans(call.args());
+    }
+  }
+
+  private static boolean isKeyOrHeader(CelExpr expression) {
+    return FieldPath.of(expression).filter(FieldPath::isKeyOrHeader).isPresent();
+  }
+
+  /**
+   * Keys and headers have a dynamic type, so CEL would accept {@code key == 42} and match nothing.
+   */
+  private static void rejectNumbersAndBooleans(List<CelExpr> operands)
+      throws UnsupportedExpressionException {
+    for (CelExpr operand : operands) {
+      if (NUMBERS_AND_BOOLEANS.contains(operand.constantOrDefault().getKind())) {
+        throw new UnsupportedExpressionException(
+            operand,
+            "keys and headers are strings: quote this literal, or convert them with int()");
+      }
+      rejectNumbersAndBooleans(operand.listOrDefault().elements());
+    }
   }
 }

@@ -123,11 +123,14 @@ class FilterIndexTest {
   }
 
   private String expression(int depth) {
+    String field = pick(FIELDS);
+    boolean isString = field.equals("key") || field.equals("headers.h");
+    String literal = pick(isString ? List.of("'x'", "'y'", "null") : LITERALS);
     return switch (random.nextInt(depth == 0 ? 5 : 10)) {
-      case 0, 1 -> pick(FIELDS) + " == " + pick(LITERALS);
-      case 2 -> pick(FIELDS) + " == " + pick(FIELDS);
-      case 3 -> "%s in [%s, %s]".formatted(pick(FIELDS), pick(LITERALS), pick(FIELDS));
-      case 4 -> pick(FIELDS) + " in auth.teams";
+      case 0, 1 -> field + " == " + literal;
+      case 2 -> field + " == " + pick(FIELDS);
+      case 3 -> "%s in [%s, %s]".formatted(field, literal, pick(FIELDS));
+      case 4 -> field + " in auth.teams";
       case 5 -> "!(" + expression(depth - 1) + ")";
       default ->
           "(" + expression(depth - 1) + pick(List.of(" && ", " || ")) + expression(depth - 1) + ")";

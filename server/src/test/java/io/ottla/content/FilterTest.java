@@ -136,6 +136,10 @@ class FilterTest {
           key.matches('a'); 12; matches is not supported
           key.contains(value); 13; string literal
           value == {}; 10; literals
+          key == 42; 8; are strings
+          key in ['a', 1.5]; 14; are strings
+          true != headers['x-test']; 1; are strings
+          headers.version >= 2; 20; are strings
           topic > 1; 7; overload
           topic; 1; bool
           ``; 1; column 1

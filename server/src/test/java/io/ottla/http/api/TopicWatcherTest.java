@@ -120,7 +120,7 @@ class TopicWatcherTest {
 
   @Test
   void waitingReadersLeaveHalfOfTheRequestMemory() {
-    Optional<Filter> filter = Filter.compile("key in [" + "1,".repeat(500) + "1]").toOptional();
+    Optional<Filter> filter = Filter.compile("value in [" + "1,".repeat(500) + "1]").toOptional();
     var pool = new MemoryPool(3L * filter.orElseThrow().memoryBytes());
     Supplier<ServiceResult<TopicTailer>> opener =
         () ->

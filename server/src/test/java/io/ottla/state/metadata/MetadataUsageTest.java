@@ -55,7 +55,7 @@ class MetadataUsageTest {
     setLimit(kind, 20);
     apply(grow(kind, GREEDY));
     Queue queue = metadata.view().queues().iterator().next();
-    Optional<String> filter = Optional.of("key in [" + "1,".repeat(500) + "1]");
+    Optional<String> filter = Optional.of("value in [" + "1,".repeat(500) + "1]");
     var settings =
         new Queue.QueueSettings(0, 1000, queue.settings().retry(), false, false, filter, false, 0);
 
