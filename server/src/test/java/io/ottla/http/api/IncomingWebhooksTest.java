@@ -135,6 +135,16 @@ class IncomingWebhooksTest {
   }
 
   @Test
+  void onlyJsonLosesItsSurroundingWhitespace() {
+    create("password", "").ok(201);
+
+    deliverWith(SECRET, " {\"a\":1}\r\n").ok(200);
+    deliverWith(SECRET, "a\n").ok(200);
+
+    assertThat(events().toString()).contains("\"value\":{\"a\":1}", "\"value_base64\":\"YQo=\"");
+  }
+
+  @Test
   void forgedRequestsDoNotHideOtherRejections() {
     create("password", ",'id_from':'/id'").ok(201);
     deliverWith(SECRET, "{'id':'private'}").ok(200);

@@ -49,7 +49,7 @@ final class ProviderRequest {
       events =
           List.of(
               new Event(
-                  null, null, body(), headersNamed(List.of("content-type")), Event.NO_TIMESTAMP));
+                  null, null, value(), headersNamed(List.of("content-type")), Event.NO_TIMESTAMP));
     }
     List<Header> kept = headersNamed(mapping.keepHeaders());
     UnaryOperator<Event> tracer = TraceHeaders.contextOf(request.headers()).newMapper();
@@ -144,6 +144,21 @@ final class ProviderRequest {
       value = request.headers().list(name.replace("webhook-", "svix-"));
     }
     return value.isEmpty() ? Optional.empty() : Optional.of(value);
+  }
+
+  /**
+   * Returns the body, without the whitespace around a JSON value. Many encoders append a newline,
+   * with which reads would return the value in base64.
+   */
+  private ByteBuffer value() {
+    byte[] bytes = request.body();
+    int length = request.bodyLengthBytes();
+    int from = Json.skipWhitespace(bytes, 0, length);
+    int to = Json.skipTrailingWhitespace(bytes, from, length);
+    boolean isPaddedJson =
+        to - from < length
+            && Json.scanEmbeddable(bytes, from, to) != JsonScanner.ScanResult.NOT_JSON;
+    return isPaddedJson ? body().slice(from, to - from) : body();
   }
 
   private ByteBuffer body() {
