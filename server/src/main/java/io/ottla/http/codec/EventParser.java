@@ -188,6 +188,10 @@ final class EventParser {
     markSeen(DUE_AT, DELAY, name);
     if (parser.nextToken() != JsonToken.VALUE_NULL) {
       dueMs = readInteger(parser, name, 0, Long.MAX_VALUE);
+      if (DueTime.looksLikeSeconds(dueMs)) {
+        throw InvalidJsonException.field(
+            name, "\"due_at_ms\" must be in milliseconds, not seconds.");
+      }
     }
   }
 

@@ -21,6 +21,10 @@ public record Job(QueueEvent event, JobState state, List<Entry> history) {
     if (state == JobState.UNSCANNED && dueMs == 0) {
       dueMs = DueTime.of(event.record().headers());
     }
+    if (state == JobState.BLOCKED && dueMs <= event.partition().cluster().clock().millis()) {
+      // Without a delay, the queue has only an estimate of when the event arrived.
+      return Optional.empty();
+    }
     boolean isKnown = state.isWaiting() && state != JobState.READY && dueMs > 0;
     return isKnown ? Optional.of(Instant.ofEpochMilli(dueMs)) : Optional.empty();
   }

@@ -210,7 +210,7 @@ final class QueueScan {
    * @param hasSpareMemory if false, only one key at a time is remembered for its unscanned events
    * @return the number of scanned events that this affected
    */
-  long clearKey(long keyHash, long endOffset, boolean hasSpareMemory) {
+  long clearKey(long keyHash, long endOffset, boolean hasSpareMemory, long nowMs) {
     if (keys == null) {
       return 0;
     }
@@ -225,6 +225,12 @@ final class QueueScan {
     }
     events.sort(DeliveryRange.BY_OFFSET);
     deadLetterCleared(events);
+    for (DeliveryRange event : events) {
+      // Only existing histories are continued, so that a large backlog does not evict all others.
+      if (state.history.overlaps(event.first(), event.end())) {
+        state.history.add(JobHistory.Type.DEAD_LETTERED, event, nowMs, KEY_CLEARED);
+      }
+    }
     state.unblock();
     forgetScannedClears();
     int maxKeys = hasSpareMemory ? MAX_CLEARED_KEYS : 1;

@@ -261,7 +261,7 @@ public final class QueueTable {
       }
       case Scan scan -> scans.apply(key, scan, nowMs);
       case QueueCommand.ClearKey(long keyHash) -> {
-        return scans.clearKey(key, keyHash, endOffset);
+        return scans.clearKey(key, keyHash, endOffset, nowMs);
       }
       case QueueCommand.ChangeJob change -> {
         return queryJob(key, endOffset, view -> changeJob(key, view, change));

@@ -385,14 +385,14 @@ public final class ScanTable {
   }
 
   /** Applies a {@link QueueCommand.ClearKey}. Returns empty if the queue is not open. */
-  Optional<AckAndTakeResult> clearKey(QueueKey key, long keyHash, long endOffset) {
+  Optional<AckAndTakeResult> clearKey(QueueKey key, long keyHash, long endOffset, long nowMs) {
     QueueScan queue = find(key);
     if (queue == null) {
       return Optional.empty();
     }
     boolean hasSpareMemory = memory.excessScanBytes() < 0;
     memory.release(key, queue.state);
-    long count = queue.clearKey(keyHash, endOffset, hasSpareMemory);
+    long count = queue.clearKey(keyHash, endOffset, hasSpareMemory, nowMs);
     memory.charge(key, queue.state);
     memory.enforceLimit();
     onChange(queue.state);

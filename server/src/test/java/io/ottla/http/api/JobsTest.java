@@ -239,6 +239,38 @@ class JobsTest {
     assertThat(list("ready")).containsExactly("a");
   }
 
+  @Test
+  void aDueTimeInSecondsIsRejected() {
+    create("");
+    publish("a", IN_AN_HOUR);
+
+    post("reschedule", "'id':'a','due_at_ms':1800000000").invalid("due_at_ms");
+    send("POST", "/events?topic=$", "{'value':1,'due_at_ms':1800000000}").invalid("due_at_ms");
+  }
+
+  @Test
+  void aBlockedJobHasADueTimeOnlyWhileItIsDelayed() {
+    create(",'ordered':'key'");
+    publish("a", IN_AN_HOUR);
+    send("POST", "/events?topic=$", "{'id':'b','key':'a','value':'b','partition':0}").ok(201);
+    await().atMost(Duration.ofMinutes(1)).until(() -> list("blocked").equals(List.of("b")));
+
+    assertThat(job("id=b").get("due_at").isNull()).isTrue();
+    JsonNode rescheduled = post("reschedule", "'id':'b'" + IN_AN_HOUR).ok(200);
+    assertThat(job("id=b").get("due_at")).isEqualTo(rescheduled.get("due_at"));
+  }
+
+  @Test
+  void clearingAKeyAppearsInTheHistoryOfItsFailingJob() {
+    create(",'ordered':'key'");
+    publish("a", "");
+    post("ack", "'release':" + take("a") + IN_AN_HOUR).ok(200);
+
+    post("clear-key", "'key':'a'").ok(200);
+
+    assertThat(job("id=a").findValuesAsString("type")).containsExactly("failed", "dead_lettered");
+  }
+
   private void create(String settings) {
     send("POST", "/topic", "{'name':'$','partitions':2}").ok(201);
     send("POST", "/queue", "{'name':'$','topics':['$'],'lease_ms':3600000" + settings + "}")
@@ -255,8 +287,9 @@ class JobsTest {
 
   /** An id that is sent as a header never enters the deduplication window. */
   private void publishUndeduplicated(String id, int partition) {
-    String event = "{'value':'%1$s','headers':{'ottla-id':'%1$s'},'partition':%2$s}";
-    send("POST", "/events?topic=$", event.formatted(id, partition)).ok(201);
+    String event =
+        "{'value':'%1$s','headers':{'ottla-id':'%1$s'},'partition':%2$s}".formatted(id, partition);
+    send("POST", "/events?topic=$", event).ok(201);
   }
 
   /** Checks that a take returns only this job, and returns its lease. */

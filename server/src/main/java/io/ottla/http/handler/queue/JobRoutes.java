@@ -27,6 +27,7 @@ import io.ottla.state.queue.JobHistory;
 import io.ottla.state.queue.JobState;
 import io.ottla.state.queue.QueueActivity;
 import io.ottla.state.queue.QueueActivity.Throughput;
+import io.ottla.storage.record.DueTime;
 import java.time.Instant;
 import java.util.Iterator;
 import java.util.List;
@@ -125,6 +126,9 @@ public final class JobRoutes {
     OptionalLong dueAtMs = fields.longInteger("due_at_ms", 0, Long.MAX_VALUE);
     if (delayMs.isPresent() == dueAtMs.isPresent()) {
       throw fields.invalid("delay_ms", "or due_at_ms is required, but not both; 0 means now");
+    }
+    if (DueTime.looksLikeSeconds(dueAtMs.orElse(0))) {
+      throw fields.invalid("due_at_ms", "must be in milliseconds, not seconds");
     }
     List<Job> selected = select(request, fields, selector, MANAGE_QUEUE);
     long nowMs = selected.getFirst().event().partition().cluster().clock().millis();
