@@ -29,6 +29,7 @@ import tools.jackson.databind.node.ObjectNode;
 final class FilterBench implements Callable<Integer> {
   private static final int BATCH_EVENTS = 1_000;
   private static final int SCANNED_EVENTS = 200_000;
+  private static final Duration WARM_UP = Duration.ofSeconds(45);
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
   private static final List<String> SCAN_FILTERS =
       List.of("key == 'none'", "value.type == 'paid' && value.cents < 0", "value.missing == 1");
@@ -85,10 +86,11 @@ final class FilterBench implements Callable<Integer> {
           filter,
           scan(site, filtered(path, filter)));
     }
-    measureDelivery(site, path, "publishing only", List.of());
     for (String template : STREAM_FILTERS) {
       measureStreams(site, path, template);
     }
+    // Measured last, when the JIT compiler has finished with the publish path.
+    measureDelivery(site, path, "publishing only", List.of());
     return true;
   }
 
@@ -116,6 +118,7 @@ final class FilterBench implements Callable<Integer> {
             EventSource.open(
                 site.api().url(), filtered(path, template.formatted(key(i))) + "&from=latest", ""));
       }
+      warmUp(site, path, streams);
       measureDelivery(site, path, template.formatted("KEY"), streams);
     } finally {
       for (EventSource stream : streams) {
@@ -124,13 +127,22 @@ final class FilterBench implements Callable<Integer> {
     }
   }
 
+  /** Publishes at full speed, because JIT compilation would take minutes at the measured rate. */
+  private void warmUp(BenchCluster site, String path, List<EventSource> streams)
+      throws IOException, InterruptedException {
+    long deadlineNanos = System.nanoTime() + WARM_UP.toNanos();
+    while (System.nanoTime() - deadlineNanos < 0) {
+      deliver(site, path, streams, Integer.MAX_VALUE);
+    }
+  }
+
   private void measureDelivery(
       BenchCluster site, String path, String label, List<EventSource> streams)
       throws IOException, InterruptedException {
-    deliver(site, path, streams);
+    deliver(site, path, streams, rate);
     double cpuBefore = cpuSeconds(site);
     long startNanos = System.nanoTime();
-    deliver(site, path, streams);
+    deliver(site, path, streams, rate);
     double elapsedSeconds = (System.nanoTime() - startNanos) / 1e9;
     System.out.printf(
         Locale.ROOT,
@@ -142,12 +154,13 @@ final class FilterBench implements Callable<Integer> {
   }
 
   /** Publishes single events at a fixed rate, and checks that each stream has received its own. */
-  private void deliver(BenchCluster site, String path, List<EventSource> streams)
+  private void deliver(
+      BenchCluster site, String path, List<EventSource> streams, int eventsPerSecond)
       throws IOException, InterruptedException {
     long startNanos = System.nanoTime();
     for (int number = 0; number < rate * seconds; number++) {
       TimeUnit.NANOSECONDS.sleep(
-          startNanos + TimeUnit.SECONDS.toNanos(number) / rate - System.nanoTime());
+          startNanos + TimeUnit.SECONDS.toNanos(number) / eventsPerSecond - System.nanoTime());
       site.api().post(path, event(number)).expect(201);
     }
     if (streams.isEmpty()) {
