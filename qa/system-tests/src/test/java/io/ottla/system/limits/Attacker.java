@@ -46,6 +46,7 @@ final class Attacker implements AutoCloseable {
   private final String token;
   private final Api api;
   private final AttemptLogFiller attemptLogs;
+  private final ConcurrentLinkedQueue<String> createdGroups = new ConcurrentLinkedQueue<>();
   private final ConcurrentLinkedQueue<RawProducer> idleProducers = new ConcurrentLinkedQueue<>();
 
   /** Adds state, or throws {@link RejectedException}. Each call has a different number. */
@@ -139,7 +140,7 @@ final class Attacker implements AutoCloseable {
               .freedBy(this::deleteProducers);
       case EVENT_IDS -> new Attack(this::publishWithIds, DATA_GROUPS);
       case CONSUMER_GROUPS ->
-          new Attack(kafka(Attacker::commitOffset), 32)
+          new Attack(kafka(this::commitOffset), 32)
               .rejectedWith("GROUP_MAX_SIZE_REACHED")
               .freedBy(this::deleteGroups);
       case QUEUE_STATE ->
@@ -330,8 +331,10 @@ final class Attacker implements AutoCloseable {
     producer.write(WIDE_TOPIC, WIDE_PARTITIONS);
   }
 
-  private static void commitOffset(RawProducer producer, int number) throws Exception {
-    producer.commitOffset(label("group", number), NARROW_TOPIC, OFFSET_METADATA);
+  private void commitOffset(RawProducer producer, int number) throws Exception {
+    String group = label("group", number);
+    producer.commitOffset(group, NARROW_TOPIC, OFFSET_METADATA);
+    createdGroups.add(group);
   }
 
   private static void initTransactionalId(RawProducer producer, int number) throws Exception {
@@ -370,8 +373,8 @@ final class Attacker implements AutoCloseable {
   }
 
   private void deleteGroups() throws Exception {
-    for (int number = 0; number < OBJECTS_TO_DELETE; number++) {
-      delete("/group/" + Api.urlEncode(label("group", number)));
+    for (String group : createdGroups.stream().limit(OBJECTS_TO_DELETE).toList()) {
+      delete("/group/" + Api.urlEncode(group));
     }
   }
 
