@@ -122,12 +122,17 @@ final class ReplicaCheckpoints {
             || replica.status().appliedIndex() - latestIndex >= maxRetainedEntries() / 4;
     boolean intervalElapsed =
         System.nanoTime() - takenAtNanos >= settings.checkpointInterval().toNanos();
-    boolean isDue =
-        hasLongReplayEnded() || sizeLimitReached || (intervalElapsed && needsCheckpoint());
+    boolean replayEnded = hasLongReplayEnded();
+    boolean isDue = replayEnded || sizeLimitReached || (intervalElapsed && needsCheckpoint());
     boolean needsPurge = isErasureDue() && intervalElapsed;
     if (isDue || needsPurge) {
       try {
         take(/* duplicateIfUnchanged= */ isDue);
+        if (replayEnded) {
+          // Unlike appended entries, replayed ones are cached once per replica, which the memory
+          // budget does not allow for. A second checkpoint lets the journal purge them.
+          take(/* duplicateIfUnchanged= */ true);
+        }
       } catch (LostReplicaException e) {
         LOG.debug("checkpoint skipped: group={}", replica.spec().number(), e);
       }

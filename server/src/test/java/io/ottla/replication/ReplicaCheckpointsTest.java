@@ -195,7 +195,17 @@ class ReplicaCheckpointsTest {
     apply(1_100);
     checkpoints.takeIfDue();
 
-    assertThat(intactCheckpoints()).extracting(Checkpoint::index).containsExactly(1_199L);
+    assertThat(intactCheckpoints()).extracting(Checkpoint::index).containsExactly(1_199L, 1_199L);
+  }
+
+  @Test
+  void longReplayPurgesTheReplayedEntries() throws Exception {
+    replica.onLeaderContact(1_199);
+    apply(1_200);
+
+    checkpoints.takeIfDue();
+
+    assertThat(ratis.journal.firstKey()).isEqualTo(1_199);
   }
 
   @Test
