@@ -11,6 +11,7 @@ import io.ottla.storage.record.Compression;
 import io.ottla.testkit.Golden;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +31,13 @@ class MetadataCodecTest {
   private static final Topic TOPIC = new Topic(ID, "liked", List.of(1, 2, 1), CONFIG, 17);
 
   static List<MetadataCommand> commands() {
+    List<MetadataCommand> commands = new ArrayList<>(levelOneCommands());
+    commands.add(
+        new MetadataCommand.ReplaceIncomingWebhook("w", Optional.empty(), Optional.empty()));
+    return commands;
+  }
+
+  private static List<MetadataCommand> levelOneCommands() {
     return List.of(
         new MetadataCommand.InitializeCluster(Fixtures.identity(7, 3)),
         new MetadataCommand.CreateTopic(ID, "liked", 3, CONFIG, 2),
@@ -50,7 +58,6 @@ class MetadataCodecTest {
         new MetadataCommand.FinishRestore(List.of(ID), Map.of("liked", List.of(7L))),
         new MetadataCommand.AbandonRestore(ID),
         new MetadataCommand.ReplaceQueue("q", Optional.empty(), Optional.empty()),
-        new MetadataCommand.ReplaceIncomingWebhook("w", Optional.empty(), Optional.empty()),
         new MetadataCommand.SplitCells(Fixtures.identity(7, 3).split(2, 200)));
   }
 
@@ -72,10 +79,11 @@ class MetadataCodecTest {
   /** Every later version must be able to read the entries in existing journals. */
   @Test
   void encodingMatchesVersionOneFormat() throws IOException {
+    List<MetadataCommand> commands = levelOneCommands();
     Golden golden = Golden.named("split-metadata");
-    golden.add("the entry", json(commands().getLast()));
+    golden.add("the entry", json(commands.getLast()));
     golden.verify();
-    assertThat(commands().stream().limit(commands().size() - 1).map(MetadataCodecTest::json))
+    assertThat(commands.stream().limit(commands.size() - 1).map(MetadataCodecTest::json))
         .containsExactly(
             """
             {"kind":"initialize_cluster","identity":{"cluster_id":"00000000-0000-0007-0000-000000000000",\
