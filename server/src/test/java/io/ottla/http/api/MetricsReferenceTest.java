@@ -103,6 +103,7 @@ class MetricsReferenceTest {
             () -> {
               families.putAll(MetricsPage.read(api).families());
               return families.containsKey("ottla_consumer_group_lag_seconds")
+                  && families.containsKey("ottla_webhooks_waiting")
                   && families.containsKey("ottla_queue_events");
             });
     InstantSource clock = InstantSource.system();

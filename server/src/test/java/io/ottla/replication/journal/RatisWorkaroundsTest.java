@@ -78,6 +78,7 @@ class RatisWorkaroundsTest {
     }
     Path realDirectory = directory.toRealPath();
     return RecordingFile.readAllEvents(events).stream()
+        .filter(event -> event.getEventType().getName().equals("jdk.FileForce"))
         .map(event -> Path.of(event.getString("path")))
         .filter(path -> path.startsWith(directory) || path.startsWith(realDirectory))
         .map(path -> path.getFileName().toString())
