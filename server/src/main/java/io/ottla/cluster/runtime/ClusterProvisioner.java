@@ -463,7 +463,8 @@ final class ClusterProvisioner {
         brokers,
         nowMs,
         mode.nodes().isPresent() && spec.brokers() > ClusterLayout.CELL_BROKERS,
-        List.of());
+        List.of(),
+        Optional.empty());
   }
 
   private NodeAddress addressOf(int node) {

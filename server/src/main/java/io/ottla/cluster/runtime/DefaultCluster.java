@@ -182,7 +182,8 @@ public final class DefaultCluster {
             brokers,
             0,
             usesCells,
-            List.of());
+            List.of(),
+            Optional.empty());
     StateLimits limits =
         deployment.nodes().isEmpty()
             ? stateBudget.limitsOfNewCluster(spec.brokers())

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.annotation.OptBoolean;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
 
@@ -25,6 +26,8 @@ import java.util.stream.Stream;
  * @param usesCells whether the cluster has more than three brokers and arranges them in cells
  *     instead of a ring
  * @param previousBrokerCounts the broker count before each split, oldest first
+ * @param restore how the cluster was restored from a backup, or empty if it was created empty.
+ *     Requires feature level 2
  */
 public record ClusterIdentity(
     @JsonProperty("cluster_id") UUID clusterId,
@@ -43,7 +46,11 @@ public record ClusterIdentity(
     @JsonProperty("previous_broker_counts")
         @JacksonInject(value = "none", useInput = OptBoolean.TRUE)
         @JsonInclude(JsonInclude.Include.NON_EMPTY)
-        List<Integer> previousBrokerCounts) {
+        List<Integer> previousBrokerCounts,
+    @JsonProperty("restore")
+        @JacksonInject(value = "empty_optional", useInput = OptBoolean.TRUE)
+        @JsonInclude(JsonInclude.Include.NON_ABSENT)
+        Optional<RestoreInfo> restore) {
   /** The maximum number of brokers in a cluster. */
   public static final int MAX_BROKERS = 99;
 
@@ -84,6 +91,45 @@ public record ClusterIdentity(
     }
   }
 
+  /**
+   * The properties that only a restored cluster has.
+   *
+   * @param backupId see {@link ClusterIdentity#backupId}
+   * @param isDrill see {@link ClusterIdentity#isDrill}
+   */
+  public record RestoreInfo(
+      @JsonProperty("backup_id") UUID backupId, @JsonProperty("is_drill") boolean isDrill) {}
+
+  /**
+   * Returns the id under which the bucket and clients know the cluster. A restore from the bucket
+   * keeps it, whereas {@link #clusterId} is new, so that old and new replicas never meet.
+   */
+  public UUID backupId() {
+    return restore.map(RestoreInfo::backupId).orElse(clusterId);
+  }
+
+  /** Returns whether the cluster was restored as a test, and must never write to the bucket. */
+  public boolean isDrill() {
+    return restore.filter(RestoreInfo::isDrill).isPresent();
+  }
+
+  /** Returns the identity of a cluster that is restored from a backup of this one. */
+  public ClusterIdentity restoredAs(UUID newClusterId, RestoreInfo info) {
+    return new ClusterIdentity(
+        newClusterId,
+        number,
+        name,
+        logDirectory,
+        defaultPartitions,
+        retentionHours,
+        offsetsTopicId,
+        brokers,
+        createdAtMs,
+        usesCells,
+        previousBrokerCounts,
+        Optional.of(info));
+  }
+
   /** Returns a copy with the given cluster number. */
   public ClusterIdentity withNumber(int newNumber) {
     return new ClusterIdentity(
@@ -97,7 +143,8 @@ public record ClusterIdentity(
         brokers,
         createdAtMs,
         usesCells,
-        previousBrokerCounts);
+        previousBrokerCounts,
+        restore);
   }
 
   /** Returns the identity that results from splitting each cell into {@code factor} cells. */
@@ -121,7 +168,8 @@ public record ClusterIdentity(
         newBrokers,
         createdAtMs,
         true,
-        brokerCounts);
+        brokerCounts,
+        restore);
   }
 
   /**

@@ -34,7 +34,8 @@ class DeploymentStateTest {
         List.of(new BrokerIdentity(1, "10.0.0.1", 8080, 7)),
         7,
         false,
-        List.of());
+        List.of(),
+        Optional.empty());
   }
 
   private Result apply(DeploymentCommand command) throws IOException {

@@ -199,7 +199,8 @@ final class MigratingNode {
             identities,
             0,
             false,
-            List.of());
+            List.of(),
+            Optional.empty());
     ClusterFiles files = new ClusterFiles(disk, List.of(DATA_DIRECTORY));
     DeploymentFiles deployment = DeploymentFiles.open(disk, List.of(DATA_DIRECTORY), files);
     deployment.reserveClusterNumber(Math.max(number, deployment.nextClusterNumber()));

@@ -83,7 +83,18 @@ class NodeFormatsTest {
   private static ClusterIdentity cluster() {
     var brokers = List.of(new BrokerIdentity(1, "10.0.0.1", 8080, 100));
     return new ClusterIdentity(
-        CLUSTER, 1, "c1", "logs/c1", 3, 168, new UUID(0, 2), brokers, 100, false, List.of());
+        CLUSTER,
+        1,
+        "c1",
+        "logs/c1",
+        3,
+        168,
+        new UUID(0, 2),
+        brokers,
+        100,
+        false,
+        List.of(),
+        Optional.empty());
   }
 
   @Test

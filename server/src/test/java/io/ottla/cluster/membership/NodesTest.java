@@ -105,7 +105,18 @@ class NodesTest {
       brokers.add(new BrokerIdentity(id, "127.0.0.1", 8080, 0));
     }
     return new ClusterIdentity(
-        UUID.randomUUID(), 1, name, name, 3, 168, UUID.randomUUID(), brokers, 0, false, List.of());
+        UUID.randomUUID(),
+        1,
+        name,
+        name,
+        3,
+        168,
+        UUID.randomUUID(),
+        brokers,
+        0,
+        false,
+        List.of(),
+        Optional.empty());
   }
 
   /** Otherwise a node that has just lost leadership would treat the cluster creation as failed. */

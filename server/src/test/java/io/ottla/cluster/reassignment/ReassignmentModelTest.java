@@ -77,7 +77,8 @@ class ReassignmentModelTest {
               .toList(),
           0,
           false,
-          List.of());
+          List.of(),
+          Optional.empty());
 
   private final long seed = Long.getLong("ottla.seed", System.nanoTime());
   private final Random random = new Random(seed);

@@ -44,7 +44,8 @@ class MetadataGroupTest {
           List.of(new BrokerIdentity(1, "127.0.0.1", 8080, 0)),
           0,
           false,
-          List.of());
+          List.of(),
+          Optional.empty());
 
   /**
    * A timeout that the tests let expire. It must be long enough for the first attempt to start,

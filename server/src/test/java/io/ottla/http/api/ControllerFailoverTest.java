@@ -246,7 +246,8 @@ class ControllerFailoverTest {
                 c1.brokers(),
                 c1.createdAtMs(),
                 false,
-                List.of()),
+                List.of(),
+                Optional.empty()),
             KafkaPorts.NONE,
             NODE_IDS);
   }

@@ -77,7 +77,18 @@ final class ScriptedCluster implements FakeServingCluster, TopicResolver, AutoCl
     applyCommand(
         new MetadataCommand.InitializeCluster(
             new ClusterIdentity(
-                id(), 0, name(), "c1", 3, -1, new UUID(8, 8), brokers, 0, false, List.of())));
+                id(),
+                0,
+                name(),
+                "c1",
+                3,
+                -1,
+                new UUID(8, 8),
+                brokers,
+                0,
+                false,
+                List.of(),
+                Optional.empty())));
   }
 
   UUID createTopic(String name, int partitions, TopicConfig config) {

@@ -3,6 +3,7 @@ package io.ottla.state.metadata;
 import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 
 /** Test data shared by the metadata tests. */
@@ -25,6 +26,7 @@ public final class Fixtures {
         brokers,
         100,
         false,
-        List.of());
+        List.of(),
+        Optional.empty());
   }
 }

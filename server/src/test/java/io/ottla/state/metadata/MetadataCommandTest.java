@@ -129,6 +129,7 @@ class MetadataCommandTest {
                     List.of(valid.brokers().get(1)),
                     0,
                     false,
-                    List.of()));
+                    List.of(),
+                    Optional.empty()));
   }
 }

@@ -62,7 +62,18 @@ class BrokerDirectoriesTest {
       identities.add(new BrokerIdentity(id, "127.0.0.1", 8080, 0));
     }
     return new ClusterIdentity(
-        CLUSTER, 0, "c1", "c1", 3, 168, new UUID(2, 2), identities, 0, false, List.of());
+        CLUSTER,
+        0,
+        "c1",
+        "c1",
+        3,
+        168,
+        new UUID(2, 2),
+        identities,
+        0,
+        false,
+        List.of(),
+        Optional.empty());
   }
 
   private static List<GroupSpec> groups(int brokerCount) {
