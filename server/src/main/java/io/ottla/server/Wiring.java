@@ -19,6 +19,8 @@ import io.ottla.server.config.Settings;
 import io.ottla.service.Services;
 import io.ottla.service.webhook.EndpointPolicy;
 import io.ottla.service.webhook.WebhookClient;
+import io.ottla.storage.bucket.Bucket;
+import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.record.Compression;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -51,18 +53,21 @@ final class Wiring {
   private final HttpServer http;
   private final KafkaServerSetup kafka;
   private final SecuritySetup securitySetup;
+  private final Optional<BucketSettings> bucket;
 
   private Wiring(
       Deployment deployment,
       Services services,
       HttpServer http,
       KafkaServerSetup kafka,
-      SecuritySetup securitySetup) {
+      SecuritySetup securitySetup,
+      Optional<BucketSettings> bucket) {
     this.deployment = deployment;
     this.services = services;
     this.http = http;
     this.kafka = kafka;
     this.securitySetup = securitySetup;
+    this.bucket = bucket;
   }
 
   /**
@@ -120,11 +125,7 @@ final class Wiring {
       throw e;
     }
     try {
-      BrokerSettings settings =
-          BrokerSettings.production(
-                  memory, descriptors.groupReplicas(), descriptors.filesPerBroker())
-              .withErasureDeadline(configuration.get(Settings.ERASURE_DEADLINE))
-              .withMaxTopicPartitions(configuration.get(Settings.LIMIT_TOPIC_PARTITIONS));
+      BrokerSettings settings = brokerSettings(configuration, memory, descriptors);
       KafkaServer.Config kafka =
           KafkaServerSetup.config(host, http, securitySetup, descriptors.kafkaConnections());
       Wiring wiring = open(configuration, settings, http, kafka, securitySetup, isStopping);
@@ -135,6 +136,26 @@ final class Wiring {
       securitySetup.close();
       throw e;
     }
+  }
+
+  private static BrokerSettings brokerSettings(
+      Configuration configuration, MemoryBudget memory, DescriptorBudget descriptors) {
+    BrokerSettings settings =
+        BrokerSettings.production(memory, descriptors.groupReplicas(), descriptors.filesPerBroker())
+            .withErasureDeadline(configuration.get(Settings.ERASURE_DEADLINE))
+            .withMaxTopicPartitions(configuration.get(Settings.LIMIT_TOPIC_PARTITIONS));
+    return configuration
+        .find(Settings.BUCKET)
+        .map(
+            url ->
+                new BucketSettings(
+                    Bucket.open(url),
+                    configuration.get(Settings.BACKUP_INTERVAL),
+                    configuration.get(Settings.BACKUP_RETENTION),
+                    configuration.get(Settings.TIERING_LOCAL_RETENTION),
+                    configuration.get(Settings.TIERING_CACHE)))
+        .map(settings::withBucket)
+        .orElse(settings);
   }
 
   /**
@@ -287,7 +308,7 @@ final class Wiring {
     // Only now, so that the server never reports that it is ready before its Kafka port is open.
     http.serve(services);
     deployment.nodes().ifPresent(nodes -> nodes.setServing(true));
-    return new Wiring(deployment, services, http, kafka, securitySetup);
+    return new Wiring(deployment, services, http, kafka, securitySetup, settings.bucket());
   }
 
   int port() {
@@ -326,6 +347,7 @@ final class Wiring {
     kafka.close();
     services.close();
     deployment.close();
+    bucket.map(BucketSettings::bucket).ifPresent(Bucket::close);
     securitySetup.close();
   }
 

@@ -57,6 +57,7 @@ class PackageDependenciesTest {
           allow("storage.topic"),
           allow("storage.archive", "platform.json storage.record storage.topic"),
           allow("storage.catalog"),
+          allow("storage.bucket", "platform.disk"),
           allow("replication", "platform.concurrent platform.disk platform.metrics"),
           allow("replication.rpc", "platform.json security"),
           allow("content", "platform.result storage.record"),
@@ -77,7 +78,7 @@ class PackageDependenciesTest {
               "security storage.record replication.api state cluster service"),
           allow(
               "server",
-              "platform.disk platform.memory platform.result platform.yaml",
+              "platform.disk platform.memory platform.result platform.yaml storage.bucket",
               "security storage.record replication content cluster service http kafka"),
           allow("client"),
           allow("junit", "client"),
@@ -301,6 +302,7 @@ class PackageDependenciesTest {
     "org.sqlite, storage.catalog",
     "org.xerial.snappy, storage.record",
     "picocli, server cli demo benchmarks torture",
+    "software.amazon.awssdk, storage.bucket",
     "tools.jackson.core, platform.json security storage.archive state cluster service.webhook"
         + " platform.yaml content http client cli",
     "tools.jackson.databind, platform.json security storage.archive replication.rpc state cluster"

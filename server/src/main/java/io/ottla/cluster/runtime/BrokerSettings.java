@@ -4,7 +4,9 @@ import io.ottla.platform.memory.MemoryBudget;
 import io.ottla.replication.api.ErasureDeadline;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.state.metadata.Topic;
+import io.ottla.storage.bucket.BucketSettings;
 import java.time.Duration;
+import java.util.Optional;
 
 /**
  * The broker settings of a deployment. Immutable; validated at construction.
@@ -23,6 +25,7 @@ import java.time.Duration;
  * @param memory limits on the memory that is used on behalf of clients
  * @param maxTopicPartitions maximum number of partitions per topic; at most {@link
  *     Topic#MAX_PARTITIONS}
+ * @param bucket the object store for backups and tiered storage; empty if none is configured
  */
 public record BrokerSettings(
     ReplicationSettings replication,
@@ -34,7 +37,8 @@ public record BrokerSettings(
     Duration tombstoneRetention,
     long scrubBytesPerSecond,
     MemoryBudget memory,
-    int maxTopicPartitions) {
+    int maxTopicPartitions,
+    Optional<BucketSettings> bucket) {
   private static final Duration DEFAULT_COMPACTION_INTERVAL = Duration.ofSeconds(15);
   private static final Duration DEFAULT_TOMBSTONE_RETENTION = Duration.ofHours(24);
 
@@ -78,7 +82,8 @@ public record BrokerSettings(
         tombstoneRetention,
         DEFAULT_SCRUB_BYTES_PER_SECOND,
         MemoryBudget.ofThisProcess(),
-        Topic.MAX_PARTITIONS);
+        Topic.MAX_PARTITIONS,
+        Optional.empty());
   }
 
   /** Creates settings with the defaults for compaction and scrubbing. */
@@ -131,7 +136,8 @@ public record BrokerSettings(
         tombstoneRetention,
         scrubBytesPerSecond,
         newMemory,
-        maxTopicPartitions);
+        maxTopicPartitions,
+        bucket);
   }
 
   /** Returns a copy with the given erasure deadline, and with intervals short enough to meet it. */
@@ -148,7 +154,8 @@ public record BrokerSettings(
         tombstoneRetention,
         scrubBytesPerSecond,
         memory,
-        maxTopicPartitions);
+        maxTopicPartitions,
+        bucket);
   }
 
   /** Returns a copy with the given scrub rate. */
@@ -163,7 +170,8 @@ public record BrokerSettings(
         tombstoneRetention,
         bytesPerSecond,
         memory,
-        maxTopicPartitions);
+        maxTopicPartitions,
+        bucket);
   }
 
   /** Returns a copy with the given maximum number of partitions per topic. */
@@ -178,6 +186,23 @@ public record BrokerSettings(
         tombstoneRetention,
         scrubBytesPerSecond,
         memory,
-        maxPartitions);
+        maxPartitions,
+        bucket);
+  }
+
+  /** Returns a copy with the given bucket, which the caller must close after the deployment. */
+  public BrokerSettings withBucket(BucketSettings newBucket) {
+    return new BrokerSettings(
+        replication,
+        maxGroupReplicas,
+        maxOpenFilesPerBroker,
+        retentionInterval,
+        catalogInterval,
+        compactionInterval,
+        tombstoneRetention,
+        scrubBytesPerSecond,
+        memory,
+        maxTopicPartitions,
+        Optional.of(newBucket));
   }
 }

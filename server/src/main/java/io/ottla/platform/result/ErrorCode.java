@@ -87,6 +87,14 @@ public enum ErrorCode {
   BACKUP_RUNNING(Category.LIMIT_REACHED, true),
   TRANSACTION_OPEN(Category.CONFLICT, true),
   DAMAGED_BACKUP(Category.UNPROCESSABLE, false),
+  /** The request needs the {@code bucket} setting. */
+  NO_BUCKET(Category.CONFLICT, false),
+  /** The object store is unreachable, rejects the request, or lacks an object. */
+  BUCKET_UNAVAILABLE(Category.UNAVAILABLE, true),
+  /** The bucket has no such cluster or restore point. */
+  BACKUP_NOT_FOUND(Category.NOT_FOUND, false),
+  /** Another server writes the cluster's backup. */
+  BACKUP_FENCED(Category.CONFLICT, false),
   NOT_READY(Category.UNAVAILABLE, true);
 
   /** The classes of errors, for protocols that have a status as well as an error code. */

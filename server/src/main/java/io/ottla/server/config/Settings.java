@@ -3,6 +3,7 @@ package io.ottla.server.config;
 import io.ottla.cluster.listener.AdvertisedAddress;
 import io.ottla.cluster.listener.ExtraListener;
 import io.ottla.security.authorization.Permissions;
+import io.ottla.storage.bucket.BucketUrl;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -254,6 +255,42 @@ public final class Settings {
           ValueType.duration("1m", "365d"),
           "1d",
           "The time within which deleted events leave all files, including the journals.");
+
+  public static final Setting<BucketUrl> BUCKET =
+      defineOptional(
+          "bucket",
+          ValueType.bucket(),
+          "The location for continuous backup and tiered storage: s3://NAME/PREFIX, or a directory"
+              + " on another disk. Must be the same on all nodes.");
+
+  public static final Setting<Duration> BACKUP_INTERVAL =
+      define(
+          "backup.interval",
+          ValueType.duration("100ms", "1h"),
+          "5s",
+          "The time between restore points while a cluster is being written to.");
+
+  public static final Setting<Duration> BACKUP_RETENTION =
+      define(
+          "backup.retention",
+          ValueType.duration("1m", "365d"),
+          "3d",
+          "How long restore points are kept. The newest one is always kept.");
+
+  public static final Setting<Optional<Duration>> TIERING_LOCAL_RETENTION =
+      define(
+          "tiering.local_retention",
+          ValueType.orOff(ValueType.duration("0ms", "3650d")),
+          "1d",
+          "How long closed segments stay on local disks before they are kept only in the bucket."
+              + " Use off for backup without tiered storage.");
+
+  public static final Setting<Long> TIERING_CACHE =
+      define(
+          "tiering.cache",
+          ValueType.size("64MiB", "64TiB"),
+          "1GiB",
+          "The disk space for caching segments that are read from the bucket.");
 
   public static final Setting<Long> MEMORY =
       defineOptional(

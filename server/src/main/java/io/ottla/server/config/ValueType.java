@@ -4,6 +4,7 @@ import io.ottla.cluster.listener.AdvertisedAddress;
 import io.ottla.cluster.listener.ExtraListener;
 import io.ottla.http.wire.head.AllowedOrigins;
 import io.ottla.security.authorization.Permissions;
+import io.ottla.storage.bucket.BucketUrl;
 import java.net.InetAddress;
 import java.net.URI;
 import java.nio.file.Path;
@@ -13,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -171,6 +173,31 @@ public final class ValueType<T> {
                 ? OptionalInt.empty()
                 : OptionalInt.of(port.parser.apply(texts, directory)),
         value -> List.of(value.isPresent() ? Integer.toString(value.getAsInt()) : "off"));
+  }
+
+  /** Returns a scalar type that also accepts {@code off}, which is parsed as empty. */
+  public static <T> ValueType<Optional<T>> orOff(ValueType<T> type) {
+    return new ValueType<>(
+        Shape.SCALAR,
+        "off|" + type.label,
+        type.description + ", or off",
+        List.of("off"),
+        (texts, directory) ->
+            texts.getFirst().equals("off")
+                ? Optional.empty()
+                : Optional.of(type.parse(texts, directory)),
+        value -> value.map(type::format).orElse(List.of("off")));
+  }
+
+  /** Returns the type of bucket locations. A directory is resolved like a {@link #path}. */
+  public static ValueType<BucketUrl> bucket() {
+    return new ValueType<>(
+        Shape.SCALAR,
+        "URL",
+        BucketUrl.SYNTAX,
+        List.of(),
+        (texts, directory) -> BucketUrl.parse(texts.getFirst(), directory),
+        url -> List.of(url.toString()));
   }
 
   /** Returns the boolean type. A flag of this type without a value means true. */

@@ -1,0 +1,190 @@
+package io.ottla.storage.bucket;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Collections;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.atomic.LongAdder;
+
+/**
+ * The object store as the server uses it: requests are counted, and no object is created or deleted
+ * until the store has passed a probe. Thread-safe.
+ *
+ * <p>The probe is needed because some S3-compatible services ignore {@code If-None-Match} without
+ * an error. Two writers could then overwrite each other's manifests. Reads do not trigger it, so
+ * they work with read-only credentials.
+ */
+public final class Bucket implements ObjectStore {
+  private final ObjectStore store;
+  private final Map<Operation, Counters> counters = new EnumMap<>(Operation.class);
+  private volatile boolean hasPassedProbe;
+
+  /** The totals of one operation since the bucket was opened. Thread-safe. */
+  public static final class Counters {
+    private final LongAdder requests = new LongAdder();
+    private final LongAdder errors = new LongAdder();
+    private final LongAdder bytes = new LongAdder();
+
+    /** Returns the number of calls. Their retries and further pages are not counted. */
+    public long requests() {
+      return requests.sum();
+    }
+
+    /** Returns the number of failures. A key that is absent or already exists is not a failure. */
+    public long errors() {
+      return errors.sum();
+    }
+
+    /** Returns the number of bytes of objects that were transferred. */
+    public long bytes() {
+      return bytes.sum();
+    }
+  }
+
+  /** Wraps a store, which is closed together with this bucket. */
+  public Bucket(ObjectStore store) {
+    this.store = store;
+    for (Operation operation : Operation.values()) {
+      counters.put(operation, new Counters());
+    }
+  }
+
+  /** Returns the bucket at a location, without any I/O. */
+  public static Bucket open(BucketUrl url) {
+    return new Bucket(url.open());
+  }
+
+  @Override
+  public InputStream open(String key) throws IOException {
+    return new CountingStream(count(Operation.GET, () -> store.open(key)));
+  }
+
+  @Override
+  public InputStream open(String key, long positionBytes, long lengthBytes) throws IOException {
+    return new CountingStream(
+        count(Operation.GET, () -> store.open(key, positionBytes, lengthBytes)));
+  }
+
+  /** Returns the live counters of each operation. */
+  public Map<Operation, Counters> counters() {
+    return Collections.unmodifiableMap(counters);
+  }
+
+  /**
+   * Tests each operation on a temporary object, unless an earlier probe has succeeded.
+   *
+   * @throws BucketException if the store is unavailable or unsuitable
+   */
+  public void probe() throws IOException {
+    if (hasPassedProbe) {
+      return;
+    }
+    String key = "probe-" + UUID.randomUUID();
+    byte[] original = {1, 2, 3};
+    // First, so that repeated probes leave no objects in a store that denies deletions.
+    deleteObject(key);
+    try (Closeable _ = () -> deleteObject(key)) {
+      createObject(key, Content.of(original));
+      require(
+          !createObject(key, Content.of(new byte[original.length])),
+          "ignores conditional writes (If-None-Match)");
+      require(get(key, 1, 1)[0] == original[1], "does not return the bytes that were written");
+      require(!list(key, "", 1).isEmpty(), "does not list new objects immediately");
+    }
+    hasPassedProbe = true;
+  }
+
+  private void require(boolean isSuitable, String defect) throws BucketException {
+    if (!isSuitable) {
+      throw new BucketException(
+          "bucket %s cannot be used, because the service %s".formatted(location(), defect));
+    }
+  }
+
+  @Override
+  public boolean create(String key, Content content) throws IOException {
+    probe();
+    return createObject(key, content);
+  }
+
+  private boolean createObject(String key, Content content) throws IOException {
+    boolean isCreated = count(Operation.CREATE, () -> store.create(key, content));
+    counters.get(Operation.CREATE).bytes.add(content.sizeBytes());
+    return isCreated;
+  }
+
+  @Override
+  public List<ObjectInfo> list(String prefix, String startAfter, int limit) throws IOException {
+    return count(Operation.LIST, () -> store.list(prefix, startAfter, limit));
+  }
+
+  @Override
+  public List<String> listDirectories(String prefix) throws IOException {
+    return count(Operation.LIST, () -> store.listDirectories(prefix));
+  }
+
+  @Override
+  public void delete(String key) throws IOException {
+    probe();
+    deleteObject(key);
+  }
+
+  private void deleteObject(String key) throws IOException {
+    count(
+        Operation.DELETE,
+        () -> {
+          store.delete(key);
+          return key;
+        });
+  }
+
+  @Override
+  public String location() {
+    return store.location();
+  }
+
+  @Override
+  public void close() {
+    store.close();
+  }
+
+  private <T> T count(Operation operation, StoreThreads.Task<T> request) throws IOException {
+    counters.get(operation).requests.increment();
+    return countErrors(operation, request);
+  }
+
+  private <T> T countErrors(Operation operation, StoreThreads.Task<T> task) throws IOException {
+    try {
+      return task.run();
+    } catch (BucketException e) {
+      if (!(e instanceof NoSuchObjectException)) {
+        counters.get(operation).errors.increment();
+      }
+      throw e;
+    }
+  }
+
+  private final class CountingStream extends BulkInputStream {
+    private final InputStream source;
+
+    CountingStream(InputStream source) {
+      this.source = source;
+    }
+
+    @Override
+    int readSome(byte[] target, int offset, int length) throws IOException {
+      int count = countErrors(Operation.GET, () -> source.read(target, offset, length));
+      counters.get(Operation.GET).bytes.add(Math.max(0, count));
+      return count;
+    }
+
+    @Override
+    public void close() throws IOException {
+      source.close();
+    }
+  }
+}

@@ -1,0 +1,50 @@
+package io.ottla.storage.bucket;
+
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * A server's bucket, and the settings of backup and tiered storage. Thread-safe.
+ *
+ * @param backupInterval the time between the restore points of a cluster that is being written to
+ * @param backupRetention how long restore points are kept
+ * @param localRetention how long closed segments stay on the brokers' disks; empty if they are
+ *     never offloaded
+ * @param cacheBytes the size of the disk cache for offloaded segments, per process
+ */
+public record BucketSettings(
+    Bucket bucket,
+    Duration backupInterval,
+    Duration backupRetention,
+    Optional<Duration> localRetention,
+    long cacheBytes) {
+  /** Returns the default settings for a store. */
+  public static BucketSettings of(ObjectStore store) {
+    return new BucketSettings(
+        new Bucket(store),
+        Duration.ofSeconds(5),
+        Duration.ofDays(3),
+        Optional.of(Duration.ofDays(1)),
+        1L << 30);
+  }
+
+  /** Returns a copy with the given time between restore points. */
+  public BucketSettings withBackupInterval(Duration interval) {
+    return new BucketSettings(bucket, interval, backupRetention, localRetention, cacheBytes);
+  }
+
+  /** Returns a copy with the given retention of restore points. */
+  public BucketSettings withBackupRetention(Duration retention) {
+    return new BucketSettings(bucket, backupInterval, retention, localRetention, cacheBytes);
+  }
+
+  /** Returns a copy with the given local retention; empty disables tiered storage. */
+  public BucketSettings withLocalRetention(Optional<Duration> retention) {
+    return new BucketSettings(bucket, backupInterval, backupRetention, retention, cacheBytes);
+  }
+
+  /** Returns a copy with the given size of the read cache. */
+  public BucketSettings withCacheBytes(long sizeBytes) {
+    return new BucketSettings(bucket, backupInterval, backupRetention, localRetention, sizeBytes);
+  }
+}

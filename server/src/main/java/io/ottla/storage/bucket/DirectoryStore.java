@@ -1,0 +1,322 @@
+package io.ottla.storage.bucket;
+
+import io.ottla.platform.disk.Disk;
+import io.ottla.platform.disk.DiskFile;
+import io.ottla.platform.disk.SystemDisk;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InterruptedIOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.DirectoryNotEmptyException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.PriorityQueue;
+
+/**
+ * An object store in a directory, which several processes may share. Thread-safe.
+ *
+ * <p>Each object is a file whose relative path is its key. It is written to {@code .uploads/},
+ * fsynced, and then hard-linked to its name. Unlike a rename, a link fails if the name exists, also
+ * on NFS. Only the owner may read the files.
+ *
+ * <p>The directory is created by the first write. If it disappears later, as when a volume is
+ * unmounted, writes fail instead of creating it again.
+ */
+public final class DirectoryStore implements ObjectStore {
+  /** An upload that has not grown for this long was left by a process that crashed. */
+  private static final Duration ABANDONED_UPLOAD_AGE = Duration.ofHours(1);
+
+  private static final int READ_BUFFER_BYTES = 256 * 1024;
+  private static final int MAX_LINK_ATTEMPTS = 100;
+
+  private final Disk disk = new SystemDisk();
+  private final Path root;
+  private final Path uploads;
+  private volatile boolean isInitialized;
+
+  public DirectoryStore(Path root) {
+    this.root = root.toAbsolutePath().normalize();
+    this.uploads = this.root.resolve(".uploads");
+  }
+
+  @Override
+  public boolean create(String key, Content content) throws IOException {
+    Path file = pathOf(key);
+    return call(
+        "write " + key,
+        () -> {
+          initialize();
+          Path upload = Files.createTempFile(uploads, "", "");
+          try {
+            deleteUploadsBefore(
+                Files.getLastModifiedTime(upload).toInstant().minus(ABANDONED_UPLOAD_AGE));
+            write(upload, content);
+            boolean isCreated = link(upload, file);
+            // Also if the file exists, because its creator may have crashed before this step.
+            forceParents(file);
+            return isCreated;
+          } finally {
+            disk.delete(upload);
+          }
+        });
+  }
+
+  private void initialize() throws IOException {
+    if (!isInitialized) {
+      disk.createDirectoriesDurably(uploads);
+      isInitialized = true;
+    } else if (!disk.exists(uploads)) {
+      throw new IOException("the directory was removed or unmounted");
+    }
+  }
+
+  private void deleteUploadsBefore(Instant limit) throws IOException {
+    for (Path upload : disk.list(uploads)) {
+      if (attributesOf(upload)
+          .filter(file -> file.lastModifiedTime().toInstant().isBefore(limit))
+          .isPresent()) {
+        disk.delete(upload);
+      }
+    }
+  }
+
+  private static void write(Path upload, Content content) throws IOException {
+    try (InputStream in = content.open();
+        FileChannel channel = FileChannel.open(upload, StandardOpenOption.WRITE)) {
+      in.transferTo(Channels.newOutputStream(channel));
+      channel.force(true);
+    }
+  }
+
+  private boolean link(Path upload, Path file) throws IOException {
+    for (int attempt = 1; ; attempt++) {
+      try {
+        disk.createDirectories(file.getParent());
+        Files.createLink(file, upload);
+        return true;
+      } catch (FileAlreadyExistsException | NoSuchFileException e) {
+        if (Files.isRegularFile(file)) {
+          return false;
+        }
+        // A concurrent delete may have removed the parent while it was empty.
+        if (attempt == MAX_LINK_ATTEMPTS) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  private void forceParents(Path file) throws IOException {
+    for (Path child = file; !child.equals(root); child = child.getParent()) {
+      disk.forceDirectory(child.getParent());
+    }
+  }
+
+  @Override
+  public InputStream open(String key) throws IOException {
+    return open(key, 0, OptionalLong.empty());
+  }
+
+  @Override
+  public InputStream open(String key, long positionBytes, long lengthBytes) throws IOException {
+    return open(key, positionBytes, OptionalLong.of(lengthBytes));
+  }
+
+  private InputStream open(String key, long positionBytes, OptionalLong rangeBytes)
+      throws IOException {
+    Path file = pathOf(key);
+    return call(
+        "read " + key,
+        () -> {
+          try {
+            long lengthBytes = rangeBytes.orElse(disk.sizeBytes(file));
+            var in =
+                new FileStream(
+                    disk.open(file, Disk.OpenMode.READ),
+                    positionBytes,
+                    Math.clamp(lengthBytes, 1, READ_BUFFER_BYTES));
+            return new FixedLengthStream(in, lengthBytes, e -> failure("read " + key, e));
+          } catch (NoSuchFileException e) {
+            requireRoot();
+            throw new NoSuchObjectException(location(), key);
+          }
+        });
+  }
+
+  @Override
+  public List<ObjectInfo> list(String prefix, String startAfter, int limit) throws IOException {
+    return call("list objects", () -> findObjects(prefix, startAfter, limit));
+  }
+
+  /**
+   * Visits paths in the order of their keys, so that a short listing reads the attributes of few
+   * files.
+   */
+  private List<ObjectInfo> findObjects(String prefix, String startAfter, int limit)
+      throws IOException {
+    requireRoot();
+    List<ObjectInfo> objects = new ArrayList<>();
+    var pending = new PriorityQueue<>(childKeys(prefix.substring(0, prefix.lastIndexOf('/') + 1)));
+    while (!pending.isEmpty() && objects.size() < limit) {
+      String key = pending.remove();
+      boolean isAfterStart = key.compareTo(startAfter) > 0;
+      if (!key.startsWith(prefix) || !(isAfterStart || startAfter.startsWith(key))) {
+        continue;
+      }
+      Optional<BasicFileAttributes> attributes = attributesOf(root.resolve(key));
+      if (attributes.filter(BasicFileAttributes::isDirectory).isPresent()) {
+        pending.addAll(childKeys(key + "/"));
+      } else if (attributes.isPresent() && isAfterStart) {
+        objects.add(new ObjectInfo(key, attributes.get().size()));
+      }
+    }
+    return objects;
+  }
+
+  @Override
+  public List<String> listDirectories(String prefix) throws IOException {
+    return call(
+        "list objects",
+        () -> {
+          requireRoot();
+          List<String> names = new ArrayList<>();
+          for (String key : childKeys(prefix)) {
+            if (!findObjects(key + "/", "", 1).isEmpty()) {
+              names.add(key.substring(prefix.length()));
+            }
+          }
+          return names;
+        });
+  }
+
+  /** Returns the keys of a directory's entries. The prefix is empty or ends with a slash. */
+  private List<String> childKeys(String prefix) throws IOException {
+    Path directory = prefix.isEmpty() ? root : pathOf(prefix.substring(0, prefix.length() - 1));
+    if (Files.isRegularFile(directory)) {
+      return List.of();
+    }
+    return disk.list(directory).stream()
+        .map(child -> child.getFileName().toString())
+        .filter(ObjectKeys::isValid)
+        .map(prefix::concat)
+        .toList();
+  }
+
+  @Override
+  public void delete(String key) throws IOException {
+    Path file = pathOf(key);
+    call(
+        "delete " + key,
+        () -> {
+          boolean existed = Files.deleteIfExists(file);
+          if (existed) {
+            deleteEmptyParents(file);
+          }
+          return existed;
+        });
+  }
+
+  private void deleteEmptyParents(Path file) throws IOException {
+    try {
+      for (Path parent = file.getParent();
+          !parent.equals(root) && !Files.isSymbolicLink(parent);
+          parent = parent.getParent()) {
+        disk.delete(parent);
+      }
+    } catch (DirectoryNotEmptyException e) {
+      // The remaining parents contain other objects.
+    }
+  }
+
+  @Override
+  public String location() {
+    return root.toString();
+  }
+
+  @Override
+  public void close() {}
+
+  private Path pathOf(String key) throws BucketException {
+    return root.resolve(ObjectKeys.requireValid(key));
+  }
+
+  private void requireRoot() throws IOException {
+    if (attributesOf(root).filter(BasicFileAttributes::isDirectory).isEmpty()) {
+      throw new IOException("the directory does not exist");
+    }
+  }
+
+  private static Optional<BasicFileAttributes> attributesOf(Path path) throws IOException {
+    try {
+      return Optional.of(Files.readAttributes(path, BasicFileAttributes.class));
+    } catch (NoSuchFileException e) {
+      return Optional.empty();
+    }
+  }
+
+  private <T> T call(String action, StoreThreads.Task<T> task) throws IOException {
+    try {
+      return StoreThreads.call(task);
+    } catch (IOException e) {
+      throw failure(action, e);
+    }
+  }
+
+  private IOException failure(String action, IOException cause) {
+    if (cause instanceof BucketException || cause instanceof InterruptedIOException) {
+      return cause;
+    }
+    String reason =
+        switch (cause) {
+          case AccessDeniedException denied -> "permission denied for " + denied.getFile();
+          case NoSuchFileException missing -> missing.getFile() + " does not exist";
+          case FileAlreadyExistsException existing -> existing.getFile() + " already exists";
+          default -> cause.getMessage();
+        };
+    return new BucketException("cannot %s in bucket %s: %s".formatted(action, root, reason), cause);
+  }
+
+  /** Reads a file on the store's threads, one buffer at a time. */
+  private static final class FileStream extends BulkInputStream {
+    private final DiskFile file;
+    private final ByteBuffer buffer;
+    private long positionBytes;
+
+    FileStream(DiskFile file, long positionBytes, int bufferBytes) {
+      this.file = file;
+      this.positionBytes = positionBytes;
+      this.buffer = ByteBuffer.allocate(bufferBytes).limit(0);
+    }
+
+    @Override
+    int readSome(byte[] target, int offset, int length) throws IOException {
+      if (!buffer.hasRemaining()) {
+        int readBytes =
+            StoreThreads.call(() -> file.read(buffer.duplicate().clear(), positionBytes));
+        positionBytes += readBytes;
+        buffer.clear().limit(readBytes);
+      }
+      int count = Math.min(length, buffer.remaining());
+      buffer.get(target, offset, count);
+      return count == 0 ? -1 : count;
+    }
+
+    @Override
+    public void close() throws IOException {
+      file.close();
+    }
+  }
+}

@@ -1,0 +1,395 @@
+package io.ottla.storage.bucket;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.net.HttpURLConnection;
+import java.security.DigestInputStream;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
+import software.amazon.awssdk.core.ResponseInputStream;
+import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
+import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
+import software.amazon.awssdk.core.exception.SdkClientException;
+import software.amazon.awssdk.core.exception.SdkException;
+import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.http.ContentStreamProvider;
+import software.amazon.awssdk.http.apache5.Apache5HttpClient;
+import software.amazon.awssdk.regions.Region;
+import software.amazon.awssdk.regions.providers.AwsProfileRegionProvider;
+import software.amazon.awssdk.regions.providers.AwsRegionProviderChain;
+import software.amazon.awssdk.regions.providers.DefaultAwsRegionProviderChain;
+import software.amazon.awssdk.regions.providers.SystemSettingsRegionProvider;
+import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.S3ClientBuilder;
+import software.amazon.awssdk.services.s3.model.GetObjectResponse;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
+import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
+import software.amazon.awssdk.services.s3.model.PutObjectRequest;
+import software.amazon.awssdk.services.s3.model.S3Exception;
+
+/**
+ * An object store in Amazon S3 or a compatible service. Thread-safe.
+ *
+ * <p>An object is created by one PUT with {@code If-None-Match: *}, so it has at most 5 GiB. The
+ * PUT carries a precomputed {@code Content-MD5}, because several compatible services reject the
+ * trailing checksums that the SDK sends by default. The SDK retries transient failures.
+ */
+final class S3Store implements ObjectStore {
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
+  private static final int MAX_CONNECTIONS = 64;
+  private static final int MAX_KEYS_PER_PAGE = 1_000;
+
+  /**
+   * Determines the additional time that an upload may take, since socket writes have no timeout.
+   */
+  private static final long MIN_UPLOAD_BYTES_PER_SECOND = 256 * 1024;
+
+  private final BucketUrl.S3 url;
+  private final Options options;
+
+  /** Created on first use, because loading the SDK and finding the region would delay startup. */
+  private final AtomicReference<S3Client> client = new AtomicReference<>();
+
+  private volatile boolean isClosed;
+
+  /**
+   * The client's settings.
+   *
+   * @param credentials empty for the SDK's default provider chain
+   * @param timeout the limit for a request including its retries, and for each read of a response
+   */
+  record Options(Optional<AwsCredentialsProvider> credentials, Duration timeout) {
+    static Options defaults() {
+      return new Options(Optional.empty(), Duration.ofSeconds(30));
+    }
+  }
+
+  S3Store(BucketUrl.S3 url, Options options) {
+    this.url = url;
+    this.options = options;
+  }
+
+  /** Returns the SDK's client, which it creates if necessary. */
+  S3Client client() throws BucketException {
+    if (client.get() == null && !isClosed) {
+      S3Client created = newClient();
+      if (!client.compareAndSet(null, created) || isClosed) {
+        created.close();
+      }
+    }
+    if (isClosed) {
+      throw new BucketException("the client of bucket " + url + " is closed");
+    }
+    return client.get();
+  }
+
+  private S3Client newClient() {
+    S3ClientBuilder builder =
+        S3Client.builder()
+            .region(url.region().map(Region::of).orElseGet(this::defaultRegion))
+            .httpClientBuilder(
+                Apache5HttpClient.builder()
+                    .maxConnections(MAX_CONNECTIONS)
+                    .connectionTimeout(CONNECT_TIMEOUT)
+                    .socketTimeout(options.timeout()))
+            .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
+            .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
+            .serviceConfiguration(service -> service.chunkedEncodingEnabled(false))
+            .overrideConfiguration(calls -> calls.apiCallTimeout(options.timeout()));
+    url.endpoint().ifPresent(endpoint -> builder.endpointOverride(endpoint).forcePathStyle(true));
+    options.credentials().ifPresent(builder::credentialsProvider);
+    return builder.build();
+  }
+
+  private Region defaultRegion() {
+    if (url.endpoint().isEmpty()) {
+      return new DefaultAwsRegionProviderChain().getRegion();
+    }
+    try {
+      return new AwsRegionProviderChain(
+              new SystemSettingsRegionProvider(), new AwsProfileRegionProvider())
+          .getRegion();
+    } catch (SdkClientException e) {
+      return Region.US_EAST_1; // What services without regions expect in signatures.
+    }
+  }
+
+  @Override
+  public boolean create(String key, Content content) throws IOException {
+    Duration timeout =
+        options.timeout().plusSeconds(content.sizeBytes() / MIN_UPLOAD_BYTES_PER_SECOND);
+    return call(
+        "write " + key,
+        () -> {
+          PutObjectRequest request =
+              PutObjectRequest.builder()
+                  .bucket(url.name())
+                  .key(fullKey(key))
+                  .ifNoneMatch("*")
+                  .contentMD5(md5(content))
+                  .overrideConfiguration(call -> call.apiCallTimeout(timeout))
+                  .build();
+          try (var body = new UploadBody(content)) {
+            client()
+                .putObject(
+                    request,
+                    RequestBody.fromContentProvider(
+                        body, content.sizeBytes(), "application/octet-stream"));
+            return true;
+          } catch (S3Exception e) {
+            if (e.statusCode() == HttpURLConnection.HTTP_PRECON_FAILED) {
+              return false;
+            }
+            throw e;
+          }
+        });
+  }
+
+  private static String md5(Content content) throws IOException {
+    try (var in = new DigestInputStream(content.open(), MessageDigest.getInstance("MD5"))) {
+      in.transferTo(OutputStream.nullOutputStream());
+      return Base64.getEncoder().encodeToString(in.getMessageDigest().digest());
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("this JVM does not provide MD5", e);
+    }
+  }
+
+  @Override
+  public InputStream open(String key) throws IOException {
+    return call(
+        "read " + key,
+        () -> {
+          var body = getObject(key, null);
+          Long lengthBytes = body.response().contentLength();
+          if (lengthBytes == null) {
+            body.abort();
+            throw failure("read " + key, new IOException("the response has no Content-Length"));
+          }
+          return new Download(key, body, lengthBytes);
+        });
+  }
+
+  @Override
+  public InputStream open(String key, long positionBytes, long lengthBytes) throws IOException {
+    if (lengthBytes == 0) {
+      open(key).close(); // HTTP has no empty ranges.
+      return InputStream.nullInputStream();
+    }
+    String range = positionBytes + "-" + (positionBytes + lengthBytes - 1);
+    return call(
+        "read " + key,
+        () -> {
+          var body = getObject(key, "bytes=" + range);
+          String received = body.response().contentRange();
+          if (received == null ? positionBytes > 0 : !received.startsWith("bytes " + range + "/")) {
+            body.abort();
+            throw failure(
+                "read " + key,
+                new IOException(
+                    "requested bytes %s, but received %s"
+                        .formatted(
+                            range, Objects.requireNonNullElse(received, "the entire object"))));
+          }
+          return new Download(key, body, lengthBytes);
+        });
+  }
+
+  private ResponseInputStream<GetObjectResponse> getObject(String key, @Nullable String range)
+      throws IOException {
+    String fullKey = fullKey(key);
+    try {
+      return client().getObject(request -> request.bucket(url.name()).key(fullKey).range(range));
+    } catch (NoSuchKeyException e) {
+      throw new NoSuchObjectException(location(), key);
+    }
+  }
+
+  @Override
+  public List<ObjectInfo> list(String prefix, String startAfter, int limit) throws IOException {
+    var request = listRequest(prefix).maxKeys(Math.min(limit, MAX_KEYS_PER_PAGE));
+    if (!startAfter.isEmpty()) {
+      request.startAfter(url.prefix() + startAfter);
+    }
+    return call(
+        "list objects",
+        () ->
+            client().listObjectsV2Paginator(request.build()).contents().stream()
+                .map(
+                    object ->
+                        new ObjectInfo(
+                            object.key().substring(url.prefix().length()), object.size()))
+                .filter(object -> ObjectKeys.isValid(object.key()))
+                .limit(limit)
+                .toList());
+  }
+
+  @Override
+  public List<String> listDirectories(String prefix) throws IOException {
+    ListObjectsV2Request request = listRequest(prefix).delimiter("/").build();
+    return call(
+        "list objects",
+        () ->
+            client().listObjectsV2Paginator(request).commonPrefixes().stream()
+                .map(
+                    common ->
+                        common
+                            .prefix()
+                            .substring(request.prefix().length(), common.prefix().length() - 1))
+                .filter(ObjectKeys::isValid)
+                .sorted()
+                .toList());
+  }
+
+  private ListObjectsV2Request.Builder listRequest(String prefix) {
+    return ListObjectsV2Request.builder().bucket(url.name()).prefix(url.prefix() + prefix);
+  }
+
+  @Override
+  public void delete(String key) throws IOException {
+    String fullKey = fullKey(key);
+    call(
+        "delete " + key,
+        () -> client().deleteObject(request -> request.bucket(url.name()).key(fullKey)));
+  }
+
+  @Override
+  public String location() {
+    return url.toString();
+  }
+
+  @Override
+  public void close() {
+    isClosed = true;
+    Optional.ofNullable(client.get()).ifPresent(S3Client::close);
+  }
+
+  private String fullKey(String key) throws BucketException {
+    return url.prefix() + ObjectKeys.requireValid(key);
+  }
+
+  private <T> T call(String action, StoreThreads.Task<T> task) throws IOException {
+    try {
+      return StoreThreads.call(task);
+    } catch (RuntimeException e) {
+      // Besides SdkException, the SDK throws standard exceptions for a malformed profile or a
+      // closed pool.
+      throw failure(action, e);
+    }
+  }
+
+  private BucketException failure(String action, Exception cause) {
+    return new BucketException(
+        "cannot %s in bucket %s: %s".formatted(action, url, explain(cause)), cause);
+  }
+
+  private static String explain(Exception failure) {
+    if (failure instanceof S3Exception response) {
+      return explainResponse(response);
+    }
+    String message =
+        String.valueOf(
+            failure instanceof SdkException sdk ? sdk.rawMessage() : failure.getMessage());
+    // The SDK has no types for these two failures, and its messages list every provider that it
+    // tried.
+    if (message.startsWith("Unable to load credentials")) {
+      return "no credentials were found; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or use an"
+          + " AWS profile or role";
+    }
+    if (message.startsWith("Unable to load region")) {
+      return "the region is unknown; add ?region=REGION to the URL, or set AWS_REGION";
+    }
+    return message;
+  }
+
+  private static String explainResponse(S3Exception response) {
+    String code =
+        Objects.requireNonNullElse(response.awsErrorDetails().errorCode(), "no error code");
+    String explanation =
+        switch (code) {
+          case "NoSuchBucket" -> "the bucket does not exist; create it, or correct the URL";
+          case "InvalidAccessKeyId", "SignatureDoesNotMatch", "ExpiredToken", "InvalidToken" ->
+              "the credentials were rejected";
+          case "AccessDenied" ->
+              "access was denied; the server needs s3:GetObject, s3:PutObject, s3:DeleteObject and"
+                  + " s3:ListBucket";
+          case "PermanentRedirect", "AuthorizationHeaderMalformed" ->
+              "the bucket is in another region; set region in the URL";
+          case "NotImplemented" ->
+              "the service does not support the request; it must support conditional writes"
+                  + " (If-None-Match)";
+          default ->
+              Objects.requireNonNullElse(
+                  response.awsErrorDetails().errorMessage(),
+                  "the endpoint did not send an S3 response");
+        };
+    return "%s (status %s, %s)".formatted(explanation, response.statusCode(), code);
+  }
+
+  /** Opens the content for each attempt. The SDK leaves it to the provider to close the streams. */
+  private static final class UploadBody implements ContentStreamProvider, AutoCloseable {
+    private final Content content;
+    private InputStream current = InputStream.nullInputStream();
+
+    UploadBody(Content content) {
+      this.content = content;
+    }
+
+    @Override
+    public InputStream newStream() {
+      try {
+        current.close();
+        current = content.open();
+        return current;
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+
+    @Override
+    public void close() throws IOException {
+      current.close();
+    }
+  }
+
+  private final class Download extends FixedLengthStream {
+    private final String key;
+    private final ResponseInputStream<GetObjectResponse> body;
+
+    Download(String key, ResponseInputStream<GetObjectResponse> body, long lengthBytes) {
+      super(body, lengthBytes, e -> failure("read " + key, e));
+      this.key = key;
+      this.body = body;
+    }
+
+    @Override
+    int readSome(byte[] target, int offset, int length) throws IOException {
+      try {
+        return super.readSome(target, offset, length);
+      } catch (SdkException e) {
+        throw failure("read " + key, e);
+      }
+    }
+
+    @Override
+    public void close() {
+      if (!isComplete()) {
+        body.abort(); // Otherwise the HTTP client downloads the rest, to reuse the connection.
+      }
+      try {
+        super.close();
+      } catch (IOException | SdkException e) {
+        body.abort(); // The bytes that were already read remain valid.
+      }
+    }
+  }
+}
