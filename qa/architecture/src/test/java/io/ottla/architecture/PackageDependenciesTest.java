@@ -106,6 +106,7 @@ class PackageDependenciesTest {
                   "api",
                   "directory",
                   "directory.layout",
+                  "archive",
                   "placement",
                   "reassignment",
                   "membership",

@@ -156,6 +156,7 @@ final class MetadataGroup {
           MetadataCommand.AbandonRestore _,
           MetadataCommand.PutTopics _,
           MetadataCommand.SkipIds _,
+          MetadataCommand.SetBackupWriters _,
           MetadataCommand.RecordRejectedTopic _,
           MetadataCommand.SetLimits _,
           MetadataCommand.SplitCells _,

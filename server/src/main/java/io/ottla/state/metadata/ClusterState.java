@@ -26,6 +26,7 @@ import java.util.Optional;
  * @param rejectedTopics sorted by name, and omitted from the JSON if empty
  * @param phase empty for a permanent cluster
  * @param incomingWebhooks sorted by name, and omitted from the JSON if empty
+ * @param backupWriters empty if the cluster has never had a bucket
  */
 record ClusterState(
     @JsonProperty("applied_index") long appliedIndex,
@@ -54,4 +55,8 @@ record ClusterState(
     @JsonProperty("incoming_webhooks")
         @JacksonInject(value = "no_elements", useInput = OptBoolean.TRUE)
         @JsonInclude(JsonInclude.Include.NON_EMPTY)
-        List<IncomingWebhook> incomingWebhooks) {}
+        List<IncomingWebhook> incomingWebhooks,
+    @JsonProperty("backup_writers")
+        @JacksonInject(value = "no_backup", useInput = OptBoolean.TRUE)
+        @JsonInclude(JsonInclude.Include.NON_ABSENT)
+        Optional<BackupWriters> backupWriters) {}

@@ -26,7 +26,8 @@ public final class ClusterView {
               StateLimits.UNLIMITED,
               ClusterPhase.PERMANENT,
               TreePMap.empty(),
-              TreePMap.empty()),
+              TreePMap.empty(),
+              BackupWriters.NONE),
           new Counters(0, 0, 0),
           new TopicIndex(
               TreePMap.empty(),
@@ -69,7 +70,8 @@ public final class ClusterView {
       StateLimits limits,
       ClusterPhase phase,
       TreePMap<String, RejectedTopic> rejected,
-      TreePMap<String, IncomingWebhook> incomingWebhooks) {}
+      TreePMap<String, IncomingWebhook> incomingWebhooks,
+      BackupWriters backupWriters) {}
 
   /** The id allocation and partition placement counters; see {@link ClusterState}. */
   record Counters(long consumersRegistered, long producersRegistered, long partitionsPlaced) {
@@ -164,6 +166,11 @@ public final class ClusterView {
   /** Returns whether the cluster is permanent, or may be replaced. */
   public ClusterPhase phase() {
     return settings.phase;
+  }
+
+  /** Returns the writers whose backup this cluster may continue. */
+  public BackupWriters backupWriters() {
+    return settings.backupWriters;
   }
 
   /**
@@ -362,7 +369,8 @@ public final class ClusterView {
         webhook.isPresent()
             ? settings.incomingWebhooks.plus(name, webhook.get())
             : settings.incomingWebhooks.minus(name);
-    return with(new Settings(identity(), limits(), phase(), settings.rejected, updated));
+    return with(
+        new Settings(identity(), limits(), phase(), settings.rejected, updated, backupWriters()));
   }
 
   Counters counters() {
@@ -385,17 +393,36 @@ public final class ClusterView {
             limits(),
             phase(),
             settings.rejected,
-            settings.incomingWebhooks));
+            settings.incomingWebhooks,
+            backupWriters()));
   }
 
   ClusterView with(StateLimits newLimits) {
     return with(
-        new Settings(identity(), newLimits, phase(), settings.rejected, settings.incomingWebhooks));
+        new Settings(
+            identity(),
+            newLimits,
+            phase(),
+            settings.rejected,
+            settings.incomingWebhooks,
+            backupWriters()));
   }
 
   ClusterView with(ClusterPhase newPhase) {
     return with(
-        new Settings(identity(), limits(), newPhase, settings.rejected, settings.incomingWebhooks));
+        new Settings(
+            identity(),
+            limits(),
+            newPhase,
+            settings.rejected,
+            settings.incomingWebhooks,
+            backupWriters()));
+  }
+
+  ClusterView with(BackupWriters writers) {
+    return with(
+        new Settings(
+            identity(), limits(), phase(), settings.rejected, settings.incomingWebhooks, writers));
   }
 
   ClusterView with(RejectedTopic topic) {
@@ -414,7 +441,9 @@ public final class ClusterView {
   }
 
   private ClusterView withRejected(TreePMap<String, RejectedTopic> rejected) {
-    return with(new Settings(identity(), limits(), phase(), rejected, settings.incomingWebhooks));
+    return with(
+        new Settings(
+            identity(), limits(), phase(), rejected, settings.incomingWebhooks, backupWriters()));
   }
 
   ClusterView with(Counters newCounters) {
@@ -506,7 +535,8 @@ public final class ClusterView {
         List.copyOf(queues()),
         List.copyOf(settings.rejected.values()),
         Optional.of(phase()).filter(phase -> phase != ClusterPhase.PERMANENT),
-        List.copyOf(incomingWebhooks()));
+        List.copyOf(incomingWebhooks()),
+        Optional.of(backupWriters()).filter(writers -> !writers.equals(BackupWriters.NONE)));
   }
 
   static ClusterView of(ClusterState state) {
@@ -514,6 +544,7 @@ public final class ClusterView {
         EMPTY
             .withAppliedIndex(state.appliedIndex())
             .with(state.limits())
+            .with(state.backupWriters().orElse(BackupWriters.NONE))
             .with(state.phase().orElse(ClusterPhase.PERMANENT))
             .withRestoring(state.restoringTopics())
             .with(

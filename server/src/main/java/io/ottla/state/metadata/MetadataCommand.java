@@ -294,6 +294,11 @@ public sealed interface MetadataCommand {
   @JsonTypeName("set_limits")
   record SetLimits(@JsonProperty("limits") StateLimits limits) implements MetadataCommand {}
 
+  /** Replaces the known writers of the cluster's backup. Requires feature level 2. */
+  @JsonTypeName("set_backup_writers")
+  record SetBackupWriters(@JsonProperty("writers") BackupWriters writers)
+      implements MetadataCommand {}
+
   /**
    * Changes the cluster's phase, if possible: only an empty cluster can become provisional, only a
    * provisional one can be retired, and retirement is final. Requires feature level 2.

@@ -127,4 +127,8 @@ public sealed interface MetadataResult {
   /** The rejected creation has been recorded. */
   @JsonTypeName("rejected_topic_recorded")
   record RejectedTopicRecorded() implements MetadataResult {}
+
+  /** The known writers of the backup were replaced. */
+  @JsonTypeName("backup_writers_set")
+  record BackupWritersSet() implements MetadataResult {}
 }

@@ -132,6 +132,10 @@ public final class MetadataStateMachine implements ReplicatedState {
         .orElse(transition);
   }
 
+  private static Transition setBackupWriters(ClusterView view, BackupWriters writers) {
+    return new Transition(view.with(writers), new MetadataResult.BackupWritersSet());
+  }
+
   private static Transition execute(ClusterView view, MetadataCommand command, long nowMs) {
     if (command instanceof MetadataCommand.SetLimits set) {
       return setLimits(view, set);
@@ -147,6 +151,7 @@ public final class MetadataStateMachine implements ReplicatedState {
       case InitializeCluster initialize -> initialize(view, initialize.identity(), nowMs);
       case MetadataCommand.SetLimits set -> setLimits(view, set);
       case MetadataCommand.SetPhase set -> setPhase(view, set.phase());
+      case MetadataCommand.SetBackupWriters set -> setBackupWriters(view, set.writers());
       case MetadataCommand.SplitCells split -> split(view, identity, split.identity());
       case CreateTopic create -> createTopic(view, identity, create, nowMs);
       case AlterTopic alter -> alterTopic(view, identity, alter, nowMs);

@@ -36,7 +36,8 @@ import java.util.zip.CRC32C;
  */
 public record PartitionMetadata(
     UUID topicId, String topicName, int partition, int group, long incarnation) {
-  static final String FILE_NAME = "partition.metadata";
+  /** The name of the file within a partition directory. */
+  public static final String FILE_NAME = "partition.metadata";
 
   PartitionId id() {
     return new PartitionId(topicId, partition);

@@ -52,6 +52,7 @@ class MetadataCodecTest {
         new MetadataCommand.SkipIds(7, 9),
         new MetadataCommand.SetPhase(ClusterPhase.RETIRED),
         new MetadataCommand.RecordRejectedTopic("t"),
+        new MetadataCommand.SetBackupWriters(BackupWriters.NONE),
         new MetadataCommand.SetLimits(StateLimits.UNLIMITED.with(StateKind.QUEUES, 5)),
         new MetadataCommand.AllocateProducerIds(100),
         new MetadataCommand.BeginRestore(List.of()),
@@ -121,6 +122,8 @@ class MetadataCodecTest {
             "{\"kind\":\"skip_ids\",\"consumers\":7,\"producers\":9}",
             "{\"kind\":\"set_phase\",\"phase\":\"retired\"}",
             "{\"kind\":\"record_rejected_topic\",\"name\":\"t\"}",
+            "{\"kind\":\"set_backup_writers\",\"writers\":"
+                + "{\"ids\":[],\"known_manifest\":0,\"takes_over\":false}}",
             "{\"kind\":\"set_limits\",\"limits\":{\"by_kind\":{\"queues\":5}}}",
             "{\"kind\":\"allocate_producer_ids\",\"count\":100}",
             "{\"kind\":\"begin_restore\",\"topics\":[]}",

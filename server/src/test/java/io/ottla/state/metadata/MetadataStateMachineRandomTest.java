@@ -171,6 +171,7 @@ class MetadataStateMachineRandomTest {
             MetadataCommand.PutTopics _,
             MetadataCommand.ReplaceQueue _,
             MetadataCommand.ReplaceIncomingWebhook _,
+            MetadataCommand.SetBackupWriters _,
             MetadataCommand.RecordRejectedTopic _ ->
             throw new AssertionError("not modeled: " + command);
         case MetadataCommand.CreateTopic create -> create(create, nowMs);

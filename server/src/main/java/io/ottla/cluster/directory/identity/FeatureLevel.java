@@ -30,6 +30,9 @@ public final class FeatureLevel {
   /** Listing, cancelling and rescheduling jobs, their history, and time limits. */
   public static final int JOBS = 2;
 
+  /** Backups in a bucket: their objects, their writers in the metadata, and their requests. */
+  public static final int BUCKET = 2;
+
   /** Cursors that describe their input per partition. */
   public static final int CURSOR_INPUT = 2;
 

@@ -1,0 +1,283 @@
+package io.ottla.cluster.archive;
+
+import io.ottla.platform.concurrent.ParallelIo;
+import io.ottla.replication.api.Checkpoint;
+import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.storage.bucket.Content;
+import io.ottla.storage.bucket.NoSuchObjectException;
+import io.ottla.storage.bucket.ObjectInfo;
+import io.ottla.storage.bucket.ObjectStore;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The objects of one cluster, in the directory {@code <name>-<backup id>} of a store. All keys are
+ * relative to that directory; see {@link ObjectKeys}. Thread-safe.
+ *
+ * <h2>Failure</h2>
+ *
+ * A {@link DamagedArchiveException} means that an object is missing or corrupt. Any other {@code
+ * IOException}, such as an outage, says nothing about the backup.
+ *
+ * @param name the name of the cluster
+ * @param id its {@link ClusterIdentity#backupId}
+ */
+public record ClusterArchive(ObjectStore store, String name, UUID id) {
+  /** The number of concurrent requests for small objects. */
+  public static final int PARALLEL_REQUESTS = 16;
+
+  private static final int PAGE_KEYS = 1_000;
+  private static final Pattern DIRECTORY =
+      Pattern.compile("(.+)-([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})");
+
+  /** Returns the archive of a cluster, without a request. */
+  public static ClusterArchive of(ObjectStore store, ClusterIdentity identity) {
+    return new ClusterArchive(store, identity.name(), identity.backupId());
+  }
+
+  /** Returns the archives in a store, sorted by directory. Some may have no manifest yet. */
+  public static List<ClusterArchive> list(ObjectStore store) throws IOException {
+    return store.listDirectories("").stream()
+        .map(DIRECTORY::matcher)
+        .filter(Matcher::matches)
+        .map(match -> new ClusterArchive(store, match.group(1), UUID.fromString(match.group(2))))
+        .toList();
+  }
+
+  /** Returns the name of the cluster's directory, without a slash. */
+  public String directory() {
+    return name + "-" + id;
+  }
+
+  private String absolute(String key) {
+    return directory() + "/" + key;
+  }
+
+  private String relative(ObjectInfo object) {
+    return object.key().substring(directory().length() + 1);
+  }
+
+  /** Returns the number of the newest manifest, or 0 if there is none. */
+  public long newestNumber() throws IOException {
+    String startAfter = "";
+    while (true) {
+      List<ObjectInfo> page = store.list(absolute(ObjectKeys.MANIFESTS), startAfter, 1);
+      if (page.isEmpty()) {
+        return 0;
+      }
+      OptionalLong number = ObjectKeys.manifestNumber(relative(page.getFirst()));
+      if (number.isPresent()) {
+        return number.getAsLong();
+      }
+      startAfter = page.getFirst().key();
+    }
+  }
+
+  /** Returns the newest manifest, if there is one. */
+  public Optional<Manifest> newest() throws IOException {
+    long number = newestNumber();
+    return number == 0 ? Optional.empty() : Optional.of(manifest(number));
+  }
+
+  /** Reads the manifest with this number. */
+  public Manifest manifest(long number) throws IOException {
+    String key = ObjectKeys.manifest(number);
+    Manifest manifest = ArchiveJson.decode(key, get(key), Manifest.class);
+    if (manifest.number() != number) {
+      throw new DamagedArchiveException(key, "contains manifest " + manifest.number());
+    }
+    return manifest;
+  }
+
+  /** Reads the manifest with this number, or returns empty if it is missing or corrupt. */
+  public Optional<Manifest> intactManifest(long number) throws IOException {
+    try {
+      return Optional.of(manifest(number));
+    } catch (DamagedArchiveException e) {
+      return Optional.empty();
+    }
+  }
+
+  /** Returns the oldest intact manifest that has not expired. */
+  public Manifest oldest(Manifest newest) throws IOException {
+    return firstIntact(newest.lowWaterMark(), newest.number() - 1).orElse(newest);
+  }
+
+  /**
+   * Returns the last intact manifest whose time is at or before {@code timeMs}, or empty if all
+   * that have not expired are later.
+   */
+  public Optional<Manifest> findAt(Manifest newest, long timeMs) throws IOException {
+    if (newest.timeMs() <= timeMs) {
+      return Optional.of(newest);
+    }
+    Optional<Manifest> found = Optional.empty();
+    long low = newest.lowWaterMark();
+    long high = newest.number() - 1;
+    while (low <= high) {
+      long middle = (low + high) >>> 1;
+      Optional<Manifest> candidate = firstIntact(middle, high);
+      if (candidate.isPresent() && candidate.get().timeMs() <= timeMs) {
+        found = candidate;
+        low = candidate.get().number() + 1;
+      } else {
+        high = middle - 1;
+      }
+    }
+    return found;
+  }
+
+  private Optional<Manifest> firstIntact(long first, long last) throws IOException {
+    Optional<Manifest> manifest = Optional.empty();
+    for (long number = first; number <= last && manifest.isEmpty(); number++) {
+      manifest = intactManifest(number);
+    }
+    return manifest;
+  }
+
+  /**
+   * Creates a manifest. Idempotent, so the call can be repeated after an unknown outcome.
+   *
+   * @return false if a different manifest has that number
+   */
+  public boolean commit(Manifest manifest) throws IOException {
+    return store.create(
+            absolute(ObjectKeys.manifest(manifest.number())), ArchiveJson.encode(manifest))
+        || manifest(manifest.number()).equals(manifest);
+  }
+
+  /**
+   * Like {@link #commit}, for a writer's first manifest. Its key may be free only because it was
+   * collected while the writer was paused, so this also checks that there is no later manifest.
+   */
+  public boolean commitFirst(Manifest manifest) throws IOException {
+    return commit(manifest) && newestNumber() == manifest.number();
+  }
+
+  /** Uploads an object under an unused key from {@link ObjectKeys}. */
+  public ObjectRef upload(String key, Content content) throws IOException {
+    ObjectRef object = ObjectRef.of(key, content);
+    create(object, content);
+    return object;
+  }
+
+  /** Uploads the content from which the reference was computed, unless the object exists. */
+  public void create(ObjectRef object, Content content) throws IOException {
+    // Checked again while it is sent, because a file can be repaired or replaced in between.
+    var _ =
+        store.create(
+            absolute(object.key()),
+            new Content(
+                object.sizeBytes(), () -> new VerifyingInputStream(content.open(), object)));
+  }
+
+  /** Copies an object to another archive, unless it exists there. */
+  public void copyTo(ClusterArchive target, ObjectRef object) throws IOException {
+    if (!target.contains(object)) {
+      target.create(object, new Content(object.sizeBytes(), () -> openUnverified(object.key())));
+    }
+  }
+
+  /** Returns whether an object with this key and size exists. Does not read it. */
+  public boolean contains(ObjectRef object) throws IOException {
+    String key = absolute(object.key());
+    return store.list(key, "", 1).contains(new ObjectInfo(key, object.sizeBytes()));
+  }
+
+  /** Reads the snapshot from which a group is restored. */
+  public Snapshot snapshot(GroupCut group) throws IOException {
+    return snapshot(group.snapshot().object());
+  }
+
+  /** Reads the snapshot in an object. */
+  public Snapshot snapshot(ObjectRef object) throws IOException {
+    return ArchiveJson.decode(object.key(), read(object), Snapshot.class);
+  }
+
+  /** Reads the checkpoint of a snapshot. */
+  public Checkpoint checkpoint(Snapshot snapshot) throws IOException {
+    return Checkpoint.parse(snapshot.groupId(), read(snapshot.checkpoint()))
+        .orElseThrow(
+            () ->
+                new DamagedArchiveException(
+                    snapshot.checkpoint().key(), "is not a checkpoint of its group"));
+  }
+
+  /** Reads a whole object into memory, and checks its hash. */
+  public byte[] read(ObjectRef object) throws IOException {
+    byte[] bytes = get(object.key());
+    if (!ObjectRef.sha256Of(bytes).equals(object.sha256())) {
+      throw new DamagedArchiveException(object.key(), "does not match its checksum");
+    }
+    return bytes;
+  }
+
+  private byte[] get(String key) throws IOException {
+    try (InputStream in = openUnverified(key)) {
+      return in.readAllBytes();
+    }
+  }
+
+  /** Opens a whole object. The read that reaches its last byte checks the hash. */
+  public InputStream open(ObjectRef object) throws IOException {
+    return new VerifyingInputStream(openUnverified(object.key()), object);
+  }
+
+  /** Opens a range of an object. Checks no hash, and throws the store's own exceptions. */
+  public InputStream open(String key, long positionBytes, long lengthBytes) throws IOException {
+    return store.open(absolute(key), positionBytes, lengthBytes);
+  }
+
+  private InputStream openUnverified(String key) throws IOException {
+    try {
+      return store.open(absolute(key));
+    } catch (NoSuchObjectException e) {
+      throw new DamagedArchiveException(key, "is missing", e);
+    }
+  }
+
+  /** Lists all objects in key order, a page at a time. The consumer may delete them. */
+  public void forEachPage(ParallelIo.IoConsumer<List<ObjectInfo>> consumer) throws IOException {
+    String startAfter = "";
+    while (true) {
+      List<ObjectInfo> page = store.list(absolute(""), startAfter, PAGE_KEYS);
+      consumer.accept(
+          page.stream()
+              .map(object -> new ObjectInfo(relative(object), object.sizeBytes()))
+              .toList());
+      if (page.size() < PAGE_KEYS) {
+        return;
+      }
+      startAfter = page.getLast().key();
+    }
+  }
+
+  /** Deletes an object, if it exists. */
+  public void delete(String key) throws IOException {
+    store.delete(absolute(key));
+  }
+
+  /**
+   * Deletes the whole backup, but no foreign object in its directory. The newest manifest is
+   * deleted last, so an interrupted deletion remains visible and can be repeated.
+   */
+  public void deleteAll() throws IOException {
+    String newest = ObjectKeys.manifest(newestNumber());
+    forEachPage(
+        page -> {
+          List<String> keys =
+              page.stream()
+                  .map(ObjectInfo::key)
+                  .filter(key -> ObjectKeys.generation(key).isPresent() && !key.equals(newest))
+                  .toList();
+          ParallelIo.forEach(keys, PARALLEL_REQUESTS, this::delete);
+        });
+    delete(newest);
+  }
+}

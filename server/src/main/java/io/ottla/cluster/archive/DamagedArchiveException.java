@@ -1,0 +1,25 @@
+package io.ottla.cluster.archive;
+
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/** Indicates that the store answered, but that an object of a backup is missing or corrupt. */
+public final class DamagedArchiveException extends IOException {
+  private static final long serialVersionUID = 1L;
+
+  private final String key;
+
+  DamagedArchiveException(String key, String problem) {
+    this(key, problem, null);
+  }
+
+  DamagedArchiveException(String key, String problem, @Nullable Throwable cause) {
+    super("backup object " + key + " " + problem, cause);
+    this.key = key;
+  }
+
+  /** Returns the object's key, relative to the cluster's directory. */
+  public String key() {
+    return key;
+  }
+}

@@ -1,0 +1,78 @@
+package io.ottla.cluster.archive;
+
+import java.util.Locale;
+import java.util.OptionalLong;
+import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Formats and parses the keys within a cluster's directory. Thread-safe.
+ *
+ * <pre>{@code
+ * manifest/<999999999999 - number>.json               inverted, so that the newest is listed first
+ * wal/<generation>-<random>
+ * snapshot/<group>/<index>.json-<generation>-<random>
+ * snapshot/<group>/<index>.checkpoint-<generation>-<random>
+ * segment/<topic id>/<partition>/<file name>-<generation>-<random>
+ * }</pre>
+ *
+ * <p>The <em>generation</em> of an object is the number of the newest manifest when its upload
+ * began, and that of a manifest is its own number. Garbage collection ignores the generations at or
+ * above the low-water mark, which protects uploads that no manifest references yet.
+ */
+public final class ObjectKeys {
+  static final String MANIFESTS = "manifest/";
+
+  private static final long MAX_MANIFEST = 999_999_999_999L;
+  private static final Pattern MANIFEST = Pattern.compile("manifest/(\\d{12})\\.json");
+  private static final Pattern UPLOAD =
+      Pattern.compile("(?:wal/|(?:snapshot|segment)/.+-)(\\d{1,12})-[0-9a-f]{32}");
+
+  private ObjectKeys() {}
+
+  /** Returns the key of the manifest with this number. */
+  public static String manifest(long number) {
+    return String.format(Locale.ROOT, "%s%012d.json", MANIFESTS, MAX_MANIFEST - number);
+  }
+
+  /** Returns an unused key for a WAL object. */
+  public static String newWal(long generation) {
+    return "wal/" + uniqueSuffix(generation);
+  }
+
+  /** Returns an unused key for a group's snapshot at a journal index. */
+  public static String newSnapshot(int group, long index, long generation) {
+    return "snapshot/" + group + "/" + index + ".json-" + uniqueSuffix(generation);
+  }
+
+  /** Returns an unused key for the checkpoint of such a snapshot. */
+  public static String newCheckpoint(int group, long index, long generation) {
+    return "snapshot/" + group + "/" + index + ".checkpoint-" + uniqueSuffix(generation);
+  }
+
+  /** Returns an unused key for a file of a partition. It names no group, so it outlasts splits. */
+  public static String newFile(UUID topicId, int partition, String name, long generation) {
+    return "segment/" + topicId + "/" + partition + "/" + name + "-" + uniqueSuffix(generation);
+  }
+
+  private static String uniqueSuffix(long generation) {
+    return generation + "-" + UUID.randomUUID().toString().replace("-", "");
+  }
+
+  /** Returns the number of a manifest, or empty for any other key. */
+  public static OptionalLong manifestNumber(String key) {
+    Matcher matcher = MANIFEST.matcher(key);
+    return matcher.matches()
+        ? OptionalLong.of(MAX_MANIFEST - Long.parseLong(matcher.group(1)))
+        : OptionalLong.empty();
+  }
+
+  /** Returns the generation of an object, or empty if this class did not create the key. */
+  public static OptionalLong generation(String key) {
+    Matcher matcher = UPLOAD.matcher(key);
+    return matcher.matches()
+        ? OptionalLong.of(Long.parseLong(matcher.group(1)))
+        : manifestNumber(key);
+  }
+}

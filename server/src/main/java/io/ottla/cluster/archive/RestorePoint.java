@@ -1,0 +1,177 @@
+package io.ottla.cluster.archive;
+
+import io.ottla.platform.concurrent.ParallelIo;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
+
+/**
+ * A manifest, with the unbroken WAL that leads from each group's snapshot to its cut. The WAL is
+ * found by following parents, never by a listing, which would include the uploads of fenced
+ * writers. Immutable.
+ *
+ * @param wal in journal order for each group
+ * @param ancestors the numbers of the earlier manifests that were needed to find it
+ */
+public record RestorePoint(
+    ClusterArchive archive, Manifest manifest, List<WalObject> wal, List<Long> ancestors) {
+  private static final long READ_AHEAD_BYTES = 16 << 20;
+
+  /**
+   * Reads the ancestors of a manifest, as far back as its snapshots. Reads no other object.
+   *
+   * @throws DamagedArchiveException if one of them is missing or corrupt, or the WAL has a gap
+   */
+  public static RestorePoint load(ClusterArchive archive, Manifest manifest) throws IOException {
+    // For each group whose WAL is incomplete, the index of the last entry not yet found.
+    Map<Integer, Long> missing = new HashMap<>();
+    for (GroupCut group : manifest.groups()) {
+      if (group.index() > group.snapshot().index()) {
+        missing.put(group.group(), group.index());
+      }
+    }
+    List<WalObject> wal = new ArrayList<>();
+    List<Long> ancestors = new ArrayList<>();
+    Map<Long, Manifest> readAhead = new HashMap<>();
+    Manifest current = manifest;
+    while (true) {
+      for (WalObject object : current.wal().reversed()) {
+        if (prepend(object, manifest, missing)) {
+          wal.add(object);
+        }
+      }
+      if (missing.isEmpty()) {
+        return new RestorePoint(
+            archive, manifest, List.copyOf(wal.reversed()), List.copyOf(ancestors));
+      }
+      long parent = current.parent();
+      if (parent == 0) {
+        throw gap(manifest, missing.keySet().iterator().next());
+      }
+      ancestors.add(parent);
+      if (!readAhead.containsKey(parent)) {
+        readAhead =
+            readEndingAt(
+                archive, parent, Math.min(ancestors.size(), ClusterArchive.PARALLEL_REQUESTS));
+      }
+      Manifest next = readAhead.get(parent);
+      current = next == null ? archive.manifest(parent) : next;
+    }
+  }
+
+  private static Map<Long, Manifest> readEndingAt(ClusterArchive archive, long last, int count)
+      throws IOException {
+    List<Long> numbers =
+        LongStream.rangeClosed(Math.max(1, last - count + 1), last).boxed().toList();
+    return ParallelIo.map(numbers, count, archive::intactManifest).stream()
+        .flatMap(Optional::stream)
+        .collect(Collectors.toMap(Manifest::number, Function.identity()));
+  }
+
+  /** Removes an object's entries from those that are missing, and returns whether it had any. */
+  private static boolean prepend(WalObject object, Manifest manifest, Map<Integer, Long> missing)
+      throws DamagedArchiveException {
+    boolean isNeeded = false;
+    for (WalObject.Range range : object.ranges()) {
+      Long lastMissing = missing.remove(range.group());
+      if (lastMissing == null) {
+        continue;
+      }
+      if (range.lastIndex() != lastMissing) {
+        throw gap(manifest, range.group());
+      }
+      isNeeded = true;
+      if (range.afterIndex() > manifest.groups().get(range.group()).snapshot().index()) {
+        missing.put(range.group(), range.afterIndex());
+      }
+    }
+    return isNeeded;
+  }
+
+  private static DamagedArchiveException gap(Manifest manifest, int group) {
+    return new DamagedArchiveException(
+        ObjectKeys.manifest(manifest.number()), "has a gap in the WAL of group " + group);
+  }
+
+  /**
+   * Passes the entries between the snapshot and the cut of some groups to a consumer, on the
+   * calling thread. An object is verified before any of its entries is passed.
+   */
+  public void replay(Set<Integer> groups, WalObject.EntryConsumer consumer) throws IOException {
+    Deque<WalObject> remaining = new ArrayDeque<>(wal);
+    remaining.removeIf(
+        object ->
+            object.ranges().stream()
+                .noneMatch(range -> isReplayed(groups, range.group(), range.lastIndex())));
+    while (!remaining.isEmpty()) {
+      List<WalObject> batch = new ArrayList<>();
+      long batchBytes = 0;
+      while (!remaining.isEmpty() && batchBytes < READ_AHEAD_BYTES) {
+        batch.add(remaining.remove());
+        batchBytes += batch.getLast().object().sizeBytes();
+      }
+      List<byte[]> contents =
+          ParallelIo.map(
+              batch, ClusterArchive.PARALLEL_REQUESTS, object -> archive.read(object.object()));
+      for (int i = 0; i < batch.size(); i++) {
+        batch
+            .get(i)
+            .decode(
+                contents.get(i),
+                (group, entry) -> {
+                  if (isReplayed(groups, group, entry.index())) {
+                    consumer.accept(group, entry);
+                  }
+                });
+      }
+    }
+  }
+
+  private boolean isReplayed(Set<Integer> groups, int group, long index) {
+    return groups.contains(group) && index > manifest.groups().get(group).snapshot().index();
+  }
+
+  /** Reads the snapshots, and returns all objects of this restore point except the manifests. */
+  public List<ObjectRef> objects() throws IOException {
+    Set<ObjectRef> objects = new LinkedHashSet<>();
+    for (GroupCut group : manifest.groups()) {
+      objects.add(group.snapshot().object());
+      objects.addAll(archive.snapshot(group).objects());
+    }
+    wal.forEach(object -> objects.add(object.object()));
+    return List.copyOf(objects);
+  }
+
+  /**
+   * Returns a manifest without a parent for a copy of {@link #objects} in another archive.
+   *
+   * @param newest the newest manifest of that archive, which must not be later than this point
+   */
+  public Manifest standaloneManifest(Optional<Manifest> newest) {
+    // A first copy keeps its number, so that the generations of its objects are in the past.
+    long number = newest.map(last -> last.number() + 1).orElse(manifest.number());
+    return new Manifest(
+        number,
+        0,
+        Manifest.Kind.STANDALONE,
+        UUID.randomUUID(),
+        true,
+        manifest.timeMs(),
+        newest.map(Manifest::lowWaterMark).orElse(number),
+        manifest.collectedAtMs(),
+        newest.orElse(manifest).counters().max(manifest.counters()),
+        manifest.groups(),
+        wal);
+  }
+}
