@@ -11,8 +11,10 @@ import io.ottla.state.transaction.TransactionCodec;
 import io.ottla.state.transaction.TransactionCommand;
 import io.ottla.state.webhook.LoggedAttempt;
 import io.ottla.storage.log.Compaction;
+import io.ottla.storage.log.LogTiering;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.Delay;
+import io.ottla.storage.segment.RemoteSegment;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
@@ -35,7 +37,7 @@ public sealed interface DataCommand {
     int partition();
   }
 
-  /** A command that rolls or rewrites segments, and changes no other state. */
+  /** A command that rolls, rewrites or moves segments, and changes no other state. */
   sealed interface OfSegments extends OfPartition {}
 
   /**
@@ -169,6 +171,20 @@ public sealed interface DataCommand {
    * @param compression the codec to use if the segment is a compacted one
    */
   record ErasePrefix(UUID topicId, int partition, long offset, Compression compression)
+      implements OfSegments {}
+
+  /**
+   * Replaces the files of a closed segment with its object in the bucket; see {@link
+   * LogTiering#offload}. Has no effect on a compacted partition. Requires feature level 2.
+   */
+  record OffloadSegment(UUID topicId, int partition, long baseOffset, RemoteSegment object)
+      implements OfSegments {}
+
+  /**
+   * Makes the end of an offloaded segment local again; see {@link LogTiering#recall}. Idempotent.
+   * Requires feature level 2.
+   */
+  record RecallBatches(UUID topicId, int partition, LogTiering.Recall recall)
       implements OfSegments {}
 
   /**

@@ -6,13 +6,11 @@ import io.ottla.state.partition.DataCommand.AdvanceLogStartOffset;
 import io.ottla.state.partition.DataCommand.AlterPartition;
 import io.ottla.state.partition.DataCommand.Append;
 import io.ottla.state.partition.DataCommand.AppendAt;
-import io.ottla.state.partition.DataCommand.Compact;
 import io.ottla.state.partition.DataCommand.CompleteCompaction;
 import io.ottla.state.partition.DataCommand.CreatePartition;
 import io.ottla.state.partition.DataCommand.DigestState;
 import io.ottla.state.partition.DataCommand.DropPartition;
 import io.ottla.state.partition.DataCommand.DropSplitCheckpoints;
-import io.ottla.state.partition.DataCommand.ErasePrefix;
 import io.ottla.state.partition.DataCommand.EvictSequences;
 import io.ottla.state.partition.DataCommand.ExpireKafkaProducers;
 import io.ottla.state.partition.DataCommand.ExpireProducers;
@@ -20,12 +18,11 @@ import io.ottla.state.partition.DataCommand.FencePartitionCount;
 import io.ottla.state.partition.DataCommand.LogAttempt;
 import io.ottla.state.partition.DataCommand.OfPartition;
 import io.ottla.state.partition.DataCommand.OfQueue;
+import io.ottla.state.partition.DataCommand.OfSegments;
 import io.ottla.state.partition.DataCommand.OfTransaction;
 import io.ottla.state.partition.DataCommand.Padding;
-import io.ottla.state.partition.DataCommand.PrepareErasure;
 import io.ottla.state.partition.DataCommand.RestoreIds;
 import io.ottla.state.partition.DataCommand.RestorePartition;
-import io.ottla.state.partition.DataCommand.RollSegment;
 import io.ottla.state.partition.DataCommand.SetLimits;
 import io.ottla.state.partition.DataCommand.SplitGroup;
 import io.ottla.state.producer.CorruptEntryException;
@@ -37,9 +34,6 @@ import io.ottla.state.producer.SequenceDedupToken.Mark;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.queue.AbortedRange;
 import io.ottla.state.webhook.LoggedAttempt;
-import io.ottla.storage.log.Compaction;
-import io.ottla.storage.log.RetainedOffsets;
-import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.Delay;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
@@ -81,6 +75,8 @@ import java.util.UUID;
  * 23 erase prefix     long offset | byte Kafka compression id
  * 25 complete compaction  long endOffset | long timeMs | long firstTombstoneOffset
  * 30 log attempt      long sourceId | LoggedAttempt
+ * 40 offload          long baseOffset | text key | long sizeBytes | text sha256 | long logBytes
+ * 41 recall           long baseOffset | long nextOffset | long positionBytes | batches
  *
  * Group commands: the body is
  *  7 expire producers         int count | count × long producerId
@@ -105,6 +101,7 @@ import java.util.UUID;
  * partitionId  long topicId msb | long topicId lsb | int partition
  * delays       int count | count × (int first | int end | long dueMs)
  * mark         long line | long checksum
+ * text         unsigned short length | ASCII
  * owner        unsigned byte length | id (ASCII)
  * config       long segmentBytes | long segmentMs | long retentionMs | long retentionBytes
  *              | byte cleanup policy, plus 16 if the partition uses log append time
@@ -139,7 +136,6 @@ public final class DataEntryCodec {
   private static final byte ALTER = 3;
   private static final byte DROP = 4;
   private static final byte TRIM = 5;
-  private static final byte COMPACT = 6;
   private static final byte EXPIRE_PRODUCERS = 7;
   private static final byte EVICT_SEQUENCES = 8;
   private static final byte RESTORE = 9;
@@ -154,9 +150,6 @@ public final class DataEntryCodec {
   private static final byte SET_LIMITS = 18;
   private static final byte DIGEST_STATE = 19;
   private static final byte FENCE_PARTITION_COUNT = 20;
-  private static final byte ROLL_SEGMENT = 21;
-  private static final byte PREPARE_ERASURE = 22;
-  private static final byte ERASE_PREFIX = 23;
   private static final byte PADDING = 24;
   private static final byte COMPLETE_COMPACTION = 25;
   private static final byte LOG_ATTEMPT = 30;
@@ -215,12 +208,9 @@ public final class DataEntryCodec {
       case DropPartition drop -> 0;
       case CompleteCompaction _ -> 3 * Long.BYTES;
       case LogAttempt log -> Long.BYTES + log.attempt().toBytes().length;
-      case RollSegment _, PrepareErasure _ -> Long.BYTES;
-      case ErasePrefix _ -> Long.BYTES + 1;
       case FencePartitionCount _ -> Integer.BYTES;
       case AdvanceLogStartOffset trim -> Long.BYTES + trim.aborted().size() * 2 * Long.BYTES;
-      case Compact compact ->
-          2 * Long.BYTES + 1 + compact.compaction().retained().bytes().remaining();
+      case OfSegments change -> SegmentCommandCodec.argumentBytes(change);
     };
   }
 
@@ -260,12 +250,9 @@ public final class DataEntryCodec {
           case DropPartition drop -> DROP;
           case FencePartitionCount _ -> FENCE_PARTITION_COUNT;
           case AdvanceLogStartOffset trim -> TRIM;
-          case Compact compact -> COMPACT;
+          case OfSegments change -> SegmentCommandCodec.kindOf(change);
           case CompleteCompaction _ -> COMPLETE_COMPACTION;
           case LogAttempt _ -> LOG_ATTEMPT;
-          case RollSegment _ -> ROLL_SEGMENT;
-          case PrepareErasure _ -> PREPARE_ERASURE;
-          case ErasePrefix _ -> ERASE_PREFIX;
           case Padding _ -> PADDING;
           case ExpireProducers expire -> EXPIRE_PRODUCERS;
           case EvictSequences evict -> EVICT_SEQUENCES;
@@ -341,14 +328,11 @@ public final class DataEntryCodec {
         out.putLong(trim.newStartOffset());
         trim.aborted().forEach(range -> out.putLong(range.first()).putLong(range.end()));
       }
-      case Compact compact -> writeCompaction(compact.compaction(), out);
+      case OfSegments change -> SegmentCommandCodec.writeArguments(change, out);
       case CompleteCompaction complete ->
           out.putLong(complete.pass().endOffset())
               .putLong(complete.pass().timeMs())
               .putLong(complete.firstTombstoneOffset());
-      case RollSegment roll -> out.putLong(roll.baseOffset());
-      case PrepareErasure prepare -> out.putLong(prepare.offset());
-      case ErasePrefix erase -> out.putLong(erase.offset()).put((byte) erase.compression().id());
     }
   }
 
@@ -360,12 +344,6 @@ public final class DataEntryCodec {
   private static void writeCreatePartition(CreatePartition create, ByteBuffer out) {
     writeConfig(create.config(), out);
     out.put(create.topicName().getBytes(StandardCharsets.UTF_8));
-  }
-
-  private static void writeCompaction(Compaction compaction, ByteBuffer out) {
-    out.putLong(compaction.firstBaseOffset()).putLong(compaction.nextOffset());
-    out.put((byte) compaction.compression().id());
-    out.put(compaction.retained().bytes());
   }
 
   private static void writeToken(Optional<DedupToken> token, ByteBuffer out) {
@@ -526,16 +504,11 @@ public final class DataEntryCodec {
       case FENCE_PARTITION_COUNT -> new FencePartitionCount(topicId, partition, body.getInt());
       case DROP -> new DropPartition(topicId, partition);
       case TRIM -> new AdvanceLogStartOffset(topicId, partition, body.getLong(), readAborted(body));
-      case COMPACT -> new Compact(topicId, partition, readCompaction(body));
       case COMPLETE_COMPACTION -> {
         var pass = new CompactionHistory.Pass(body.getLong(), body.getLong());
         yield new CompleteCompaction(topicId, partition, pass, body.getLong());
       }
-      case ROLL_SEGMENT -> new RollSegment(topicId, partition, body.getLong());
-      case PREPARE_ERASURE -> new PrepareErasure(topicId, partition, body.getLong());
-      case ERASE_PREFIX ->
-          new ErasePrefix(topicId, partition, body.getLong(), compressionForId(body.get()));
-      default -> throw new CorruptEntryException("unknown command kind: kind=" + kind);
+      default -> SegmentCommandCodec.read(kind, topicId, partition, body);
     };
   }
 
@@ -555,7 +528,7 @@ public final class DataEntryCodec {
     return delays;
   }
 
-  private static ByteBuffer readRemaining(ByteBuffer body) {
+  static ByteBuffer readRemaining(ByteBuffer body) {
     ByteBuffer slice = body.slice();
     body.position(body.limit());
     return slice;
@@ -625,27 +598,6 @@ public final class DataEntryCodec {
 
   private static Mark readMark(ByteBuffer in) {
     return new Mark(in.getLong(), in.getLong());
-  }
-
-  private static Compaction readCompaction(ByteBuffer in) throws CorruptEntryException {
-    long firstBaseOffset = in.getLong();
-    long nextOffset = in.getLong();
-    Compression compression = compressionForId(in.get());
-    RetainedOffsets retainedOffsets =
-        RetainedOffsets.decode(in)
-            .orElseThrow(
-                () -> new CorruptEntryException("malformed kept offsets in compaction command"));
-    in.position(in.limit());
-    return new Compaction(firstBaseOffset, nextOffset, compression, retainedOffsets);
-  }
-
-  private static Compression compressionForId(byte id) throws CorruptEntryException {
-    for (Compression compression : Compression.values()) {
-      if (compression.id() == id) {
-        return compression;
-      }
-    }
-    throw new CorruptEntryException("unknown compression codec: id=" + id);
   }
 
   static PartitionConfig readConfig(ByteBuffer in) throws CorruptEntryException {

@@ -7,6 +7,7 @@ import io.ottla.storage.log.LogCapture;
 import io.ottla.storage.log.LogRepair;
 import io.ottla.storage.log.LogTransactions.TransactionRange;
 import io.ottla.storage.log.PartitionLog;
+import io.ottla.storage.log.RemoteExtent;
 import io.ottla.storage.record.BatchPatch;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.segment.ReadResult;
@@ -126,6 +127,27 @@ public final class PartitionReplica {
   /** Returns the segments in offset order, with the active segment last. */
   public List<SegmentSummary> segments() {
     return log.segments();
+  }
+
+  /** Returns the size and the end of the offloaded segments. */
+  public RemoteExtent remoteExtent() {
+    return log.tiering().extent();
+  }
+
+  /** Returns the segments that {@link DataCommand.OffloadSegment} accepts, in offset order. */
+  public List<SegmentSummary> offloadableSegments() {
+    return config.compacted() ? List.of() : log.tiering().offloadableSegments();
+  }
+
+  /**
+   * Downloads the next part of an offloaded segment to recall; see {@link
+   * io.ottla.storage.log.LogTiering#nextRecall}.
+   */
+  public Optional<DataCommand.RecallBatches> nextRecall(long belowOffset, int maxBytes)
+      throws IOException {
+    return log.tiering()
+        .nextRecall(belowOffset, maxBytes)
+        .map(recall -> new DataCommand.RecallBatches(topicId(), partition(), recall));
   }
 
   /**

@@ -10,7 +10,7 @@ import io.ottla.storage.record.CorruptBatchException;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** Applies the commands that roll or rewrite the segments of a partition. Stateless. */
+/** Applies the commands that roll, rewrite or move the segments of a partition. Stateless. */
 final class SegmentCommands {
   /** The bytes that one {@link PrepareErasure} copies: about as many as a full entry appends. */
   private static final int ERASURE_STEP_BYTES = 4 << 20;
@@ -47,6 +47,11 @@ final class SegmentCommands {
         }
         case ErasePrefix erase ->
             resultOf(log.prefixEraser().erase(erase.offset(), erase.compression()));
+        case DataCommand.OffloadSegment offload ->
+            resultOf(
+                !replica.config().compacted()
+                    && log.tiering().offload(offload.baseOffset(), offload.object()));
+        case DataCommand.RecallBatches recall -> resultOf(log.tiering().recall(recall.recall()));
         case Compact compact ->
             resultOf(replica.config().compacted() && log.compact(compact.compaction()));
       };

@@ -5,6 +5,7 @@ import io.ottla.platform.disk.FileLinker;
 import io.ottla.storage.log.LogTransactions.TransactionRange;
 import io.ottla.storage.segment.LeaderEpochCache.EpochStart;
 import io.ottla.storage.segment.LogFile;
+import io.ottla.storage.segment.RemoteSegment;
 import io.ottla.storage.segment.SegmentNames;
 import io.ottla.storage.segment.SegmentSummary;
 import java.io.DataInput;
@@ -12,21 +13,28 @@ import java.io.DataOutput;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 
 /**
  * The state of a log at a point in time, sufficient to truncate its files back to that point.
  * Immutable.
  *
  * <pre>{@code
- * byte version = 4 | long startOffset | long endOffset
+ * byte version | long startOffset | long endOffset
  * int segmentCount, each:     long baseOffset | long sizeBytes | long lastAppendTimeMs
  *                             | long maxTimestampMs | long firstAppendTimeMs
  *                             | int compactions
  * int epochCount, each:       int epoch | long startOffset
  * int openCount, each:        long producerId | long firstOffset
  * int abortIndexCount, each:  long baseOffset | long sizeBytes | long firstOffset | long endOffset
+ * int remoteCount, each:      long baseOffset | UTF key | long sizeBytes | UTF sha256
+ *                             | long logBytes
  * }</pre>
+ *
+ * <p>A log with offloaded segments has version 5. Any other has version 4, which ends before {@code
+ * remoteCount}.
  *
  * <p>The encoding has no checksum, because the enclosing checkpoint file has one.
  *
@@ -36,6 +44,7 @@ import java.util.List;
  * @param epochs the leader epochs of the log's records, in ascending order
  * @param openTransactions the transactions that have not ended
  * @param abortIndexes the files that list the aborted transactions, in offset order
+ * @param remoteSegments the objects of the offloaded segments, by base offset
  */
 public record LogCheckpoint(
     long startOffset,
@@ -43,8 +52,10 @@ public record LogCheckpoint(
     List<SegmentSummary> segments,
     List<EpochStart> epochs,
     List<TransactionRange> openTransactions,
-    List<AbortIndexSummary> abortIndexes) {
+    List<AbortIndexSummary> abortIndexes,
+    Map<Long, RemoteSegment> remoteSegments) {
   private static final int VERSION = 4;
+  private static final int TIERED_VERSION = 5;
 
   /**
    * The size of an abort index, and the offsets {@code [firstOffset, endOffset)} that its
@@ -69,7 +80,7 @@ public record LogCheckpoint(
 
   public LogCheckpoint(
       long startOffset, long endOffset, List<SegmentSummary> segments, List<EpochStart> epochs) {
-    this(startOffset, endOffset, segments, epochs, List.of(), List.of());
+    this(startOffset, endOffset, segments, epochs, List.of(), List.of(), Map.of());
   }
 
   public LogCheckpoint {
@@ -89,11 +100,27 @@ public record LogCheckpoint(
   }
 
   /**
-   * Returns whether a directory contains the file of every segment, with at least the recorded
-   * size. Does not read the files.
+   * Returns the checkpoint of the same log after all offloaded segments have been downloaded to
+   * their files.
+   */
+  public LogCheckpoint withoutRemoteSegments() {
+    return new LogCheckpoint(
+        startOffset, endOffset, segments, epochs, openTransactions, abortIndexes, Map.of());
+  }
+
+  /** Returns the segments that have files, in offset order. The last is the active segment. */
+  public List<SegmentSummary> localSegments() {
+    return segments.stream()
+        .filter(segment -> !remoteSegments.containsKey(segment.baseOffset()))
+        .toList();
+  }
+
+  /**
+   * Returns whether a directory contains the file of every local segment, with at least the
+   * recorded size. Does not read the files.
    */
   public boolean hasAllFilesIn(Disk disk, Path directory) throws IOException {
-    for (SegmentSummary segment : segments) {
+    for (SegmentSummary segment : localSegments()) {
       Path file = directory.resolve(SegmentNames.fileName(segment, SegmentNames.LOG_SUFFIX));
       if (!disk.exists(file) || disk.sizeBytes(file) < segment.sizeBytes()) {
         return false;
@@ -115,7 +142,8 @@ public record LogCheckpoint(
       throw new IllegalStateException(
           "cannot hard-link a log whose active segment is not empty: " + directory);
     }
-    for (SegmentSummary segment : segments.subList(0, segments.size() - 1)) {
+    List<SegmentSummary> local = localSegments();
+    for (SegmentSummary segment : local.subList(0, local.size() - 1)) {
       for (String suffix :
           List.of(
               SegmentNames.LOG_SUFFIX,
@@ -150,7 +178,7 @@ public record LogCheckpoint(
    */
   public List<LogFile> files() {
     List<LogFile> files = new ArrayList<>();
-    for (SegmentSummary segment : segments) {
+    for (SegmentSummary segment : localSegments()) {
       files.add(
           new LogFile(
               Path.of(SegmentNames.fileName(segment, SegmentNames.LOG_SUFFIX)),
@@ -163,7 +191,7 @@ public record LogCheckpoint(
   }
 
   public void writeTo(DataOutput out) throws IOException {
-    out.writeByte(VERSION);
+    out.writeByte(remoteSegments.isEmpty() ? VERSION : TIERED_VERSION);
     out.writeLong(startOffset);
     out.writeLong(endOffset);
     out.writeInt(segments.size());
@@ -192,6 +220,23 @@ public record LogCheckpoint(
       out.writeLong(index.firstOffset());
       out.writeLong(index.endOffset());
     }
+    if (!remoteSegments.isEmpty()) {
+      writeRemoteSegments(out);
+    }
+  }
+
+  private void writeRemoteSegments(DataOutput out) throws IOException {
+    out.writeInt(remoteSegments.size());
+    for (SegmentSummary segment : segments) {
+      RemoteSegment object = remoteSegments.get(segment.baseOffset());
+      if (object != null) {
+        out.writeLong(segment.baseOffset());
+        out.writeUTF(object.key());
+        out.writeLong(object.sizeBytes());
+        out.writeUTF(object.sha256());
+        out.writeLong(object.logBytes());
+      }
+    }
   }
 
   /**
@@ -201,7 +246,7 @@ public record LogCheckpoint(
    */
   public static LogCheckpoint readFrom(DataInput in) throws IOException {
     int version = in.readUnsignedByte();
-    if (version != VERSION) {
+    if (version != VERSION && version != TIERED_VERSION) {
       throw new IOException("unsupported log checkpoint version " + version);
     }
     long startOffset = in.readLong();
@@ -225,7 +270,13 @@ public record LogCheckpoint(
       indexes.add(
           new AbortIndexSummary(in.readLong(), in.readLong(), in.readLong(), in.readLong()));
     }
-    return new LogCheckpoint(startOffset, endOffset, segments, epochs, open, indexes);
+    Map<Long, RemoteSegment> remote = new HashMap<>();
+    for (int remaining = version == TIERED_VERSION ? in.readInt() : 0; remaining > 0; remaining--) {
+      remote.put(
+          in.readLong(),
+          new RemoteSegment(in.readUTF(), in.readLong(), in.readUTF(), in.readLong()));
+    }
+    return new LogCheckpoint(startOffset, endOffset, segments, epochs, open, indexes, remote);
   }
 
   private static SegmentSummary readSegment(DataInput in) throws IOException {

@@ -58,7 +58,7 @@ public final class LogReader {
         if (offset >= log.startOffset() && log.currentSegments().contains(segment)) {
           throw e instanceof CorruptBatchException corrupt ? corrupt.withOffset(offset) : e;
         }
-        // The segment was concurrently trimmed or compacted, so retry the lookup.
+        // The segment was concurrently trimmed or replaced, so retry the lookup.
       }
     }
   }
@@ -102,7 +102,7 @@ public final class LogReader {
     }
   }
 
-  private ByteBuffer stripAborted(ByteBuffer batches, List<AbortIndex> indexes) throws IOException {
+  ByteBuffer stripAborted(ByteBuffer batches, List<AbortIndex> indexes) throws IOException {
     return indexes.isEmpty()
         ? batches
         : BatchPatch.stripRecords(

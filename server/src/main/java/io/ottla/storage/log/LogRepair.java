@@ -134,7 +134,7 @@ public final class LogRepair {
    */
   public Optional<ByteBuffer> batchAt(BatchPosition position) throws IOException {
     for (Segment segment : segmentsOnDisk.get()) {
-      if (position.isIn(segment.summary())) {
+      if (isInFile(position, segment)) {
         return new SegmentChecker(segment, batchVerifier).batchAt(position.positionBytes());
       }
     }
@@ -160,7 +160,9 @@ public final class LogRepair {
           && local.compactions() == requested.compactions()
           && local.sizeBytes() >= requested.sizeBytes()) {
         SegmentDigest digest =
-            new SegmentChecker(segment, batchVerifier).digest(requested.sizeBytes());
+            segment.isRemote()
+                ? SegmentDigest.of(segment.remoteObject().orElseThrow())
+                : new SegmentChecker(segment, batchVerifier).digest(requested.sizeBytes());
         digest.corruptRanges().forEach(this::recordCorruption);
         List<CorruptRange> ranges = new ArrayList<>(digest.corruptRanges());
         for (AbortIndex index : abortIndexes.get()) {
@@ -188,8 +190,7 @@ public final class LogRepair {
     List<Segment> segments = liveSegments.get();
     corruptRanges
         .keySet()
-        .removeIf(
-            position -> segments.stream().noneMatch(segment -> position.isIn(segment.summary())));
+        .removeIf(position -> segments.stream().noneMatch(segment -> isInFile(position, segment)));
     loggedPositions.retainAll(corruptRanges.keySet());
     return List.copyOf(corruptRanges.values());
   }
@@ -208,7 +209,7 @@ public final class LogRepair {
     int repairedCount = 0;
     for (CorruptRange range : knownCorruptRanges()) {
       for (Segment segment : liveSegments.get()) {
-        if (range.position().isIn(segment.summary()) && repairRange(segment, range)) {
+        if (isInFile(range.position(), segment) && repairRange(segment, range)) {
           repairedCount++;
         }
       }
@@ -223,6 +224,7 @@ public final class LogRepair {
 
   /**
    * Verifies the batches in log order and then the abort indexes, and repairs the corrupt ones.
+   * Skips offloaded segments, because every read from the bucket is billed.
    *
    * @param from where to resume, or empty to start at the beginning of the log
    * @param maxBytes the read budget; once it is used up, the scrub stops at the end of an intact
@@ -234,7 +236,7 @@ public final class LogRepair {
       SegmentSummary summary = segment.summary();
       boolean alreadyScrubbed =
           from.isPresent() && summary.baseOffset() < from.get().position().segmentBaseOffset();
-      if (alreadyScrubbed) {
+      if (alreadyScrubbed || segment.isRemote()) {
         continue;
       }
       boolean resuming = from.isPresent() && from.get().position().isIn(summary);
@@ -525,5 +527,9 @@ public final class LogRepair {
   private static BatchPosition batchPosition(Segment segment, long positionBytes) {
     SegmentSummary summary = segment.summary();
     return new BatchPosition(summary.baseOffset(), summary.compactions(), positionBytes);
+  }
+
+  private static boolean isInFile(BatchPosition position, Segment segment) {
+    return !segment.isRemote() && position.isIn(segment.summary());
   }
 }

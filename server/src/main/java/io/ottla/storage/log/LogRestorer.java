@@ -5,6 +5,7 @@ import io.ottla.platform.disk.DiskFile;
 import io.ottla.storage.segment.BatchPosition;
 import io.ottla.storage.segment.CorruptRange;
 import io.ottla.storage.segment.OpenFileCache;
+import io.ottla.storage.segment.RemoteSegment;
 import io.ottla.storage.segment.Segment;
 import io.ottla.storage.segment.SegmentNames;
 import io.ottla.storage.segment.SegmentSummary;
@@ -56,7 +57,7 @@ final class LogRestorer {
   List<Segment> restore(LogCheckpoint checkpoint) throws IOException {
     List<SegmentSummary> summaries = checkpoint.segments();
     Set<String> retainedStems = new HashSet<>();
-    for (SegmentSummary summary : summaries) {
+    for (SegmentSummary summary : checkpoint.localSegments()) {
       retainedStems.add(SegmentNames.stem(summary.baseOffset(), summary.compactions()));
     }
     disk.createDirectories(directory);
@@ -67,8 +68,14 @@ final class LogRestorer {
     for (int i = 0; i < summaries.size(); i++) {
       boolean active = i == summaries.size() - 1;
       long nextOffset = active ? checkpoint.endOffset() : summaries.get(i + 1).baseOffset();
-      truncateOrExtend(summaries.get(i), nextOffset, files);
-      segments.add(openSegment(summaries.get(i), nextOffset, active, files));
+      RemoteSegment object = checkpoint.remoteSegments().get(summaries.get(i).baseOffset());
+      if (object != null) {
+        segments.add(
+            Segment.openRemote(disk, directory, openFiles, summaries.get(i), nextOffset, object));
+      } else {
+        truncateOrExtend(summaries.get(i), nextOffset, files);
+        segments.add(openSegment(summaries.get(i), nextOffset, active, files));
+      }
     }
     return segments;
   }

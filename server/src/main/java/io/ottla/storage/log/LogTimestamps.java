@@ -167,7 +167,7 @@ public final class LogTimestamps {
         if (segments.equals(log.currentSegments())) {
           throw e;
         }
-        // The segment was concurrently trimmed or compacted, so retry the lookup.
+        // The segment was concurrently trimmed or replaced, so retry the lookup.
       }
     }
   }

@@ -182,6 +182,10 @@ public final class LogTransactions {
    * segment stays, because its file name would otherwise be reused before the file is deleted.
    */
   void removeUnusedIndexes(List<Segment> segments) {
+    if (indexes.isEmpty()) {
+      return;
+    }
+
     // Compaction drops all aborted batches, so only the other segments can contain any.
     NavigableMap<Long, Segment> uncompacted = new TreeMap<>();
     for (Segment segment : segments) {

@@ -10,13 +10,16 @@ import io.ottla.storage.segment.LogFile;
 import io.ottla.storage.segment.OpenFileCache;
 import io.ottla.storage.segment.ReadResult;
 import io.ottla.storage.segment.ReadTarget;
+import io.ottla.storage.segment.RemoteSegment;
 import io.ottla.storage.segment.Segment;
 import io.ottla.storage.segment.SegmentSummary;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -33,11 +36,12 @@ import java.util.Optional;
  *
  * <ul>
  *   <li>The content of the {@code .log} files depends only on the calls to {@link #append}, {@link
- *       #advanceLogStartOffset}, {@link #compact}, {@link PrefixEraser}, {@link #rollIfNotEmpty}
- *       and {@link #updateConfig}. Replicas that make the same calls have identical files.
+ *       #advanceLogStartOffset}, {@link #compact}, {@link PrefixEraser}, {@link LogTiering}, {@link
+ *       #rollIfNotEmpty} and {@link #updateConfig}. Replicas that make the same calls have
+ *       identical files.
  *   <li>The last segment is the active segment. All others are closed and non-empty.
  *   <li>Each segment starts at the offset where the previous one ends.
- *   <li>The files of trimmed and compacted segments stay in place until {@link
+ *   <li>The files of trimmed, compacted and offloaded segments stay in place until {@link
  *       LogCapture#deleteObsoleteFiles}, because an older checkpoint still references them.
  * </ul>
  *
@@ -221,8 +225,8 @@ public final class PartitionLog implements AutoCloseable {
    * their original offsets. The result is written to new files; {@link
    * LogCapture#deleteObsoleteFiles} deletes the old ones.
    *
-   * @return false, leaving the log unchanged, if there are no such segments below the last stable
-   *     offset, or if the retained records do not fit in one segment
+   * @return false, leaving the log unchanged, if there are no such local segments below the last
+   *     stable offset, or if the retained records do not fit in one segment
    * @throws CorruptBatchException if a source batch is corrupt and cannot be repaired. This replica
    *     must then stop, because replicas with intact data have applied the compaction
    */
@@ -238,6 +242,9 @@ public final class PartitionLog implements AutoCloseable {
       return false;
     }
     List<Segment> sources = current.subList(fromIndex, toIndex);
+    if (sources.stream().anyMatch(Segment::isRemote)) {
+      return false;
+    }
     failed = true;
     Optional<Segment> compacted = rewrite(sources, compaction);
     failed = false;
@@ -248,12 +255,12 @@ public final class PartitionLog implements AutoCloseable {
     return true;
   }
 
-  /** Replaces the closed segments at {@code [fromIndex, toIndex)} with one closed segment. */
-  void replace(int fromIndex, int toIndex, Segment replacement) throws IOException {
+  /** Replaces the closed segments at {@code [fromIndex, toIndex)} with other closed segments. */
+  void replace(int fromIndex, int toIndex, Segment... replacements) throws IOException {
     List<Segment> current = segments;
     List<Segment> updated = new ArrayList<>(current);
     updated.subList(fromIndex, toIndex).clear();
-    updated.add(fromIndex, replacement);
+    updated.addAll(fromIndex, List.of(replacements));
     segments = List.copyOf(updated);
     transactions.removeUnusedIndexes(segments);
     synchronized (obsoleteSegments) {
@@ -267,6 +274,11 @@ public final class PartitionLog implements AutoCloseable {
     directoryVersion++;
     return Segment.create(
         disk, directory, openFiles, baseOffset, compactions, config.indexIntervalBytes());
+  }
+
+  /** Returns an offloaded segment, without adding it to the log. */
+  Segment openRemote(SegmentSummary summary, long nextOffset, RemoteSegment object) {
+    return Segment.openRemote(disk, directory, openFiles, summary, nextOffset, object);
   }
 
   private Optional<Segment> rewrite(List<Segment> sources, Compaction compaction)
@@ -333,7 +345,7 @@ public final class PartitionLog implements AutoCloseable {
     return segments.getLast().baseOffset();
   }
 
-  /** Returns the total size of the segments' {@code .log} files. */
+  /** Returns the total size of the batches in all segments, including offloaded ones. */
   public long sizeBytes() {
     long totalBytes = 0;
     for (Segment segment : segments) {
@@ -355,6 +367,11 @@ public final class PartitionLog implements AutoCloseable {
   /** Returns the component that removes deleted records from the first segment. */
   public PrefixEraser prefixEraser() {
     return prefixEraser;
+  }
+
+  /** Returns the component that offloads and recalls segments. */
+  public LogTiering tiering() {
+    return new LogTiering(this);
   }
 
   public Path directory() {
@@ -418,9 +435,11 @@ public final class PartitionLog implements AutoCloseable {
    */
   public LogCapture capture() {
     List<SegmentSummary> summaries = new ArrayList<>();
+    Map<Long, RemoteSegment> remoteSegments = new HashMap<>();
     List<Segment.PendingFlush> pendingFlushes = new ArrayList<>();
     for (Segment segment : segments) {
       summaries.add(segment.summary());
+      segment.remoteObject().ifPresent(object -> remoteSegments.put(segment.baseOffset(), object));
       Optional<Segment.PendingFlush> pendingFlush = segment.pendingFlush();
       if (pendingFlush.isPresent()) {
         pendingFlushes.add(pendingFlush.get());
@@ -437,7 +456,8 @@ public final class PartitionLog implements AutoCloseable {
             summaries,
             epochs.epochs(),
             transactions.open(),
-            transactions.indexes().stream().map(AbortIndex::summary).toList());
+            transactions.indexes().stream().map(AbortIndex::summary).toList(),
+            remoteSegments);
     return new CapturedLog(
         this,
         checkpoint,
@@ -513,7 +533,7 @@ public final class PartitionLog implements AutoCloseable {
   }
 
   /** Returns the index of the segment with the given base offset, or -1 if there is none. */
-  private static int indexOf(List<Segment> segments, long baseOffset) {
+  static int indexOf(List<Segment> segments, long baseOffset) {
     for (int i = 0; i < segments.size(); i++) {
       if (segments.get(i).baseOffset() == baseOffset) {
         return i;

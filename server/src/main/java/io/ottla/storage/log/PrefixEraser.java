@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A segment is replaced with a {@link SuffixCopy}, which {@link #prepare} builds in short steps.
  * A compacted segment is compacted again instead, because a copy could get the name of one of the
- * segments that were merged into it, and a name must identify its content on all replicas.
+ * segments that were merged into it, and a name must identify its content on all replicas. An
+ * offloaded segment is left unchanged, and must be {@linkplain LogTiering#recall recalled} first.
  */
 public final class PrefixEraser {
   private final PartitionLog log;
@@ -94,7 +95,7 @@ public final class PrefixEraser {
   }
 
   private boolean hasPrefixBelow(long offset) {
-    return first().baseOffset() < offset && offset <= log.startOffset();
+    return !first().isRemote() && first().baseOffset() < offset && offset <= log.startOffset();
   }
 
   private boolean isCompacted() {

@@ -31,15 +31,27 @@ public final class OpenFileCache {
   private static final long RETRY_BACKOFF_NANOS = Duration.ofMillis(20).toNanos();
 
   private final int maxOpen;
+  private final RemoteLogStore remoteStore;
 
   /** The handles whose file is open, least recently used first. */
   private final LinkedHashSet<Handle> openHandles = new LinkedHashSet<>();
 
+  /** Creates a cache for logs whose offloaded segments are not read. */
   public OpenFileCache(int maxOpen) {
+    this(maxOpen, RemoteLogStore.NONE);
+  }
+
+  /** Creates a cache for logs that read their offloaded segments from the given store. */
+  public OpenFileCache(int maxOpen, RemoteLogStore remoteStore) {
     if (maxOpen < 1) {
       throw new IllegalArgumentException("maxOpen=" + maxOpen);
     }
     this.maxOpen = maxOpen;
+    this.remoteStore = remoteStore;
+  }
+
+  RemoteLogStore remoteStore() {
+    return remoteStore;
   }
 
   /** Returns the number of files currently open. */

@@ -18,6 +18,29 @@ public interface ReadTarget {
    */
   ByteBuffer allocate(int sizeBytes) throws TargetFullException;
 
+  /** Returns whether a read from an offloaded segment waits for its download. */
+  default boolean waitsForDownload() {
+    return true;
+  }
+
+  /**
+   * Returns a view of this target with which a read starts any download that it needs, and then
+   * throws {@link BucketUnavailableException.DownloadPending}.
+   */
+  default ReadTarget withoutWaiting() {
+    return new ReadTarget() {
+      @Override
+      public ByteBuffer allocate(int sizeBytes) throws TargetFullException {
+        return ReadTarget.this.allocate(sizeBytes);
+      }
+
+      @Override
+      public boolean waitsForDownload() {
+        return false;
+      }
+    };
+  }
+
   /** Thrown when a target cannot supply a buffer of the required size. The read returns no data. */
   final class TargetFullException extends IOException {
     private static final long serialVersionUID = 1L;

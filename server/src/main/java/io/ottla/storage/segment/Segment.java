@@ -32,6 +32,8 @@ import org.slf4j.LoggerFactory;
  * kept in memory and written at checkpoints. Those of a closed segment are loaded on demand and
  * softly referenced.
  *
+ * <p>An offloaded segment has no files, and is read from the bucket; see {@link SegmentObjects}.
+ *
  * <h2>Invariants</h2>
  *
  * The first {@code sizeBytes} bytes of the file are complete batches, each starting at the offset
@@ -55,9 +57,14 @@ public final class Segment {
   private static final AtomicReferenceFieldUpdater<Segment, @Nullable SegmentIndexes> INDEXES =
       AtomicReferenceFieldUpdater.newUpdater(Segment.class, SegmentIndexes.class, "indexes");
 
+  private static final SoftReference<SegmentIndexes> NO_INDEXES = new SoftReference<>(null);
+
   private final Disk disk;
   private final Path directory;
-  private final OpenFileCache.Handle handle;
+
+  // Exactly one of these two is null.
+  private final OpenFileCache.@Nullable Handle handle;
+  private final @Nullable RemoteSegmentReader remote;
 
   /** The index interval of this segment, also used when its indexes are rebuilt. */
   private final int indexIntervalBytes;
@@ -67,7 +74,7 @@ public final class Segment {
   /** The indexes pinned in memory, or null if the segment is closed and its indexes are on disk. */
   private volatile @Nullable SegmentIndexes indexes;
 
-  private volatile SoftReference<SegmentIndexes> cachedIndexes = new SoftReference<>(null);
+  private volatile SoftReference<SegmentIndexes> cachedIndexes = NO_INDEXES;
 
   /**
    * Indexes that a reader rebuilt while the segment was active, for the apply thread to adopt.
@@ -92,12 +99,24 @@ public final class Segment {
   /** Rebuilt indexes, with the position and offset up to which they cover the segment. */
   private record RebuiltIndexes(SegmentIndexes indexes, long sizeBytes, long nextOffset) {}
 
+  /** A read or lookup that uses the indexes. */
+  @FunctionalInterface
+  interface Lookup<T> {
+    T apply(SegmentReader reader, SegmentIndexes indexes) throws IOException;
+  }
+
   private Segment(
-      Disk disk, Path directory, OpenFileCache.Handle handle, State state, int indexIntervalBytes) {
+      Disk disk,
+      Path directory,
+      OpenFileCache.@Nullable Handle handle,
+      @Nullable RemoteSegmentReader remote,
+      State state,
+      int indexIntervalBytes) {
     this.indexIntervalBytes = indexIntervalBytes;
     this.disk = disk;
     this.directory = directory;
     this.handle = handle;
+    this.remote = remote;
     this.state = state;
     this.flushedBytes = state.summary.sizeBytes();
   }
@@ -119,6 +138,7 @@ public final class Segment {
             disk,
             directory,
             openFiles.newHandle(disk, path),
+            null,
             new State(summary, baseOffset, false),
             indexIntervalBytes);
     segment.indexes = SegmentIndexes.empty(baseOffset);
@@ -142,12 +162,50 @@ public final class Segment {
         disk,
         directory,
         openFiles.newHandle(disk, path),
+        null,
         new State(summary, nextOffset, true),
         indexIntervalBytes);
   }
 
+  /**
+   * Returns an offloaded segment, which consists of the first {@code summary.sizeBytes()} bytes of
+   * an object. Does no I/O.
+   */
+  public static Segment openRemote(
+      Disk disk,
+      Path directory,
+      OpenFileCache openFiles,
+      SegmentSummary summary,
+      long nextOffset,
+      RemoteSegment object) {
+    var remote = new RemoteSegmentReader(openFiles.remoteStore(), object);
+    return new Segment(
+        disk,
+        directory,
+        null,
+        remote,
+        new State(summary, nextOffset, true),
+        OffsetIndex.DEFAULT_INTERVAL_BYTES);
+  }
+
   Path path() {
-    return handle.path();
+    return handle != null
+        ? handle.path()
+        : directory.resolve(SegmentNames.fileName(summary(), SegmentNames.LOG_SUFFIX));
+  }
+
+  private OpenFileCache.Handle handle() {
+    return Objects.requireNonNull(handle, "the segment is offloaded");
+  }
+
+  /** Returns whether the segment is offloaded, and therefore has no files. */
+  public boolean isRemote() {
+    return remote != null;
+  }
+
+  /** Returns the segment's object, or empty unless it is offloaded. */
+  public Optional<RemoteSegment> remoteObject() {
+    return Optional.ofNullable(remote).map(RemoteSegmentReader::object);
   }
 
   /** Returns the bounds of the data currently visible to readers. */
@@ -156,13 +214,13 @@ public final class Segment {
     return new SegmentVerifier.Bounds(current.summary, current.nextOffset);
   }
 
-  /** Runs an operation on the segment file, keeping the file open until it returns. */
+  /** Runs an operation on the file of a local segment, keeping the file open until it returns. */
   public <T> T withFile(SegmentChecker.FileOperation<T> operation) throws IOException {
-    DiskFile file = handle.acquire();
+    DiskFile file = handle().acquire();
     try {
       return operation.apply(file);
     } finally {
-      handle.release();
+      handle().release();
     }
   }
 
@@ -188,11 +246,11 @@ public final class Segment {
     long lastOffset = previous.nextOffset + batch.getInt(BatchFormat.LAST_OFFSET_DELTA);
     long maxTimestampMs = batch.getLong(BatchFormat.MAX_TIMESTAMP);
     adoptRebuiltIndexes();
-    DiskFile file = handle.acquire();
+    DiskFile file = handle().acquire();
     try {
       file.write(batch, summary.sizeBytes());
     } finally {
-      handle.release();
+      handle().release();
     }
     activeIndexes()
         .append(lastOffset, maxTimestampMs, summary.sizeBytes(), sizeBytes, indexIntervalBytes);
@@ -246,22 +304,48 @@ public final class Segment {
    * @param target supplies the buffer to read into
    * @return at most {@code maxBytes} of batches; the first batch is returned even if it is larger
    * @throws CorruptBatchException if the first batch, or one scanned to locate it, is corrupt
+   * @throws BucketUnavailableException if the segment is offloaded and cannot be read now
    */
   public ByteBuffer read(long offset, int maxBytes, BatchVerifier verifier, ReadTarget target)
       throws IOException {
+    return lookUp(
+        verifier,
+        target.waitsForDownload(),
+        (reader, index) -> reader.read(index, offset, maxBytes, target));
+  }
+
+  /**
+   * Reads the batches at the end of a closed segment.
+   *
+   * @param fromOffset batches that end before this offset are omitted
+   * @return at most {@code maxBytes} of batches; the last batch is returned in any case
+   */
+  public ByteBuffer readTail(long fromOffset, int maxBytes, BatchVerifier verifier)
+      throws IOException {
+    return lookUp(
+        verifier,
+        true,
+        (reader, index) -> reader.readTail(index, fromOffset, nextOffset(), maxBytes));
+  }
+
+  /** Runs a lookup, rebuilding local indexes if they do not match the batches. */
+  <T> T lookUp(BatchVerifier verifier, boolean waitsForDownload, Lookup<T> lookup)
+      throws IOException {
+    if (remote != null) {
+      return remote.run(this, verifier, waitsForDownload, lookup);
+    }
     SegmentIndexes current = indexes();
     try {
-      return withFile(file -> reader(file, verifier).read(current, offset, maxBytes, target));
+      return withFile(file -> lookup.apply(reader(file, verifier), current));
     } catch (CorruptIndexException e) {
       SegmentIndexes rebuilt = rebuildIndexes(e);
-      return withFile(file -> reader(file, verifier).read(rebuilt, offset, maxBytes, target));
+      return withFile(file -> lookup.apply(reader(file, verifier), rebuilt));
     }
   }
 
   /** Returns a reader of the published part of the open file. */
   SegmentReader reader(DiskFile file, BatchVerifier verifier) {
-    return new SegmentReader(
-        file, handle.path(), baseOffset(), state.summary.sizeBytes(), verifier);
+    return new SegmentReader(file, path(), baseOffset(), state.summary.sizeBytes(), verifier);
   }
 
   /**
@@ -269,14 +353,14 @@ public final class Segment {
    * this, and must then call {@link #flushRepairs}.
    */
   public void overwrite(ByteBuffer batches, long positionBytes) throws IOException {
-    DiskFile file = handle.acquire();
+    DiskFile file = handle().acquire();
     try {
       file.write(batches, positionBytes);
     } catch (IOException e) {
       writeFailure = e;
       throw e;
     } finally {
-      handle.release();
+      handle().release();
     }
   }
 
@@ -285,16 +369,16 @@ public final class Segment {
    * the repaired batches.
    */
   public void flushRepairs() throws IOException {
-    DiskFile file = handle.acquire();
+    DiskFile file = handle().acquire();
     try {
       file.force();
     } catch (IOException e) {
       writeFailure = e;
       throw e;
     } finally {
-      handle.release();
+      handle().release();
     }
-    cachedIndexes = new SoftReference<>(null);
+    cachedIndexes = NO_INDEXES;
   }
 
   /**
@@ -343,6 +427,9 @@ public final class Segment {
   /** Closes and deletes the segment's files. Reads in progress may finish; new reads fail. */
   public void delete() throws IOException {
     close();
+    if (isRemote()) {
+      return; // Garbage collection deletes the object.
+    }
     for (String suffix :
         new String[] {
           SegmentNames.OFFSET_INDEX_SUFFIX, SegmentNames.TIME_INDEX_SUFFIX, SegmentNames.LOG_SUFFIX
@@ -352,7 +439,11 @@ public final class Segment {
   }
 
   public void close() throws IOException {
-    handle.close();
+    if (remote != null) {
+      remote.close();
+    } else {
+      handle().close();
+    }
   }
 
   /**
@@ -373,7 +464,7 @@ public final class Segment {
   }
 
   private IndexScanner indexScanner(DiskFile file, SegmentVerifier.Bounds scanBounds) {
-    return new IndexScanner(file, handle.path(), scanBounds, indexIntervalBytes);
+    return new IndexScanner(file, path(), scanBounds, indexIntervalBytes);
   }
 
   /** Returns whether both indexes are empty. Valid after {@link #reopenForAppend}. */
@@ -426,7 +517,7 @@ public final class Segment {
     } else {
       indexes = newIndexes;
     }
-    LOG.warn("rebuilt index: file={} reason={}", handle.path(), cause.getMessage());
+    LOG.warn("rebuilt index: file={} reason={}", path(), cause.getMessage());
     return newIndexes;
   }
 
@@ -480,16 +571,16 @@ public final class Segment {
 
   private void flushLog(long upToBytes) throws IOException {
     if (writeFailure != null) {
-      throw new IOException("an earlier write failed: file=" + handle.path(), writeFailure);
+      throw new IOException("an earlier write failed: file=" + path(), writeFailure);
     }
     if (upToBytes <= flushedBytes) {
       return;
     }
-    DiskFile file = handle.acquire();
+    DiskFile file = handle().acquire();
     try {
       file.force();
     } finally {
-      handle.release();
+      handle().release();
     }
     flushedBytes = upToBytes;
   }

@@ -23,8 +23,7 @@ final class SegmentIndexes {
   private long maxTimestampMs = -1;
   private long offsetOfMaxTimestamp;
 
-  private SegmentIndexes(
-      long baseOffset, OffsetIndex offsetIndex, TimeIndex timeIndex, boolean trusted) {
+  SegmentIndexes(long baseOffset, OffsetIndex offsetIndex, TimeIndex timeIndex, boolean trusted) {
     this.baseOffset = baseOffset;
     this.offsetIndex = offsetIndex;
     this.timeIndex = timeIndex;

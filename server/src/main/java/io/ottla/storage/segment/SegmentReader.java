@@ -69,6 +69,34 @@ record SegmentReader(
     throw new CorruptBatchException("no batch contains the offset").withLocation(path, sizeBytes);
   }
 
+  /** See {@link Segment#readTail}. */
+  ByteBuffer readTail(SegmentIndexes indexes, long fromOffset, long nextOffset, int maxBytes)
+      throws IOException {
+    int entry = indexes.offsetIndex().floorByPosition(sizeBytes - maxBytes);
+    long startBytes = entry < 0 ? 0 : indexes.offsetIndex().positionBytes(entry);
+    BatchScanner scanner = new BatchScanner(file, path, startBytes, sizeBytes);
+    while (scanner.next()) {
+      startBytes = scanner.positionBytes();
+      if (sizeBytes - startBytes <= maxBytes && scanner.lastOffset() >= fromOffset) {
+        break;
+      }
+    }
+
+    ByteBuffer tail = readAt(startBytes, Long.MAX_VALUE, ReadTarget.HEAP);
+    long offset = tail.getLong(BatchFormat.BASE_OFFSET);
+    int position = 0;
+    while (position < tail.limit()) {
+      int batchBytes = batchBytesAt(tail, position, startBytes, offset);
+      offset = verifier.verify(tail.slice(position, batchBytes), offset).nextOffset();
+      position += batchBytes;
+    }
+    if (offset != nextOffset) {
+      throw new CorruptBatchException("the last batch does not end at offset " + nextOffset)
+          .withLocation(path, startBytes);
+    }
+    return tail;
+  }
+
   /** See {@link SegmentTimestamps#findFirstAtOrAfter}. */
   Optional<TimestampAndOffset> findFirstAtOrAfter(
       SegmentIndexes indexes, long timestampMs, long fromOffset) throws IOException {

@@ -6,10 +6,14 @@ import java.io.IOException;
 public record SegmentSizes(Segment segment) {
   /**
    * Estimates the size of the batches from {@code offset} to the end of the segment. May
-   * overestimate by the distance between two index entries, but never underestimates.
+   * overestimate by the distance between two index entries, but never underestimates. An offloaded
+   * segment counts in full.
    */
   public long estimateBytesFrom(long offset) throws IOException {
     long sizeBytes = segment.summary().sizeBytes();
+    if (segment.isRemote()) {
+      return sizeBytes;
+    }
     OffsetIndex offsetIndex = segment.indexes().offsetIndex();
     int entry = offsetIndex.floor(offset - segment.baseOffset());
     return entry < 0 ? sizeBytes : Math.max(0, sizeBytes - offsetIndex.positionBytes(entry));

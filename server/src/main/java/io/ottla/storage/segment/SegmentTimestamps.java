@@ -6,15 +6,12 @@ import java.util.OptionalLong;
 
 /**
  * Looks up offsets by timestamp, and timestamps by offset, using a segment's indexes. Thread-safe.
+ *
+ * <p>Estimates never read from the bucket, because monitoring repeats them. They assume that the
+ * records of an offloaded segment are spread evenly over the time in which it was written.
  */
 public record SegmentTimestamps(Segment segment) {
   private static final long MAX_CLOCK_SKEW_MS = 60_000;
-
-  /** A lookup in the open segment file. */
-  @FunctionalInterface
-  private interface FileLookup<T> {
-    T apply(SegmentReader reader, SegmentIndexes indexes) throws IOException;
-  }
 
   /**
    * Finds the first record at or after {@code fromOffset} whose timestamp is at least {@code
@@ -39,6 +36,9 @@ public record SegmentTimestamps(Segment segment) {
    * batch.
    */
   public OptionalLong estimateOffset(long timestampMs) throws IOException {
+    if (segment.isRemote()) {
+      return OptionalLong.of(assumedOffset(timestampMs));
+    }
     return find((reader, indexes) -> reader.estimateOffset(indexes, timestampMs));
   }
 
@@ -47,6 +47,9 @@ public record SegmentTimestamps(Segment segment) {
    * batch.
    */
   public OptionalLong estimateTimestamp(long offset) throws IOException {
+    if (segment.isRemote()) {
+      return OptionalLong.of(assumedTimestampMs(offset));
+    }
     return find((reader, indexes) -> reader.estimateTimestamp(indexes, offset));
   }
 
@@ -56,20 +59,41 @@ public record SegmentTimestamps(Segment segment) {
    * timestamp would distort the estimate for all its records.
    */
   public Optional<Long> interpolateTimestamp(long offset) throws IOException {
+    if (segment.isRemote()) {
+      return Optional.of(assumedTimestampMs(offset));
+    }
     long maxPlausibleMs = segment.summary().lastAppendTimeMs() + MAX_CLOCK_SKEW_MS;
     return find((reader, indexes) -> reader.interpolateTimestamp(indexes, offset, maxPlausibleMs));
   }
 
-  private <T> T find(FileLookup<T> lookup) throws IOException {
-    try {
-      return find(lookup, segment.indexes());
-    } catch (CorruptIndexException e) {
-      return find(lookup, segment.rebuildIndexes(e));
-    }
+  /**
+   * Returns the assumed timestamp of an offloaded segment's last record. A timestamp in the future
+   * is disregarded.
+   */
+  private long assumedEndMs() {
+    SegmentSummary summary = segment.summary();
+    return summary.maxTimestampMs() < 0
+        ? summary.lastAppendTimeMs()
+        : Math.min(summary.maxTimestampMs(), summary.lastAppendTimeMs());
   }
 
-  private <T> T find(FileLookup<T> lookup, SegmentIndexes indexes) throws IOException {
-    return segment.withFile(
-        file -> lookup.apply(segment.reader(file, BatchVerifier.ANY_EPOCH), indexes));
+  private double assumedMsPerOffset() {
+    SegmentSummary summary = segment.summary();
+    double spanMs = Math.max(1, summary.lastAppendTimeMs() - summary.firstAppendTimeMs());
+    return spanMs / (segment.nextOffset() - segment.baseOffset());
+  }
+
+  private long assumedTimestampMs(long offset) {
+    return assumedEndMs() - (long) ((segment.nextOffset() - 1 - offset) * assumedMsPerOffset());
+  }
+
+  private long assumedOffset(long timestampMs) {
+    long laterOffsets = (long) (((double) assumedEndMs() - timestampMs) / assumedMsPerOffset());
+    long lastOffset = segment.nextOffset() - 1;
+    return lastOffset - Math.clamp(laterOffsets, 0, lastOffset - segment.baseOffset());
+  }
+
+  private <T> T find(Segment.Lookup<T> lookup) throws IOException {
+    return segment.lookUp(BatchVerifier.ANY_EPOCH, true, lookup);
   }
 }

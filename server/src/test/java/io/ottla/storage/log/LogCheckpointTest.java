@@ -14,6 +14,7 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** Pins the serialized format, which must not change because it is persisted in checkpoints. */
@@ -44,7 +45,8 @@ class LogCheckpointTest {
             List.of(new SegmentSummary(2, 4, 400, 7, 8, 6)),
             EPOCH_LIST,
             List.of(new TransactionRange(9, 16, TransactionRange.OPEN)),
-            List.of(new AbortIndexSummary(2, 36, 4, 6)));
+            List.of(new AbortIndexSummary(2, 36, 4, 6)),
+            Map.of());
 
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     checkpoint.writeTo(new DataOutputStream(bytes));

@@ -48,6 +48,9 @@ public final class FeatureLevel {
   /** Webhook grants in the token file, endpoint settings, attempt logs and resending. */
   public static final int WEBHOOK_MANAGEMENT = Webhook.FEATURE_LEVEL;
 
+  /** Offloaded segments. */
+  public static final int TIERED_STORAGE = 2;
+
   /** Incoming webhooks in the metadata. */
   public static final int INCOMING_WEBHOOKS = 2;
 

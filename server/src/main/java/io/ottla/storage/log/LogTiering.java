@@ -1,0 +1,180 @@
+package io.ottla.storage.log;
+
+import io.ottla.storage.record.BatchFormat;
+import io.ottla.storage.record.RecordBatch;
+import io.ottla.storage.record.RecordBatches;
+import io.ottla.storage.segment.RemoteSegment;
+import io.ottla.storage.segment.Segment;
+import io.ottla.storage.segment.SegmentSummary;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Moves the closed segments of a log between the disk and the bucket. Only the log's writer calls
+ * {@link #offload} and {@link #recall}; the other methods are thread-safe.
+ *
+ * <p>Offloading replaces a segment's files with a reference to its object. Recalling makes records
+ * local again, so that they can be erased or compacted. It proceeds from the end of a segment, and
+ * turns each part into a segment of its own. The log is therefore complete after every step.
+ *
+ * <h2>Invariants</h2>
+ *
+ * <ul>
+ *   <li>Neither operation accesses the bucket, or changes what a committed read returns.
+ *   <li>A recalled segment never has the name of an earlier file, which a checkpoint may still
+ *       reference. Segments that have been compacted are not offloaded, because their offsets once
+ *       named other files.
+ * </ul>
+ */
+public final class LogTiering {
+  private final PartitionLog log;
+
+  LogTiering(PartitionLog log) {
+    this.log = log;
+  }
+
+  /**
+   * The last batches of an offloaded segment. Immutable.
+   *
+   * @param baseOffset the segment's base offset
+   * @param nextOffset the segment's end offset, exclusive
+   * @param positionBytes the position of the first of these batches in the segment
+   * @param batches at least one batch; those of aborted transactions have no records
+   */
+  public record Recall(long baseOffset, long nextOffset, long positionBytes, ByteBuffer batches) {}
+
+  /** Returns the size and the end of the offloaded segments. */
+  public RemoteExtent extent() {
+    long sizeBytes = 0;
+    long endOffset = 0;
+    for (Segment segment : log.currentSegments()) {
+      if (segment.isRemote()) {
+        sizeBytes += segment.summary().sizeBytes();
+        endOffset = segment.nextOffset();
+      }
+    }
+    return new RemoteExtent(sizeBytes, endOffset);
+  }
+
+  /**
+   * Returns the closed local segments that were never compacted, and contain neither deleted
+   * records nor open transactions, in offset order.
+   */
+  public List<SegmentSummary> offloadableSegments() {
+    List<Segment> segments = log.currentSegments();
+    return segments.subList(0, segments.size() - 1).stream()
+        .filter(this::isOffloadable)
+        .map(Segment::summary)
+        .toList();
+  }
+
+  private boolean isOffloadable(Segment closed) {
+    return !closed.isRemote()
+        && closed.summary().compactions() == 0
+        && closed.baseOffset() >= log.startOffset()
+        && closed.nextOffset() <= log.lastStableOffset();
+  }
+
+  /**
+   * Offloads a segment. {@link LogCapture#deleteObsoleteFiles} deletes its files.
+   *
+   * @return false, leaving the log unchanged, unless the segment is {@linkplain
+   *     #offloadableSegments offloadable} and the object holds all of it
+   */
+  public boolean offload(long baseOffset, RemoteSegment object) throws IOException {
+    List<Segment> segments = log.currentSegments();
+    int index = PartitionLog.indexOf(segments, baseOffset);
+    if (index < 0 || index == segments.size() - 1) {
+      return false;
+    }
+    Segment local = segments.get(index);
+    if (!isOffloadable(local) || local.summary().sizeBytes() != object.logBytes()) {
+      return false;
+    }
+    log.replace(index, index + 1, log.openRemote(local.summary(), local.nextOffset(), object));
+    return true;
+  }
+
+  /**
+   * Downloads the next part to recall from the first offloaded segment. Blocks.
+   *
+   * @param belowOffset only a segment that begins below this offset is considered
+   * @param maxBytes the size limit, which a single batch may exceed
+   * @return empty if there is no such segment
+   */
+  public Optional<Recall> nextRecall(long belowOffset, int maxBytes) throws IOException {
+    List<AbortIndex> abortIndexes = log.transactions().indexes();
+    for (Segment segment : log.currentSegments()) {
+      if (segment.isRemote() && segment.baseOffset() < belowOffset) {
+        ByteBuffer tail = segment.readTail(log.startOffset(), maxBytes, log.batchVerifier());
+        long positionBytes = segment.summary().sizeBytes() - tail.remaining();
+        return Optional.of(
+            new Recall(
+                segment.baseOffset(),
+                segment.nextOffset(),
+                positionBytes,
+                log.reader().stripAborted(tail, abortIndexes)));
+      }
+    }
+    return Optional.empty();
+  }
+
+  /**
+   * Writes recalled batches to a new segment, and shortens the offloaded one. Removes it if none of
+   * its remaining records is readable.
+   *
+   * @return false, leaving the log unchanged, unless the batches are the end of an offloaded
+   *     segment
+   */
+  public boolean recall(Recall recall) throws IOException {
+    List<Segment> segments = log.currentSegments();
+    int index = PartitionLog.indexOf(segments, recall.nextOffset()) - 1;
+    long firstOffset =
+        recall.batches().getLong(recall.batches().position() + BatchFormat.BASE_OFFSET);
+    if (index < 0 || !segments.get(index).isRemote()) {
+      return false;
+    }
+    Segment remote = segments.get(index);
+    if (remote.baseOffset() != recall.baseOffset()) {
+      return false;
+    }
+    SegmentSummary summary = remote.summary();
+    Segment local = write(recall.batches(), firstOffset, summary);
+    if (firstOffset <= Math.max(summary.baseOffset(), log.startOffset())) {
+      log.replace(index, index + 1, local);
+    } else {
+      var shortened =
+          new SegmentSummary(
+              summary.baseOffset(),
+              summary.compactions(),
+              recall.positionBytes(),
+              summary.lastAppendTimeMs(),
+              summary.maxTimestampMs(),
+              summary.firstAppendTimeMs());
+      log.replace(
+          index,
+          index + 1,
+          log.openRemote(shortened, firstOffset, remote.remoteObject().orElseThrow()),
+          local);
+    }
+    return true;
+  }
+
+  private Segment write(ByteBuffer batches, long firstOffset, SegmentSummary source)
+      throws IOException {
+    // The part with the original base offset counts as compacted, which gives it a new name.
+    Segment segment = log.createSegment(firstOffset, firstOffset == source.baseOffset() ? 1 : 0);
+    try {
+      for (RecordBatch batch : RecordBatches.iterate(batches.slice())) {
+        segment.append(batch.bytes(), batch.sizeBytes(), 0);
+      }
+      segment.seal(source.firstAppendTimeMs(), source.lastAppendTimeMs());
+      return segment;
+    } catch (IOException | RuntimeException | Error e) {
+      segment.close();
+      throw e;
+    }
+  }
+}

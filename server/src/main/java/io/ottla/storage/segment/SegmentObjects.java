@@ -1,0 +1,107 @@
+package io.ottla.storage.segment;
+
+import io.ottla.platform.disk.DiskFile;
+import io.ottla.storage.record.CorruptBatchException;
+import io.ottla.storage.record.RecordBatch;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.zip.CRC32C;
+
+/**
+ * The format of a closed segment in the bucket. Stateless.
+ *
+ * <pre>{@code
+ * object    the bytes of the .log file | trailer
+ * trailer   int crc32c | int offsetIndexBytes | offset index | time index
+ * }</pre>
+ *
+ * <p>The checksum covers the rest of the trailer. The indexes are built from the batches, because
+ * index files have no checksum.
+ */
+public final class SegmentObjects {
+  private static final int HEADER_BYTES = 2 * Integer.BYTES;
+
+  private SegmentObjects() {}
+
+  /**
+   * Verifies every batch of a segment file, and returns the trailer of its object.
+   *
+   * @param nextOffset the segment's end offset, exclusive
+   * @throws CorruptBatchException if a batch is corrupt
+   */
+  public static byte[] trailer(DiskFile file, Path path, SegmentSummary summary, long nextOffset)
+      throws IOException {
+    SegmentIndexes indexes = SegmentIndexes.empty(summary.baseOffset());
+    var bounds = new SegmentVerifier.Bounds(summary, nextOffset);
+    var verifier =
+        new SegmentVerifier(file, path, bounds, BatchVerifier.ANY_EPOCH, 0, summary.baseOffset());
+    while (verifier.next()) {
+      if (!verifier.isIntact()) {
+        throw verifier.corruptRange().toException();
+      }
+      RecordBatch batch = verifier.batch();
+      indexes.append(
+          batch.lastOffset(),
+          batch.maxTimestampMs(),
+          verifier.positionBytes(),
+          batch.sizeBytes(),
+          OffsetIndex.DEFAULT_INTERVAL_BYTES);
+    }
+    indexes.seal();
+
+    ByteBuffer offsets = indexes.offsetIndex().encode(indexes.offsetIndex().count());
+    ByteBuffer times = indexes.timeIndex().encode(indexes.timeIndex().count());
+    ByteBuffer trailer =
+        ByteBuffer.allocate(HEADER_BYTES + offsets.remaining() + times.remaining());
+    trailer.position(Integer.BYTES).putInt(offsets.remaining()).put(offsets).put(times);
+    return trailer.putInt(0, checksum(trailer.array())).array();
+  }
+
+  /** Downloads an object's trailer, and throws unless it is intact. */
+  public static void verifyTrailer(RemoteLogStore store, RemoteSegment segment) throws IOException {
+    var _ = readTrailer(store, segment, true);
+  }
+
+  /** Reads the indexes of the part of an object that lies within the bounds. */
+  static SegmentIndexes readIndexes(
+      RemoteLogStore store, RemoteSegment segment, SegmentVerifier.Bounds bounds, boolean waits)
+      throws IOException {
+    ByteBuffer trailer = readTrailer(store, segment, waits);
+    byte[] offsets = new byte[trailer.getInt()];
+    byte[] times = new byte[trailer.remaining() - offsets.length];
+    trailer.get(offsets).get(times);
+    OffsetIndex offsetIndex =
+        OffsetIndex.decode(offsets, Long.MAX_VALUE, Long.MAX_VALUE).orElseThrow();
+    TimeIndex timeIndex = TimeIndex.decode(times, Long.MAX_VALUE, Long.MAX_VALUE).orElseThrow();
+
+    long baseOffset = bounds.summary().baseOffset();
+    int offsetCount = (int) (bounds.nextOffset() - baseOffset);
+    return new SegmentIndexes(
+        baseOffset,
+        offsetIndex.truncatedTo(offsetCount, bounds.sizeBytes()),
+        timeIndex.truncatedTo(offsetCount - 1),
+        true);
+  }
+
+  /** Returns the verified trailer, positioned after its checksum. */
+  private static ByteBuffer readTrailer(RemoteLogStore store, RemoteSegment segment, boolean waits)
+      throws IOException {
+    long sizeBytes = segment.sizeBytes() - segment.logBytes();
+    if (sizeBytes < HEADER_BYTES) {
+      throw new CorruptBatchException("the object has no indexes");
+    }
+    ByteBuffer trailer = ByteBuffer.allocate(Math.toIntExact(sizeBytes));
+    store.read(segment, trailer, segment.logBytes(), waits);
+    if (trailer.flip().getInt() != checksum(trailer.array())) {
+      throw new CorruptBatchException("the checksum of the indexes does not match");
+    }
+    return trailer;
+  }
+
+  private static int checksum(byte[] trailer) {
+    CRC32C crc = new CRC32C();
+    crc.update(trailer, Integer.BYTES, trailer.length - Integer.BYTES);
+    return (int) crc.getValue();
+  }
+}
