@@ -71,8 +71,8 @@ public final class Main implements Callable<Integer> {
       names = "--brokers",
       defaultValue = "3",
       description =
-          "Number of brokers, from 1 to 9. Must be 3 for --faults damage, combined and restart."
-              + " Default: ${DEFAULT-VALUE}.")
+          "Number of brokers, from 1 to 9. Must be 3 for --faults damage, combined, restart and"
+              + " restore. Default: ${DEFAULT-VALUE}.")
   private int brokers;
 
   @Option(
@@ -102,6 +102,12 @@ public final class Main implements Callable<Integer> {
   private long requests;
 
   @Option(
+      names = "--restores",
+      defaultValue = "100",
+      description = "For --faults restore: number of restores. Default: ${DEFAULT-VALUE}.")
+  private int restores;
+
+  @Option(
       names = "--minutes",
       defaultValue = "60",
       description =
@@ -115,7 +121,7 @@ public final class Main implements Callable<Integer> {
       description =
           "For --faults nodes: number of nodes, up to 9. With more than three, brokers are"
               + " reassigned continuously. Default: 3. For --faults combined: 1 or 3. Default: 1."
-              + " For --faults restart: 1 or 3. Default: 3.")
+              + " For --faults restart and restore: 1 or 3. Default: 3.")
   private @Nullable Integer nodeCount;
 
   @Option(
@@ -158,7 +164,8 @@ public final class Main implements Callable<Integer> {
     idle,
     nodes,
     matrix,
-    combined
+    combined,
+    restore
   }
 
   private Main() {}
@@ -171,20 +178,25 @@ public final class Main implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    boolean isCombined = fault == Fault.combined || fault == Fault.restart;
+    boolean isCombined =
+        fault == Fault.combined || fault == Fault.restart || fault == Fault.restore;
     boolean needsThreeBrokers = fault == Fault.damage || isCombined;
     if (brokers < 1 || brokers > 9 || (needsThreeBrokers && brokers != 3)) {
       throw new ParameterException(
           command.commandLine(),
-          "--brokers must be 1 to 9, and 3 for --faults damage, combined and restart");
+          "--brokers must be 1 to 9, and 3 for --faults damage, combined, restart and restore");
     }
     if (isCombined && nodeCount() != 1 && nodeCount() != 3) {
       throw new ParameterException(
-          command.commandLine(), "--nodes must be 1 or 3 for --faults combined and restart");
+          command.commandLine(),
+          "--nodes must be 1 or 3 for --faults combined, restart and restore");
     }
     if (olderBuild().filter(build -> fault != Fault.restart || !build.exists()).isPresent()) {
       throw new ParameterException(
           command.commandLine(), "--upgrade-from requires --faults restart and a built checkout");
+    }
+    if (restores < 1) {
+      throw new ParameterException(command.commandLine(), "--restores must be at least 1");
     }
     long effectiveSeed = seed == null ? System.nanoTime() : seed;
     Run.print("seed %d", effectiveSeed);
@@ -237,6 +249,8 @@ public final class Main implements Callable<Integer> {
       case matrix -> supported = matrixScenario(run).execute();
       case combined ->
           new CombinedScenario(run, Duration.ofMinutes(minutes), nodeCount()).execute();
+      case restore ->
+          new CombinedScenario(run, Duration.ZERO, nodeCount()).executeRestores(restores);
       case idle -> new IdleConnectionsScenario(run, IDLE_TIME).execute();
     }
     return supported;

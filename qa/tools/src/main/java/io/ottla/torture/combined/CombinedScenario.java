@@ -50,7 +50,7 @@ public final class CombinedScenario {
     void applyTo(Deployment deployment) throws IOException, InterruptedException;
   }
 
-  private interface Check {
+  interface Check {
     List<Violation> violations() throws IOException, InterruptedException;
   }
 
@@ -108,6 +108,13 @@ public final class CombinedScenario {
     }
   }
 
+  /** Runs the workload with a bucket, and then verifies the given number of restores. */
+  public void executeRestores(int count) throws IOException, InterruptedException {
+    try (Workspace workspace = run.createWorkspace()) {
+      new Restores(run, this, ledger, coverage, workspace.directory()).execute(nodeCount, count);
+    }
+  }
+
   private void runWorkload(
       Path directory, PackagedServer build, List<String> jvmOptions, Disruption disruption)
       throws IOException, InterruptedException {
@@ -135,11 +142,11 @@ public final class CombinedScenario {
     coverage.snapshot().forEach((feature, count) -> Run.print("%,9d %s", count, feature));
   }
 
-  private boolean hasFailed() {
+  boolean hasFailed() {
     return !run.findings().isEmpty();
   }
 
-  private void injectFaults(Deployment deployment) throws IOException, InterruptedException {
+  void injectFaults(Deployment deployment) throws IOException, InterruptedException {
     long deadline = System.nanoTime() + timeLimit.toNanos();
     List<Fault> lastingFaults = shuffled(deployment.minorityFaults());
     do {
@@ -177,7 +184,7 @@ public final class CombinedScenario {
    * Waits until each kind of publish has succeeded again, all jobs up to then have been delivered,
    * and each kind of processing transaction has committed again.
    */
-  private void awaitProgress(String phase) throws IOException, InterruptedException {
+  void awaitProgress(String phase) throws IOException, InterruptedException {
     long startedNanos = System.nanoTime();
     Map<Feature, Long> before = coverage.snapshot();
     await(() -> missingSince(before, PUBLISHING, Anomaly.NOT_RECOVERED));
@@ -196,6 +203,13 @@ public final class CombinedScenario {
         jobs.size());
   }
 
+  /** Waits until each kind of publish and of processing transaction has succeeded again. */
+  void awaitCommits() throws IOException, InterruptedException {
+    Map<Feature, Long> before = coverage.snapshot();
+    await(() -> missingSince(before, PUBLISHING, Anomaly.NOT_RECOVERED));
+    await(() -> missingSince(before, PROCESSING, Anomaly.STALL));
+  }
+
   private List<Violation> missingSince(
       Map<Feature, Long> snapshot, List<Feature> features, Anomaly anomaly) {
     return coverage.missingSince(snapshot, features).stream()
@@ -203,7 +217,7 @@ public final class CombinedScenario {
         .toList();
   }
 
-  private static List<Violation> openTransactions(FailoverClient client)
+  static List<Violation> openTransactions(FailoverClient client)
       throws IOException, InterruptedException {
     return client
         .get("/transaction")
@@ -215,8 +229,7 @@ public final class CombinedScenario {
   }
 
   /** Records divergent replicas at once, and returns those that could not be compared yet. */
-  private List<Violation> compareState(FailoverClient client)
-      throws IOException, InterruptedException {
+  List<Violation> compareState(FailoverClient client) throws IOException, InterruptedException {
     List<Violation> incomplete = new ArrayList<>();
     String path = "/cluster/" + Deployment.CLUSTER + "/check?timeout_ms=1";
     for (var group : client.get(path).expect(200).required("groups")) {
@@ -230,7 +243,7 @@ public final class CombinedScenario {
   }
 
   /** Repeats a check until it passes or the run has failed. Reports its violations on timeout. */
-  private void await(Check check) throws IOException, InterruptedException {
+  void await(Check check) throws IOException, InterruptedException {
     long deadline = System.nanoTime() + PROGRESS_TIMEOUT.toNanos();
     while (!hasFailed()) {
       List<Violation> violations = check.violations();

@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +39,11 @@ final class CombinedWorkload implements AutoCloseable {
   private final Coverage coverage;
   private final List<Thread> publishers = new ArrayList<>();
   private final List<Thread> threads = new ArrayList<>();
+
+  /** The clients that have topics of their own. Their checks do not allow for a restore. */
+  private final List<Thread> standaloneClients = new ArrayList<>();
+
+  private final AtomicInteger restoreCount = new AtomicInteger();
   private @Nullable HttpServer endpoints;
   private volatile boolean isPublishing = true;
   private volatile boolean isRunning = true;
@@ -82,7 +88,7 @@ final class CombinedWorkload implements AutoCloseable {
     startResends(server);
     deployment.create(
         "/topic", Api.object().put("name", WebhookProvider.NAME).put("partitions", 1));
-    publishers.add(startClient(WebhookProvider.NAME, WebhookProvider::new, () -> isPublishing));
+    startStandalone(WebhookProvider.NAME, WebhookProvider::new);
     startClient("filtered-reader", FilteredReader::new, () -> isRunning);
     String servers = deployment.bootstrapServers();
     publishers.add(
@@ -136,7 +142,7 @@ final class CombinedWorkload implements AutoCloseable {
             .put("max_deliveries", 1000);
     queue.putArray("topics").add(ReminderClient.NAME);
     deployment.create("/queue", queue);
-    publishers.add(startClient(ReminderClient.NAME, ReminderClient::new, () -> isPublishing));
+    startStandalone(ReminderClient.NAME, ReminderClient::new);
   }
 
   private void startWebhook(Subscriber webhook, HttpServer server)
@@ -152,8 +158,7 @@ final class CombinedWorkload implements AutoCloseable {
     ObjectNode webhook = Api.object().put("name", name).put("url", urlOf(server, "/" + name));
     webhook.putArray("topics").add(name);
     deployment.create("/webhook", webhook);
-    publishers.add(
-        startClient(name, context -> new ResendClient(context, server), () -> isPublishing));
+    startStandalone(name, context -> new ResendClient(context, server));
   }
 
   private static String urlOf(HttpServer server, String path) {
@@ -186,6 +191,12 @@ final class CombinedWorkload implements AutoCloseable {
     }
   }
 
+  private void startStandalone(String name, Function<ClientContext, Client> factory) {
+    Thread thread = startClient(name, factory, () -> isPublishing && restoreCount.get() == 0);
+    publishers.add(thread);
+    standaloneClients.add(thread);
+  }
+
   private Thread startClient(
       String name, Function<ClientContext, Client> factory, BooleanSupplier shouldContinue) {
     Client client =
@@ -204,14 +215,34 @@ final class CombinedWorkload implements AutoCloseable {
 
   private void runClient(String name, Client client, BooleanSupplier shouldContinue) {
     try (client) {
+      int failures = 0;
       while (shouldContinue.getAsBoolean()) {
-        client.step();
+        try {
+          client.step();
+        } catch (IOException e) {
+          if (++failures > restoreCount.get()) {
+            throw e;
+          }
+          Run.print("  %s continues after %s", name, e.getMessage());
+        }
       }
     } catch (IOException | InterruptedException | RuntimeException e) {
       if (isRunning) {
         run.findings().add(Anomaly.UNEXPECTED_RESPONSE, name + ": " + e);
       }
     }
+  }
+
+  /**
+   * Stops the standalone clients, and allows each other client one more failed step, because the
+   * restore may discard its consumer or its last write.
+   */
+  void expectRestore() throws InterruptedException {
+    restoreCount.incrementAndGet();
+    for (Thread client : standaloneClients) {
+      client.join();
+    }
+    ledger.expectRestores();
   }
 
   /** Lets the publishers finish their current writes. The subscribers keep running. */

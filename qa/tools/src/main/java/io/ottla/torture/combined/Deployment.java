@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -34,10 +35,17 @@ final class Deployment implements AutoCloseable {
 
   private final Run run;
   private final Path directory;
+  private final List<String> serverArguments;
   private final List<NodeUnderTest> nodes = new ArrayList<>();
   private final List<Api> apis = new ArrayList<>();
   private final Map<Integer, PackagedServer> buildByNode = new ConcurrentHashMap<>();
   private List<Integer> kafkaPorts = List.of();
+
+  /**
+   * False while the nodes have no cluster. HTTP clients then wait, as behind a load balancer, and
+   * keep their leases and cursors.
+   */
+  private volatile boolean isReachable = true;
 
   /** A fault of a broker, or of the node that hosts it. */
   enum Fault {
@@ -46,25 +54,16 @@ final class Deployment implements AutoCloseable {
     PAUSE
   }
 
-  Deployment(Run run, Path directory) {
+  Deployment(Run run, Path directory, String... serverArguments) {
     this.run = run;
     this.directory = directory;
+    this.serverArguments = List.of(serverArguments);
   }
 
   /** Starts the nodes and creates the cluster. */
   void start(int nodeCount, PackagedServer build, List<String> jvmOptions)
       throws IOException, InterruptedException {
-    List<Machine> machines = Machine.onLoopback(nodeCount);
-    for (int id = 1; id <= nodeCount; id++) {
-      NodeUnderTest node =
-          new NodeUnderTest(id, machines, directory.resolve("node-" + id), jvmOptions);
-      buildByNode.put(id, build);
-      node.setBuild(build);
-      nodes.add(node);
-      apis.add(new Api(node.url(), REQUEST_TIMEOUT));
-      node.launch();
-    }
-    awaitReady();
+    startNodes(nodeCount, build, jvmOptions);
     kafkaPorts = FreePorts.find(BROKERS);
     create(
         "/cluster",
@@ -72,6 +71,23 @@ final class Deployment implements AutoCloseable {
             .put("name", CLUSTER)
             .put("num_brokers", BROKERS)
             .put("kafka_port", kafkaPorts.getFirst()));
+  }
+
+  /** Starts the nodes without a cluster. */
+  void startNodes(int nodeCount, PackagedServer build, List<String> jvmOptions)
+      throws IOException, InterruptedException {
+    List<Machine> machines = Machine.onLoopback(nodeCount);
+    for (int id = 1; id <= nodeCount; id++) {
+      NodeUnderTest node =
+          new NodeUnderTest(id, machines, directory.resolve("node-" + id), jvmOptions);
+      buildByNode.put(id, build);
+      node.setBuild(build);
+      serverArguments.forEach(node::addArguments);
+      nodes.add(node);
+      apis.add(new Api(node.url(), REQUEST_TIMEOUT));
+      node.launch();
+    }
+    awaitReady();
   }
 
   /** Creates a resource. Accepts a 409, because an earlier attempt may have succeeded. */
@@ -84,7 +100,8 @@ final class Deployment implements AutoCloseable {
 
   /** Returns a client that begins with a random node. */
   FailoverClient newClient() {
-    return new FailoverClient(List.copyOf(apis), run.random().nextInt(apis.size()));
+    return new FailoverClient(
+        List.copyOf(apis), run.random().nextInt(apis.size()), () -> isReachable);
   }
 
   /**
@@ -154,6 +171,46 @@ final class Deployment implements AutoCloseable {
     nodes.get(node - 1).setBuild(build);
     nodes.get(node - 1).launch();
     awaitReady();
+  }
+
+  /** Kills all nodes, and starts them with empty disks. */
+  void loseAllDisks() throws IOException, InterruptedException {
+    isReachable = false;
+    for (NodeUnderTest node : nodes) {
+      node.kill();
+    }
+    for (NodeUnderTest node : nodes) {
+      node.wipe();
+      node.launch();
+    }
+    awaitReady();
+  }
+
+  /** Restores the cluster from the bucket, and returns the time of the restore point. */
+  Instant restore(Instant at, boolean isDrill) throws IOException, InterruptedException {
+    JsonNode request =
+        Api.object().put("at", at.toString()).put(isDrill ? "drill" : "take_over", true);
+    try (Api api = new Api(nodes.getFirst().url(), READY_TIMEOUT)) {
+      Instant time =
+          Instant.parse(api.post("/restore", request).expect(201).required("time").asString());
+      if (time.isAfter(at)) {
+        throw new IOException("asked for " + at + ", but got the restore point of " + time);
+      }
+      isReachable = true;
+      return time;
+    }
+  }
+
+  /** Waits until all acknowledged writes are in the bucket, and returns the current time. */
+  Instant backUp() throws IOException, InterruptedException {
+    newClient().post("/cluster/" + CLUSTER + "/backup", Api.object()).expect(200);
+    return Instant.now();
+  }
+
+  void deleteCluster() throws IOException, InterruptedException {
+    try (Api api = new Api(nodes.getFirst().url(), READY_TIMEOUT)) {
+      api.delete("/cluster/" + CLUSTER).expect(204);
+    }
   }
 
   private void awaitReady() throws IOException, InterruptedException {

@@ -5,6 +5,7 @@ import io.ottla.testkit.LoadPause;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import tools.jackson.databind.JsonNode;
 
 /**
@@ -17,6 +18,7 @@ final class FailoverClient {
   private static final Duration BACKOFF = Duration.ofMillis(250);
 
   private final List<Api> nodes;
+  private final BooleanSupplier isReachable;
   private int current;
 
   /** A request that is safe to repeat. */
@@ -24,8 +26,9 @@ final class FailoverClient {
     Api.Reply sendTo(Api node) throws IOException, InterruptedException;
   }
 
-  FailoverClient(List<Api> nodes, int firstIndex) {
+  FailoverClient(List<Api> nodes, int firstIndex, BooleanSupplier isReachable) {
     this.nodes = nodes;
+    this.isReachable = isReachable;
     this.current = firstIndex;
   }
 
@@ -53,6 +56,9 @@ final class FailoverClient {
   /** Makes one attempt. If it fails, selects the next node and backs off before throwing. */
   Api.Reply sendOnce(Request request) throws IOException, InterruptedException {
     try {
+      if (!isReachable.getAsBoolean()) {
+        throw new IOException("the deployment is being restored");
+      }
       Api.Reply reply = request.sendTo(nodes.get(current));
       if (reply.status() == 503) {
         throw new IOException(reply.toString());

@@ -34,13 +34,18 @@ record FinalState(List<Observation> log, Map<Subscriber, QueueState> queues) {
         queues.put(subscriber, readQueue(client, "/queue/" + subscriber.id()));
       }
     }
+    return new FinalState(readLog(client), queues);
+  }
+
+  /** Reads the committed events of all topics. */
+  static List<Observation> readLog(FailoverClient client) throws IOException, InterruptedException {
     List<Observation> log = new ArrayList<>();
     for (String topic : Event.TOPICS) {
       for (int partition = 0; partition < Event.PARTITIONS; partition++) {
         log.addAll(readPartition(client, topic, partition));
       }
     }
-    return new FinalState(log, queues);
+    return log;
   }
 
   private static List<Observation> readPartition(FailoverClient client, String topic, int partition)

@@ -47,6 +47,7 @@ final class KafkaProcessor implements Client {
     KafkaConsumer<String, String> consumer =
         new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer());
     try {
+      producer.connect(); // first, so that a restore fences it if it discards any polled job
       consumer.subscribe(List.of(Event.JOBS));
       while (true) {
         context.think(THINK_TIME);

@@ -48,6 +48,12 @@ final class Ledger {
   /** For each ordered sequence of events, the highest first offset of a batch, by tick. */
   private final Map<OrderScope, NavigableMap<Long, Long>> orderedOffsets = new HashMap<>();
 
+  private final Map<Write, Long> sentAtMs = new HashMap<>();
+  private final Map<Write, Long> confirmedAtMs = new HashMap<>();
+
+  /** Receives the violations that a restore could explain. */
+  private Findings rollbackFindings;
+
   private long ticks;
   private boolean expectsKeyOrder;
 
@@ -74,7 +80,16 @@ final class Ledger {
 
   Ledger(Findings findings, Coverage coverage) {
     this.findings = findings;
+    this.rollbackFindings = findings;
     this.coverage = coverage;
+  }
+
+  /**
+   * Stops reporting what a restore legitimately causes, such as reused offsets and repeated
+   * deliveries. {@link RestoredState} checks the writes from then on.
+   */
+  synchronized void expectRestores() {
+    rollbackFindings = new Findings();
   }
 
   /** Advances the logical clock, and returns its value. */
@@ -88,9 +103,14 @@ final class Ledger {
     if (previous == null) {
       write.events().forEach(event -> entries.put(event.name(), new Entry(event, write)));
     } else if (previous == Outcome.COMMITTED && outcome == Outcome.NOT_COMMITTED) {
-      findings.add(Anomaly.ABORTED_READ, "rejected although it was committed or read: " + write);
+      rollbackFindings.add(
+          Anomaly.ABORTED_READ, "rejected although it was committed or read: " + write);
+    }
+    if (outcome != Outcome.NOT_COMMITTED) {
+      sentAtMs.putIfAbsent(write, System.currentTimeMillis());
     }
     if (outcome == Outcome.COMMITTED && previous != Outcome.COMMITTED) {
+      confirmedAtMs.putIfAbsent(write, System.currentTimeMillis());
       recordProcessed(write);
     }
   }
@@ -98,7 +118,7 @@ final class Ledger {
   private void recordProcessed(Write write) {
     for (String job : write.inputs()) {
       if (!entry(job).processedBy.add(Objects.requireNonNull(write.processor()))) {
-        findings.add(Anomaly.NOT_EXACTLY_ONCE, job + " was committed again by " + write);
+        rollbackFindings.add(Anomaly.NOT_EXACTLY_ONCE, job + " was committed again by " + write);
       }
     }
   }
@@ -122,18 +142,19 @@ final class Ledger {
     Position position = observed.position();
     if (position != null) {
       if (entry.position != null && !entry.position.equals(position)) {
-        findings.add(Anomaly.DUPLICATE, observed + " is also at " + entry.position);
+        rollbackFindings.add(Anomaly.DUPLICATE, observed + " is also at " + entry.position);
       }
       entry.position = position;
       String other = namesByPosition.computeIfAbsent(position, _ -> name);
       if (!other.equals(name)) {
-        findings.add(Anomaly.INCONSISTENT_OFFSET, observed + " has the position of " + other);
+        rollbackFindings.add(
+            Anomaly.INCONSISTENT_OFFSET, observed + " has the position of " + other);
       }
     }
     String uid = observed.uid();
     if (uid != null) {
       if (entry.uid != null && !entry.uid.equals(uid)) {
-        findings.add(Anomaly.INCONSISTENT_UID, observed + " also has the uid " + entry.uid);
+        rollbackFindings.add(Anomaly.INCONSISTENT_UID, observed + " also has the uid " + entry.uid);
       }
       entry.uid = uid;
       String other = namesByUid.computeIfAbsent(uid, _ -> name);
@@ -164,14 +185,15 @@ final class Ledger {
       String delivery = subscriber.id() + " delivered " + observed;
       int count = observed.delivery();
       if (count < 1 || count > Subscriber.MAX_DELIVERIES || !counts.add(count)) {
-        findings.add(Anomaly.WRONG_DELIVERY_COUNT, delivery + " after deliveries " + counts);
+        rollbackFindings.add(
+            Anomaly.WRONG_DELIVERY_COUNT, delivery + " after deliveries " + counts);
       }
       if (nowMs < entry.event.dueAtMs()) {
         findings.add(
             Anomaly.EARLY_DELIVERY, delivery + " " + (entry.event.dueAtMs() - nowMs) + " ms early");
       }
       if (entry.acceptedTicks.getOrDefault(subscriber, Long.MAX_VALUE) < requestTick) {
-        findings.add(Anomaly.DUPLICATE, delivery + " after it was accepted");
+        rollbackFindings.add(Anomaly.DUPLICATE, delivery + " after it was accepted");
       }
       updateCoverage(subscriber, entry.event, counts.size());
       if (subscriber == Subscriber.KEYED_QUEUE && expectsKeyOrder) {
@@ -213,7 +235,7 @@ final class Ledger {
     long previousOffset = offsets.floorEntry(requestTick).getValue();
     for (Position position : batch) {
       if (position.offset() < previousOffset) {
-        findings.add(Anomaly.OUT_OF_ORDER, position + " followed offset " + previousOffset);
+        rollbackFindings.add(Anomaly.OUT_OF_ORDER, position + " followed offset " + previousOffset);
       }
       previousOffset = position.offset();
     }
@@ -242,6 +264,19 @@ final class Ledger {
     return outcomes.keySet().stream()
         .filter(write -> outcomes.get(write) == Outcome.COMMITTED)
         .toList();
+  }
+
+  /** Returns all writes so far. */
+  synchronized List<TimedWrite> history() {
+    return outcomes.keySet().stream().map(this::withTimes).toList();
+  }
+
+  private TimedWrite withTimes(Write write) {
+    return new TimedWrite(
+        write,
+        outcomes.get(write),
+        sentAtMs.getOrDefault(write, TimedWrite.NEVER),
+        confirmedAtMs.getOrDefault(write, TimedWrite.NEVER));
   }
 
   List<Event> committedJobs() {

@@ -63,6 +63,11 @@ final class TransactionalProducer implements AutoCloseable {
     return producer;
   }
 
+  /** Obtains a producer id, unless it already has one. */
+  void connect() {
+    var _ = producer();
+  }
+
   /** Begins a transaction, and waits until its records are in the log. */
   void begin(Write write) throws InterruptedException {
     context.ledger.recordWrite(write, Outcome.NOT_COMMITTED);

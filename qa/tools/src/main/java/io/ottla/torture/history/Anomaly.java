@@ -39,6 +39,9 @@ public enum Anomaly {
   EARLY_RETENTION,
   /** Only some events of a transaction are stored. */
   PARTIAL_TRANSACTION,
+
+  /** A restored cluster has a write, but lacks its input or a write that preceded it. */
+  CAUSAL_GAP,
   /** An input event was committed by several transactions, or by none. */
   NOT_EXACTLY_ONCE,
   /** An event has two uids or webhook ids, or two events have the same. */
