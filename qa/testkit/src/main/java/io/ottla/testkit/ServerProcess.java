@@ -72,7 +72,7 @@ public final class ServerProcess implements AutoCloseable {
     }
 
     /** Returns a copy with additional server arguments. */
-    Command withArguments(String... extraArguments) {
+    public Command withArguments(String... extraArguments) {
       List<String> newArguments = new ArrayList<>(arguments);
       newArguments.addAll(List.of(extraArguments));
       return new Command(launcher, classPath, jvmOptions, newArguments, workingDirectory, log);

@@ -59,6 +59,10 @@ final class Report {
     }
   }
 
+  boolean hasFailures() {
+    return !failures.isEmpty();
+  }
+
   /** Prints the summary. Returns true if no check has failed. */
   boolean printSummary() {
     out.println();

@@ -43,7 +43,8 @@ final class Tour {
   /**
    * Runs all chapters.
    *
-   * @param replicas the replica files, or empty if the server's data directories are not accessible
+   * @param replicas the replica files, or empty for an external server, which also skips the
+   *     restore
    */
   void run(Optional<Replicas> replicas) throws IOException, InterruptedException {
     int half = earthquakes.size() / 2;
@@ -57,6 +58,7 @@ final class Tour {
     runConsumerChapters();
     if (replicas.isPresent()) {
       compareFiles(replicas.get());
+      new RestoreChapter(report, earthquakes.subList(0, BATCH)).run();
     }
   }
 

@@ -1,9 +1,9 @@
 package io.ottla.torture.damage;
 
 import io.ottla.testkit.Api;
+import io.ottla.testkit.DirectoryTrees;
 import io.ottla.torture.history.Findings;
 import io.ottla.torture.history.History;
-import io.ottla.torture.run.DirectoryTrees;
 import io.ottla.torture.run.RetryingRequests;
 import io.ottla.torture.run.ServerUnderTest;
 import io.ottla.torture.run.Workspace;

@@ -1,8 +1,8 @@
 package io.ottla.torture.damage;
 
 import io.ottla.testkit.Api;
+import io.ottla.testkit.DirectoryTrees;
 import io.ottla.torture.damage.BaseDeployment.Variant;
-import io.ottla.torture.run.DirectoryTrees;
 import io.ottla.torture.run.RetryingRequests;
 import io.ottla.torture.run.Workspace;
 import java.io.IOException;

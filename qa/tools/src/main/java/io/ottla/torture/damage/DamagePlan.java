@@ -1,9 +1,9 @@
 package io.ottla.torture.damage;
 
+import io.ottla.testkit.DirectoryTrees;
 import io.ottla.torture.damage.BaseDeployment.Variant;
 import io.ottla.torture.damage.DamageCase.InjectedFault;
 import io.ottla.torture.damage.DamageCase.Mode;
-import io.ottla.torture.run.DirectoryTrees;
 import io.ottla.torture.run.Workspace;
 import java.io.IOException;
 import java.nio.file.Files;

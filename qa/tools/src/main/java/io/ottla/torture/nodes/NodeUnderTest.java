@@ -1,10 +1,10 @@
 package io.ottla.torture.nodes;
 
 import io.ottla.testkit.Api;
+import io.ottla.testkit.DirectoryTrees;
 import io.ottla.testkit.PackagedServer;
 import io.ottla.testkit.ServerProcess;
 import io.ottla.torture.clock.ClockShifter;
-import io.ottla.torture.run.DirectoryTrees;
 import io.ottla.torture.run.ServerUnderTest;
 import java.io.IOException;
 import java.net.URI;

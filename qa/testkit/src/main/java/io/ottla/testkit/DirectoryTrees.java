@@ -1,4 +1,4 @@
-package io.ottla.torture.run;
+package io.ottla.testkit;
 
 import java.io.IOException;
 import java.nio.file.FileVisitResult;
