@@ -8,7 +8,6 @@ import io.ottla.cluster.directory.identity.DeploymentFiles;
 import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.testkit.FreePorts;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -153,19 +152,18 @@ class NewServerTest {
 
   @Test
   @Tag("slow")
-  void restoreReplacesProvisionalClusterAfterDeletion() throws Exception {
+  void restoreReplacesProvisionalClusterAfterDeletion(@TempDir Path backup) throws Exception {
     int port = FreePorts.find(3).getFirst();
     try (var server = InProcessServer.start(directory, "--kafka-port=" + port)) {
       server
           .post("/cluster", "{'name':'main','num_brokers':1,'kafka_port':%s}".formatted(port))
           .expect(201);
       server.post("/topic", "{'name':'t'}").expect(201);
-      var backup = new ByteArrayOutputStream();
-      server.api().download("/cluster/main/backup", backup, Duration.ofMinutes(1));
+      server.post("/cluster/main/backup", "{'to':'%s'}".formatted(backup)).expect(200);
       server.api().delete("/cluster/main").expect(204);
       assertThat(brokersAt(server.bootstrap())).hasSize(3);
 
-      server.api().post("/restore", "application/octet-stream", backup.toByteArray()).expect(201);
+      server.post("/restore", "{'from':'%s'}".formatted(backup)).expect(201);
 
       assertThat(brokersAt(server.bootstrap())).containsExactly("127.0.0.1:" + port);
       server.api().get("/topic/t").expect(200);

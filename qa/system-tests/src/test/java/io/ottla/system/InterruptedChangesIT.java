@@ -10,7 +10,6 @@ import io.ottla.testkit.LoadPause;
 import io.ottla.testkit.LocalNodes;
 import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -211,15 +210,14 @@ class InterruptedChangesIT {
   void restoredTopicIsCompleteOrAbsent() throws Exception {
     sendWithRetries(createClusterRequest("saved")).expect(201);
     populate("saved");
-    byte[] backup;
-    try (InputStream in =
-        nodes.node(1).url().resolve("/cluster/saved/backup").toURL().openStream()) {
-      backup = in.readAllBytes();
-    }
+    String backup = directory.resolve("backup").toString();
+    sendWithRetries(api -> api.post("/cluster/saved/backup", Api.object().put("to", backup)))
+        .expect(200);
     for (int round = 0; round <= ROUNDS; round++) {
       String restoredTopic = "copy-" + round;
       Request restore =
-          api -> api.post("/restore?as=" + restoredTopic, "application/x-tar", backup);
+          api ->
+              api.post("/restore?into=saved&as=" + restoredTopic, Api.object().put("from", backup));
 
       int status = sendAndKillController(round, restore);
 

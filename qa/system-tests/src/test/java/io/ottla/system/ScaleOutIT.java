@@ -8,7 +8,6 @@ import io.ottla.testkit.LoadPause;
 import io.ottla.testkit.LocalNodes;
 import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
-import java.io.InputStream;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -208,11 +207,9 @@ class ScaleOutIT {
             .expect(201);
         assertThat(verifyAndCount(api, partition)).isEqualTo(eventsPerPartition + 1);
       }
-      try (InputStream backup =
-          standalone.url().resolve("/cluster/c1/backup").toURL().openStream()) {
-        api.post("/restore?topics=large&as=again", "application/x-tar", backup.readAllBytes())
-            .expect(201);
-      }
+      String backup = directory.resolve("backup").toString();
+      api.post("/cluster/c1/backup", Api.object().put("to", backup)).expect(200);
+      api.post("/restore?topics=large&as=again", Api.object().put("from", backup)).expect(201);
     }
   }
 

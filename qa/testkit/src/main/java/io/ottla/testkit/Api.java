@@ -1,6 +1,5 @@
 package io.ottla.testkit;
 
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URLEncoder;
@@ -11,9 +10,6 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.MissingNode;
@@ -105,31 +101,6 @@ public final class Api implements AutoCloseable {
       throw new IOException(path + " returned status " + response.statusCode());
     }
     return response.body();
-  }
-
-  /**
-   * Sends a GET request, and appends the response body to {@code body} as it arrives.
-   *
-   * @param totalTimeout the time limit for the entire response
-   * @throws IOException if the status is not 200, or the response is incomplete or late
-   */
-  public void download(String path, ByteArrayOutputStream body, Duration totalTimeout)
-      throws IOException, InterruptedException {
-    var response =
-        client.sendAsync(
-            request(path).build(),
-            BodyHandlers.ofByteArrayConsumer(chunk -> chunk.ifPresent(body::writeBytes)));
-    try {
-      int status = response.get(totalTimeout.toNanos(), TimeUnit.NANOSECONDS).statusCode();
-      if (status != 200) {
-        throw new IOException(
-            path + " returned status " + status + ": " + body.toString(StandardCharsets.UTF_8));
-      }
-    } catch (ExecutionException | TimeoutException e) {
-      throw new IOException(path + " failed: " + e, e);
-    } finally {
-      response.cancel(true);
-    }
   }
 
   public Reply get(String path) throws IOException, InterruptedException {

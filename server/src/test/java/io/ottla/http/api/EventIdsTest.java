@@ -6,10 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.state.metadata.Topic;
 import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -24,6 +21,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -168,34 +166,23 @@ class EventIdsTest {
   }
 
   @Test
-  void restoredTopicDeduplicatesOnlyIdsInBackup() throws Exception {
+  void restoredTopicDeduplicatesOnlyIdsInBackup(@TempDir Path backups) throws Exception {
     createTopic("'partitions':2");
     String largeBatch = "[{'value':0}" + ",{'value':0}".repeat(9_999) + "]";
     JsonNode first = publish(largeBatch, IDEMPOTENCY_KEY, "k").ok(201);
-    try (HttpClient client = HttpClient.newHttpClient()) {
-      URI backup = server.url().resolve("/cluster/c1/backup?topics=" + topic);
-      byte[] tar =
-          client.send(HttpRequest.newBuilder(backup).build(), BodyHandlers.ofByteArray()).body();
-      // The hash and checksum are persisted, so they must not change. The expected bytes for k#0
-      // were computed outside Java.
-      assertThat(HexFormat.of().formatHex(tar))
-          .containsOnlyOnce("e15538e7db96db6659086ecf6b34f721");
-      publish("{'id':'later'}").ok(201);
-      byte[] corrupt = tar.clone();
-      corrupt[HexFormat.of().formatHex(tar).indexOf("e15538e7db96db66") / 2] ^= 1;
-      assertThat(
-              api.post("/restore?as=corrupt", corrupt, "Content-Type", "application/x-tar")
-                  .status())
-          .isBetween(400, 422);
-      topic += "-restored";
-      api.post("/restore?as=" + topic, tar, "Content-Type", "application/x-tar").ok(201);
-    }
+    TestBackup backup = TestBackup.create(api, "c1", backups);
+    publish("{'id':'later'}").ok(201);
+    backup.restore(api, "topics=" + topic + "&as=" + topic + "-restored").ok(201);
+    topic += "-restored";
 
     JsonNode retry = publish(largeBatch, IDEMPOTENCY_KEY, "k").ok(201);
 
     assertThat(retry.get("repeated").asInt()).isEqualTo(10_000);
     assertThat(retry.get("partitions")).isEqualTo(first.get("partitions"));
     assertThat(publish("{'id':'later'}").ok(201).has("repeated")).isFalse();
+    // The hash and checksum are persisted, so they must not change. The expected bytes for k#0
+    // were computed outside Java.
+    assertThat(contentsAsHex(backup).contains("e15538e7db96db6659086ecf6b34f721")).isTrue();
   }
 
   @Test
@@ -333,18 +320,19 @@ class EventIdsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"create_time", "log_append_time"})
-  void uidSurvivesRestoresAndIsNotReusedWithItsOffset(String timestampType) throws IOException {
+  void uidSurvivesRestoresAndIsNotReusedWithItsOffset(String timestampType, @TempDir Path backups)
+      throws IOException {
     createTopic("'partitions':1,'timestamp_type':'" + timestampType + "'");
     String event = "{'value':1,'timestamp':9}";
     publish(event).ok(201);
 
     for (int restores = 0; restores < 2; restores++) {
       List<String> backedUp = readUids();
-      byte[] backup = downloadBackup();
+      TestBackup backup = TestBackup.create(api, "c1", backups);
       publish(event).ok(201);
       String lost = readUids().getLast();
       api.delete("/topic/" + topic);
-      api.post("/restore", backup, "Content-Type", "application/x-tar").ok(201);
+      backup.restore(api, "topics=" + topic).ok(201);
       publish(event).ok(201);
 
       assertThat(readUids())
@@ -354,10 +342,14 @@ class EventIdsTest {
     }
   }
 
-  private byte[] downloadBackup() throws IOException {
-    try (var in = server.url().resolve("/cluster/c1/backup?topics=" + topic).toURL().openStream()) {
-      return in.readAllBytes();
+  private static String contentsAsHex(TestBackup backup) throws IOException {
+    StringBuilder hex = new StringBuilder();
+    try (Stream<Path> paths = Files.walk(backup.directory())) {
+      for (Path file : paths.filter(Files::isRegularFile).toList()) {
+        HexFormat.of().formatHex(hex, Files.readAllBytes(file));
+      }
     }
+    return hex.toString();
   }
 
   private List<String> readUids() {

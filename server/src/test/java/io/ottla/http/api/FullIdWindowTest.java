@@ -10,8 +10,6 @@ import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateUsage;
 import io.ottla.state.producer.IdWindow;
 import java.io.IOException;
-import java.io.InputStream;
-import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -94,16 +92,11 @@ class FullIdWindowTest {
 
   @Test
   @Order(3)
-  void backupFetchesAllIdsFromARemoteLeader() throws Exception {
+  void topicIsRestoredWithAllIds(@TempDir Path backups) throws Exception {
     nodes.moveControllerTo(dataGroup().leaderNode().orElseThrow() % 3 + 1);
-    URI uri =
-        URI.create("http://127.0.0.1:" + nodes.port(nodes.controllerId()) + "/cluster/c1/backup");
-    byte[] backup;
-    try (InputStream in = uri.toURL().openStream()) {
-      backup = in.readAllBytes();
-    }
+    TestBackup backup = TestBackup.create(api, "c1", backups);
 
-    api.post("/restore?topics=t&as=copy", backup, "Content-Type", "application/x-tar").ok(201);
+    backup.restore(api, "topics=t&as=copy").ok(201);
 
     for (int batch = OLD_BATCH; batch < BATCHES; batch += 11) {
       assertStoredOnce("copy", batch);

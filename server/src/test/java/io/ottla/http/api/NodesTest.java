@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.within;
 import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -76,17 +75,14 @@ class NodesTest {
   }
 
   @Test
-  void backupOfOneBrokerIsRestoredAsOneCell() throws IOException {
+  void backupOfOneBrokerIsRestoredAsOneCell(@TempDir Path backups) throws IOException {
     Api single = SINGLE_SERVER.api();
     single.post("/cluster", "{\"name\":\"small\",\"num_brokers\":1}").ok(201);
     single.post("/topic", "{\"name\":\"kept\",\"partitions\":1}").ok(201);
     single.post("/events?topic=kept", "{\"value\":7}").ok(201);
     Api api = nodes.api(1);
 
-    try (InputStream backup =
-        SINGLE_SERVER.url().resolve("/cluster/small/backup").toURL().openStream()) {
-      api.post("/restore", backup.readAllBytes(), "Content-Type", "application/x-tar").ok(201);
-    }
+    TestBackup.create(single, "small", backups).restore(api, "into=small").ok(201);
 
     assertThat(api.get("/cluster/small").ok(200).get("brokers")).hasSize(3);
     assertThat(

@@ -20,8 +20,6 @@ import io.ottla.state.transaction.TransactionStep.AddParticipants;
 import io.ottla.state.transaction.TransactionStep.InitProducer;
 import io.ottla.state.transaction.TransactionalId;
 import java.io.IOException;
-import java.io.InputStream;
-import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -78,6 +76,7 @@ class PrefixErasureTest {
   }
 
   @TempDir private Path data;
+  @TempDir private Path backups;
   private EmbeddedNodes nodes;
   private int deletions;
 
@@ -248,13 +247,9 @@ class PrefixErasureTest {
   }
 
   private void backUpAndRestoreAs(String topic) throws IOException {
-    URI uri = URI.create("http://127.0.0.1:" + nodes.port(1) + "/cluster/c/backup?topics=t");
-    try (InputStream backup = uri.toURL().openStream()) {
-      nodes
-          .api(1)
-          .post("/restore?as=" + topic, backup.readAllBytes(), "Content-Type", "application/x-tar")
-          .ok(201);
-    }
+    TestBackup.create(nodes.api(1), "c", backups)
+        .restore(nodes.api(1), "topics=t&as=" + topic)
+        .ok(201);
   }
 
   private void assertEventsRemain(String topic) {

@@ -9,6 +9,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 import tools.jackson.databind.JsonNode;
 
@@ -25,6 +27,7 @@ import tools.jackson.databind.JsonNode;
  */
 class ScheduledEventsTest {
   @RegisterExtension static final SharedDeployment deployment = new SharedDeployment();
+  @TempDir private static Path backups;
 
   private static final long HOUR_MS = 3_600_000;
 
@@ -185,7 +188,7 @@ class ScheduledEventsTest {
     alter("'cleanup_policy':'compact,delete'").problem(422, "topic_compacted");
     delete("/queue/");
     alter("'cleanup_policy':'compact'").ok(200);
-    byte[] compacted = backUp();
+    TestBackup compacted = backUp();
     alter("'cleanup_policy':'delete'").ok(200);
     createQueue();
     delete("/topic/");
@@ -218,10 +221,10 @@ class ScheduledEventsTest {
 
   @Test
   void existingQueueReplaysRestoredEventsOnRequest() throws IOException {
-    byte[] backup = publishBackUpAndDelete();
-    restore("?queues=pause", backup).invalid("queues");
+    TestBackup backup = publishBackUpAndDelete();
+    restore("&queues=pause", backup).invalid("queues");
 
-    JsonNode restored = restore("?queues=replay", backup).ok(201);
+    JsonNode restored = restore("&queues=replay", backup).ok(201);
 
     assertThat(values(take())).containsExactly(1, 3);
     assertThat(restored.at("/replayed_queues/0").asString()).isEqualTo(name);
@@ -229,7 +232,7 @@ class ScheduledEventsTest {
 
   @Test
   void dueTimesSurviveARestoreWithoutTheQueue() throws IOException {
-    byte[] backup = publishBackUpAndDelete();
+    TestBackup backup = publishBackUpAndDelete();
     delete("/queue/");
 
     JsonNode restored = restore("", backup).ok(201);
@@ -239,22 +242,19 @@ class ScheduledEventsTest {
     assertThat(restored.at("/missing_queues/0").asString()).isEqualTo(name);
   }
 
-  private byte[] publishBackUpAndDelete() throws IOException {
+  private TestBackup publishBackUpAndDelete() throws IOException {
     publish("[{'value':1},{'value':2,'delay_ms':3600000},{'value':3}]").ok(201);
-    byte[] backup = backUp();
+    TestBackup backup = backUp();
     delete("/topic/");
     return backup;
   }
 
-  private byte[] backUp() throws IOException {
-    try (var tar =
-        deployment.url().resolve("/cluster/c1/backup?topics=" + name).toURL().openStream()) {
-      return tar.readAllBytes();
-    }
+  private TestBackup backUp() throws IOException {
+    return TestBackup.create(api, "c1", backups);
   }
 
-  private Api.Response restore(String query, byte[] backup) {
-    return api.post("/restore" + query, backup, "Content-Type", "application/x-tar");
+  private Api.Response restore(String query, TestBackup backup) {
+    return backup.restore(api, "topics=" + name + query);
   }
 
   private void createQueue() {

@@ -91,7 +91,6 @@ class WebhooksTest {
     respond(request, 204);
     awaitField("accepted", "1");
     assertThat(api.get("/audit").text()).contains("/webhook").doesNotContain("t0ken");
-    assertThat(api.get("/cluster/c1/backup").text()).contains(name).doesNotContain("t0ken", secret);
     send("POST", "/queue/$/take", "{}").problem(409, "group_protocol");
   }
 

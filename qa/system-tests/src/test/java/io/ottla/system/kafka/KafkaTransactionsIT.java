@@ -9,6 +9,7 @@ import io.ottla.system.SharedServer;
 import io.ottla.testkit.Api;
 import io.ottla.testkit.KafkaCluster;
 import java.io.InputStream;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -34,6 +35,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
@@ -57,7 +59,8 @@ class KafkaTransactionsIT {
   }
 
   @Test
-  void readersSeeOnlyCommittedRecordsAndTopicReportsBlockingTransaction() throws Exception {
+  void readersSeeOnlyCommittedRecordsAndTopicReportsBlockingTransaction(@TempDir Path backup)
+      throws Exception {
     try (var producer = producer(60_000)) {
       beginAndSend(producer, 1).commitTransaction();
       beginAndSend(producer, 2).abortTransaction();
@@ -70,7 +73,7 @@ class KafkaTransactionsIT {
       JsonNode partition = api.get("/topic/" + name).expect(200).at("/partitions/0");
       assertThat(partition.path("last_stable_offset").asInt()).isEqualTo(2);
       assertThat(partition.at("/waits_for/transactional_id").asString()).isEqualTo(name);
-      assertThat(readOverHttp(backUpAndRestoreTopic())).containsExactly("1", "4");
+      assertThat(readOverHttp(backUpAndRestoreTopic(backup))).containsExactly("1", "4");
       api.post(
               "/queue",
               Api.object()
@@ -462,15 +465,12 @@ class KafkaTransactionsIT {
   }
 
   /** Backs up the topic, restores it under a new name, and returns that name. */
-  private String backUpAndRestoreTopic() throws Exception {
-    try (InputStream backup =
-        cluster.url().resolve("/cluster/c1/backup?topics=" + name).toURL().openStream()) {
-      api.post(
-              "/restore?topics=" + name + "&as=again-" + name,
-              "application/x-tar",
-              backup.readAllBytes())
-          .expect(201);
-    }
+  private String backUpAndRestoreTopic(Path backup) throws Exception {
+    api.post("/cluster/c1/backup", Api.object().put("to", backup.toString())).expect(200);
+    api.post(
+            "/restore?topics=" + name + "&as=again-" + name,
+            Api.object().put("from", backup.toString()))
+        .expect(201);
     return "again-" + name;
   }
 }

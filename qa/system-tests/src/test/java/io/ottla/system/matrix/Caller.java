@@ -47,16 +47,6 @@ record Caller(HttpClient client, int httpPort, int kafkaPort, String token) {
     assertProblem(send(request), 403, "forbidden");
   }
 
-  byte[] download(String target) throws Exception {
-    HttpResponse<byte[]> response = exchange("GET", target, new byte[0]);
-    assertThat(response.statusCode()).as(target).isEqualTo(200);
-    return response.body();
-  }
-
-  Reply upload(String target, byte[] body) throws Exception {
-    return toReply(exchange("POST", target, body, "Content-Type", "application/octet-stream"));
-  }
-
   private HttpResponse<byte[]> exchange(
       String method, String target, byte[] body, String... headers) throws Exception {
     HttpRequest.Builder request =

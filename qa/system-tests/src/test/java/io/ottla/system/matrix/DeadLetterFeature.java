@@ -31,7 +31,7 @@ final class DeadLetterFeature extends Feature {
       case RETENTION, DELETE_RECORDS ->
           List.of(() -> isGone(Map.of("expired", 1)), this::newDeadLettersBlockNothing);
       case COMPACTION -> List.of(this::compactionIsRejected, this::canBeRedriven);
-      // Backups do not include the state of queues.
+      // A topic is restored without the state of its queues.
       case RECREATE_TOPIC, RESTORE ->
           List.of(() -> isGone(Map.of()), this::newDeadLettersBlockNothing);
       case ADD_PARTITIONS, RESTART, CRASH_AND_REBUILD, STATE_LIMITS ->

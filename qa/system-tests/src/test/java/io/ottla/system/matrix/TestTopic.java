@@ -75,9 +75,9 @@ final class TestTopic {
   }
 
   void backUpAndRestore(String query) throws Exception {
-    byte[] backup = admin.download("/cluster/main/backup?topics=" + name);
+    JsonNode time = admin.ok("POST /cluster/main/backup {}").required("time");
     admin.ok("DELETE /topic/" + name);
-    lastChange = admin.upload("/restore" + query, backup);
+    lastChange = admin.send("POST /restore?topics=%s%s {'at':%s}".formatted(name, query, time));
     assertThat(lastChange.status()).as("%s", lastChange).isBetween(200, 201);
   }
 

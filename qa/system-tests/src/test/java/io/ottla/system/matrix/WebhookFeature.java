@@ -110,7 +110,7 @@ final class WebhookFeature extends Feature {
     topic.backUpAndRestore("");
     assertHasPosted();
 
-    topic.backUpAndRestore("?queues=replay");
+    topic.backUpAndRestore("&queues=replay");
     assertHasPosted("older", "delivered", "pending", "next", "delivered");
     assertThat(deliveries).containsAll(originals);
   }

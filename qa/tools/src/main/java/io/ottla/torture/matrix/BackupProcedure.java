@@ -2,62 +2,66 @@ package io.ottla.torture.matrix;
 
 import io.ottla.testkit.Api;
 import io.ottla.torture.run.Run;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Backs up the whole cluster. The interrupted backup must either report its failure or be complete,
- * and another one must succeed while the fault lasts.
+ * Requests restore points without pause, so that the fault interrupts one. The last one that was
+ * reported as complete must be so.
  */
 final class BackupProcedure implements Procedure {
-  private static final String THROTTLED = "?max_bytes_per_second=" + (8 << 20);
+  private static final int MAX_POINTS_BEFORE_FAULT = 10;
 
   private final Deployment deployment;
   private final Backups backups;
-  private final int faultPositionBytes;
-  private final ByteArrayOutputStream archive = new ByteArrayOutputStream();
-  private final FutureTask<Backups.Backup> download;
+  private final int pointsBeforeFault;
+  private final Thread requester;
+  private final AtomicInteger pointCount = new AtomicInteger();
+  private volatile Backups.@Nullable RestorePoint lastPoint;
 
   BackupProcedure(Deployment deployment, Backups backups, RandomGenerator random) {
     this.deployment = deployment;
     this.backups = backups;
-    this.faultPositionBytes = random.nextInt(1, Workload.BULK_BYTES / 2);
+    this.pointsBeforeFault = 1 + random.nextInt(MAX_POINTS_BEFORE_FAULT);
     Api node = deployment.api(Procedure.choose(Deployment.NODES, random));
-    this.download = new FutureTask<>(() -> backups.download(node, THROTTLED, archive));
+    this.requester = Thread.ofVirtual().unstarted(() -> requestUntilFailure(node));
+  }
+
+  private void requestUntilFailure(Api node) {
+    try {
+      while (true) {
+        lastPoint = backups.take(node);
+        pointCount.incrementAndGet();
+      }
+    } catch (IOException e) {
+      Run.print("  the interrupted backup reported its failure: %s", e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
   }
 
   @Override
   public FaultPoint begin() throws IOException, InterruptedException {
-    Thread.startVirtualThread(download);
+    requester.start();
     return Await.until(
-        "the backup is in progress",
+        "backups are in progress",
         () -> {
-          if (archive.size() < faultPositionBytes) {
-            throw new IOException(archive.size() + " bytes were received: " + download);
+          String step = pointCount + " restore points are complete";
+          if (pointCount.get() < pointsBeforeFault) {
+            throw new IOException(step);
           }
-          return new FaultPoint(
-              (archive.size() >> 20) + " MiB are backed up", Deployment.INITIAL_NODES);
+          return new FaultPoint(step, Deployment.INITIAL_NODES);
         });
   }
 
   @Override
-  public void continueDuringFault() throws IOException, InterruptedException {
-    backups.takeAndVerify("");
-  }
-
-  @Override
   public void repairAndFinish(Fault fault, int victim) throws IOException, InterruptedException {
+    requester.interrupt();
+    requester.join();
     fault.repair(deployment, victim);
-    try {
-      backups.verify(download.get());
-    } catch (ExecutionException e) {
-      if (!(e.getCause() instanceof IOException)) {
-        throw new IllegalStateException(e);
-      }
-      Run.print("  the interrupted backup reported its failure: %s", e.getCause());
-    }
+    backups.verify(Objects.requireNonNull(lastPoint));
   }
 }

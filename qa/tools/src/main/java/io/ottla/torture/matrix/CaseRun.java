@@ -117,7 +117,7 @@ final class CaseRun {
             "node " + id + " either serves or rejects clients", () -> requireTruthfulReadiness(id));
       }
     }
-    backups.takeAndVerify("?topics=" + Workload.LIVE_TOPIC);
+    backups.takeAndVerify();
     workload
         .writeWithKafka(); // the victim may respond differently now that it has noticed the fault
   }
@@ -171,6 +171,7 @@ final class CaseRun {
       }
       Await.until("node " + id + " serves clients", () -> requireService(id));
     }
+    backups.takeAndVerify();
     workload.stopAndVerify();
     JsonNode comparison = deployment.await("all replicas are compared", CaseRun::compareReplicas);
     if (!comparison.required("equal").asBoolean()) {

@@ -84,6 +84,8 @@ final class Deployment implements AutoCloseable {
       node.addArguments(
           "--tokens",
           disk(id).tokenFile().toString(),
+          "--bucket",
+          directory.resolve("bucket").toString(),
           "--max-view-age",
           MAX_VIEW_AGE.toSeconds() + "s");
       apis.add(new Api(url(id, tokens.user())));
