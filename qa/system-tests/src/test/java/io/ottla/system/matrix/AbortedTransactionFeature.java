@@ -41,6 +41,13 @@ final class AbortedTransactionFeature extends KafkaTransactionFeature {
       case RECREATE_TOPIC ->
           List.of(this::abortedOffsetsAreReadableAgain, this::runsNewTransactions);
       case RESTORE -> List.of(this::readersSkipRecords, this::runsNewTransactions);
+      case RESTORE_CLUSTER ->
+          List.of(
+              producer::beginTransaction,
+              this::producerIsFenced,
+              this::readersSkipRecords,
+              this::queueSkipsRecords,
+              this::runsNewTransactions);
       case ADD_PARTITIONS, RESTART, CRASH_AND_REBUILD, STATE_LIMITS ->
           List.of(this::readersSkipRecords, this::queueSkipsRecords, this::runsNewTransactions);
       case DISK_FULL -> List.of(this::readersSkipRecords, this::queueSkipsRecords);

@@ -30,7 +30,13 @@ final class ChangedJobFeature extends Feature {
   @Override
   List<Executable> checksAfter(Operation operation) {
     return switch (operation) {
-      case RETENTION, COMPACTION, ADD_PARTITIONS, RESTART, CRASH_AND_REBUILD, STATE_LIMITS ->
+      case RETENTION,
+          COMPACTION,
+          ADD_PARTITIONS,
+          RESTORE_CLUSTER,
+          RESTART,
+          CRASH_AND_REBUILD,
+          STATE_LIMITS ->
           List.of(this::keepsChanges, this::changesNewJob);
       case DISK_FULL -> List.of(this::keepsChanges);
       case DELETE_RECORDS ->

@@ -42,6 +42,7 @@ final class FilteredReadFeature extends Feature {
           COMPACTION,
           DELETE_RECORDS,
           ADD_PARTITIONS,
+          RESTORE_CLUSTER,
           RESTART,
           CRASH_AND_REBUILD,
           STATE_LIMITS ->

@@ -45,6 +45,7 @@ final class IncomingWebhookFeature extends Feature {
           COMPACTION,
           ADD_PARTITIONS,
           RESTORE,
+          RESTORE_CLUSTER,
           RESTART,
           CRASH_AND_REBUILD,
           STATE_LIMITS ->

@@ -2,15 +2,18 @@ package io.ottla.system.matrix;
 
 import static io.ottla.system.matrix.MatrixAssertions.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.testkit.Api;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ExecutionException;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.StringDeserializer;
@@ -19,18 +22,12 @@ import org.apache.kafka.common.serialization.StringSerializer;
 /** A feature that uses Kafka's transactional producer and a {@code read_committed} consumer. */
 abstract class KafkaTransactionFeature extends Feature {
   /** Its transactional id is the name of the topic. */
-  final KafkaProducer<String, String> producer;
+  KafkaProducer<String, String> producer;
 
   final KafkaConsumer<String, String> consumer;
 
   KafkaTransactionFeature(TestTopic topic) {
     super(topic);
-    Map<String, Object> producerSettings =
-        Map.of(
-            "transactional.id",
-            topic.name(),
-            "transaction.timeout.ms",
-            MatrixServer.LONGER_THAN_TEST_MS);
     Map<String, Object> consumerSettings =
         Map.of(
             "group.id",
@@ -41,14 +38,38 @@ abstract class KafkaTransactionFeature extends Feature {
             "read_committed",
             "fetch.max.wait.ms",
             10);
-    producer =
-        new KafkaProducer<>(
-            admin.kafkaConfig(producerSettings), new StringSerializer(), new StringSerializer());
+    producer = newProducer(topic);
     consumer =
         new KafkaConsumer<>(
             admin.kafkaConfig(consumerSettings),
             new StringDeserializer(),
             new StringDeserializer());
+  }
+
+  private static KafkaProducer<String, String> newProducer(TestTopic topic) {
+    Map<String, Object> producerSettings =
+        Map.of(
+            "transactional.id",
+            topic.name(),
+            "transaction.timeout.ms",
+            MatrixServer.LONGER_THAN_TEST_MS);
+    return new KafkaProducer<>(
+        topic.server().admin().kafkaConfig(producerSettings),
+        new StringSerializer(),
+        new StringSerializer());
+  }
+
+  /** Checks that the producer cannot commit its current transaction, and replaces it. */
+  final void producerIsFenced() {
+    assertThatThrownBy(
+            () -> {
+              send(topic, 0, "fenced");
+              producer.commitTransaction();
+            })
+        .isInstanceOfAny(ExecutionException.class, KafkaException.class);
+    producer.close(Duration.ZERO);
+    producer = newProducer(topic);
+    producer.initTransactions();
   }
 
   @Override

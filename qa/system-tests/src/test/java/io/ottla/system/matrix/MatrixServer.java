@@ -132,6 +132,15 @@ final class MatrixServer implements AutoCloseable {
     assertThat(admin.ok("GET /cluster/main/check").required("equal").asBoolean()).isTrue();
   }
 
+  void loseDiskAndRestore() throws Exception {
+    admin.ok("POST /cluster/main/backup {}");
+    process.kill();
+    Files.move(directory.resolve("data"), directory.resolve("lost-data"));
+    launch();
+    admin.ok("POST /restore {'take_over':true}");
+    awaitReady();
+  }
+
   private Caller createToken(String name, String permissions) throws Exception {
     var tokens =
         new Tokens(
@@ -150,6 +159,7 @@ final class MatrixServer implements AutoCloseable {
     List<String> arguments = new ArrayList<>(List.of(extraArguments));
     arguments.addAll(List.of("--port", Integer.toString(httpPort)));
     arguments.addAll(List.of("--data-dir", "data", "--tokens", "tokens.json"));
+    arguments.addAll(List.of("--bucket", directory.resolve("bucket").toString()));
     arguments.addAll(List.of("--kafka-advertised", "127.0.0.1"));
     var command =
         new ServerProcess.Command(

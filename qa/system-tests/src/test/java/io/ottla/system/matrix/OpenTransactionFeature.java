@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -64,6 +65,8 @@ final class OpenTransactionFeature extends KafkaTransactionFeature {
       case ADD_PARTITIONS ->
           List.of(this::deliversNewEvent, this::commitUnblocksReaders, this::runsNewTransactions);
       case RESTORE -> List.of(this::backupOmitsOnlyTransaction, this::runsNewTransactions);
+      case RESTORE_CLUSTER ->
+          List.of(this::isAborted, this::producerIsFenced, this::runsNewTransactions);
       case RESTART, CRASH_AND_REBUILD ->
           List.of(this::commitUnblocksReaders, this::runsNewTransactions);
       case DISK_FULL -> List.of(this::commitUnblocksReaders);
@@ -152,6 +155,15 @@ final class OpenTransactionFeature extends KafkaTransactionFeature {
     assertReadable("old", "stable", "blocked");
     commit();
     assertReadable("old", "stable", "blocked");
+  }
+
+  private void isAborted() throws Exception {
+    awaitStable(topic);
+    awaitStable(output);
+    assertReadable("old", "stable", "blocked");
+    assertThat(output.read()).isEmpty();
+    assertThat(consumer.committed(offsets.keySet()).values()).allMatch(Objects::isNull);
+    queue.assertDelivers("blocked");
   }
 
   private void addsPendingOffset() {

@@ -22,6 +22,8 @@ enum Operation {
   ADD_PARTITIONS,
   /** The topic is backed up, deleted and restored. */
   RESTORE,
+  /** The server is killed, loses its data directory, and is restored from its bucket. */
+  RESTORE_CLUSTER,
   /** The server shuts down cleanly and starts again. */
   RESTART,
   /** The server is killed, and then each broker in turn loses its disk and is rebuilt. */
@@ -52,6 +54,7 @@ enum Operation {
       case ADD_PARTITIONS ->
           forEach(features, feature -> feature.topic.alter("{'partitions':3}").expect(200));
       case RESTORE -> forEach(features, feature -> feature.topic.backUpAndRestore(""));
+      case RESTORE_CLUSTER -> server.loseDiskAndRestore();
       case RESTART -> server.restart();
       case CRASH_AND_REBUILD -> server.crashAndRebuild();
       case DISK_FULL -> server.restartWithFullDisk();
