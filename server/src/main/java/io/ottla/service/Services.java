@@ -28,7 +28,6 @@ import io.ottla.service.admin.Readiness;
 import io.ottla.service.admin.RecoverQuorum;
 import io.ottla.service.admin.Topics;
 import io.ottla.service.admin.TrimTopic;
-import io.ottla.service.admin.backup.BackupCluster;
 import io.ottla.service.admin.backup.RestoreBackup;
 import io.ottla.service.admin.manifest.Manifests;
 import io.ottla.service.admin.verification.CheckCluster;
@@ -127,7 +126,6 @@ public final class Services implements AutoCloseable {
   private final DescribeLimits describeLimits;
   private final AdministerFeatures administerFeatures;
   private final CheckCluster checkCluster;
-  private final BackupCluster backupCluster;
   private final RestoreBackup restoreBackup;
   private final AdministerNodes administerNodes;
   private final RecoverQuorum recoverQuorum;
@@ -164,7 +162,6 @@ public final class Services implements AutoCloseable {
     describeLimits = new DescribeLimits(deployment);
     administerFeatures = new AdministerFeatures(deployment);
     checkCluster = new CheckCluster(deployment);
-    backupCluster = new BackupCluster(deployment);
     restoreBackup = new RestoreBackup(deployment, coordinators);
     administerNodes = new AdministerNodes(deployment);
     recoverQuorum = new RecoverQuorum(deployment);
@@ -257,10 +254,6 @@ public final class Services implements AutoCloseable {
 
   public CheckCluster checkCluster() {
     return checkCluster;
-  }
-
-  public BackupCluster backupCluster() {
-    return backupCluster;
   }
 
   public RestoreBackup restoreBackup() {

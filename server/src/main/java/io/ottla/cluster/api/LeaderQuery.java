@@ -173,7 +173,8 @@ public sealed interface LeaderQuery<T> extends RpcRequest<T> {
 
   /**
    * Reads batches for a backup, omitting the records of aborted and {@code undecided} transactions.
-   * The result is empty if the partition or offset does not exist.
+   * The result is empty if the partition or offset does not exist. Only builds of feature level 1
+   * send it.
    */
   @JsonTypeName("read_backup_batches")
   record BackupBatches(PartitionId id, long offset, int maxBytes, List<TransactionRange> undecided)
@@ -303,7 +304,8 @@ public sealed interface LeaderQuery<T> extends RpcRequest<T> {
 
   /**
    * Fetches the first page of a partition's deduplication ids with offsets in {@code [fromOffset,
-   * endOffset)}. The page has no ids only if that range has none.
+   * endOffset)}. The page has no ids only if that range has none. Only builds of feature level 1
+   * send it, during a backup.
    */
   @JsonTypeName("event_ids")
   record EventIds(PartitionId id, long fromOffset, long endOffset)

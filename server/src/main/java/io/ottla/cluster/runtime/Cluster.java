@@ -483,14 +483,9 @@ public final class Cluster implements ServingCluster {
     maintenance.reconciler().wakeUp();
   }
 
-  /** Returns the holds that protect records from deletion during a backup. */
+  /** Returns the holds that protect records from deletion during an older node's backup. */
   public PartitionHolds holds() {
     return holds;
-  }
-
-  /** Sends the local partition holds to all other nodes, as a one-minute lease. */
-  public void broadcastHolds() {
-    mode.broadcastHolds(holds);
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.ottla.cluster.runtime;
 
-import io.ottla.cluster.api.PartitionHolds;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
@@ -91,9 +90,6 @@ interface ClusterMode {
 
   /** Implements {@link ServingCluster#hasFinishedSplit}. */
   boolean hasFinishedSplit(int brokerCount);
-
-  /** Applies the local backup holds on all other nodes, for one minute. */
-  void broadcastHolds(PartitionHolds holds);
 
   /** Stops splits and reassignments, so that the brokers and data groups no longer change. */
   void beginClose();

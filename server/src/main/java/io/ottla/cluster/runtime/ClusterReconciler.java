@@ -71,11 +71,6 @@ final class ClusterReconciler implements ClusterRegistry {
   private volatile NodeCapacity capacity = NodeCapacity.UNKNOWN;
   private final RecurringTask capacityTask =
       new RecurringTask("node-capacity", Duration.ofSeconds(1), this::measureCapacity);
-  private final RecurringTask holdRenewalTask =
-      new RecurringTask("backup-holds", Duration.ofSeconds(5), this::renewHolds);
-
-  /** The clusters that had holds at the last renewal. */
-  private Set<Cluster> clustersWithHolds = Set.of();
 
   /** Clusters whose directories have been created, but whose brokers are not started yet. */
   private final Map<UUID, Cluster> provisioned = new HashMap<>();
@@ -91,7 +86,10 @@ final class ClusterReconciler implements ClusterRegistry {
   @JsonTypeName("refresh_metadata")
   record RefreshView(UUID cluster) implements NodeCommand {}
 
-  /** Requests that a node retain the records of these partitions for one minute, for a backup. */
+  /**
+   * Requests that a node retain the records of these partitions for one minute. Only builds of
+   * feature level 1 send it, during a backup.
+   */
   @JsonTypeName("hold_partitions")
   record HoldPartitions(UUID cluster, Set<PartitionId> partitions) implements NodeCommand {}
 
@@ -117,7 +115,6 @@ final class ClusterReconciler implements ClusterRegistry {
             });
     measureCapacity();
     capacityTask.start(Thread.ofPlatform().daemon());
-    holdRenewalTask.start(Thread.ofVirtual());
     registerHandlers();
     nodes.peers().registerHandler(QuarantineListing.ListQuarantined.class, this::listQuarantined);
     nodes.registerBrokersStatus(this::localStatus, this::onStatusReceived);
@@ -189,17 +186,6 @@ final class ClusterReconciler implements ClusterRegistry {
     Cluster cluster =
         findCluster(request.cluster()).orElseThrow(() -> new IOException("no such cluster"));
     return QuarantineListing.local(cluster, nodes.members().id());
-  }
-
-  private void renewHolds() {
-    Set<Cluster> previous = clustersWithHolds;
-    clustersWithHolds =
-        deployment.onlineClusters().stream()
-            .filter(cluster -> !cluster.holds().heldPartitions().isEmpty())
-            .collect(Collectors.toSet());
-    Stream.concat(previous.stream(), clustersWithHolds.stream())
-        .distinct()
-        .forEach(Cluster::broadcastHolds);
   }
 
   private void measureCapacity() {
@@ -537,7 +523,6 @@ final class ClusterReconciler implements ClusterRegistry {
   public void close() {
     closed = true;
     capacityTask.close();
-    holdRenewalTask.close();
     wakeupSignal.signal();
   }
 }

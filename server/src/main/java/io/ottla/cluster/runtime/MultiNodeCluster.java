@@ -1,7 +1,6 @@
 package io.ottla.cluster.runtime;
 
 import io.ottla.cluster.api.LeaderRetry;
-import io.ottla.cluster.api.PartitionHolds;
 import io.ottla.cluster.api.PartitionWaiters;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.append.Accumulator;
@@ -295,13 +294,6 @@ final class MultiNodeCluster implements ClusterMode {
         && view.cluster(cluster.id())
             .filter(entry -> entry.identity().dataGroupCount() >= brokerCount)
             .isPresent();
-  }
-
-  @Override
-  public void broadcastHolds(PartitionHolds holds) {
-    nodes
-        .peers()
-        .queryAll(new ClusterReconciler.HoldPartitions(cluster.id(), holds.heldPartitions()));
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.ottla.cluster.runtime;
 
-import io.ottla.cluster.api.PartitionHolds;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.append.Accumulator;
 import io.ottla.cluster.append.AccumulatorLimits;
@@ -160,9 +159,6 @@ final class SingleNodeCluster implements ClusterMode {
   public boolean hasFinishedSplit(int brokerCount) {
     return false;
   }
-
-  @Override
-  public void broadcastHolds(PartitionHolds holds) {}
 
   @Override
   public void beginClose() {}

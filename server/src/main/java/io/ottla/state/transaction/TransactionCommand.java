@@ -84,7 +84,7 @@ public sealed interface TransactionCommand {
       implements TransactionCommand {}
 
   /**
-   * Rejects all commits for the given duration, while a backup determines a consistent boundary. A
+   * Rejects all commits for the given duration, while a build of feature level 1 starts a backup. A
    * duration of 0 ends the pause.
    */
   @JsonTypeName("pause_commits")

@@ -14,17 +14,12 @@ import io.ottla.http.routing.Route;
 import io.ottla.http.wire.body.StreamingRequestBody;
 import io.ottla.http.wire.head.MediaType;
 import io.ottla.http.wire.response.Reply;
-import io.ottla.http.wire.response.StreamBody;
-import io.ottla.http.wire.response.StreamOutput;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.Services;
-import io.ottla.service.admin.backup.BackupCluster;
-import io.ottla.service.admin.backup.ClusterBackup;
 import io.ottla.service.admin.backup.RestoreBackup;
 import io.ottla.service.admin.backup.RestoreBackup.RestoreResult;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -36,10 +31,7 @@ import java.util.concurrent.TimeoutException;
 
 /** Backup and restore routes. Thread-safe. */
 public final class BackupRoutes {
-  private static final KnownFields BACKUP_FIELDS =
-      KnownFields.of(Set.of("topics", "max_bytes_per_second"));
-  private static final long MIN_BYTES_PER_SECOND = 1024;
-  private static final long DEFAULT_BYTES_PER_SECOND = 64L << 20;
+
   private static final KnownFields RESTORE_FIELDS =
       KnownFields.of(Set.of("cluster", "topics", "as", "commits", "queues"));
 
@@ -54,29 +46,11 @@ public final class BackupRoutes {
 
   public List<Route> routes() {
     return List.of(
-        Route.of("GET", "/cluster/{name}/backup", this::backup).requires(OPERATE),
         Route.of(
                 "POST",
                 "/restore",
                 Map.of(MediaType.BYTES, new Route.BodyHandler.Streaming(this::restore)))
             .requires(OPERATE));
-  }
-
-  /**
-   * {@code GET /cluster/{name}/backup}: streams a backup of a cluster, or of some of its topics.
-   */
-  private Reply backup(Request request)
-      throws InvalidJsonException, ProblemException, InterruptedException {
-    Fields fields = request.fields(BACKUP_FIELDS);
-    var backupRequest =
-        new BackupCluster.BackupRequest(
-            request.pathParameter(0),
-            parseTopics(fields),
-            fields
-                .longInteger("max_bytes_per_second", MIN_BYTES_PER_SECOND, Long.MAX_VALUE)
-                .orElse(DEFAULT_BYTES_PER_SECOND));
-    ClusterBackup backup = orProblem(services.backupCluster().open(backupRequest));
-    return Reply.archive(backup.fileName(), new BackupBody(backup));
   }
 
   record RestoredJson(
@@ -216,71 +190,6 @@ public final class BackupRoutes {
         return body.read(buffer, from, length);
       } catch (ProblemException e) {
         throw new BodyException(e.problem());
-      }
-    }
-  }
-
-  /** Streams a backup as a response body. */
-  private static final class BackupBody implements StreamBody {
-    private final ClusterBackup backup;
-    private boolean complete;
-
-    BackupBody(ClusterBackup backup) {
-      this.backup = backup;
-    }
-
-    @Override
-    public void writeTo(StreamOutput out) throws IOException, InterruptedException {
-      complete = backup.writeTo(new FlushingOutputStream(out));
-    }
-
-    @Override
-    public boolean isComplete() {
-      return complete;
-    }
-
-    @Override
-    public void end() {
-      backup.cancel();
-    }
-
-    @Override
-    public void close() {
-      backup.close();
-    }
-
-    /** Flushes after every chunk, to bound the memory buffered for a slow client. */
-    private static final class FlushingOutputStream extends OutputStream {
-      private static final int CHUNK_BYTES = 128 * 1024;
-
-      private final StreamOutput out;
-      private int bufferedBytes;
-
-      private FlushingOutputStream(StreamOutput out) {
-        this.out = out;
-      }
-
-      @Override
-      public void write(int oneByte) throws IOException {
-        write(new byte[] {(byte) oneByte}, 0, 1);
-      }
-
-      @Override
-      public void write(byte[] bytes, int from, int count) throws IOException {
-        for (int position = from; position < from + count; position += CHUNK_BYTES) {
-          int end = Math.min(position + CHUNK_BYTES, from + count);
-          out.write(bytes, position, end);
-          bufferedBytes += end - position;
-          if (bufferedBytes >= CHUNK_BYTES) {
-            flush();
-          }
-        }
-      }
-
-      @Override
-      public void flush() throws IOException {
-        out.flush();
-        bufferedBytes = 0;
       }
     }
   }

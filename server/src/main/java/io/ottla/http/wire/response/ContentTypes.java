@@ -7,7 +7,6 @@ public final class ContentTypes {
   static final String EVENT_STREAM = "text/event-stream";
   static final String PROBLEM = "application/problem+json";
   static final String PNG = "image/png";
-  static final String TAR = "application/x-tar";
 
   /** The media type of the OpenAPI specification (RFC 9512). */
   public static final String YAML = "application/yaml";

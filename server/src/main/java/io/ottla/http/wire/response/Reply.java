@@ -134,14 +134,6 @@ public sealed interface Reply {
     return new Streamed(ContentTypes.EVENT_STREAM, headers, body);
   }
 
-  /** Returns a streamed tar archive, to be downloaded under the given file name. */
-  static Streamed archive(String fileName, StreamBody body) {
-    return new Streamed(
-        ContentTypes.TAR,
-        Map.of("Content-Disposition", "attachment; filename=\"" + fileName + "\""),
-        body);
-  }
-
   /**
    * Returns a 304 response, meaning that the client's cached copy is current (RFC 9110, 15.4.5).
    */
