@@ -41,6 +41,7 @@ import picocli.CommandLine.ScopeType;
       ProducersBench.class,
       TransactBench.class,
       RestartBench.class,
+      BackupBench.class,
       WebhooksBench.class,
       NodesBench.class,
       KafkaComparisonBench.class

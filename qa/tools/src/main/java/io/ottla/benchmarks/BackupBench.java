@@ -1,0 +1,281 @@
+package io.ottla.benchmarks;
+
+import io.ottla.benchmarks.load.EventSource;
+import io.ottla.benchmarks.load.LoadLoop;
+import io.ottla.benchmarks.load.LoadResult;
+import io.ottla.benchmarks.load.Median;
+import io.ottla.benchmarks.load.PositiveCount;
+import io.ottla.benchmarks.load.RequestRing;
+import io.ottla.benchmarks.load.Scenario;
+import io.ottla.testkit.Api;
+import io.ottla.testkit.DirectoryTrees;
+import io.ottla.testkit.LoadPause;
+import io.ottla.testkit.LocalNodes;
+import io.ottla.testkit.ServerProcess;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import org.HdrHistogram.Histogram;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/**
+ * {@code ./ottla bench backup}: measures the cost of continuous backup. Two deployments, with and
+ * without a bucket, are loaded alternately, so that changes in machine speed affect both.
+ */
+@Command(
+    name = "backup",
+    description = "Measures the cost of continuous backup, the data at risk and the restore time.")
+final class BackupBench implements Callable<Integer> {
+  private static final String NAME = "bench";
+  private static final int PARTITIONS = 3;
+  private static final int VALUE_BYTES = 200;
+  private static final Duration TIMEOUT = Duration.ofMinutes(5);
+  private static final Duration WARM_UP = Duration.ofSeconds(1);
+  private static final Duration SAMPLE_INTERVAL = Duration.ofMillis(200);
+
+  @Option(names = "--three-nodes", description = "Use three local nodes instead of one server.")
+  private boolean usesThreeNodes;
+
+  @Option(
+      names = "--bucket",
+      paramLabel = "URL",
+      description =
+          "An empty S3 location. Default: a temporary directory, which also allows measuring an"
+              + " outage.")
+  private @Nullable String bucketUrl;
+
+  @Option(
+      names = "--scenario",
+      defaultValue = "single-64",
+      description = "The load, as for ./ottla bench. Default: ${DEFAULT-VALUE}.")
+  private Scenario scenario;
+
+  @Option(
+      names = "--rounds",
+      defaultValue = "3",
+      converter = PositiveCount.class,
+      description = "Rounds per comparison. Default: ${DEFAULT-VALUE}.")
+  private int rounds;
+
+  @Option(
+      names = "--seconds",
+      defaultValue = "10",
+      converter = PositiveCount.class,
+      description = "Time per round. Default: ${DEFAULT-VALUE}.")
+  private int seconds;
+
+  @Override
+  public Integer call() throws IOException, InterruptedException, ExecutionException {
+    Path directory =
+        Files.createTempDirectory(Files.createDirectories(Path.of("ottla-data")), "bench-bucket-")
+            .toAbsolutePath();
+    Path bucket = directory.resolve("bucket");
+    String bucketOption = "--bucket=" + Objects.requireNonNullElse(bucketUrl, bucket.toString());
+    try {
+      String endOffsets;
+      try (Servers baseline = new Servers();
+          Servers backedUp = new Servers(bucketOption)) {
+        for (Servers servers : List.of(baseline, backedUp)) {
+          servers.start();
+          servers.createTopic();
+        }
+        baseline.publish(rounds * seconds); // the other side warms up in the next step
+        measureDataAtRisk(backedUp);
+        compare("with a bucket", baseline, backedUp, true);
+        printBarrier(backedUp);
+        if (bucketUrl == null) {
+          Path unmounted = Files.move(bucket, directory.resolve("unmounted"));
+          Files.createFile(bucket);
+          compare("during an outage", baseline, backedUp, false);
+          Files.move(unmounted, bucket, StandardCopyOption.REPLACE_EXISTING);
+        }
+        measureIdle(backedUp);
+        endOffsets = backedUp.endOffsets();
+      }
+      return measureRestore(bucketOption, endOffsets) ? 0 : 1;
+    } finally {
+      DirectoryTrees.delete(directory);
+    }
+  }
+
+  /** Samples the age of the newest restore point, under continuous load. */
+  private void measureDataAtRisk(Servers servers)
+      throws IOException, InterruptedException, ExecutionException {
+    servers.backUp();
+    FutureTask<LoadResult> load = new FutureTask<>(() -> servers.publish(rounds * seconds));
+    Thread publisher = Thread.ofPlatform().daemon().start(load);
+    Histogram agesMs = new Histogram(3);
+    while (!publisher.join(SAMPLE_INTERVAL)) {
+      String newest =
+          servers
+              .api()
+              .get("/backup")
+              .expect(200)
+              .requiredAt("/clusters/0/newest_restore_point")
+              .asString();
+      agesMs.recordValue(Math.max(0, Instant.parse(newest).until(Instant.now()).toMillis()));
+    }
+    System.out.printf(
+        "data at risk       p50 %.1f s, p99 %.1f s, at %,.0f events/s%n",
+        agesMs.getValueAtPercentile(50) / 1e3,
+        agesMs.getValueAtPercentile(99) / 1e3,
+        load.get().eventsPerSecond());
+  }
+
+  private void compare(String label, Servers baseline, Servers backedUp, boolean isBucketAvailable)
+      throws IOException, InterruptedException {
+    List<Double> rates = new ArrayList<>();
+    List<Double> latencies = new ArrayList<>();
+    for (int round = 0; round < rounds; round++) {
+      LoadResult with = backedUp.publish(seconds);
+      if (isBucketAvailable) {
+        backedUp.backUp(); // so that no upload slows down the baseline
+      }
+      LoadResult without = baseline.publish(seconds);
+      rates.add(with.eventsPerSecond() / without.eventsPerSecond());
+      latencies.add(with.latencyMillis(99) / without.latencyMillis(99));
+    }
+    System.out.printf(
+        "%-18s %.2f of the publish rate (%.2f to %.2f), %.2f of the p99 latency%n",
+        label,
+        Median.of(rates),
+        Collections.min(rates),
+        Collections.max(rates),
+        Median.of(latencies));
+  }
+
+  /** Prints the mean, because a run has too few barriers for a percentile. */
+  private static void printBarrier(Servers servers) throws IOException, InterruptedException {
+    double count = servers.sumOfMetric("ottla_backup_barrier_seconds_count");
+    System.out.printf(
+        "barrier            %.2f ms on average, in %.0f restore points%n",
+        1e3 * servers.sumOfMetric("ottla_backup_barrier_seconds_sum") / count, count);
+  }
+
+  private void measureIdle(Servers servers) throws IOException, InterruptedException {
+    String metric = "ottla_bucket_requests_total";
+    servers.backUp();
+    LoadPause.pause(Duration.ofSeconds(seconds)); // for snapshots in progress
+    double before = servers.sumOfMetric(metric);
+    LoadPause.pause(Duration.ofSeconds((long) rounds * seconds));
+    System.out.printf(
+        "idle               %.0f requests in %d s%n",
+        servers.sumOfMetric(metric) - before, rounds * seconds);
+  }
+
+  private boolean measureRestore(String bucketOption, String expectedEndOffsets)
+      throws IOException, InterruptedException {
+    try (Servers servers = new Servers(bucketOption)) {
+      servers.start();
+      long startNanos = System.nanoTime();
+      servers.api().post("/restore", Api.object().put("drill", true)).expect(201);
+      System.out.printf(
+          "restore            %.1f s, downloading %,.0f MiB%n",
+          (System.nanoTime() - startNanos) / 1e9,
+          servers.sumOfMetric("ottla_bucket_transferred_bytes_total") / (1 << 20));
+      String endOffsets = servers.endOffsets();
+      if (!endOffsets.equals(expectedEndOffsets)) {
+        System.out.println("the end offsets are " + endOffsets + ", not " + expectedEndOffsets);
+        return false;
+      }
+      return true;
+    }
+  }
+
+  /** One deployment. Closing it kills its servers, and deletes their directories. */
+  private final class Servers implements AutoCloseable {
+    private final String[] arguments;
+    private final List<ServerProcess.Command> commands = new ArrayList<>();
+    private final List<ServerProcess> processes = new ArrayList<>();
+    private final List<Api> apis = new ArrayList<>();
+
+    Servers(String... arguments) {
+      this.arguments = arguments;
+    }
+
+    void start() throws IOException, InterruptedException {
+      while (commands.size() < (usesThreeNodes ? 3 : 1)) {
+        commands.add(ServerProcess.Command.inNewDirectory("bench-").withArguments(arguments));
+      }
+      if (usesThreeNodes) {
+        processes.addAll(LocalNodes.start(commands, TIMEOUT).all());
+      } else {
+        processes.add(ServerProcess.start(commands.getFirst(), TIMEOUT));
+        processes.getFirst().killAtExit();
+      }
+      processes.forEach(process -> apis.add(new Api(process.url(), TIMEOUT)));
+    }
+
+    Api api() {
+      return apis.getFirst();
+    }
+
+    void createTopic() throws IOException, InterruptedException {
+      api().post("/cluster", Api.object().put("name", NAME).put("num_brokers", 3)).expect(201);
+      var _ = BenchTopic.create(api(), NAME, NAME, PARTITIONS);
+    }
+
+    LoadResult publish(int durationSeconds) throws IOException {
+      URI url = api().url();
+      RequestRing requests =
+          RequestRing.of(
+              url, NAME, scenario.eventsPerRequest(), EventSource.random(VALUE_BYTES, 1, false));
+      LoadResult result =
+          new LoadLoop(new InetSocketAddress(url.getHost(), url.getPort()), requests, scenario)
+              .run(WARM_UP, Duration.ofSeconds(durationSeconds));
+      if (!result.errorCounts().isEmpty()) {
+        throw new IOException("publishes failed, by status: " + result.errorCounts());
+      }
+      return result;
+    }
+
+    void backUp() throws IOException, InterruptedException {
+      api().post("/cluster/" + NAME + "/backup", Api.object()).expect(200);
+    }
+
+    String endOffsets() throws IOException, InterruptedException {
+      return api()
+          .get("/topic/" + NAME)
+          .expect(200)
+          .required("partitions")
+          .valueStream()
+          .map(partition -> partition.required("end_offset"))
+          .toList()
+          .toString();
+    }
+
+    double sumOfMetric(String name) throws IOException, InterruptedException {
+      List<String> lines = new ArrayList<>();
+      for (Api node : apis) {
+        node.text("/metrics").lines().filter(line -> line.startsWith(name)).forEach(lines::add);
+      }
+      return lines.stream()
+          .map(line -> Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1)))
+          .reduce(Double::sum)
+          .orElseThrow(() -> new IOException("there is no metric " + name));
+    }
+
+    @Override
+    public void close() throws IOException {
+      apis.forEach(Api::close);
+      processes.forEach(ServerProcess::close);
+      for (ServerProcess.Command command : commands) {
+        DirectoryTrees.delete(command.workingDirectory());
+      }
+    }
+  }
+}
