@@ -107,6 +107,7 @@ class PackageDependenciesTest {
                   "directory",
                   "directory.layout",
                   "archive",
+                  "restore",
                   "placement",
                   "reassignment",
                   "membership",

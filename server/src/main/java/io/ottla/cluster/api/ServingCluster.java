@@ -22,6 +22,11 @@ public interface ServingCluster {
   /** Returns the cluster id. A cluster that is recreated under the same name gets a new id. */
   UUID id();
 
+  /** Returns the id that clients see, which a restore from the bucket preserves. */
+  default UUID publicId() {
+    return id();
+  }
+
   /** Returns the name of the cluster. */
   String name();
 

@@ -9,7 +9,7 @@ public final class DamagedArchiveException extends IOException {
 
   private final String key;
 
-  DamagedArchiveException(String key, String problem) {
+  public DamagedArchiveException(String key, String problem) {
     this(key, problem, null);
   }
 

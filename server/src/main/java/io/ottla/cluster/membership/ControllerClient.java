@@ -145,7 +145,7 @@ public final class ControllerClient {
    * Sets the {@link FeatureLevel} of a new deployment to the highest that all nodes support. Does
    * nothing if it is already set, if this node is not the controller, or if a node is unreachable.
    */
-  void initializeFeatureLevel() throws IOException, InterruptedException {
+  public void initializeFeatureLevel() throws IOException, InterruptedException {
     if (quorum.isController()
         && quorum.isInSync()
         && quorum.view().topology().featureLevel() == FeatureLevel.UNSET) {

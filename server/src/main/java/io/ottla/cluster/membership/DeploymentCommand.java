@@ -36,7 +36,7 @@ record DeploymentCommand(
         Optional<TopologyCommand> topologyCommand) {
   /** The kinds of commands. */
   enum CommandKind {
-    /** Adds a cluster, with a number that has never been used. */
+    /** Adds a cluster, with a number that has never been used unless the cluster is restored. */
     @JsonProperty("create")
     CREATE,
     /** Removes a cluster. */

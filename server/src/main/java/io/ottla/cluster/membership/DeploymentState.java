@@ -148,6 +148,14 @@ final class DeploymentState implements ReplicatedState {
       if (other.identity().name().equals(requested.name())) {
         return new Result("cluster " + requested.name() + " already exists", Optional.empty());
       }
+      if (requested.restore().isPresent() && other.identity().number() == requested.number()) {
+        return new Result(
+            "cluster " + other.identity().name() + " has the same number", Optional.empty());
+      }
+    }
+    if (requested.restore().isPresent()) {
+      // The number is part of the producer and consumer ids in the restored state.
+      return new Result("", Optional.of(requested));
     }
     int number = Math.max(requested.number(), view.nextClusterNumber());
     return new Result("", Optional.of(requested.withNumber(number)));

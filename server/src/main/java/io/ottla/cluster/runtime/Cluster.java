@@ -242,6 +242,7 @@ public final class Cluster implements ServingCluster {
    */
   void initializeIfNew() {
     if (view().identity().isEmpty()
+        && identity().restore().isEmpty()
         && network.group(0).leadership().isPresent()
         && dataGroups().stream()
             .allMatch(
@@ -379,6 +380,11 @@ public final class Cluster implements ServingCluster {
   @Override
   public UUID id() {
     return identity().clusterId();
+  }
+
+  @Override
+  public UUID publicId() {
+    return identity().backupId();
   }
 
   @Override

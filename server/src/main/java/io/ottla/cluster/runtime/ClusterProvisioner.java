@@ -15,6 +15,7 @@ import io.ottla.cluster.maintenance.Reconciler;
 import io.ottla.cluster.maintenance.ScrubThrottler;
 import io.ottla.cluster.membership.NodeAddress;
 import io.ottla.cluster.placement.NodeCapacity;
+import io.ottla.cluster.restore.RestoreStaging;
 import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.DiskSpace;
@@ -23,12 +24,12 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
+import io.ottla.storage.bucket.BucketSettings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -78,6 +79,7 @@ final class ClusterProvisioner {
   private final IdleCache<Integer> maxBrokersForState =
       new IdleCache<>(idleTracker::isIdle, Duration.ZERO, IdleTracker.MAX_SLEEP);
   private final DeploymentMode mode;
+  private final RestoreStaging restoreStaging;
 
   private ClusterProvisioner(
       Deployment.Config config,
@@ -94,6 +96,12 @@ final class ClusterProvisioner {
     this.directories = directories;
     this.files = files;
     this.deploymentFiles = deploymentFiles;
+    this.restoreStaging =
+        new RestoreStaging(
+            disk,
+            config.reserve(),
+            directories.dataDirectories(),
+            config.settings().bucket().map(BucketSettings::bucket));
   }
 
   static ClusterProvisioner open(
@@ -103,6 +111,10 @@ final class ClusterProvisioner {
     DeploymentFiles deploymentFiles =
         DeploymentFiles.open(config.disk(), directories.dataDirectories(), files);
     return new ClusterProvisioner(config, directories, files, deploymentFiles, mode);
+  }
+
+  RestoreStaging restoreStaging() {
+    return restoreStaging;
   }
 
   DeploymentFiles deploymentFiles() {
@@ -312,17 +324,32 @@ final class ClusterProvisioner {
     if (error.isPresent()) {
       throw new IOException(error.get().detail());
     }
+    Cluster cluster = buildNew(identity, kafkaPort);
+    createDirectories(cluster, isInitiallyLocal, isDataLost);
+    return cluster;
+  }
+
+  /** Removes the remains of an earlier attempt, and reserves the cluster's number. */
+  private Cluster buildNew(ClusterIdentity identity, int kafkaPort) throws IOException {
     for (Path directory : directories.clusterDirectories(identity.logDirectory())) {
       disk.deleteTree(directory);
     }
     if (identity.number() >= deploymentFiles.nextClusterNumber()) {
       deploymentFiles.reserveClusterNumber(identity.number());
     }
-    Cluster cluster = build(identity, openStorage(ClusterFile.creating(identity, kafkaPort)));
+    return build(identity, openStorage(ClusterFile.creating(identity, kafkaPort)));
+  }
+
+  private void createDirectories(Cluster cluster, IntPredicate isLocal, boolean isDataLost)
+      throws IOException {
     cluster.brokerDirectories().markCreating();
-    deploymentFiles.add(identity.logDirectory());
-    cluster.brokerDirectories().create(isInitiallyLocal, isDataLost);
-    return cluster;
+    deploymentFiles.add(cluster.identity().logDirectory());
+    boolean isRestored = cluster.identity().restore().isPresent();
+    if (isRestored && !isDataLost) {
+      restoreStaging.install(cluster.identity(), isLocal);
+    }
+    // A restored broker never starts as an empty voter: without its files, it is rebuilt.
+    cluster.brokerDirectories().create(isLocal, isDataLost || isRestored);
   }
 
   /**
@@ -330,17 +357,8 @@ final class ClusterProvisioner {
    *
    * @param kafkaPort the Kafka port setting, as defined by {@link KafkaPorts}
    */
-  ServiceResult<Cluster> create(Deployment.ClusterSpec spec, int kafkaPort) throws IOException {
-    Optional<ServiceError> error = validateDirectory(spec.logDirectory());
-    if (error.isPresent()) {
-      return ServiceResult.rejected(error.get());
-    }
-    for (Path directory : directories.clusterDirectories(spec.logDirectory())) {
-      disk.deleteTree(directory);
-    }
-    ClusterIdentity identity = newIdentity(spec, Collections.nCopies(spec.brokers(), 1));
-    deploymentFiles.reserveClusterNumber(identity.number());
-    Cluster cluster = build(identity, openStorage(ClusterFile.creating(identity, kafkaPort)));
+  ServiceResult<Cluster> create(ClusterIdentity identity, int kafkaPort) throws IOException {
+    Cluster cluster = buildNew(identity, kafkaPort);
     try {
       Optional<ServiceError> startError = initializeAndStart(cluster);
       if (startError.isPresent()) {
@@ -355,9 +373,31 @@ final class ClusterProvisioner {
     LOG.info(
         "cluster created: cluster={} brokers={} directory={}",
         identity.name(),
-        spec.brokers(),
+        identity.brokers().size(),
         identity.logDirectory());
     return ServiceResult.ok(cluster);
+  }
+
+  /** Returns an error if a single server has no memory for another cluster besides these. */
+  Optional<ServiceError> checkCapacity(Deployment.ClusterSpec spec, List<Cluster> clusters) {
+    Optional<ServiceError> memoryError = stateBudget.checkNewCluster(spec.brokers());
+    if (memoryError.isPresent()) {
+      return memoryError;
+    }
+    int replicas = ClusterLayout.replicaCount(spec.brokers());
+    for (Cluster cluster : clusters) {
+      replicas += ClusterLayout.replicaCount(cluster.brokers().size());
+    }
+    if (replicas > config.settings().maxGroupReplicas()) {
+      return Optional.of(
+          ServiceError.of(
+              ErrorCode.TOO_MANY_CLUSTERS,
+              "this process has capacity for "
+                  + config.settings().maxGroupReplicas()
+                  + " group replicas; with this cluster there would be "
+                  + replicas));
+    }
+    return Optional.empty();
   }
 
   /** Returns an error if a new cluster cannot use this log directory on this node. */
@@ -379,9 +419,7 @@ final class ClusterProvisioner {
   }
 
   private Optional<ServiceError> initializeAndStart(Cluster cluster) throws IOException {
-    cluster.brokerDirectories().markCreating();
-    deploymentFiles.add(cluster.identity().logDirectory());
-    cluster.brokerDirectories().create(_ -> true, false);
+    createDirectories(cluster, _ -> true, false);
     cluster.start();
     if (awaitReady(cluster, () -> true)) {
       cluster.brokerDirectories().markReady();

@@ -247,30 +247,29 @@ final class ClusterReconciler implements ClusterRegistry {
         : ServiceResult.rejected(ErrorCode.NOT_READY, "this node has not opened all clusters yet");
   }
 
+  /** Chooses the least loaded nodes. */
+  @Override
+  public ServiceResult<List<Integer>> place(int brokerCount) {
+    Optional<List<Integer>> assignedNodes = nodes.controllerClient().placeNewCluster(brokerCount);
+    if (assignedNodes.isEmpty()) {
+      return ServiceResult.rejected(
+          ErrorCode.TOO_MANY_CLUSTERS,
+          "the nodes do not have enough memory for %d more brokers: add nodes, or increase --memory"
+              .formatted(brokerCount));
+    }
+    return ServiceResult.ok(assignedNodes.get());
+  }
+
   /**
-   * Creates a cluster on the least loaded nodes. Requires the provisioning lock. Once the creation
-   * is committed, it completes even if this node fails, under the next leader.
+   * Creates a cluster. Requires the provisioning lock. Once the creation is committed, it completes
+   * even if this node fails, under the next leader.
    *
    * @param kafkaPort the Kafka port setting, as defined by {@link KafkaPorts}
    */
   @Override
-  public ServiceResult<Cluster> create(Deployment.ClusterSpec spec, int kafkaPort)
-      throws IOException {
-    Optional<ServiceError> error = provisioner.validateDirectory(spec.logDirectory());
-    if (error.isPresent()) {
-      return ServiceResult.rejected(error.get());
-    }
-    Optional<List<Integer>> assignedNodes =
-        nodes.controllerClient().placeNewCluster(spec.brokers());
-    if (assignedNodes.isEmpty()) {
-      return ServiceResult.rejected(
-          ErrorCode.TOO_MANY_CLUSTERS,
-          ("the nodes do not have enough memory for %d more brokers: add nodes, or increase"
-                  + " --memory")
-              .formatted(spec.brokers()));
-    }
-    ClusterIdentity identity = provisioner.newIdentity(spec, assignedNodes.get());
-    return commit(() -> nodes.controllerClient().create(identity, kafkaPort, assignedNodes.get()))
+  public ServiceResult<Cluster> create(
+      ClusterIdentity identity, List<Integer> assignedNodes, int kafkaPort) {
+    return commit(() -> nodes.controllerClient().create(identity, kafkaPort, assignedNodes))
         .then(_ -> awaitReady(identity));
   }
 

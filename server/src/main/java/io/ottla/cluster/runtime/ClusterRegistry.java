@@ -2,7 +2,9 @@ package io.ottla.cluster.runtime;
 
 import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.state.metadata.ClusterIdentity;
 import java.io.IOException;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -20,8 +22,12 @@ interface ClusterRegistry {
   /** Implements {@link Deployment#raiseFeatureLevel}. Requires the provisioning lock. */
   ServiceResult<Done> raiseFeatureLevel(int level) throws IOException;
 
-  /** Creates a cluster and adds it to the deployment. */
-  ServiceResult<Cluster> create(Deployment.ClusterSpec spec, int kafkaPort) throws IOException;
+  /** Chooses the node of each broker of a new cluster, in the order of the broker ids. */
+  ServiceResult<List<Integer>> place(int brokerCount);
+
+  /** Creates a cluster with this identity on these nodes, and adds it to the deployment. */
+  ServiceResult<Cluster> create(
+      ClusterIdentity identity, List<Integer> assignedNodes, int kafkaPort) throws IOException;
 
   /** Replicates a change of the Kafka ports. The caller then applies it locally. */
   ServiceResult<Done> setKafkaPort(Cluster cluster, int kafkaPort);

@@ -234,6 +234,18 @@ public final class DefaultCluster {
                 isRetired ? replaceRetired(provisional, spec) : deployment.provision(spec));
   }
 
+  /**
+   * Deletes the provisional cluster, unless a client has just made it permanent. Requires the
+   * provisioning lock.
+   */
+  ServiceResult<Done> removeIfProvisional() {
+    return findReplaceable()
+        .map(provisional -> setPhase(provisional, ClusterPhase.RETIRED))
+        .orElse(ServiceResult.ok(false))
+        .then(
+            isRetired -> isRetired ? deployment.deleteCluster(NAME) : ServiceResult.ok(Done.DONE));
+  }
+
   private static boolean matches(Cluster cluster, Deployment.ClusterSpec spec) {
     ClusterIdentity identity = cluster.identity();
     return spec.name().equals(identity.name())

@@ -6,7 +6,6 @@ import io.ottla.cluster.api.TopicResolver;
 import io.ottla.cluster.directory.identity.DeploymentFiles;
 import io.ottla.cluster.directory.identity.NodeFile;
 import io.ottla.cluster.directory.identity.NodeFiles;
-import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.directory.layout.DeploymentLock;
 import io.ottla.cluster.directory.layout.LogDirectories;
 import io.ottla.cluster.directory.space.DiskReserve;
@@ -22,6 +21,7 @@ import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.Topic;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -58,6 +58,7 @@ public final class Deployment implements TopicResolver, AutoCloseable {
   private final DeploymentMode mode;
   private final ClusterRegistry registry;
   private final DefaultCluster defaultCluster;
+  private final ClusterRestorer restorer;
   private volatile List<Integer> bootstrapPorts = List.of();
   private volatile List<Cluster> clusters = List.of();
   private volatile List<OfflineCluster> offlineClusters = List.of();
@@ -73,6 +74,7 @@ public final class Deployment implements TopicResolver, AutoCloseable {
     this.config = config;
     this.mode = mode;
     this.registry = mode.newRegistry(provisioner, this);
+    this.restorer = new ClusterRestorer(this, config, provisioner.restoreStaging());
     this.defaultCluster =
         new DefaultCluster(
             this, provisioner.deploymentFiles(), provisioner.stateBudget(), config.isDev());
@@ -186,6 +188,7 @@ public final class Deployment implements TopicResolver, AutoCloseable {
           ClusterProvisioner.open(config, new LogDirectories(realPaths), mode);
       Deployment deployment = new Deployment(directoryLock, provisioner, config, mode);
       ExistingClusters existing = provisioner.openExisting();
+      provisioner.restoreStaging().start(mode.peers());
       deployment.offlineClusters = existing.offlineClusters();
       for (Cluster cluster : existing.clusters()) {
         cluster.start();
@@ -284,16 +287,41 @@ public final class Deployment implements TopicResolver, AutoCloseable {
 
   /** Adds a cluster, unless it conflicts with the existing ones. Requires the provisioning lock. */
   ServiceResult<Cluster> provision(ClusterSpec spec) {
-    Optional<ServiceError> conflict = validate(spec);
-    if (conflict.isPresent()) {
-      return ServiceResult.rejected(conflict.get());
-    }
-    PortAllocator ports = mode.portAllocator(snapshot(), spec.name(), spec.brokers());
+    return restorer
+        .checkNotRunning()
+        .then(_ -> place(spec))
+        .then(nodes -> register(provisioner.newIdentity(spec, nodes), nodes, spec.kafkaPort()));
+  }
+
+  /** Checks a new cluster for conflicts, and chooses its nodes. Requires the provisioning lock. */
+  ServiceResult<List<Integer>> place(ClusterSpec spec) {
     try {
-      return registry.create(spec, spec.kafkaPort().orElseGet(ports::defaultSetting));
+      Optional<ServiceError> error = validate(spec);
+      if (error.isEmpty()) {
+        error = provisioner.validateDirectory(spec.logDirectory());
+      }
+      return error.isPresent()
+          ? ServiceResult.rejected(error.get())
+          : registry.place(spec.brokers());
     } catch (IOException e) {
       throw new UncheckedIOException("failed to create cluster " + spec.name(), e);
     }
+  }
+
+  /** Creates a cluster that has been placed. Requires the provisioning lock. */
+  ServiceResult<Cluster> register(
+      ClusterIdentity identity, List<Integer> nodes, OptionalInt kafkaPort) {
+    PortAllocator ports = mode.portAllocator(snapshot(), identity.name(), nodes.size());
+    try {
+      return registry.create(identity, nodes, kafkaPort.orElseGet(ports::defaultSetting));
+    } catch (IOException e) {
+      throw new UncheckedIOException("failed to create cluster " + identity.name(), e);
+    }
+  }
+
+  /** Returns the creator of clusters from backups. */
+  public ClusterRestorer restorer() {
+    return restorer;
   }
 
   /** Returns the creator of the default cluster. */
@@ -320,9 +348,14 @@ public final class Deployment implements TopicResolver, AutoCloseable {
    * Runs the action under the provisioning lock if no cluster exists. Otherwise returns success.
    */
   ServiceResult<Done> ifNoCluster(Supplier<ServiceResult<Done>> action) {
+    return underProvisioningLock(() -> hasNoCluster() ? action.get() : ServiceResult.ok(Done.DONE));
+  }
+
+  /** Like {@link #withProvisioningLock}, for an action with a result. */
+  <T> T underProvisioningLock(Supplier<T> action) {
     provisioningLock.lock();
     try {
-      return hasNoCluster() ? action.get() : ServiceResult.ok(Done.DONE);
+      return action.get();
     } finally {
       provisioningLock.unlock();
     }
@@ -411,28 +444,9 @@ public final class Deployment implements TopicResolver, AutoCloseable {
       return sameName.map(ClusterList::offlineError);
     }
     Optional<ServiceError> directoryError = snapshot().checkDirectoryUnused(spec.logDirectory());
-    return directoryError.isPresent() || mode.placesCells() ? directoryError : checkCapacity(spec);
-  }
-
-  private Optional<ServiceError> checkCapacity(ClusterSpec spec) {
-    Optional<ServiceError> memoryError = provisioner.stateBudget().checkNewCluster(spec.brokers());
-    if (memoryError.isPresent()) {
-      return memoryError;
-    }
-    int replicas = ClusterLayout.replicaCount(spec.brokers());
-    for (Cluster cluster : clusters) {
-      replicas += ClusterLayout.replicaCount(cluster.brokers().size());
-    }
-    if (replicas > config.settings().maxGroupReplicas()) {
-      return Optional.of(
-          ServiceError.of(
-              ErrorCode.TOO_MANY_CLUSTERS,
-              "this process has capacity for "
-                  + config.settings().maxGroupReplicas()
-                  + " group replicas; with this cluster there would be "
-                  + replicas));
-    }
-    return Optional.empty();
+    return directoryError.isPresent() || mode.placesCells()
+        ? directoryError
+        : provisioner.checkCapacity(spec, clusters);
   }
 
   /**
@@ -664,6 +678,7 @@ public final class Deployment implements TopicResolver, AutoCloseable {
   @Override
   public void close() throws IOException {
     registry.close();
+    provisioner.restoreStaging().close();
     List<Thread> closeThreads = new ArrayList<>();
     for (Cluster cluster : clusters) {
       closeThreads.add(Thread.ofPlatform().name("close-" + cluster.name()).start(cluster::close));

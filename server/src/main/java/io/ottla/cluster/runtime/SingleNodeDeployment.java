@@ -11,6 +11,7 @@ import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.ClusterIdentity;
 import java.io.IOException;
 import java.time.InstantSource;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -108,10 +109,15 @@ final class SingleNodeDeployment implements DeploymentMode {
     }
 
     @Override
-    public ServiceResult<Cluster> create(Deployment.ClusterSpec spec, int kafkaPort)
-        throws IOException {
+    public ServiceResult<List<Integer>> place(int brokerCount) {
+      return ServiceResult.ok(Collections.nCopies(brokerCount, 1));
+    }
+
+    @Override
+    public ServiceResult<Cluster> create(
+        ClusterIdentity identity, List<Integer> assignedNodes, int kafkaPort) throws IOException {
       return provisioner
-          .create(spec, kafkaPort)
+          .create(identity, kafkaPort)
           .then(
               cluster -> {
                 onCreated.accept(cluster);

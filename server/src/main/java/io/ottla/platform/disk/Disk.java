@@ -62,12 +62,16 @@ public interface Disk {
    * @param link the new path, which must not exist
    */
   default void link(Path existing, Path link) throws IOException {
-    if (tryHardLink(existing, link)) {
-      return;
+    if (!tryHardLink(existing, link)) {
+      copy(existing, link);
     }
+  }
+
+  /** Copies a file to a path that must not exist, and fsyncs the copy. */
+  default void copy(Path existing, Path copy) throws IOException {
     try (DiskFile from = open(existing, OpenMode.READ);
-        DiskFile to = open(link, OpenMode.CREATE)) {
-      ByteBuffer chunk = ByteBuffer.allocate(1 << 20);
+        DiskFile to = open(copy, OpenMode.CREATE)) {
+      ByteBuffer chunk = ByteBuffer.allocate(Math.clamp(sizeBytes(existing), 1 << 12, 1 << 20));
       for (long position = 0; from.read(chunk.clear(), position) > 0; position += chunk.limit()) {
         to.write(chunk.flip(), position);
       }

@@ -95,6 +95,8 @@ public enum ErrorCode {
   BACKUP_NOT_FOUND(Category.NOT_FOUND, false),
   /** Another server writes the cluster's backup. */
   BACKUP_FENCED(Category.CONFLICT, false),
+  /** A backup has a format that is too new, or the local disk failed during its replay. */
+  RESTORE_FAILED(Category.CONFLICT, false),
   NOT_READY(Category.UNAVAILABLE, true);
 
   /** The classes of errors, for protocols that have a status as well as an error code. */

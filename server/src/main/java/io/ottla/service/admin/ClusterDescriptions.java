@@ -47,7 +47,7 @@ public final class ClusterDescriptions {
     ClusterIdentity identity = cluster.identity();
     int brokerCount = identity.brokers().size();
     return new ClusterDescription(
-        identity.clusterId(),
+        identity.backupId(),
         identity.name(),
         ClusterLayout.replicationFactor(brokerCount),
         ClusterLayout.toleratedFailures(brokerCount),

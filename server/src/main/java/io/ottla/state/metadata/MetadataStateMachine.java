@@ -108,6 +108,14 @@ public final class MetadataStateMachine implements ReplicatedState {
         .withAppliedIndex(next.index());
   }
 
+  /**
+   * Gives the state of a replayed backup to a new, permanent cluster. Must not be called on a
+   * replica that takes part in Raft.
+   */
+  public void adoptIdentity(ClusterIdentity identity) {
+    publish(view.with(identity).with(ClusterPhase.PERMANENT));
+  }
+
   private void publish(ClusterView newView) {
     view = newView;
     onChange.accept(newView);

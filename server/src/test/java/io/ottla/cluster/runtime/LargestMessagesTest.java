@@ -98,6 +98,9 @@ class LargestMessagesTest {
         MessageShape.of(NODES, ClusterIdentity.MAX_BROKERS, 3).withText(1024),
         "fetch_deployment_view submit_deployment_command fence_quorum bootstrap_voter");
     add(MessageShape.of(NODES), "inspect_quorum");
+    add(
+        MessageShape.of(ClusterIdentity.MAX_BROKERS).withText(1024),
+        "stage_restore cancel_restore");
     // The pools for metadata are a ninth of the heap. A cached entry has at most 4 KiB.
     add(MessageShape.of(256).withText(4096).withBuffers(HEAP_BYTES / 9), "metadata_changes");
 

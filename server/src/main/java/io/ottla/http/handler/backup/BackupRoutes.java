@@ -4,6 +4,7 @@ import static io.ottla.http.routing.RequestHandler.orProblem;
 import static io.ottla.security.authorization.Action.OPERATE;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.ottla.cluster.restore.RestoreProgress;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.KnownFields;
@@ -12,22 +13,16 @@ import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.body.StreamingRequestBody;
-import io.ottla.http.wire.head.MediaType;
 import io.ottla.http.wire.response.Reply;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.Services;
+import io.ottla.service.admin.backup.BackupSelector;
 import io.ottla.service.admin.backup.RestoreBackup;
 import io.ottla.service.admin.backup.RestoreBackup.RestoreResult;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 
 /** Backup and restore routes. Thread-safe. */
 public final class BackupRoutes {
@@ -45,28 +40,22 @@ public final class BackupRoutes {
   }
 
   public List<Route> routes() {
-    return List.of(
-        Route.of(
-                "POST",
-                "/restore",
-                Map.of(MediaType.BYTES, new Route.BodyHandler.Streaming(this::restore)))
-            .requires(OPERATE));
+    return List.of(Route.of("POST", "/restore", this::restore).requires(OPERATE));
   }
 
   record RestoredJson(
       String cluster,
       List<String> topics,
       long groups,
-      List<String> leftOut,
       @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> continuedQueues,
       @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> replayedQueues,
       @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> missingQueues,
       @JsonInclude(JsonInclude.Include.NON_DEFAULT) long scheduledEvents) {}
 
   /** {@code POST /restore}: restores topics from a backup that is streamed in the request body. */
-  private Reply restore(Request request, StreamingRequestBody body)
+  private Reply restore(Request request)
       throws InvalidJsonException, ProblemException, InterruptedException {
-    Fields fields = request.queryFields(RESTORE_FIELDS);
+    Fields fields = request.fields(RESTORE_FIELDS);
     var restoreRequest =
         new RestoreBackup.RestoreRequest(
             fields.text("cluster"),
@@ -74,16 +63,16 @@ public final class BackupRoutes {
             fields.text("as"),
             fields.bool("commits"),
             parseReplaysQueues(fields));
-    CompletableFuture<ServiceResult<RestoreResult>> future = new CompletableFuture<>();
-    body.readAsync(() -> runRestore(restoreRequest, body, future));
-    RestoreResult restored = orProblem(awaitRestore(future, body));
+    var newest = new BackupSelector(Optional.empty(), Optional.empty(), Optional.empty());
+    RestoreResult restored =
+        orProblem(
+            services.restoreBackup().restoreTopics(newest, restoreRequest, RestoreProgress.NONE));
     return Reply.json(
         201,
         new RestoredJson(
             restored.cluster(),
             restored.topics(),
             restored.groups(),
-            restored.skippedTopics(),
             restoreRequest.replaysQueues() ? List.of() : restored.existingQueues(),
             restoreRequest.replaysQueues() ? restored.existingQueues() : List.of(),
             restored.missingQueues(),
@@ -96,45 +85,6 @@ public final class BackupRoutes {
       case "replay" -> true;
       default -> throw fields.invalid("queues", "must be continue or replay");
     };
-  }
-
-  private void runRestore(
-      RestoreBackup.RestoreRequest restoreRequest,
-      StreamingRequestBody body,
-      CompletableFuture<ServiceResult<RestoreResult>> future) {
-    try {
-      future.complete(services.restoreBackup().restore(restoreRequest, new BodyInputStream(body)));
-    } catch (IOException | RuntimeException | Error e) {
-      future.completeExceptionally(e);
-    }
-  }
-
-  private static ServiceResult<RestoreResult> awaitRestore(
-      CompletableFuture<ServiceResult<RestoreResult>> future, StreamingRequestBody body)
-      throws ProblemException, InterruptedException {
-    try {
-      while (true) {
-        try {
-          return future.get(CHECK_INTERVAL_MS, TimeUnit.MILLISECONDS);
-        } catch (TimeoutException e) {
-          if (body.isServerStopping()) {
-            throw new ProblemException(Problem.STOPPING);
-          }
-          if (body.isIdleTimedOut() && !body.isComplete()) {
-            throw new ProblemException(
-                Problem.of(
-                    408, "request_timeout", "Timed out waiting for more of the request body."));
-          }
-        }
-      }
-    } catch (ExecutionException e) {
-      if (e.getCause() instanceof BodyInputStream.BodyException bodyFailure) {
-        throw new ProblemException(bodyFailure.problem());
-      }
-      throw new IllegalStateException("restore failed", e.getCause());
-    } finally {
-      body.abandon();
-    }
   }
 
   /** Parses the comma-separated {@code topics} field. Returns an empty list if it is absent. */

@@ -19,7 +19,7 @@ final class DescribeCluster implements Handler<DescribeClusterRequestData> {
     var cluster = call.broker().cluster();
     var response =
         new DescribeClusterResponseData()
-            .setClusterId(Brokers.formatId(cluster.id()))
+            .setClusterId(Brokers.formatId(cluster.publicId()))
             .setEndpointType(call.body().endpointType());
     if (call.body().endpointType() != BROKER_ENDPOINT_TYPE) {
       return new Response.Ready(

@@ -101,7 +101,7 @@ final class Metadata implements Handler<MetadataRequestData> {
     Brokers brokers = Brokers.of(call.broker());
     var response =
         new MetadataResponseData()
-            .setClusterId(Brokers.formatId(cluster.id()))
+            .setClusterId(Brokers.formatId(cluster.publicId()))
             .setControllerId(brokers.controllerId());
     brokers
         .listed()

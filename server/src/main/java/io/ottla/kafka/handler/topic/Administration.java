@@ -69,7 +69,7 @@ public final class Administration {
 
   /** Describes the listener's cluster, or returns an error if the principal has no access to it. */
   static ServiceResult<ClusterDescription> describeCluster(Call<?> call) {
-    UUID id = call.broker().cluster().id();
+    UUID id = call.broker().cluster().publicId();
     return call.services().describeClusters(call.permissions()).describeAll().stream()
         .filter(cluster -> cluster.clusterId().equals(id))
         .findAny()

@@ -1,5 +1,7 @@
 package io.ottla.service.admin.backup;
 
+import io.ottla.cluster.restore.ReplayedCluster;
+import io.ottla.cluster.restore.RestoreRejectedException;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
@@ -7,9 +9,9 @@ import io.ottla.service.coordinator.CrossCoordinatorRequests.RestoredCommit;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.state.group.GroupRequest.OffsetToCommit;
 import io.ottla.state.group.decision.LogBounds;
+import io.ottla.state.group.model.CommittedOffset;
+import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.TopicPartition;
-import io.ottla.storage.archive.GroupCommits;
-import io.ottla.storage.archive.GroupCommits.BackedUpCommit;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -18,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
@@ -28,63 +31,60 @@ import java.util.concurrent.Executor;
  */
 final class OffsetRestorer {
   private static final int MAX_IN_FLIGHT = 256;
+  private static final int MAX_OFFSETS_PER_COMMIT = 1000;
   private static final Executor EXECUTOR = task -> Thread.ofVirtual().name("restore").start(task);
 
   private final Cluster cluster;
   private final GroupCoordinators coordinators;
 
-  /** The restored partitions, by topic name in the backup and partition index. */
-  private final Map<String, Map<Integer, RestoredPartition>> partitions = new HashMap<>();
+  /** The restored topics, by their id in the backup. */
+  private final Map<UUID, RestorePlan.TopicCopy> topics = new HashMap<>();
 
-  private final Map<TopicPartition, LogBounds.Bounds> bounds = new HashMap<>();
   private final Queue<CompletableFuture<ServiceResult<?>>> inFlight = new ArrayDeque<>();
   private final Set<String> groups = new HashSet<>();
 
-  private record RestoredPartition(TopicPartition partition, String topic) {}
-
-  OffsetRestorer(Cluster cluster, GroupCoordinators coordinators) {
+  OffsetRestorer(Cluster cluster, GroupCoordinators coordinators, RestorePlan plan) {
     this.cluster = cluster;
     this.coordinators = coordinators;
+    plan.topics().forEach(copy -> topics.put(copy.source().id(), copy));
   }
 
   /**
-   * Registers a partition whose committed offsets are to be restored.
-   *
-   * @param nameInBackup the topic's name in the backup
-   * @param topic the topic's name after the restore
+   * Starts committing a group's offsets for the restored topics. Blocks if too many commits are in
+   * flight.
    */
-  void addPartition(
-      String nameInBackup, String topic, TopicPartition partition, LogBounds.Bounds offsets) {
-    partitions
-        .computeIfAbsent(nameInBackup, _ -> new HashMap<>())
-        .put(partition.partition(), new RestoredPartition(partition, topic));
-    bounds.put(partition, offsets);
-  }
-
-  /**
-   * Starts committing a group's offsets for the registered partitions. Blocks if too many commits
-   * are in flight.
-   */
-  void commitAsync(GroupCommits group) throws RestoreRejectedException {
+  void commitAsync(Group group, ReplayedCluster backup) throws RestoreRejectedException {
     List<RestoredCommit> commits = new ArrayList<>();
-    for (BackedUpCommit commit : group.offsets()) {
-      RestoredPartition restored =
-          partitions.getOrDefault(commit.topic(), Map.of()).get(commit.partition());
-      if (restored != null) {
+    for (Map.Entry<TopicPartition, CommittedOffset> entry : group.offsets().entrySet()) {
+      RestorePlan.TopicCopy copy = topics.get(entry.getKey().topicId());
+      int partition = entry.getKey().partition();
+      CommittedOffset committed = entry.getValue();
+      if (copy != null && copy.source().hasPartition(partition) && committed.offset() >= 0) {
+        LogBounds.Bounds range = copy.ranges().get(partition);
+        long offset =
+            Math.min(backup.validatedOffset(entry.getKey(), committed), range.endOffset());
         commits.add(
             new RestoredCommit(
-                restored.partition(),
-                new OffsetToCommit(restored.topic(), commit.offset(), commit.metadata()),
-                bounds.get(restored.partition())));
+                new TopicPartition(copy.target().id(), partition),
+                new OffsetToCommit(copy.target().name(), offset, committed.metadata()),
+                range));
+      }
+      if (commits.size() == MAX_OFFSETS_PER_COMMIT) {
+        submit(group.name(), commits);
+        commits = new ArrayList<>();
       }
     }
+    submit(group.name(), commits);
+  }
+
+  private void submit(String group, List<RestoredCommit> commits) throws RestoreRejectedException {
     if (commits.isEmpty()) {
       return;
     }
-    groups.add(group.group());
+    groups.add(group);
     inFlight.add(
         CompletableFuture.supplyAsync(
-            () -> coordinators.crossCoordinatorRequests().restore(cluster, group.group(), commits),
+            () -> coordinators.crossCoordinatorRequests().restore(cluster, group, commits),
             EXECUTOR));
     if (inFlight.size() >= MAX_IN_FLIGHT) {
       await(inFlight.remove());

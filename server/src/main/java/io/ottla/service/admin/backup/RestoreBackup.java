@@ -1,23 +1,39 @@
 package io.ottla.service.admin.backup;
 
+import static io.ottla.cluster.restore.RestoreRejectedException.valueOrThrow;
+
+import io.ottla.cluster.restore.ReplayedCluster;
+import io.ottla.cluster.restore.RestorePointSummary;
+import io.ottla.cluster.restore.RestoreProgress;
+import io.ottla.cluster.restore.RestoreRejectedException;
+import io.ottla.cluster.restore.SelectedBackup;
+import io.ottla.cluster.runtime.Cluster;
+import io.ottla.cluster.runtime.ClusterRestorer;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.admin.Clusters;
 import io.ottla.service.coordinator.GroupCoordinators;
-import io.ottla.storage.archive.BackupManifest;
-import io.ottla.storage.archive.BackupReader;
-import io.ottla.storage.archive.DamagedBackupException;
-import java.io.IOException;
-import java.io.InputStream;
+import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.state.metadata.ClusterPhase;
+import io.ottla.state.metadata.Topic;
+import io.ottla.storage.bucket.BucketUrl;
+import io.ottla.storage.bucket.ObjectStore;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.OptionalInt;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Restores topics from a backup. The topics become visible atomically, after the entire backup has
- * been verified. Only one restore runs at a time. Thread-safe.
+ * Restores a cluster, or some of its topics, from a backup. Runs on the controller, one restore at
+ * a time. Thread-safe.
  */
 public final class RestoreBackup {
+  private static final Duration SUBMIT_TIMEOUT = Duration.ofSeconds(30);
+
   private final Deployment deployment;
   private final GroupCoordinators coordinators;
   private final AtomicBoolean running = new AtomicBoolean();
@@ -28,7 +44,7 @@ public final class RestoreBackup {
   }
 
   /**
-   * A request to restore a backup.
+   * A request to restore topics.
    *
    * @param cluster the target cluster, which is created if it does not exist; defaults to the
    *     cluster named in the backup
@@ -63,12 +79,10 @@ public final class RestoreBackup {
   }
 
   /**
-   * The result of a restore.
+   * The result of a restore of topics.
    *
    * @param topics the names of the restored topics
    * @param groups the number of groups whose committed offsets were restored
-   * @param skippedTopics the topics that were skipped because they were deleted while the backup
-   *     was being written
    * @param existingQueues the queues and webhooks in the cluster that consume the restored topics
    * @param missingQueues the queues and webhooks named in the backup that do not exist in the
    *     cluster; they are not restored
@@ -78,33 +92,93 @@ public final class RestoreBackup {
       String cluster,
       List<String> topics,
       long groups,
-      List<String> skippedTopics,
       List<String> existingQueues,
       List<String> missingQueues,
-      long scheduledEvents) {}
+      long scheduledEvents,
+      RestorePointSummary source) {}
 
   /**
-   * Reads an entire backup and restores it. If the restore is rejected, no topic becomes visible. A
-   * cluster that was created for the restore is kept, without topics, so that the restore can be
-   * retried.
+   * Recreates a cluster with all of its state, and blocks until it is ready. It serves nothing
+   * before the restore is complete, and a failed restore can be repeated.
    *
-   * @throws IOException if reading from {@code in} fails; nothing is restored
+   * @param takesOver whether to proceed even though another server still writes this backup
+   * @param isDrill whether the cluster never writes to the bucket, and starts with paused webhooks
    */
-  public ServiceResult<RestoreResult> restore(RestoreRequest request, InputStream in)
-      throws IOException {
+  public ServiceResult<RestorePointSummary> restoreCluster(
+      BackupSelector selector, boolean takesOver, boolean isDrill, RestoreProgress progress) {
+    if (takesOver && (isDrill || selector.from().isPresent())) {
+      return ServiceResult.rejected(
+          ServiceError.invalid(
+              "take_over",
+              "take_over cannot be combined with drill or from, which leave the backup unchanged"));
+    }
+    var options = new ClusterRestorer.RestoreOptions(selector.from(), takesOver, isDrill);
+    return run(selector, point -> deployment.restorer().restore(point, options, progress));
+  }
+
+  /**
+   * Copies topics into a cluster, and blocks until they have become visible, all at once. A cluster
+   * that was created for a failed restore is kept, without topics.
+   */
+  public ServiceResult<RestoreResult> restoreTopics(
+      BackupSelector selector, RestoreRequest request, RestoreProgress progress) {
+    return run(
+        selector,
+        point -> {
+          try (ReplayedCluster backup = deployment.restorer().replay(point, progress)) {
+            var _ = RestorePlan.select(backup.view(), request);
+            Cluster cluster = findOrCreateCluster(request, backup.view().identity().orElseThrow());
+            // A cluster without topics may stem from a restore that failed before this step.
+            if (cluster.view().topics().stream().allMatch(Topic::internal)) {
+              var _ = valueOrThrow(cluster.submit(point.skipIds(), SUBMIT_TIMEOUT));
+            }
+            return new RestoreJob(cluster, backup, request, progress).run(coordinators);
+          }
+        });
+  }
+
+  private <T> ServiceResult<T> run(BackupSelector selector, SelectedBackup.Operation<T> operation) {
     if (!running.compareAndSet(false, true)) {
       return ServiceResult.rejected(
           ErrorCode.BACKUP_RUNNING, "a restore is already running; only one can run at a time");
     }
-    try (RestoreJob job = new RestoreJob(deployment, coordinators, request)) {
-      BackupManifest manifest = BackupReader.read(in, job);
-      return ServiceResult.ok(job.publish(manifest));
+    try (ObjectStore external = selector.from().map(BucketUrl::open).orElse(null)) {
+      ObjectStore store = external == null ? deployment.restorer().bucket() : external;
+      return SelectedBackup.use(store, selector.cluster(), selector.at(), operation);
     } catch (RestoreRejectedException e) {
-      return ServiceResult.rejected(e.error());
-    } catch (DamagedBackupException e) {
-      return ServiceResult.rejected(ErrorCode.DAMAGED_BACKUP, String.valueOf(e.getMessage()));
+      return ServiceResult.rejected(RestoreRejectedException.errorOf(e));
     } finally {
       running.set(false);
     }
+  }
+
+  /** Returns the target cluster, creating it if it does not exist or is only provisional. */
+  private Cluster findOrCreateCluster(RestoreRequest request, ClusterIdentity source)
+      throws RestoreRejectedException {
+    String name = request.cluster().orElse(source.name());
+    switch (deployment.resolveCluster(Optional.of(name))) {
+      case ServiceResult.Ok<Cluster>(Cluster cluster) -> {
+        if (!cluster.awaitCurrentView()) {
+          throw new RestoreRejectedException(cluster.staleViewError());
+        }
+        if (cluster.view().phase() == ClusterPhase.PERMANENT) {
+          return cluster;
+        }
+      }
+      case ServiceResult.Rejected<Cluster>(ServiceError error) -> {
+        if (error.code() != ErrorCode.CLUSTER_NOT_FOUND) {
+          throw new RestoreRejectedException(error);
+        }
+      }
+    }
+    var settings =
+        new Clusters.NewCluster(
+            name,
+            OptionalInt.of(deployment.fitBrokerCount(source.brokers().size())),
+            Optional.empty(),
+            OptionalInt.of(source.defaultPartitions()),
+            OptionalDouble.of(source.retentionHours()),
+            OptionalInt.empty());
+    return valueOrThrow(new Clusters(deployment).create(settings, OptionalInt.of(source.number())));
   }
 }

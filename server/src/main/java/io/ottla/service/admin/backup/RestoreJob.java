@@ -1,17 +1,20 @@
 package io.ottla.service.admin.backup;
 
+import static io.ottla.cluster.restore.RestoreRejectedException.valueOrThrow;
+
 import io.ottla.cluster.api.QueueConstraints;
 import io.ottla.cluster.append.AccumulatorLimits;
+import io.ottla.cluster.restore.ReplayedCluster;
+import io.ottla.cluster.restore.RestoreProgress;
+import io.ottla.cluster.restore.RestoreRejectedException;
 import io.ottla.cluster.runtime.Cluster;
-import io.ottla.cluster.runtime.Deployment;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
-import io.ottla.service.admin.Clusters;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.state.group.decision.LogBounds;
+import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.TopicPartition;
-import io.ottla.state.metadata.ClusterPhase;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataResult;
@@ -23,13 +26,7 @@ import io.ottla.state.partition.DataCommand.RestoreIds;
 import io.ottla.state.partition.DataCommand.RestorePartition;
 import io.ottla.state.partition.DataEntryCodec;
 import io.ottla.state.partition.PartitionConfig;
-import io.ottla.state.producer.CorruptEntryException;
 import io.ottla.state.producer.IdWindow;
-import io.ottla.storage.archive.BackupHeader;
-import io.ottla.storage.archive.BackupHeader.BackedUpRange;
-import io.ottla.storage.archive.BackupManifest;
-import io.ottla.storage.archive.BackupVisitor;
-import io.ottla.storage.archive.GroupCommits;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.Delay;
 import io.ottla.storage.record.RecordBatch;
@@ -42,12 +39,8 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.OptionalDouble;
-import java.util.OptionalInt;
 import java.util.Set;
 import java.util.UUID;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -60,7 +53,7 @@ import org.slf4j.LoggerFactory;
  * metadata group has abandoned the restore, after which {@code publish} is rejected. The topics
  * therefore appear completely or not at all, regardless of leader changes.
  */
-final class RestoreJob implements BackupVisitor, AutoCloseable {
+final class RestoreJob {
   private static final Logger LOG = LoggerFactory.getLogger(RestoreJob.class);
   private static final Duration SUBMIT_TIMEOUT = Duration.ofSeconds(30);
   private static final Duration PUBLISH_TIMEOUT = Duration.ofMinutes(5);
@@ -68,144 +61,98 @@ final class RestoreJob implements BackupVisitor, AutoCloseable {
   /** Bounds the commands in one Raft entry, to keep its results small. */
   private static final int MAX_COMMANDS_PER_ENTRY = 2000;
 
-  /**
-   * How many consumer and producer ids to skip past those in the backup. The original cluster may
-   * have assigned them after the backup was taken.
-   */
-  private static final int ID_GAP = 1_000_000;
+  private static final int READ_BYTES = 1 << 20;
 
-  private final Deployment deployment;
-  private final GroupCoordinators coordinators;
+  private final Cluster cluster;
+  private final ReplayedCluster backup;
   private final RestoreBackup.RestoreRequest request;
+  private final RestoreProgress progress;
+  private final RestoreWriter writer;
+  private final Set<TopicPartition> createdPartitions = new HashSet<>();
 
-  /** The state of the restore; null until the backup header has been read. */
-  private @Nullable RestoreTarget target;
+  /** The number of restored events that are not due yet. */
+  private long scheduledEvents;
 
-  /** The number of events that are not due yet, by topic id. */
-  private final Map<UUID, Long> scheduledCounts = new HashMap<>();
-
-  private record RestoreTarget(
-      Cluster cluster,
-      BackupHeader header,
-      RestorePlan plan,
-      RestoreWriter writer,
-      OffsetRestorer offsetRestorer,
-      Set<TopicPartition> createdPartitions) {}
+  private long copiedBytes;
+  private long totalBytes;
 
   RestoreJob(
-      Deployment deployment, GroupCoordinators coordinators, RestoreBackup.RestoreRequest request) {
-    this.deployment = deployment;
-    this.coordinators = coordinators;
+      Cluster cluster,
+      ReplayedCluster backup,
+      RestoreBackup.RestoreRequest request,
+      RestoreProgress progress) {
+    this.cluster = cluster;
+    this.backup = backup;
     this.request = request;
-  }
-
-  @Override
-  public void onHeader(BackupHeader header) throws IOException {
-    Cluster cluster = findOrCreateCluster(header.cluster());
-    skipIds(cluster, header.cluster());
-    RestorePlan plan = RestorePlan.of(cluster, header, request);
-    OffsetRestorer offsetRestorer = new OffsetRestorer(cluster, coordinators);
-    for (int i = 0; i < plan.topics().size(); i++) {
-      BackupHeader.BackedUpTopic source = header.topics().get(i);
-      plan.topics().get(i).ifPresent(topic -> registerPartitions(offsetRestorer, source, topic));
-    }
-    target =
-        new RestoreTarget(
-            cluster, header, plan, new RestoreWriter(cluster), offsetRestorer, new HashSet<>());
-    cluster.setRestoreRunning(true);
-    var _ =
-        valueOrThrow(
-            cluster.submit(
-                new MetadataCommand.BeginRestore(plan.restoredTopics()), SUBMIT_TIMEOUT));
-    LOG.info("restore started: cluster={} topics={}", cluster.name(), plan.restoredTopics().size());
-  }
-
-  private static void registerPartitions(
-      OffsetRestorer offsetRestorer, BackupHeader.BackedUpTopic source, Topic topic) {
-    for (int partition = 0; partition < topic.partitions(); partition++) {
-      BackedUpRange range = source.partitions().get(partition);
-      offsetRestorer.addPartition(
-          source.name(),
-          topic.name(),
-          new TopicPartition(topic.id(), partition),
-          new LogBounds.Bounds(range.startOffset(), range.endOffset()));
-    }
-  }
-
-  /** Returns the target cluster, creating it if it does not exist or is only provisional. */
-  private Cluster findOrCreateCluster(BackupHeader.BackedUpCluster source)
-      throws RestoreRejectedException {
-    String name = request.cluster().orElse(source.name());
-    switch (deployment.resolveCluster(Optional.of(name))) {
-      case ServiceResult.Ok<Cluster>(Cluster cluster) -> {
-        if (!cluster.awaitCurrentView()) {
-          throw new RestoreRejectedException(cluster.staleViewError());
-        }
-        if (cluster.view().phase() == ClusterPhase.PERMANENT) {
-          return cluster;
-        }
-      }
-      case ServiceResult.Rejected<Cluster>(ServiceError error) -> {
-        if (error.code() != ErrorCode.CLUSTER_NOT_FOUND) {
-          throw new RestoreRejectedException(error);
-        }
-      }
-    }
-    return valueOrThrow(
-        new Clusters(deployment)
-            .create(
-                new Clusters.NewCluster(
-                    name,
-                    OptionalInt.of(deployment.fitBrokerCount(source.brokers())),
-                    Optional.empty(),
-                    OptionalInt.of(source.partitions()),
-                    OptionalDouble.of(source.retentionHours()),
-                    OptionalInt.empty()),
-                OptionalInt.of(source.number())));
+    this.progress = progress;
+    this.writer = new RestoreWriter(cluster);
   }
 
   /**
-   * Skips the ids that the original cluster may have assigned. This applies to any cluster without
-   * user topics, because it may have been created by an earlier restore that failed before this
-   * step.
+   * Copies the topics, and makes them visible.
+   *
+   * @throws IOException if the restore fails. The reconciler then abandons it
    */
-  private static void skipIds(Cluster cluster, BackupHeader.BackedUpCluster source)
-      throws RestoreRejectedException {
-    if (cluster.view().topics().stream().allMatch(Topic::internal)) {
-      var command =
-          new MetadataCommand.SkipIds(
-              withIdGap(source.consumersRegistered()), withIdGap(source.producersRegistered()));
-      var _ = valueOrThrow(cluster.submit(command, SUBMIT_TIMEOUT));
+  RestoreBackup.RestoreResult run(GroupCoordinators coordinators) throws IOException {
+    RestorePlan plan = RestorePlan.of(cluster, backup, request);
+    totalBytes = plan.topics().stream().mapToLong(copy -> backup.sizeBytes(copy.source())).sum();
+    cluster.setRestoreRunning(true);
+    try {
+      var _ =
+          valueOrThrow(
+              cluster.submit(
+                  new MetadataCommand.BeginRestore(plan.restoredTopics()), SUBMIT_TIMEOUT));
+      LOG.info("restore started: cluster={} topics={}", cluster.name(), plan.topics().size());
+      for (RestorePlan.TopicCopy copy : plan.topics()) {
+        for (int partition = 0; partition < copy.ranges().size(); partition++) {
+          copyPartition(copy, partition);
+        }
+      }
+      OffsetRestorer offsets = new OffsetRestorer(cluster, coordinators, plan);
+      if (request.restoresCommits()) {
+        for (Group group : backup.namedGroups()) {
+          offsets.commitAsync(group, backup);
+        }
+      }
+      for (Topic topic : plan.restoredTopics()) {
+        writer.requireInProgress(topic.id());
+      }
+      long groups = offsets.finish();
+      if (!plan.topics().isEmpty()) {
+        publish(finishCommand(plan));
+      }
+      return reportCompletion(plan, groups);
+    } finally {
+      cluster.setRestoreRunning(false);
     }
   }
 
-  private static int withIdGap(long registered) {
-    return Math.clamp(registered, 0, Integer.MAX_VALUE - ID_GAP) + ID_GAP;
-  }
-
-  private static <T> T valueOrThrow(ServiceResult<T> result) throws RestoreRejectedException {
-    return switch (result) {
-      case ServiceResult.Ok<T>(T value) -> value;
-      case ServiceResult.Rejected<T>(ServiceError error) ->
-          throw new RestoreRejectedException(error);
-    };
-  }
-
-  private RestoreTarget target() {
-    RestoreTarget current = target;
-    if (current == null) {
-      throw new IllegalStateException("the backup header has not been read yet");
+  private void copyPartition(RestorePlan.TopicCopy copy, int partition) throws IOException {
+    Topic topic = copy.target();
+    LogBounds.Bounds range = copy.ranges().get(partition);
+    long offset = range.startOffset();
+    while (offset < range.endOffset()) {
+      ByteBuffer batches = backup.readCommitted(copy.source(), partition, offset, READ_BYTES);
+      for (RecordBatch batch : RecordBatches.iterate(batches)) {
+        offset = batch.nextOffset();
+      }
+      copiedBytes += batches.remaining();
+      append(topic, partition, batches, range.startOffset());
+      progress.report("copying events", Math.min(copiedBytes, totalBytes), totalBytes);
     }
-    return current;
+    createPartitionIfAbsent(topic, partition, range.startOffset());
+    for (IdWindow.Snapshot ids : backup.eventIds(copy.source(), partition)) {
+      for (IdWindow.Snapshot chunk : ids.chunksBelow(range.endOffset())) {
+        writer.apply(
+            topic.groupOfPartition().get(partition),
+            List.of(new RestoreIds(topic.id(), partition, chunk)));
+      }
+    }
   }
 
-  @Override
-  public void onBatches(int topicIndex, int partition, ByteBuffer batches) throws IOException {
-    Optional<Topic> restored = target().plan().topics().get(topicIndex);
-    if (restored.isEmpty()) {
-      return;
-    }
-    Topic topic = restored.get();
+  /** Appends batches at their original offsets. The first may begin below the start offset. */
+  private void append(Topic topic, int partition, ByteBuffer batches, long startOffset)
+      throws IOException {
     int group = topic.groupOfPartition().get(partition);
     boolean isNewPartition =
         createPartitionIfAbsent(topic, partition, batches.getLong(batches.position()));
@@ -220,26 +167,22 @@ final class RestoreJob implements BackupVisitor, AutoCloseable {
               batch.bytes(),
               pendingDelays(topic, batch));
       for (Delay delay : append.delays()) {
-        scheduledCounts.merge(topic.id(), (long) delay.end() - delay.first(), Long::sum);
+        scheduledEvents += delay.end() - delay.first();
       }
       int appendBytes = DataEntryCodec.sizeBytes(append);
       if (appends.size() == MAX_COMMANDS_PER_ENTRY
           || (!appends.isEmpty()
               && entryBytes + appendBytes > AccumulatorLimits.MAX_APPEND_BYTES)) {
-        target().writer().apply(group, appends);
+        writer.apply(group, appends);
         appends = new ArrayList<>();
         entryBytes = 0;
       }
       appends.add(append);
       entryBytes += appendBytes;
     }
-    target().writer().apply(group, appends);
-    long startOffset =
-        target().header().topics().get(topicIndex).partitions().get(partition).startOffset();
+    writer.apply(group, appends);
     if (isNewPartition && startOffset > batches.getLong(batches.position())) {
-      target()
-          .writer()
-          .apply(group, List.of(new AdvanceLogStartOffset(topic.id(), partition, startOffset)));
+      writer.apply(group, List.of(new AdvanceLogStartOffset(topic.id(), partition, startOffset)));
     }
   }
 
@@ -267,34 +210,12 @@ final class RestoreJob implements BackupVisitor, AutoCloseable {
     }
   }
 
-  @Override
-  public void onIds(int topicIndex, int partition, ByteBuffer bytes) throws IOException {
-    Topic topic = target().plan().topics().get(topicIndex).orElse(null);
-    if (topic == null) {
-      return;
-    }
-    IdWindow.Snapshot ids;
-    try {
-      ids = IdWindow.Snapshot.readFrom(bytes);
-    } catch (CorruptEntryException e) {
-      throw new RestoreRejectedException(
-          ServiceError.of(ErrorCode.DAMAGED_BACKUP, "the backup is corrupt: " + e.getMessage()));
-    }
-    BackedUpRange range = target().header().topics().get(topicIndex).partitions().get(partition);
-    // may have ids but no events
-    createPartitionIfAbsent(topic, partition, range.startOffset());
-    for (IdWindow.Snapshot chunk : ids.chunksBelow(range.endOffset())) {
-      var command = new RestoreIds(topic.id(), partition, chunk);
-      target().writer().apply(topic.groupOfPartition().get(partition), List.of(command));
-    }
-  }
-
   /**
    * Creates a partition unless this restore has already done so. Returns true if it was created.
    */
   private boolean createPartitionIfAbsent(Topic topic, int partition, long firstOffset)
       throws IOException {
-    if (!target().createdPartitions().add(new TopicPartition(topic.id(), partition))) {
+    if (!createdPartitions.add(new TopicPartition(topic.id(), partition))) {
       return false;
     }
     // Disable retention and compaction until the partition is fully restored.
@@ -308,66 +229,28 @@ final class RestoreJob implements BackupVisitor, AutoCloseable {
             false,
             true,
             config.usesLogAppendTime());
-    target()
-        .writer()
-        .apply(
-            topic.groupOfPartition().get(partition),
-            List.of(
-                new RestorePartition(
-                    topic.id(), topic.name(), partition, configWithoutCleanup, firstOffset)));
+    writer.apply(
+        topic.groupOfPartition().get(partition),
+        List.of(
+            new RestorePartition(
+                topic.id(), topic.name(), partition, configWithoutCleanup, firstOffset)));
     return true;
   }
 
-  @Override
-  public void onGroup(GroupCommits group) throws IOException {
-    if (request.restoresCommits()) {
-      target().offsetRestorer().commitAsync(group);
-    }
-  }
-
-  /**
-   * Makes the restored topics visible. Must be called after the entire backup has been read.
-   *
-   * @throws IOException if the restore is rejected, in which case no topic becomes visible
-   */
-  RestoreBackup.RestoreResult publish(BackupManifest manifest) throws IOException {
-    List<Topic> published = new ArrayList<>();
-    List<String> skippedTopics = new ArrayList<>();
-    Map<String, List<Long>> endOffsets = new HashMap<>();
-    for (int i = 0; i < target().plan().topics().size(); i++) {
-      BackupHeader.BackedUpTopic source = target().header().topics().get(i);
-      Optional<Topic> topic = target().plan().topics().get(i);
-      if (topic.isPresent() && manifest.deletedTopics().contains(source.name())) {
-        skippedTopics.add(source.name());
-      } else if (topic.isPresent()) {
-        for (int partition = 0; partition < topic.get().partitions(); partition++) {
-          // Empty partitions have no batches, so they have not been created yet.
-          createPartitionIfAbsent(
-              topic.get(), partition, source.partitions().get(partition).startOffset());
-        }
-        published.add(topic.get());
-        endOffsets.put(
-            topic.get().name(),
-            source.partitions().stream().map(BackedUpRange::endOffset).toList());
+  private MetadataCommand.FinishRestore finishCommand(RestorePlan plan) {
+    Map<String, List<Long>> queueOffsets = new HashMap<>();
+    if (!request.replaysQueues()) {
+      for (RestorePlan.TopicCopy copy : plan.topics()) {
+        queueOffsets.put(
+            copy.target().name(), copy.ranges().stream().map(LogBounds.Bounds::endOffset).toList());
       }
     }
-    for (Topic topic : published) {
-      target().writer().requireInProgress(topic.id());
-    }
-    long groups = target().offsetRestorer().finish();
-    if (!published.isEmpty()) {
-      List<UUID> topicIds = published.stream().map(Topic::id).toList();
-      publish(
-          new MetadataCommand.FinishRestore(
-              topicIds, request.replaysQueues() ? Map.of() : endOffsets));
-    }
-    return reportCompletion(published, skippedTopics, groups);
+    return new MetadataCommand.FinishRestore(
+        plan.restoredTopics().stream().map(Topic::id).toList(), queueOffsets);
   }
 
-  private RestoreBackup.RestoreResult reportCompletion(
-      List<Topic> published, List<String> skippedTopics, long groups) {
-    List<String> topicNames = published.stream().map(Topic::name).toList();
-    Cluster cluster = target().cluster();
+  private RestoreBackup.RestoreResult reportCompletion(RestorePlan plan, long groups) {
+    List<String> topicNames = plan.restoredTopics().stream().map(Topic::name).toList();
     ClusterView view = cluster.view();
     List<String> existingQueues =
         view.queues().stream()
@@ -377,12 +260,10 @@ final class RestoreJob implements BackupVisitor, AutoCloseable {
     LOG.info(
         "restore completed: cluster={} topics={} groups={} queues={} replay={}",
         cluster.name(),
-        published.size(),
+        topicNames.size(),
         groups,
         existingQueues.size(),
         request.replaysQueues());
-    long scheduledEvents =
-        published.stream().mapToLong(topic -> scheduledCounts.getOrDefault(topic.id(), 0L)).sum();
     if (scheduledEvents > 0) {
       LOG.warn(
           "restored jobs are due at their original times, even if they were cancelled or"
@@ -390,14 +271,22 @@ final class RestoreJob implements BackupVisitor, AutoCloseable {
           cluster.name(),
           scheduledEvents);
     }
+    List<String> missingQueues =
+        plan.topics().stream()
+            .flatMap(copy -> backup.view().queuesOf(copy.source().name()).stream())
+            .map(Queue::name)
+            .filter(name -> view.queue(name).isEmpty())
+            .distinct()
+            .sorted()
+            .toList();
     return new RestoreBackup.RestoreResult(
         cluster.name(),
         topicNames,
         groups,
-        skippedTopics,
         existingQueues,
-        target().header().queues().stream().filter(name -> view.queue(name).isEmpty()).toList(),
-        scheduledEvents);
+        missingQueues,
+        scheduledEvents,
+        backup.summary());
   }
 
   private void publish(MetadataCommand.FinishRestore command) throws RestoreRejectedException {
@@ -423,7 +312,6 @@ final class RestoreJob implements BackupVisitor, AutoCloseable {
   private MetadataResult finish(MetadataCommand.FinishRestore command)
       throws RestoreRejectedException {
     List<UUID> topicIds = command.topicIds();
-    Cluster cluster = target().cluster();
     long startNanos = System.nanoTime();
     while (true) {
       ServiceResult<MetadataResult> result = cluster.submit(command, SUBMIT_TIMEOUT);
@@ -439,15 +327,6 @@ final class RestoreJob implements BackupVisitor, AutoCloseable {
           || System.nanoTime() - startNanos > PUBLISH_TIMEOUT.toNanos()) {
         return valueOrThrow(result);
       }
-    }
-  }
-
-  /** Releases the restore. If it is unfinished, the reconciler then abandons it. */
-  @Override
-  public void close() {
-    RestoreTarget current = target;
-    if (current != null) {
-      current.cluster().setRestoreRunning(false);
     }
   }
 }

@@ -1,46 +1,81 @@
 package io.ottla.service.admin.backup;
 
+import static io.ottla.cluster.restore.RestoreRejectedException.valueOrThrow;
+
 import io.ottla.cluster.api.QueueConstraints;
 import io.ottla.cluster.directory.layout.ClusterLayout;
+import io.ottla.cluster.restore.ReplayedCluster;
+import io.ottla.cluster.restore.RestoreRejectedException;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.service.admin.TopicSettings;
-import io.ottla.state.metadata.CleanupPolicy;
+import io.ottla.state.group.decision.LogBounds;
+import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataCodec;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.Names;
-import io.ottla.state.metadata.TimestampType;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.metadata.TopicConfig;
-import io.ottla.storage.archive.BackupHeader;
-import io.ottla.storage.record.Compression;
+import io.ottla.storage.topic.TopicOrigin;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
-import java.util.function.Function;
-import java.util.stream.Stream;
+import java.util.stream.IntStream;
 
 /**
  * Maps the topics in a backup to the topics that a restore creates. Immutable.
  *
- * @param topics one element per topic in the backup header, in the same order; an element is empty
- *     if its topic is not restored
+ * @param topics the topics that are restored
  */
-record RestorePlan(List<Optional<Topic>> topics) {
+record RestorePlan(List<TopicCopy> topics) {
   RestorePlan {
     topics = List.copyOf(topics);
   }
 
+  /**
+   * A topic in the backup, and the new topic that receives its events.
+   *
+   * @param ranges the offsets of each partition in the backup
+   */
+  record TopicCopy(Topic source, List<LogBounds.Bounds> ranges, Topic target) {}
+
   /** Returns the topics to create. */
   List<Topic> restoredTopics() {
-    return topics.stream().flatMap(Optional::stream).toList();
+    return topics.stream().map(TopicCopy::target).toList();
+  }
+
+  /**
+   * Returns the topics of a backup that a request selects.
+   *
+   * @throws RestoreRejectedException if the request does not match the backup
+   */
+  static List<Topic> select(ClusterView backup, RestoreBackup.RestoreRequest request)
+      throws RestoreRejectedException {
+    for (String name : request.topics()) {
+      if (backup.topic(name).filter(topic -> !topic.internal()).isEmpty()) {
+        throw rejection(
+            ErrorCode.TOPIC_NOT_FOUND,
+            "the backup has no topic %s: if it was deleted, choose an earlier time"
+                .formatted(ServiceError.abbreviate(name)),
+            "topics");
+      }
+    }
+    List<Topic> selected =
+        backup.topics().stream()
+            .filter(topic -> !topic.internal())
+            .filter(topic -> request.topics().isEmpty() || request.topics().contains(topic.name()))
+            .toList();
+    if (request.newName().isPresent() && selected.size() != 1) {
+      throw rejection(
+          ErrorCode.INVALID_REQUEST,
+          "renaming with 'as' requires exactly one topic, but %d would be restored: choose one"
+              .formatted(selected.size()),
+          "as");
+    }
+    return selected;
   }
 
   /**
@@ -49,36 +84,17 @@ record RestorePlan(List<Optional<Topic>> topics) {
    * @throws RestoreRejectedException if the request does not match the backup, a topic already
    *     exists, a compacted topic would have queues, or a size limit is exceeded
    */
-  static RestorePlan of(Cluster cluster, BackupHeader header, RestoreBackup.RestoreRequest request)
+  static RestorePlan of(
+      Cluster cluster, ReplayedCluster backup, RestoreBackup.RestoreRequest request)
       throws RestoreRejectedException {
-    Set<String> unknownTopics = new HashSet<>(request.topics());
-    header.topics().forEach(topic -> unknownTopics.remove(topic.name()));
-    if (!unknownTopics.isEmpty()) {
-      throw rejection(
-          ErrorCode.TOPIC_NOT_FOUND,
-          "the backup has no topic " + ServiceError.abbreviate(unknownTopics.iterator().next()),
-          "topics");
-    }
-    int selectedCount =
-        request.topics().isEmpty() ? header.topics().size() : request.topics().size();
-    if (request.newName().isPresent() && selectedCount != 1) {
-      throw rejection(
-          ErrorCode.INVALID_REQUEST,
-          "renaming with 'as' requires exactly one topic, but %d would be restored: choose one"
-              .formatted(selectedCount),
-          "as");
-    }
-    List<Optional<Topic>> topics = new ArrayList<>();
-    Set<String> names = new HashSet<>();
+    List<TopicCopy> topics = new ArrayList<>();
     long partitionCount = cluster.view().topics().stream().mapToLong(Topic::partitions).sum();
-    for (BackupHeader.BackedUpTopic source : header.topics()) {
-      if (!request.topics().isEmpty() && !request.topics().contains(source.name())) {
-        topics.add(Optional.empty());
-        continue;
-      }
+    for (Topic source : select(backup.view(), request)) {
+      List<LogBounds.Bounds> ranges = backup.offsetRanges(source);
       Topic topic =
-          planTopic(cluster, source, request.newName().orElse(source.name()), partitionCount);
-      if (cluster.view().topic(topic.name()).isPresent() || !names.add(topic.name())) {
+          planTopic(
+              cluster, source, ranges, request.newName().orElse(source.name()), partitionCount);
+      if (cluster.view().topic(topic.name()).isPresent()) {
         throw rejection(
             ErrorCode.TOPIC_EXISTS,
             "cluster %s already has a topic %s: restore it under another name"
@@ -91,7 +107,7 @@ record RestorePlan(List<Optional<Topic>> topics) {
         throw new RestoreRejectedException(conflict.get());
       }
       partitionCount += topic.partitions();
-      topics.add(Optional.of(topic));
+      topics.add(new TopicCopy(source, ranges, topic));
     }
     RestorePlan plan = new RestorePlan(topics);
     plan.checkSize();
@@ -109,86 +125,51 @@ record RestorePlan(List<Optional<Topic>> topics) {
   }
 
   private static Topic planTopic(
-      Cluster cluster, BackupHeader.BackedUpTopic source, String name, long existingPartitions)
+      Cluster cluster,
+      Topic source,
+      List<LogBounds.Bounds> ranges,
+      String name,
+      long existingPartitions)
       throws RestoreRejectedException {
     if (!Names.isTopicName(name) || Names.isReserved(name)) {
       throw rejection(
           ErrorCode.INVALID_REQUEST, "invalid topic name: " + ServiceError.abbreviate(name), "as");
     }
+    int replicas = ClusterLayout.replicationFactor(cluster.identity().brokers().size());
     TopicConfig config =
-        configOf(source, ClusterLayout.replicationFactor(cluster.identity().brokers().size()));
-    Optional<TopicConfig.Violation> violation = config.findViolation();
-    if (violation.isPresent()
-        || source.partitions().size() > Topic.MAX_PARTITIONS
-        || !hasValidExpansions(source)) {
-      throw rejection(
-          ErrorCode.DAMAGED_BACKUP,
-          "topic %s in the backup has invalid settings".formatted(source.name()),
-          "topics");
-    }
+        source
+            .config()
+            .withDeclaredReplicas(Math.min(source.config().declaredReplicas(), replicas));
     int dataGroups = cluster.dataGroups().size();
     int recordedGroup = cluster.view().firstGroupOf(name);
     int firstGroup =
         recordedGroup == Topic.ANY_GROUP
             ? 1 + (int) (existingPartitions % dataGroups)
             : recordedGroup;
-    List<Integer> groups =
-        Topic.assignRoundRobin(firstGroup, source.partitions().size(), dataGroups);
+    List<Integer> groups = Topic.assignRoundRobin(firstGroup, source.partitions(), dataGroups);
     return new Topic(
         UUID.randomUUID(),
-        orReject(TopicSettings.nameAtFeatureLevel(name, cluster.featureLevel())),
+        valueOrThrow(TopicSettings.nameAtFeatureLevel(name, cluster.featureLevel())),
         groups,
-        orReject(TopicSettings.atFeatureLevel(config, cluster.featureLevel())),
+        valueOrThrow(TopicSettings.atFeatureLevel(config, cluster.featureLevel())),
         cluster.clock().millis(),
-        source.origins(),
+        origins(source, ranges),
         source.expansions());
   }
 
-  /** Returns a topic's configuration, with a replication factor of at most {@code replicas}. */
-  private static TopicConfig configOf(BackupHeader.BackedUpTopic source, int replicas)
-      throws RestoreRejectedException {
-    TopicConfig config =
-        new TopicConfig(
-            source.retentionHours(),
-            source.retentionBytes(),
-            source.segmentBytes(),
-            parseSetting(Compression.values(), Compression::configName, source.compression()),
-            parseSetting(CleanupPolicy.values(), CleanupPolicy::text, source.cleanupPolicy()),
-            source.maxRecordBytes(),
-            parseSetting(TimestampType.values(), TimestampType::text, source.timestampType()));
-    for (Map.Entry<String, String> override : source.overrides().entrySet()) {
-      config = orReject(TopicSettings.set(config, override.getKey(), override.getValue()));
+  /** Returns the origins that still have events in the backup, followed by the topic itself. */
+  private static List<TopicOrigin> origins(Topic topic, List<LogBounds.Bounds> ranges) {
+    List<TopicOrigin> origins = new ArrayList<>();
+    for (TopicOrigin origin : topic.origins()) {
+      if (IntStream.range(0, ranges.size())
+          .anyMatch(
+              partition -> ranges.get(partition).startOffset() < origin.endOffset(partition))) {
+        origins.add(origin);
+      }
     }
-    return config.withDeclaredReplicas(
-        Math.clamp(source.declaredReplicas(), TopicConfig.UNDECLARED, replicas));
-  }
-
-  private static <T> T orReject(ServiceResult<T> result) throws RestoreRejectedException {
-    return switch (result) {
-      case ServiceResult.Ok<T>(T value) -> value;
-      case ServiceResult.Rejected<T>(ServiceError error) ->
-          throw new RestoreRejectedException(error);
-    };
-  }
-
-  private static boolean hasValidExpansions(BackupHeader.BackedUpTopic source) {
-    return source.expansions().size() <= Topic.MAX_EXPANSIONS
-        && source.expansions().stream()
-            .allMatch(expansion -> expansion.previousPartitions() < source.partitions().size());
-  }
-
-  private static <T> T parseSetting(T[] values, Function<T, String> nameOf, String name)
-      throws RestoreRejectedException {
-    return Stream.of(values)
-        .filter(value -> nameOf.apply(value).equals(name))
-        .findFirst()
-        .orElseThrow(
-            () ->
-                rejection(
-                    ErrorCode.DAMAGED_BACKUP,
-                    "the backup contains an unknown setting value: "
-                        + ServiceError.abbreviate(name),
-                    "topics"));
+    origins.add(
+        new TopicOrigin(topic.id(), ranges.stream().map(LogBounds.Bounds::endOffset).toList()));
+    return origins;
   }
 
   private static RestoreRejectedException rejection(ErrorCode code, String detail, String field) {

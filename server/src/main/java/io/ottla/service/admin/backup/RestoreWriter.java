@@ -2,6 +2,7 @@ package io.ottla.service.admin.backup;
 
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.PartitionWaiters.Waiter;
+import io.ottla.cluster.restore.RestoreRejectedException;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
@@ -87,8 +88,8 @@ final class RestoreWriter {
     return new RestoreRejectedException(
         ServiceError.of(
             ErrorCode.NOT_READY,
-            "leadership moved to another node during the restore, so nothing was restored: send"
-                + " the backup again"));
+            "leadership moved to another node during the restore, so nothing was restored:"
+                + " repeat it"));
   }
 
   /**

@@ -1,0 +1,89 @@
+package io.ottla.cluster.restore;
+
+import io.ottla.cluster.archive.ClusterArchive;
+import io.ottla.cluster.archive.Manifest;
+import io.ottla.platform.concurrent.ParallelIo;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.storage.bucket.Bucket;
+import io.ottla.storage.bucket.ObjectStore;
+import java.time.Instant;
+import java.util.Optional;
+
+/**
+ * Copies one restore point to another store, as an independent backup. Needs no server. Stateless.
+ *
+ * <p>Invariant: the manifest is written last, so an interrupted copy adds no restore point. The
+ * next copy skips the objects that have arrived.
+ */
+public final class BackupCopier {
+  private static final int PARALLEL_COPIES = 4;
+
+  private BackupCopier() {}
+
+  /**
+   * Copies a restore point, including its offloaded segments, and checks the hash of each object
+   * that it copies. The target may already have earlier copies. See {@link SelectedBackup#use} for
+   * {@code cluster} and {@code at}.
+   */
+  public static ServiceResult<RestorePointSummary> copy(
+      ObjectStore from,
+      ObjectStore to,
+      Optional<String> cluster,
+      Optional<Instant> at,
+      RestoreProgress progress) {
+    return SelectedBackup.use(
+        from,
+        cluster,
+        at,
+        backup -> {
+          ClusterArchive source = backup.point().archive();
+          Bucket bucket = new Bucket(to);
+          bucket.probe();
+          ClusterArchive target = new ClusterArchive(bucket, source.name(), source.id());
+          Optional<Manifest> newest = target.newest();
+          if (newest.isPresent()) {
+            requireEarlierCopy(target, newest.get(), backup.point().manifest());
+          }
+          var copied =
+              new ProgressCounter(progress, "copying objects", backup.summary().sizeBytes());
+          ParallelIo.forEach(
+              backup.objects(),
+              PARALLEL_COPIES,
+              object -> {
+                source.copyTo(target, object);
+                copied.add(object.sizeBytes());
+              });
+          copied.finish();
+          Manifest manifest = backup.point().standaloneManifest(newest);
+          boolean isRepeated =
+              newest.isPresent()
+                  && newest.get().timeMs() == manifest.timeMs()
+                  && newest.get().groups().equals(manifest.groups());
+          if (!isRepeated && !target.commitFirst(manifest)) {
+            throw new RestoreRejectedException(
+                ErrorCode.BACKUP_RUNNING,
+                "another process has written to " + to.location() + " during the copy");
+          }
+          return backup.summary();
+        });
+  }
+
+  /**
+   * A copy must neither fence a server nor break the order of times, which selects restore points.
+   */
+  private static void requireEarlierCopy(ClusterArchive target, Manifest newest, Manifest copied)
+      throws RestoreRejectedException {
+    if (newest.kind() != Manifest.Kind.STANDALONE || newest.timeMs() > copied.timeMs()) {
+      throw new RestoreRejectedException(
+          ServiceError.invalid(
+              "to",
+              "%s has a %s backup of cluster %s: copy to another location"
+                  .formatted(
+                      target.store().location(),
+                      newest.kind() == Manifest.Kind.STANDALONE ? "later" : "continuous",
+                      target.name())));
+    }
+  }
+}

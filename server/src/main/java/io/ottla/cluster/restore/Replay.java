@@ -1,0 +1,205 @@
+package io.ottla.cluster.restore;
+
+import io.ottla.cluster.archive.ClusterArchive;
+import io.ottla.cluster.archive.GroupCut;
+import io.ottla.cluster.archive.RestorePoint;
+import io.ottla.cluster.archive.Snapshot;
+import io.ottla.cluster.archive.SnapshotDownload;
+import io.ottla.platform.disk.Disk;
+import io.ottla.replication.api.Checkpoint;
+import io.ottla.replication.api.Entry;
+import io.ottla.replication.api.ReplicatedState;
+import io.ottla.state.metadata.MetadataCodec;
+import io.ottla.state.metadata.MetadataCommand;
+import io.ottla.state.metadata.MetadataResult;
+import io.ottla.state.metadata.MetadataStateMachine;
+import io.ottla.state.partition.DataCommand;
+import io.ottla.state.partition.DataEntryCodec;
+import io.ottla.state.partition.DataGroupStateMachine;
+import io.ottla.state.partition.OfflineDataGroup;
+import io.ottla.state.partition.PartitionDirectories;
+import io.ottla.state.partition.PartitionListener;
+import io.ottla.state.transaction.TransactionCommand;
+import io.ottla.state.transaction.TransactionStep;
+import io.ottla.state.transaction.TransactionTable;
+import io.ottla.state.transaction.TransactionalId;
+import io.ottla.storage.segment.OpenFileCache;
+import io.ottla.storage.segment.RemoteLogStore;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * The state machines of some groups at a restore point, outside Raft. Not thread-safe.
+ *
+ * <p>Invariant: the state of a group depends only on the restore point, the term and the closing
+ * entries, so all nodes that replay it obtain the same replica. A <i>closing entry</i> is applied
+ * after the cut. It is never in a journal.
+ */
+final class Replay implements AutoCloseable {
+  private static final int MAX_OPEN_FILES = 256;
+
+  private final RestorePoint point;
+  private final ScratchDirectory scratch;
+  private final long term;
+  private final MetadataStateMachine metadata = new MetadataStateMachine(_ -> {});
+  private final SortedMap<Integer, DataGroupStateMachine> dataGroups = new TreeMap<>();
+  private final long[] lastIndexes;
+
+  /**
+   * Creates a replay without groups.
+   *
+   * @param scratch an unused directory, which {@link #close} deletes
+   * @param term the term of the closing entries
+   */
+  Replay(RestorePoint point, ScratchDirectory scratch, long term) {
+    this.point = point;
+    this.scratch = scratch;
+    this.term = term;
+    this.lastIndexes = point.manifest().groups().stream().mapToLong(GroupCut::index).toArray();
+  }
+
+  /** Brings these groups to the cut, and fences their transactional ids. Called once. */
+  void load(Set<Integer> groups, RestoreProgress progress) throws IOException {
+    ClusterArchive archive = point.archive();
+    Map<Integer, Snapshot> snapshots = new TreeMap<>();
+    for (int group : groups) {
+      snapshots.put(group, archive.snapshot(point.manifest().groups().get(group)));
+    }
+    long snapshotBytes =
+        snapshots.values().stream()
+            .flatMap(snapshot -> snapshot.partitions().stream())
+            .flatMap(partition -> partition.files().stream())
+            .mapToLong(Snapshot.StoredFile::sizeBytes)
+            .sum();
+    long walBytes =
+        groups.stream().mapToLong(group -> point.manifest().groups().get(group).walBytes()).sum();
+    scratch.requireSpace(snapshotBytes + walBytes);
+
+    var downloaded = new ProgressCounter(progress, "downloading snapshots", snapshotBytes);
+    var openFiles = new OpenFileCache(MAX_OPEN_FILES, RemoteLogStore.uncached(archive::open));
+    for (Map.Entry<Integer, Snapshot> entry : snapshots.entrySet()) {
+      loadSnapshot(entry.getKey(), entry.getValue(), openFiles, downloaded);
+    }
+    downloaded.finish();
+
+    var replayed = new ProgressCounter(progress, "replaying the WAL", walBytes);
+    point.replay(
+        groups,
+        (group, entry) -> {
+          replayed.add(entry.payload().remaining());
+          stateMachine(group).apply(entry);
+        });
+    replayed.finish();
+    for (int group : dataGroups.keySet()) {
+      fenceTransactionalIds(group);
+    }
+  }
+
+  private void loadSnapshot(
+      int group, Snapshot snapshot, OpenFileCache openFiles, ProgressCounter downloaded)
+      throws IOException {
+    Checkpoint checkpoint = point.archive().checkpoint(snapshot);
+    if (group > 0) {
+      // Snapshots come from different brokers and times, so their directory names can collide.
+      Path directory = scratch.path().resolve("group-" + group);
+      Disk disk = scratch.disk();
+      SnapshotDownload.writeFiles(
+          point.archive(), snapshot, checkpoint, disk, directory, downloaded::add);
+      dataGroups.put(
+          group,
+          new DataGroupStateMachine(
+              group,
+              disk,
+              PartitionDirectories.open(disk, directory),
+              openFiles,
+              PartitionListener.NONE));
+    }
+    stateMachine(group).restore(Optional.of(checkpoint.stateBytes()));
+  }
+
+  /**
+   * Aborts the open Kafka transactions, and deletes all transactional ids. Any producer may have
+   * written after the cut, and could otherwise commit what is left of its transaction. A higher
+   * epoch would not stop it, because it may have obtained that epoch after the cut.
+   */
+  private void fenceTransactionalIds(int group) throws IOException {
+    TransactionTable table = dataGroup(group).transactions().table();
+    for (TransactionalId id : table.all()) {
+      if (id.hasOpenTransaction()) {
+        var abort = new TransactionStep.ForceAbort(id.transactionNumber(), false);
+        // An exhausted epoch requires a producer id. Any will do, because no client receives it.
+        apply(
+            group,
+            new TransactionCommand.ApplyStep(
+                id.name(), abort, OptionalLong.of(id.producer().producerId())));
+      }
+    }
+    if (!table.all().isEmpty()) {
+      apply(group, new TransactionCommand.DeleteIds("", true, Long.MAX_VALUE));
+    }
+  }
+
+  /** Applies a closing entry to a data group. */
+  void apply(int group, TransactionCommand command) throws IOException {
+    dataGroup(group)
+        .apply(
+            closingEntry(
+                group, DataEntryCodec.encode(List.of(DataCommand.OfTransaction.of(command)))));
+  }
+
+  /** Applies a closing entry to the metadata group. */
+  MetadataResult apply(MetadataCommand command) throws IOException {
+    return metadata.apply(closingEntry(0, MetadataCodec.encode(command)));
+  }
+
+  private Entry closingEntry(int group, ByteBuffer payload) {
+    return new Entry(++lastIndexes[group], term, point.manifest().timeMs(), payload);
+  }
+
+  long lastIndex(int group) {
+    return lastIndexes[group];
+  }
+
+  private ReplicatedState stateMachine(int group) {
+    return group == 0 ? metadata : dataGroup(group);
+  }
+
+  MetadataStateMachine metadata() {
+    return metadata;
+  }
+
+  DataGroupStateMachine dataGroup(int group) {
+    return Objects.requireNonNull(dataGroups.get(group));
+  }
+
+  /** Returns the numbers of the open data groups, in ascending order. */
+  List<Integer> dataGroupNumbers() {
+    return List.copyOf(dataGroups.keySet());
+  }
+
+  /** Closes a data group. Its files exist until this replay is closed. */
+  OfflineDataGroup closeDataGroup(int group) throws IOException {
+    return OfflineDataGroup.close(
+        scratch.disk(), group, Objects.requireNonNull(dataGroups.remove(group)));
+  }
+
+  @Override
+  public void close() throws IOException {
+    try {
+      for (DataGroupStateMachine stateMachine : dataGroups.values()) {
+        stateMachine.close();
+      }
+    } finally {
+      scratch.disk().deleteTree(scratch.path());
+    }
+  }
+}

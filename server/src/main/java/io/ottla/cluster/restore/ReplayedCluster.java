@@ -1,0 +1,195 @@
+package io.ottla.cluster.restore;
+
+import io.ottla.cluster.archive.GroupCut;
+import io.ottla.state.group.decision.LogBounds;
+import io.ottla.state.group.model.Group;
+import io.ottla.state.group.model.TopicPartition;
+import io.ottla.state.metadata.ClusterView;
+import io.ottla.state.metadata.Topic;
+import io.ottla.state.partition.DataGroupStateMachine;
+import io.ottla.state.partition.PartitionId;
+import io.ottla.state.partition.PartitionRead;
+import io.ottla.state.partition.PartitionReader;
+import io.ottla.state.producer.IdWindow;
+import io.ottla.state.transaction.OpenTransactions.OpenTransaction;
+import io.ottla.state.transaction.TransactionCommand;
+import io.ottla.state.transaction.TransactionOutbox;
+import io.ottla.state.transaction.TransactionOutbox.OutboxEntry;
+import io.ottla.state.transaction.TransactionOutbox.PartSequence;
+import io.ottla.storage.segment.SegmentSummary;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * A whole cluster at a restore point, in a scratch directory, for reading. Not thread-safe.
+ *
+ * <p>Invariant: every transaction is either applied in all of its partitions, or aborted. This
+ * takes all groups, because the events of a topic may still be in another group's outbox.
+ */
+public final class ReplayedCluster implements LogBounds, AutoCloseable {
+  private static final int DELIVERY_BYTES = 1 << 20;
+
+  private final Replay replay;
+  private final RestorePointSummary summary;
+
+  private ReplayedCluster(Replay replay, RestorePointSummary summary) {
+    this.replay = replay;
+    this.summary = summary;
+  }
+
+  /** Replays a backup in a new subdirectory of {@code scratch}. Offloaded segments stay remote. */
+  public static ReplayedCluster open(
+      SelectedBackup backup, ScratchDirectory scratch, RestoreProgress progress)
+      throws IOException {
+    Replay replay =
+        new Replay(
+            backup.point(),
+            scratch.resolve("replay-" + UUID.randomUUID()),
+            backup.raisedCounters().term());
+    try {
+      replay.load(
+          backup.point().manifest().groups().stream()
+              .map(GroupCut::group)
+              .collect(Collectors.toSet()),
+          progress);
+      deliverOutboxes(replay);
+      abortOrphanedTransactions(replay);
+      return new ReplayedCluster(replay, backup.summary());
+    } catch (IOException | RuntimeException e) {
+      replay.close();
+      throw e;
+    }
+  }
+
+  /** Repeats until all outboxes are empty, because a parent forwards parts to its children. */
+  private static void deliverOutboxes(Replay replay) throws IOException {
+    boolean hasDelivered;
+    do {
+      hasDelivered = false;
+      for (int coordinator : replay.dataGroupNumbers()) {
+        TransactionOutbox outbox = replay.dataGroup(coordinator).transactions().outbox();
+        for (int participant : outbox.lastPendingSequences().keySet()) {
+          List<OutboxEntry> parts =
+              outbox.pendingFor(participant, PartSequence.NONE, DELIVERY_BYTES);
+          replay.apply(participant, new TransactionCommand.ApplyParts(coordinator, parts));
+          replay.apply(
+              coordinator,
+              new TransactionCommand.AcknowledgeParts(participant, parts.getLast().sequence()));
+          hasDelivered = true;
+        }
+      }
+    } while (hasDelivered);
+  }
+
+  /** Ends what no coordinator knows of, which is possible just after an unclean recovery. */
+  private static void abortOrphanedTransactions(Replay replay) throws IOException {
+    for (int group : replay.dataGroupNumbers()) {
+      for (OpenTransaction open : replay.dataGroup(group).transactions().openTransactions().all()) {
+        replay.apply(
+            group,
+            new TransactionCommand.EndTransaction(
+                open.producer().producerId(), open.transactionNumber(), false));
+      }
+    }
+  }
+
+  public RestorePointSummary summary() {
+    return summary;
+  }
+
+  public ClusterView view() {
+    return replay.metadata().view();
+  }
+
+  Replay replay() {
+    return replay;
+  }
+
+  /** Returns the consumer groups, except those of consumers without a group. */
+  public List<Group> namedGroups() {
+    return replay.dataGroupNumbers().stream()
+        .flatMap(number -> replay.dataGroup(number).groups().groups().stream())
+        .filter(group -> !group.isImplicit())
+        .toList();
+  }
+
+  /** Returns the offsets of each partition. One that had not been created yet is empty. */
+  public List<Bounds> offsetRanges(Topic topic) {
+    return IntStream.range(0, topic.partitions())
+        .mapToObj(
+            partition -> of(new TopicPartition(topic.id(), partition)).orElse(new Bounds(0, 0)))
+        .toList();
+  }
+
+  /** Returns the size of a topic's segments. */
+  public long sizeBytes(Topic topic) {
+    return IntStream.range(0, topic.partitions())
+        .mapToObj(partition -> groupOf(topic, partition).partition(topic.id(), partition))
+        .flatMap(Optional::stream)
+        .flatMap(replica -> replica.segments().stream())
+        .mapToLong(SegmentSummary::sizeBytes)
+        .sum();
+  }
+
+  /**
+   * Reads at least one batch, without the records of aborted transactions.
+   *
+   * @param offset at least the start offset, and below the end offset
+   */
+  public ByteBuffer readCommitted(Topic topic, int partition, long offset, int maxBytes)
+      throws IOException {
+    PartitionRead read =
+        groupOf(topic, partition).reader().read(topic.id(), partition, offset, maxBytes);
+    if (read instanceof PartitionRead.Batches(ByteBuffer bytes, _) && bytes.hasRemaining()) {
+      return bytes;
+    }
+    throw new IllegalStateException(
+        "no batch in the replayed log: topic=%s partition=%d offset=%d"
+            .formatted(topic.name(), partition, offset));
+  }
+
+  /** Returns the ids with which a partition deduplicates events. */
+  public List<IdWindow.Snapshot> eventIds(Topic topic, int partition) {
+    return groupOf(topic, partition)
+        .eventIdsBelow(new PartitionId(topic.id(), partition), Long.MAX_VALUE);
+  }
+
+  @Override
+  public Optional<Bounds> of(TopicPartition partition) {
+    return readerOf(partition)
+        .flatMap(reader -> reader.offsets(partition.topicId(), partition.partition()))
+        .map(offsets -> new Bounds(offsets.logStartOffset(), offsets.logEndOffset()));
+  }
+
+  @Override
+  public OptionalLong endOffsetForEpoch(TopicPartition partition, int leaderEpoch) {
+    return readerOf(partition)
+        .flatMap(
+            reader -> reader.endOfEpoch(partition.topicId(), partition.partition(), leaderEpoch))
+        .map(end -> OptionalLong.of(end.endOffset()))
+        .orElse(OptionalLong.empty());
+  }
+
+  private Optional<PartitionReader> readerOf(TopicPartition partition) {
+    return view()
+        .topic(partition.topicId())
+        .filter(topic -> topic.hasPartition(partition.partition()))
+        .map(topic -> groupOf(topic, partition.partition()).reader());
+  }
+
+  private DataGroupStateMachine groupOf(Topic topic, int partition) {
+    return replay.dataGroup(topic.groupOfPartition().get(partition));
+  }
+
+  /** Deletes the replayed files. */
+  @Override
+  public void close() throws IOException {
+    replay.close();
+  }
+}

@@ -1,0 +1,179 @@
+package io.ottla.cluster.restore;
+
+import io.ottla.cluster.archive.ClusterArchive;
+import io.ottla.cluster.archive.ObjectRef;
+import io.ottla.cluster.archive.RestorePoint;
+import io.ottla.cluster.directory.layout.ClusterLayout;
+import io.ottla.platform.disk.Disk;
+import io.ottla.platform.disk.DiskFile;
+import io.ottla.platform.disk.FileLinker;
+import io.ottla.replication.api.Checkpoint;
+import io.ottla.replication.api.GroupSpec;
+import io.ottla.replication.api.ReplicatedState.PinnedFile;
+import io.ottla.replication.rebuild.ReplicaBootstrap;
+import io.ottla.state.metadata.MetadataCommand;
+import io.ottla.state.metadata.MetadataResult;
+import io.ottla.state.metadata.Queue;
+import io.ottla.state.partition.OfflineDataGroup;
+import io.ottla.storage.bucket.ObjectStore;
+import io.ottla.storage.segment.RemoteSegment;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.IntFunction;
+import java.util.stream.Collectors;
+
+/**
+ * Writes the directories of one node's brokers for a restored cluster. Each group is replayed once,
+ * and then copied to its local members. Single use; not thread-safe.
+ */
+final class ReplicaWriter {
+  private static final int BUFFER_BYTES = 1 << 20;
+
+  private final StageRestore request;
+  private final ClusterArchive archive;
+  private final ScratchDirectory scratch;
+  private final IntFunction<ScratchDirectory> brokerDirectories;
+  private final RestoreProgress progress;
+
+  ReplicaWriter(
+      StageRestore request,
+      ObjectStore store,
+      ScratchDirectory scratch,
+      IntFunction<ScratchDirectory> brokerDirectories,
+      RestoreProgress progress) {
+    this.request = request;
+    this.archive = new ClusterArchive(store, request.identity().name(), request.archiveId());
+    this.scratch = scratch;
+    this.brokerDirectories = brokerDirectories;
+    this.progress = progress;
+  }
+
+  /** Blocks until the contents of the broker directories are durable. */
+  void write() throws IOException {
+    List<GroupSpec> groups =
+        ClusterLayout.groups(request.identity()).stream()
+            .filter(group -> !localMembers(group).isEmpty())
+            .toList();
+    RestorePoint point = RestorePoint.load(archive, archive.manifest(request.restorePoint()));
+    try (Replay replay = new Replay(point, scratch, request.counters().term())) {
+      replay.load(groups.stream().map(GroupSpec::number).collect(Collectors.toSet()), progress);
+      for (GroupSpec group : groups) {
+        if (group.number() == 0) {
+          writeMetadataGroup(group, replay);
+        } else {
+          writeDataGroup(group, replay);
+        }
+      }
+    }
+  }
+
+  private List<Integer> localMembers(GroupSpec group) {
+    return group.memberBrokerIds().stream().filter(request.brokers()::contains).toList();
+  }
+
+  private void writeMetadataGroup(GroupSpec group, Replay replay) throws IOException {
+    replay.metadata().adoptIdentity(request.identity());
+    replay.apply(
+        new MetadataCommand.SkipIds(
+            request.counters().consumers(), request.counters().producers()));
+    replay.apply(new MetadataCommand.SetBackupWriters(request.writers()));
+    if (request.identity().isDrill()) {
+      pauseWebhooks(replay);
+    }
+    byte[] state = replay.metadata().capture().state();
+    for (int broker : localMembers(group)) {
+      bootstrap(broker, group, replay, List.of(), state);
+    }
+  }
+
+  private static void pauseWebhooks(Replay replay) throws IOException {
+    for (Queue queue : replay.metadata().view().queues()) {
+      if (queue.webhook().isPresent()) {
+        Queue paused = queue.with(queue.settings().withPaused(true));
+        MetadataResult result =
+            replay.apply(
+                new MetadataCommand.ReplaceQueue(
+                    queue.name(), Optional.of(queue), Optional.of(paused)));
+        if (!result.equals(new MetadataResult.QueueReplaced(true))) {
+          throw new IllegalStateException(
+              "failed to pause webhook " + queue.name() + ": " + result);
+        }
+      }
+    }
+  }
+
+  private void writeDataGroup(GroupSpec group, Replay replay) throws IOException {
+    OfflineDataGroup replica = replay.closeDataGroup(group.number());
+    if (request.from().isPresent() && !replica.offloadedSegments().isEmpty()) {
+      long totalBytes =
+          replica.offloadedSegments().stream().mapToLong(RemoteSegment::logBytes).sum();
+      scratch.requireSpace(totalBytes);
+      var downloaded =
+          new ProgressCounter(
+              progress, "downloading offloaded segments of group " + group.number(), totalBytes);
+      replica.downloadOffloadedSegments(
+          (object, sizeBytes, file) -> download(object, sizeBytes, file, downloaded));
+    }
+    Disk disk = scratch.disk();
+    byte[] state = replica.state();
+    List<Integer> members = localMembers(group);
+    var written =
+        new ProgressCounter(
+            progress,
+            "writing replicas of group " + group.number(),
+            replica.localBytes() * members.size());
+    for (int broker : members) {
+      ScratchDirectory directory = brokerDirectories.apply(broker);
+      FileLinker linker =
+          (existing, copy) -> {
+            long sizeBytes = disk.sizeBytes(existing);
+            if (broker != members.getFirst() || !disk.tryHardLink(existing, copy)) {
+              directory.requireSpace(sizeBytes);
+              disk.copy(existing, copy);
+            }
+            written.add(sizeBytes);
+          };
+      bootstrap(broker, group, replay, replica.copyTo(directory.path(), linker), state);
+    }
+  }
+
+  static ObjectRef objectOf(RemoteSegment segment) {
+    return new ObjectRef(segment.key(), segment.sizeBytes(), segment.sha256());
+  }
+
+  private void download(
+      RemoteSegment segment, long sizeBytes, Path path, ProgressCounter downloaded)
+      throws IOException {
+    try (InputStream in = archive.open(objectOf(segment));
+        DiskFile file = scratch.disk().open(path, Disk.OpenMode.CREATE)) {
+      for (long positionBytes = 0; positionBytes < sizeBytes; positionBytes += BUFFER_BYTES) {
+        byte[] bytes = in.readNBytes((int) Math.min(BUFFER_BYTES, sizeBytes - positionBytes));
+        file.write(ByteBuffer.wrap(bytes), positionBytes);
+        downloaded.add(bytes.length);
+      }
+      in.transferTo(OutputStream.nullOutputStream()); // The last byte triggers the hash check.
+      file.force();
+    }
+  }
+
+  private void bootstrap(
+      int broker, GroupSpec group, Replay replay, List<PinnedFile> files, byte[] state)
+      throws IOException {
+    Path directory = brokerDirectories.apply(broker).path();
+    var checkpoint =
+        new Checkpoint(
+            group.id(),
+            request.counters().term(),
+            replay.lastIndex(group.number()),
+            files,
+            ByteBuffer.wrap(state));
+    scratch.disk().createDirectories(directory);
+    ReplicaBootstrap.write(scratch.disk(), directory, broker, Map.of(group, checkpoint));
+  }
+}

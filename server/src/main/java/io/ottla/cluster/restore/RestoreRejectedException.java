@@ -1,0 +1,59 @@
+package io.ottla.cluster.restore;
+
+import io.ottla.cluster.archive.DamagedArchiveException;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.replication.api.ReplicatedState.LostReplicaException;
+import io.ottla.replication.copy.DiskReserveException;
+import io.ottla.state.producer.CorruptEntryException;
+import io.ottla.storage.bucket.BucketException;
+import io.ottla.storage.record.CorruptBatchException;
+import io.ottla.storage.segment.BucketUnavailableException;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+
+/** Ends a restore, verification or copy with an error for the client. */
+public final class RestoreRejectedException extends IOException {
+  private static final long serialVersionUID = 1L;
+
+  private final transient ServiceError error;
+
+  public RestoreRejectedException(ServiceError error) {
+    super(error.detail());
+    this.error = error;
+  }
+
+  public RestoreRejectedException(ErrorCode code, String detail) {
+    this(ServiceError.of(code, detail));
+  }
+
+  /** Returns the value of a result, or throws its error. */
+  public static <T> T valueOrThrow(ServiceResult<T> result) throws RestoreRejectedException {
+    return switch (result) {
+      case ServiceResult.Ok<T>(T value) -> value;
+      case ServiceResult.Rejected<T>(ServiceError error) ->
+          throw new RestoreRejectedException(error);
+    };
+  }
+
+  /** Translates any failure for the client. An unreachable bucket is never reported as damage. */
+  public static ServiceError errorOf(IOException failure) {
+    String message = String.valueOf(failure.getMessage());
+    return switch (failure) {
+      case RestoreRejectedException rejected -> rejected.error;
+      case DamagedArchiveException _,
+          LostReplicaException _,
+          CorruptBatchException _,
+          CorruptEntryException _ ->
+          ServiceError.of(ErrorCode.DAMAGED_BACKUP, "the backup is damaged: " + message);
+      case BucketException _, BucketUnavailableException _ ->
+          ServiceError.of(ErrorCode.BUCKET_UNAVAILABLE, message);
+      case DiskReserveException _ ->
+          ServiceError.diskFull("the backup does not fit on the disk: " + message);
+      case InterruptedIOException _ -> ServiceError.of(ErrorCode.NOT_READY, message);
+      default ->
+          ServiceError.of(ErrorCode.RESTORE_FAILED, "failed to process the backup: " + failure);
+    };
+  }
+}

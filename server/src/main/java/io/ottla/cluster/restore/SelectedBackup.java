@@ -1,0 +1,301 @@
+package io.ottla.cluster.restore;
+
+import io.ottla.cluster.archive.ClusterArchive;
+import io.ottla.cluster.archive.DamagedArchiveException;
+import io.ottla.cluster.archive.GroupCut;
+import io.ottla.cluster.archive.Manifest;
+import io.ottla.cluster.archive.ObjectKeys;
+import io.ottla.cluster.archive.ObjectRef;
+import io.ottla.cluster.archive.RestorePoint;
+import io.ottla.platform.concurrent.ParallelIo;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.state.metadata.MetadataCommand;
+import io.ottla.state.metadata.MetadataStateMachine;
+import io.ottla.storage.bucket.ObjectStore;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Predicate;
+
+/**
+ * The restore point that a request has selected, by cluster and time. Immutable.
+ *
+ * @param newest the newest manifest of its archive at the time of the selection
+ * @param objects all objects of the restore point, except the manifests
+ */
+public record SelectedBackup(RestorePoint point, Manifest newest, List<ObjectRef> objects) {
+  /** Exceeds the number of elections that can have happened since the newest manifest. */
+  private static final long TERM_GAP = 1_000;
+
+  /** Exceeds the number of ids that can have been allocated since the newest manifest. */
+  private static final long ID_GAP = 1_000_000;
+
+  /** Bounds the search for an intact manifest, because numbers reach millions. */
+  private static final long MAX_DAMAGED_MANIFESTS = 1_000;
+
+  /** A blocking operation on a backup. */
+  @FunctionalInterface
+  public interface Operation<T> {
+    T run(SelectedBackup backup) throws IOException;
+  }
+
+  /**
+   * Selects a restore point, and runs an operation on it. A damaged restore point is never replaced
+   * by an earlier one; the error suggests one instead.
+   *
+   * @param cluster a name or {@code <name>-<id>}; may be empty if the store has only one cluster
+   * @param at selects the newest restore point that is not later
+   */
+  public static <T> ServiceResult<T> use(
+      ObjectStore store, Optional<String> cluster, Optional<Instant> at, Operation<T> operation) {
+    try {
+      ClusterArchive archive = findArchive(store, cluster);
+      Manifest newest = newestOf(archive);
+      long number = at.isPresent() ? findAt(archive, newest, at.get()) : newest.number();
+      try {
+        RestorePoint point = RestorePoint.load(archive, originalOf(archive, number, newest));
+        return ServiceResult.ok(operation.run(new SelectedBackup(point, newest, point.objects())));
+      } catch (DamagedArchiveException e) {
+        return ServiceResult.rejected(
+            ErrorCode.DAMAGED_BACKUP,
+            e.getMessage() + ": " + suggestEarlier(archive, newest, number, e.key()));
+      }
+    } catch (IOException e) {
+      return ServiceResult.rejected(RestoreRejectedException.errorOf(e));
+    }
+  }
+
+  /** Among clusters that have had the same name, prefers the one that has not been deleted. */
+  private static ClusterArchive findArchive(ObjectStore store, Optional<String> cluster)
+      throws IOException {
+    List<ClusterArchive> matches = new ArrayList<>();
+    for (ClusterArchive archive : ClusterArchive.list(store)) {
+      String wanted = cluster.orElse(archive.name());
+      if ((wanted.equals(archive.name()) || wanted.equals(archive.directory()))
+          && archive.newestNumber() > 0) {
+        matches.add(archive);
+      }
+    }
+    if (matches.isEmpty()) {
+      throw new RestoreRejectedException(
+          ErrorCode.BACKUP_NOT_FOUND,
+          store.location()
+              + " has no backup"
+              + cluster.map(name -> " of cluster " + ServiceError.abbreviate(name)).orElse(""));
+    }
+    if (matches.size() == 1) {
+      return matches.getFirst();
+    }
+    List<ClusterArchive> undeleted = new ArrayList<>();
+    List<String> descriptions = new ArrayList<>();
+    for (ClusterArchive archive : matches) {
+      Manifest newest = newestOf(archive);
+      descriptions.add("%s (until %s)".formatted(archive.directory(), timeOf(newest)));
+      if (newest.kind() != Manifest.Kind.DELETED) {
+        undeleted.add(archive);
+      }
+    }
+    if (undeleted.size() == 1
+        && matches.stream().map(ClusterArchive::name).distinct().count() == 1) {
+      return undeleted.getFirst();
+    }
+    throw new RestoreRejectedException(
+        ServiceError.of(
+                ErrorCode.CLUSTER_REQUIRED,
+                "there are several backups, so specify one: " + String.join(", ", descriptions))
+            .inField("cluster"));
+  }
+
+  /**
+   * Returns the newest manifest. If it is corrupt, the newest intact one stands in for it under its
+   * number, so that earlier restore points remain usable.
+   */
+  private static Manifest newestOf(ClusterArchive archive) throws IOException {
+    long newestNumber = archive.newestNumber();
+    try {
+      return archive.manifest(newestNumber);
+    } catch (DamagedArchiveException e) {
+      for (long number = newestNumber - 1;
+          number > Math.max(0, newestNumber - MAX_DAMAGED_MANIFESTS);
+          number--) {
+        Manifest intact = archive.intactManifest(number).orElse(null);
+        if (intact != null) {
+          return new Manifest(
+              newestNumber,
+              number,
+              intact.kind(),
+              intact.writer(),
+              false,
+              intact.timeMs() + 1,
+              intact.lowWaterMark(),
+              intact.collectedAtMs(),
+              intact.counters(),
+              intact.groups(),
+              List.of());
+        }
+      }
+      throw e;
+    }
+  }
+
+  private static long findAt(ClusterArchive archive, Manifest newest, Instant at)
+      throws IOException {
+    if (at.isAfter(timeOf(newest))) {
+      return newest.number();
+    }
+    Optional<Manifest> found =
+        at.isBefore(Instant.EPOCH) ? Optional.empty() : archive.findAt(newest, at.toEpochMilli());
+    if (found.isEmpty()) {
+      throw new RestoreRejectedException(
+          ServiceError.of(
+                  ErrorCode.BACKUP_NOT_FOUND,
+                  "cluster %s has no restore point at or before %s: the oldest is from %s"
+                      .formatted(archive.name(), at, timeOf(archive.oldest(newest))))
+              .inField("at"));
+    }
+    return found.get().number();
+  }
+
+  /** Skips manifests that only repeat a cut, because their time overstates what it contains. */
+  private static Manifest originalOf(ClusterArchive archive, long number, Manifest newest)
+      throws IOException {
+    Manifest manifest = archive.manifest(number);
+    while ((manifest.kind() == Manifest.Kind.TAKE_OVER || manifest.kind() == Manifest.Kind.DELETED)
+        && manifest.parent() >= newest.lowWaterMark()) {
+      manifest = archive.manifest(manifest.parent());
+    }
+    return manifest;
+  }
+
+  /** Names the last restore point from before a damaged object whose own objects all exist. */
+  private static String suggestEarlier(
+      ClusterArchive archive, Manifest newest, long damagedNumber, String damagedKey)
+      throws IOException {
+    long number = damagedNumber;
+    String key = damagedKey;
+    while (true) {
+      number = Math.min(number - 1, ObjectKeys.generation(key).orElse(number));
+      if (number < Math.max(1, newest.lowWaterMark())) {
+        return "no earlier restore point is complete";
+      }
+      try {
+        Manifest manifest = archive.manifest(number);
+        List<ObjectRef> objects = RestorePoint.load(archive, manifest).objects();
+        int firstMissing =
+            ParallelIo.map(
+                    objects,
+                    ClusterArchive.PARALLEL_REQUESTS,
+                    object -> !object.key().equals(damagedKey) && archive.contains(object))
+                .indexOf(false);
+        if (firstMissing < 0) {
+          return "the last complete restore point before it is selected by --at "
+              + timeOf(manifest);
+        }
+        key = objects.get(firstMissing).key();
+      } catch (DamagedArchiveException e) {
+        key = e.key();
+      }
+    }
+  }
+
+  static Instant timeOf(Manifest manifest) {
+    return Instant.ofEpochMilli(manifest.timeMs());
+  }
+
+  public RestorePointSummary summary() {
+    return new RestorePointSummary(
+        point.archive().name(),
+        point.manifest().number(),
+        timeOf(point.manifest()),
+        objects.size(),
+        objects.stream().mapToLong(ObjectRef::sizeBytes).sum());
+  }
+
+  /** Reads the cluster's identity. Needs the WAL only if the snapshot precedes its last change. */
+  public ClusterIdentity readIdentity() throws IOException {
+    MetadataStateMachine metadata = new MetadataStateMachine(_ -> {});
+    List<GroupCut> groups = point.manifest().groups();
+    ClusterArchive archive = point.archive();
+    metadata.restore(
+        Optional.of(archive.checkpoint(archive.snapshot(groups.getFirst())).stateBytes()));
+    Predicate<ClusterIdentity> matchesCut =
+        identity -> identity.dataGroupCount() == groups.size() - 1;
+    if (metadata.view().identity().filter(matchesCut).isEmpty()) {
+      point.replay(Set.of(0), (_, entry) -> metadata.apply(entry));
+    }
+    return metadata
+        .view()
+        .identity()
+        .filter(matchesCut)
+        .orElseThrow(
+            () ->
+                new RestoreRejectedException(
+                    ErrorCode.DAMAGED_BACKUP,
+                    "the metadata in the backup does not match its groups"));
+  }
+
+  /** Returns a term and id counters above all that the original cluster can have used. */
+  public Manifest.Counters raisedCounters() {
+    Manifest.Counters used = newest.counters();
+    return new Manifest.Counters(
+        used.term() + TERM_GAP,
+        Math.min(used.consumers() + ID_GAP, Integer.MAX_VALUE),
+        Math.min(used.producers() + ID_GAP, Integer.MAX_VALUE));
+  }
+
+  /** Returns the command that advances a cluster to the {@link #raisedCounters}. */
+  public MetadataCommand.SkipIds skipIds() {
+    return new MetadataCommand.SkipIds(raisedCounters().consumers(), raisedCounters().producers());
+  }
+
+  /** Throws if a manifest has appeared since this backup was selected. */
+  public void requireUnchanged() throws IOException {
+    if (point.archive().newestNumber() != newest.number()) {
+      throw stillWritten();
+    }
+  }
+
+  private RestoreRejectedException stillWritten() {
+    return new RestoreRejectedException(
+        ErrorCode.BACKUP_RUNNING,
+        ("another server still writes the backup of cluster %s: stop it, fence it with"
+                + " --take-over, or leave it alone with --drill")
+            .formatted(point.archive().name()));
+  }
+
+  /**
+   * Fences the archive's writer, and makes this restore point the newest.
+   *
+   * @param overridesWriter whether to proceed if manifests have appeared since the selection
+   */
+  public void takeOver(UUID writer, long nowMs, boolean overridesWriter) throws IOException {
+    if (!overridesWriter) {
+      requireUnchanged();
+    }
+    while (true) {
+      Manifest last = overridesWriter ? newestOf(point.archive()) : newest;
+      if (last.lowWaterMark() > point.manifest().number()
+          || last.counters().term() >= raisedCounters().term()) {
+        throw new RestoreRejectedException(
+            ErrorCode.BACKUP_RUNNING,
+            "during the restore, its restore point expired or another restore took over: repeat"
+                + " it");
+      }
+      if (point
+          .archive()
+          .commitFirst(point.manifest().takeOver(last, writer, nowMs, raisedCounters()))) {
+        return;
+      }
+      if (!overridesWriter) {
+        throw stillWritten();
+      }
+    }
+  }
+}

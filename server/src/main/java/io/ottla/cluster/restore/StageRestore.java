@@ -1,0 +1,72 @@
+package io.ottla.cluster.restore;
+
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonTypeName;
+import io.ottla.cluster.api.PeerQueries;
+import io.ottla.cluster.archive.DamagedArchiveException;
+import io.ottla.cluster.archive.Manifest;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.state.metadata.BackupWriters;
+import io.ottla.state.metadata.ClusterIdentity;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * Asks a node to create its broker directories for a restored cluster. The first request starts the
+ * work, and each repetition returns its status. Requires feature level 2. Immutable.
+ *
+ * @param identity the identity of the new cluster
+ * @param brokers the brokers on that node
+ * @param from the URL of the store, or empty for the node's bucket
+ * @param archiveId the cluster's id in that store
+ * @param restorePoint the number of the manifest
+ * @param counters the term and the id counters with which the cluster starts
+ * @param writers what the cluster knows about its own backup
+ */
+@JsonTypeName("stage_restore")
+public record StageRestore(
+    @JsonProperty("identity") ClusterIdentity identity,
+    @JsonProperty("brokers") List<Integer> brokers,
+    @JsonProperty("from") Optional<String> from,
+    @JsonProperty("archive_id") UUID archiveId,
+    @JsonProperty("restore_point") long restorePoint,
+    @JsonProperty("counters") Manifest.Counters counters,
+    @JsonProperty("writers") BackupWriters writers)
+    implements PeerQueries.NodeQuery<StageRestore.StagingStatus> {
+
+  /** A node's progress, as defined by {@link RestoreProgress}, or its outcome. */
+  public record StagingStatus(
+      @JsonProperty("phase") String phase,
+      @JsonProperty("done_bytes") long doneBytes,
+      @JsonProperty("total_bytes") long totalBytes,
+      @JsonProperty("is_complete") boolean isComplete,
+      @JsonProperty("failure") Optional<StagingFailure> failure) {}
+
+  /**
+   * Why a node has given up.
+   *
+   * @param damagedKey the key of the object that is missing or corrupt, if that is the reason
+   */
+  public record StagingFailure(
+      @JsonProperty("code") ErrorCode code,
+      @JsonProperty("detail") String detail,
+      @JsonProperty("damaged_key") Optional<String> damagedKey) {
+    static StagingFailure of(IOException cause) {
+      ServiceError error = RestoreRejectedException.errorOf(cause);
+      return new StagingFailure(
+          error.code(),
+          error.detail(),
+          cause instanceof DamagedArchiveException damage
+              ? Optional.of(damage.key())
+              : Optional.empty());
+    }
+  }
+
+  /** Asks a node to stop working for a restore, and to delete its files. */
+  @JsonTypeName("cancel_restore")
+  public record CancelRestore(@JsonProperty("cluster_id") UUID clusterId)
+      implements PeerQueries.NodeCommand {}
+}

@@ -1,0 +1,322 @@
+package io.ottla.cluster.runtime;
+
+import static io.ottla.cluster.restore.RestoreRejectedException.valueOrThrow;
+
+import io.ottla.cluster.archive.DamagedArchiveException;
+import io.ottla.cluster.directory.identity.FeatureLevel;
+import io.ottla.cluster.directory.layout.ClusterLayout;
+import io.ottla.cluster.membership.Nodes;
+import io.ottla.cluster.restore.ReplayedCluster;
+import io.ottla.cluster.restore.RestorePointSummary;
+import io.ottla.cluster.restore.RestoreProgress;
+import io.ottla.cluster.restore.RestoreRejectedException;
+import io.ottla.cluster.restore.RestoreStaging;
+import io.ottla.cluster.restore.SelectedBackup;
+import io.ottla.cluster.restore.StageRestore;
+import io.ottla.cluster.restore.StageRestore.CancelRestore;
+import io.ottla.cluster.restore.StageRestore.StagingFailure;
+import io.ottla.cluster.restore.StageRestore.StagingStatus;
+import io.ottla.platform.concurrent.ParallelIo;
+import io.ottla.platform.result.Done;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.state.metadata.BackupWriters;
+import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.storage.bucket.BucketUrl;
+import io.ottla.storage.bucket.ObjectStore;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.stream.IntStream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Creates a cluster from a restore point. Runs on the controller or the only node, one restore at a
+ * time. See decision 94. Thread-safe.
+ *
+ * <p>Invariant: the backup is taken over only after all nodes have complete broker directories, and
+ * the cluster is created only after that. An earlier failure therefore leaves the bucket unchanged,
+ * and no client ever sees a partly restored cluster.
+ */
+public final class ClusterRestorer {
+  private static final Logger LOG = LoggerFactory.getLogger(ClusterRestorer.class);
+
+  /** How long a node may be unreachable before the restore fails. */
+  private static final Duration NODE_TIMEOUT = Duration.ofSeconds(30);
+
+  private static final Duration RETRY_BACKOFF = Duration.ofMillis(200);
+  private static final Duration MAX_WRITER_WAIT = Duration.ofSeconds(10);
+
+  private final Deployment deployment;
+  private final Deployment.Config config;
+  private final RestoreStaging staging;
+  private volatile boolean isRunning;
+
+  /**
+   * How a cluster is restored.
+   *
+   * @param from the store that is read, or empty for the server's bucket
+   * @param takesOver whether to proceed even though another server still writes the backup
+   * @param isDrill see {@link ClusterIdentity#isDrill}
+   */
+  public record RestoreOptions(Optional<BucketUrl> from, boolean takesOver, boolean isDrill) {
+    private boolean continuesBackup() {
+      return from.isEmpty() && !isDrill;
+    }
+  }
+
+  ClusterRestorer(Deployment deployment, Deployment.Config config, RestoreStaging staging) {
+    this.deployment = deployment;
+    this.config = config;
+    this.staging = staging;
+  }
+
+  /** Returns the server's bucket, or throws {@code NO_BUCKET}. */
+  public ObjectStore bucket() throws RestoreRejectedException {
+    return staging.bucket();
+  }
+
+  /** Replays a backup in this node's data directory, without creating a cluster. */
+  public ReplayedCluster replay(SelectedBackup backup, RestoreProgress progress)
+      throws IOException {
+    return ReplayedCluster.open(backup, staging.scratch(), progress);
+  }
+
+  /** Keeps other clusters from taking the name, number or memory of the one being restored. */
+  ServiceResult<Done> checkNotRunning() {
+    return isRunning
+        ? ServiceResult.rejected(
+            ErrorCode.NOT_READY, "no cluster can be created while one is being restored")
+        : ServiceResult.ok(Done.DONE);
+  }
+
+  /** Restores a cluster, and blocks until it is ready. Calls must not overlap. */
+  public RestorePointSummary restore(
+      SelectedBackup backup, RestoreOptions options, RestoreProgress progress) throws IOException {
+    ClusterIdentity original = backup.readIdentity();
+    UUID clusterId = UUID.randomUUID();
+    UUID backupId = options.from().isPresent() ? clusterId : backup.point().archive().id();
+    ClusterIdentity identity =
+        original.restoredAs(
+            clusterId, new ClusterIdentity.RestoreInfo(backupId, options.isDrill()));
+    isRunning = true;
+    try {
+      requireSupported(identity);
+      List<Integer> nodes =
+          valueOrThrow(
+              deployment.underProvisioningLock(
+                  () ->
+                      deployment
+                          .defaultCluster()
+                          .removeIfProvisional()
+                          .then(_ -> place(identity))));
+      LOG.info(
+          "restore started: cluster={} restorePoint={} time={} drill={}",
+          identity.name(),
+          backup.summary().restorePoint(),
+          backup.summary().time(),
+          options.isDrill());
+      prepare(backup, options, identity, nodes, progress);
+      // After an unknown outcome the nodes keep their files, because the creation may commit.
+      Cluster cluster =
+          valueOrThrow(
+              deployment.underProvisioningLock(
+                  () ->
+                      checkConflicts(identity)
+                          .then(_ -> deployment.register(identity, nodes, OptionalInt.empty()))));
+      cluster.locator().awaitPorts();
+      LOG.info("restore completed: cluster={}", identity.name());
+      return backup.summary();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("the server is stopping");
+    } finally {
+      isRunning = false;
+    }
+  }
+
+  private void requireSupported(ClusterIdentity identity) throws IOException, InterruptedException {
+    Optional<Nodes> nodes = deployment.nodes();
+    if (nodes.isPresent()) {
+      nodes.get().controllerClient().initializeFeatureLevel();
+    }
+    if (deployment.featureLevel() == FeatureLevel.UNSET) {
+      throw new RestoreRejectedException(
+          ErrorCode.NOT_READY, "the new deployment has not yet chosen its feature level");
+    }
+    if (deployment.featureLevel() < FeatureLevel.BUCKET) {
+      throw new RestoreRejectedException(
+          ErrorCode.INVALID_REQUEST,
+          "a restore requires feature level %s: run 'ottla feature upgrade'"
+              .formatted(FeatureLevel.BUCKET));
+    }
+    int brokerCount = identity.brokers().size();
+    if (brokerCount != ClusterLayout.CELL_BROKERS && identity.usesCells() != nodes.isPresent()) {
+      throw new RestoreRejectedException(
+          ErrorCode.INVALID_REQUEST,
+          ("cluster %s with num_brokers %s can run only on %s: restore it there, or copy its"
+                  + " topics with --into")
+              .formatted(
+                  identity.name(),
+                  brokerCount,
+                  identity.usesCells() ? "several nodes" : "a single server"));
+    }
+    var _ = valueOrThrow(deployment.confirmClusters(Optional.empty()));
+  }
+
+  private ServiceResult<List<Integer>> place(ClusterIdentity identity) {
+    var spec =
+        new Deployment.ClusterSpec(
+            identity.name(),
+            identity.brokers().size(),
+            identity.logDirectory(),
+            identity.defaultPartitions(),
+            identity.retentionHours(),
+            OptionalInt.of(identity.number()),
+            OptionalInt.empty());
+    return checkConflicts(identity).then(_ -> deployment.place(spec));
+  }
+
+  private ServiceResult<Done> checkConflicts(ClusterIdentity identity) {
+    if (deployment.isStopping()) {
+      return ServiceResult.rejected(ErrorCode.NOT_READY, "the server is stopping");
+    }
+    if (deployment.find(identity.name()).isPresent()) {
+      return ServiceResult.rejected(
+          ErrorCode.CLUSTER_EXISTS,
+          ("cluster %s already exists: delete it first, use another server, or restore single"
+                  + " topics with --topic")
+              .formatted(identity.name()));
+    }
+    for (Cluster other : deployment.onlineClusters()) {
+      if (other.identity().number() == identity.number()) {
+        return ServiceResult.rejected(
+            ErrorCode.CLUSTER_EXISTS,
+            ("cluster %s has the same producer and consumer ids as %s in the backup: use"
+                    + " another server, or copy the topics with --into")
+                .formatted(other.name(), identity.name()));
+      }
+    }
+    return ServiceResult.ok(Done.DONE);
+  }
+
+  /** Has the nodes create their broker directories, and then takes over the backup. */
+  private void prepare(
+      SelectedBackup backup,
+      RestoreOptions options,
+      ClusterIdentity identity,
+      List<Integer> nodes,
+      RestoreProgress progress)
+      throws IOException, InterruptedException {
+    UUID writer = UUID.randomUUID();
+    BackupWriters writers = BackupWriters.NONE;
+    if (options.continuesBackup()) {
+      staging.bucket().probe();
+      writers = BackupWriters.of(writer, backup.newest().number());
+      if (!options.takesOver() && backup.newest().isLive()) {
+        requireNoWriter(backup, progress);
+      }
+    }
+    Map<Integer, StageRestore> requests = new TreeMap<>();
+    for (int node : Set.copyOf(nodes)) {
+      List<Integer> brokers =
+          IntStream.rangeClosed(1, nodes.size())
+              .filter(broker -> nodes.get(broker - 1) == node)
+              .boxed()
+              .toList();
+      requests.put(
+          node,
+          new StageRestore(
+              identity,
+              brokers,
+              options.from().map(BucketUrl::toString),
+              backup.point().archive().id(),
+              backup.point().manifest().number(),
+              backup.raisedCounters(),
+              writers));
+    }
+    try {
+      awaitStaged(requests, progress);
+      progress.report("starting the cluster", 0, 0);
+      if (options.continuesBackup()) {
+        backup.takeOver(writer, config.clock().millis(), options.takesOver());
+      }
+    } catch (IOException | RuntimeException e) {
+      staging.cancel(identity.clusterId());
+      deployment.peerQueries().queryAll(new CancelRestore(identity.clusterId()));
+      throw e;
+    }
+  }
+
+  /** Waits until a server that still has traffic would have written its next manifest. */
+  private void requireNoWriter(SelectedBackup backup, RestoreProgress progress)
+      throws IOException, InterruptedException {
+    Duration interval = config.settings().bucket().orElseThrow().backupInterval();
+    long maxWaitMs = Math.min(2 * interval.toMillis(), MAX_WRITER_WAIT.toMillis());
+    progress.report("checking for another server", 0, 0);
+    Thread.sleep(
+        Math.clamp(backup.newest().timeMs() + maxWaitMs - config.clock().millis(), 0, maxWaitMs));
+    backup.requireUnchanged();
+  }
+
+  /** Polls until all nodes are complete in the same round, and reports the first that is not. */
+  private void awaitStaged(Map<Integer, StageRestore> requests, RestoreProgress progress)
+      throws IOException {
+    while (true) {
+      Optional<StagingStatus> pending =
+          ParallelIo.map(
+                  List.copyOf(requests.entrySet()),
+                  requests.size(),
+                  request -> poll(request.getKey(), request.getValue()))
+              .stream()
+              .filter(status -> !status.isComplete())
+              .findFirst();
+      if (pending.isEmpty()) {
+        return;
+      }
+      progress.report(pending.get().phase(), pending.get().doneBytes(), pending.get().totalBytes());
+    }
+  }
+
+  private StagingStatus poll(int node, StageRestore request) throws IOException {
+    StagingStatus status;
+    try {
+      boolean isLocal = deployment.nodes().map(nodes -> nodes.members().id() == node).orElse(true);
+      status = isLocal ? staging.stage(request) : callWithRetries(node, request);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("the server is stopping");
+    }
+    StagingFailure failure = status.failure().orElse(null);
+    if (failure == null) {
+      return status;
+    }
+    if (failure.damagedKey().isPresent()) {
+      throw new DamagedArchiveException(failure.damagedKey().get(), "is missing or corrupt");
+    }
+    String location = deployment.nodes().isPresent() ? "node " + node + ": " : "";
+    throw new RestoreRejectedException(failure.code(), location + failure.detail());
+  }
+
+  private StagingStatus callWithRetries(int node, StageRestore request)
+      throws RestoreRejectedException, InterruptedException {
+    long startNanos = System.nanoTime();
+    while (true) {
+      ServiceResult<StagingStatus> result = deployment.peerQueries().call(node, request);
+      if (result instanceof ServiceResult.Ok<?>
+          || deployment.isStopping()
+          || System.nanoTime() - startNanos > NODE_TIMEOUT.toNanos()) {
+        return valueOrThrow(result);
+      }
+      Thread.sleep(RETRY_BACKOFF);
+    }
+  }
+}
