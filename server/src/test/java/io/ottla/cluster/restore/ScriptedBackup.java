@@ -1,0 +1,186 @@
+package io.ottla.cluster.restore;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.cluster.archive.ClusterArchive;
+import io.ottla.cluster.archive.GroupCut;
+import io.ottla.cluster.archive.Manifest;
+import io.ottla.cluster.archive.ObjectKeys;
+import io.ottla.cluster.archive.ObjectRef;
+import io.ottla.cluster.archive.Snapshot;
+import io.ottla.cluster.archive.SnapshotRef;
+import io.ottla.cluster.archive.WalObject;
+import io.ottla.platform.disk.Disk;
+import io.ottla.platform.disk.SimulatedDisk;
+import io.ottla.replication.api.Checkpoint;
+import io.ottla.replication.api.Entry;
+import io.ottla.replication.api.ReplicatedState;
+import io.ottla.security.authorization.Owner;
+import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.state.metadata.MetadataCodec;
+import io.ottla.state.metadata.MetadataCommand;
+import io.ottla.state.metadata.MetadataStateMachine;
+import io.ottla.state.metadata.TopicConfig;
+import io.ottla.state.partition.DataCommand;
+import io.ottla.state.partition.DataEntryCodec;
+import io.ottla.state.partition.DataGroupStateMachine;
+import io.ottla.state.partition.PartitionConfig;
+import io.ottla.state.partition.PartitionDirectories;
+import io.ottla.state.partition.PartitionListener;
+import io.ottla.state.transaction.TransactionCommand;
+import io.ottla.state.transaction.TransactionOutbox.OutboxEntry;
+import io.ottla.state.transaction.TransactionOutbox.PartSequence;
+import io.ottla.state.transaction.TransactionOutbox.TransactionPart;
+import io.ottla.storage.bucket.Content;
+import io.ottla.storage.bucket.MemoryStore;
+import io.ottla.storage.record.Compression;
+import io.ottla.storage.record.RecordBatchBuilder;
+import io.ottla.storage.segment.OpenFileCache;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.IntStream;
+
+/** A backup of three data groups with one partition each, written entry by entry without Raft. */
+final class ScriptedBackup {
+  static final int GROUPS = 3;
+  static final String TOPIC = "t";
+  private static final UUID TOPIC_ID = new UUID(1, 1);
+
+  final MemoryStore store = new MemoryStore();
+  final ClusterArchive archive;
+  private final List<ReplicatedState> groups = new ArrayList<>();
+  private final List<SnapshotRef> snapshots = new ArrayList<>();
+  private final long[] indexes = new long[GROUPS + 1];
+  private final long[] archivedIndexes = new long[GROUPS + 1];
+  private final ByteArrayOutputStream wal = new ByteArrayOutputStream();
+  private long manifests;
+
+  ScriptedBackup() throws IOException {
+    var brokers =
+        IntStream.rangeClosed(1, GROUPS)
+            .mapToObj(id -> new ClusterIdentity.BrokerIdentity(id, "host", 1, 0))
+            .toList();
+    var identity =
+        new ClusterIdentity(
+            UUID.randomUUID(),
+            0,
+            "c",
+            "c",
+            1,
+            -1,
+            new UUID(2, 2),
+            brokers,
+            0,
+            false,
+            List.of(),
+            Optional.empty());
+    archive = ClusterArchive.of(store, identity);
+    addGroup(new MetadataStateMachine(_ -> {}));
+    TopicConfig config = TopicConfig.defaults(-1);
+    apply(0, MetadataCodec.encode(new MetadataCommand.InitializeCluster(identity)));
+    apply(
+        0,
+        MetadataCodec.encode(new MetadataCommand.CreateTopic(TOPIC_ID, TOPIC, GROUPS, config, 1)));
+    Disk disk = new SimulatedDisk();
+    PartitionDirectories directories = PartitionDirectories.open(disk, Path.of("/broker"));
+    for (int group = 1; group <= GROUPS; group++) {
+      addGroup(
+          new DataGroupStateMachine(
+              group, disk, directories, new OpenFileCache(10), PartitionListener.NONE));
+      var create =
+          new DataCommand.CreatePartition(TOPIC_ID, TOPIC, group - 1, PartitionConfig.of(config));
+      apply(group, DataEntryCodec.encode(List.of(create)));
+    }
+  }
+
+  private void addGroup(ReplicatedState state) throws IOException {
+    int group = groups.size();
+    groups.add(state);
+    state.restore(Optional.empty());
+    var checkpoint =
+        new Checkpoint(
+            new UUID(0, group), 1, 0, List.of(), ByteBuffer.wrap(state.capture().state()));
+    ObjectRef stored =
+        archive.upload(ObjectKeys.newCheckpoint(group, 0, 0), Content.of(checkpoint.toBytes()));
+    var snapshot = new Snapshot(checkpoint.group(), stored, List.of(), List.of());
+    snapshots.add(
+        new SnapshotRef(
+            archive.upload(ObjectKeys.newSnapshot(group, 0, 0), Content.of(snapshot.toBytes())),
+            0,
+            0,
+            0));
+  }
+
+  private void apply(int group, ByteBuffer payload) throws IOException {
+    Entry entry = new Entry(++indexes[group], 1, 1, payload);
+    wal.write(WalObject.encode(group, entry));
+    groups.get(group).apply(entry);
+  }
+
+  private void apply(int group, TransactionCommand command) throws IOException {
+    apply(group, DataEntryCodec.encode(List.of(DataCommand.OfTransaction.of(command))));
+  }
+
+  /** Commits one event to each partition. Two of them remain in the coordinator's outbox. */
+  void commit(int coordinator) throws IOException {
+    List<TransactionPart> parts = new ArrayList<>();
+    for (int group = 1; group <= GROUPS; group++) {
+      RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE);
+      batch.append(1, null, null, List.of());
+      var append = new DataCommand.Append(TOPIC_ID, group - 1, batch.build(), Optional.empty());
+      parts.add(
+          new TransactionPart(
+              Owner.ANONYMOUS, group, GROUPS, DataEntryCodec.encode(List.of(append))));
+    }
+    apply(coordinator, new TransactionCommand.CommitTransaction(Optional.empty(), parts));
+  }
+
+  /** Delivers the oldest pending part, if there is one. */
+  void deliver(int coordinator, int participant, boolean isAcknowledged) throws IOException {
+    var stateMachine = (DataGroupStateMachine) groups.get(coordinator);
+    for (OutboxEntry part :
+        stateMachine.transactions().outbox().pendingFor(participant, PartSequence.NONE, 1)) {
+      apply(participant, new TransactionCommand.ApplyParts(coordinator, List.of(part)));
+      if (isAcknowledged) {
+        apply(coordinator, new TransactionCommand.AcknowledgeParts(participant, part.sequence()));
+      }
+    }
+  }
+
+  /** Writes the next manifest, whose time is its number in seconds. */
+  Manifest cut() throws IOException {
+    List<WalObject.Range> ranges = new ArrayList<>();
+    List<GroupCut> cuts = new ArrayList<>();
+    for (int group = 0; group <= GROUPS; group++) {
+      if (indexes[group] > archivedIndexes[group]) {
+        ranges.add(new WalObject.Range(group, archivedIndexes[group], indexes[group], 0));
+      }
+      archivedIndexes[group] = indexes[group];
+      cuts.add(new GroupCut(group, 1, indexes[group], 0, snapshots.get(group), 0));
+    }
+    ObjectRef object = archive.upload(ObjectKeys.newWal(manifests), Content.of(wal.toByteArray()));
+    wal.reset();
+    long number = ++manifests;
+    var manifest =
+        new Manifest(
+            number,
+            number - 1,
+            Manifest.Kind.CONTINUOUS,
+            archive.id(),
+            number == 1,
+            number * 1000,
+            1,
+            0,
+            new Manifest.Counters(1, 0, 0),
+            cuts,
+            List.of(new WalObject(object, ranges)));
+    assertThat(archive.commit(manifest)).isTrue();
+    return manifest;
+  }
+}

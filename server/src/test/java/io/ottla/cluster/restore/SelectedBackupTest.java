@@ -1,0 +1,235 @@
+package io.ottla.cluster.restore;
+
+import static io.ottla.cluster.runtime.TestDeployment.error;
+import static io.ottla.cluster.runtime.TestDeployment.value;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.ottla.cluster.archive.Manifest;
+import io.ottla.cluster.archive.ObjectKeys;
+import io.ottla.cluster.directory.space.DiskReserve;
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.state.group.decision.LogBounds;
+import io.ottla.state.metadata.Topic;
+import io.ottla.storage.bucket.FaultyStore;
+import io.ottla.storage.bucket.FaultyStore.Fault;
+import io.ottla.storage.bucket.MemoryStore;
+import io.ottla.storage.bucket.ObjectInfo;
+import io.ottla.storage.bucket.ObjectStore;
+import io.ottla.storage.bucket.Operation;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.UUID;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Selects, replays, verifies, copies and takes over restore points, without a server. */
+class SelectedBackupTest {
+  private static final Optional<String> ONLY_CLUSTER = Optional.empty();
+  private static final Optional<Instant> NEWEST = Optional.empty();
+
+  private final List<Manifest> manifests = new ArrayList<>();
+  private ScriptedBackup backup;
+  @TempDir Path scratch;
+
+  @BeforeEach
+  void writeThreeRestorePoints() throws IOException {
+    backup = new ScriptedBackup();
+    for (int i = 1; i <= 3; i++) {
+      backup.commit(i);
+      manifests.add(backup.cut());
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3})
+  void everyRestorePointHasEachCommittedTransactionExactlyOnce(long seed) throws IOException {
+    Random random = new Random(seed);
+    for (long committed = 4; committed < 12; committed++) {
+      backup.commit(random.nextInt(1, 4));
+      for (int deliveries = random.nextInt(8); deliveries > 0; deliveries--) {
+        backup.deliver(random.nextInt(1, 4), random.nextInt(1, 4), random.nextBoolean());
+      }
+      backup.cut();
+    }
+
+    for (long second = 1; second < 12; second++) {
+      assertThat(endOffsets(backup.store, at(second))).containsExactly(second, second, second);
+    }
+    assertThat(scratch).isEmptyDirectory();
+  }
+
+  @Test
+  void timeSelectsTheNewestRestorePointThatIsNotLater() {
+    assertThat(select(Optional.of(Instant.ofEpochMilli(2999))).summary().restorePoint())
+        .isEqualTo(2);
+    assertThat(select(Optional.of(Instant.MAX)).summary().restorePoint()).isEqualTo(3);
+    assertThat(error(verify(backup.store, Optional.of(Instant.MIN))).detail())
+        .endsWith("the oldest is from 1970-01-01T00:00:01Z");
+    assertThat(error(verify(new MemoryStore(), NEWEST)).code())
+        .isEqualTo(ErrorCode.BACKUP_NOT_FOUND);
+  }
+
+  @Test
+  void clustersWithTheSameNameAreSelectedById() throws IOException {
+    ScriptedBackup other = new ScriptedBackup();
+    other.cut();
+    value(copy(other.store, backup.store, NEWEST));
+
+    assertThat(error(verify(backup.store, NEWEST)).detail())
+        .contains(backup.archive.directory(), other.archive.directory());
+    assertThat(
+            value(
+                    SelectedBackup.use(
+                        backup.store,
+                        Optional.of(other.archive.directory()),
+                        NEWEST,
+                        SelectedBackup::readIdentity))
+                .backupId())
+        .isEqualTo(other.archive.id());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void lostOrCorruptObjectIsRefusedWithTheLastCompleteRestorePoint(boolean isLost)
+      throws IOException {
+    for (String key :
+        List.of(manifests.get(1).wal().getFirst().object().key(), ObjectKeys.manifest(2))) {
+      MemoryStore store = backup.store.copy();
+      if (isLost) {
+        store.delete(backup.archive.directory() + "/" + key);
+      } else {
+        store.overwrite(backup.archive.directory() + "/" + key, new byte[10]);
+      }
+      MemoryStore target = new MemoryStore();
+
+      for (ServiceError error :
+          List.of(error(verify(store, NEWEST)), error(copy(store, target, NEWEST)))) {
+        assertThat(error.code()).isEqualTo(ErrorCode.DAMAGED_BACKUP);
+        assertThat(error.detail()).contains(key).endsWith("--at 1970-01-01T00:00:01Z");
+      }
+      assertThat(endOffsets(store, at(1))).containsOnly(1L);
+      assertThat(error(verify(target, NEWEST)).code()).isEqualTo(ErrorCode.BACKUP_NOT_FOUND);
+      assertThat(scratch).isEmptyDirectory();
+    }
+  }
+
+  @Test
+  void corruptNewestManifestDoesNotPreventTakingOverAnEarlierOne() throws IOException {
+    backup.store.overwrite(backup.archive.directory() + "/" + ObjectKeys.manifest(3), new byte[10]);
+    assertThat(error(verify(backup.store, NEWEST)).detail()).endsWith("--at 1970-01-01T00:00:02Z");
+
+    select(at(2)).takeOver(UUID.randomUUID(), 9000, false);
+
+    assertThat(endOffsets(backup.store, NEWEST)).containsOnly(2L);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"UNAVAILABLE", "SHORT_BODY"})
+  void failedRequestIsNeverReportedAsDamage(Fault fault) throws IOException {
+    for (ObjectInfo object : backup.store.list("")) {
+      FaultyStore store = new FaultyStore(backup.store);
+      store.inject(fault, request -> request.key().equals(object.key()));
+
+      assertThat(error(verify(store, NEWEST)).code())
+          .as(object.key())
+          .isEqualTo(ErrorCode.BUCKET_UNAVAILABLE);
+    }
+  }
+
+  @Test
+  void activeWriterIsFencedOnlyOnRequest() throws IOException {
+    SelectedBackup selected = select(at(1));
+    backup.cut();
+
+    assertThatThrownBy(() -> selected.takeOver(UUID.randomUUID(), 9000, false))
+        .hasMessageContaining("--take-over");
+    assertThat(backup.archive.newestNumber()).isEqualTo(4);
+    selected.takeOver(UUID.randomUUID(), 9000, true);
+
+    assertThat(select(NEWEST).summary()).isEqualTo(selected.summary());
+    assertThat(endOffsets(backup.store, at(3))).as("the abandoned history").containsOnly(3L);
+  }
+
+  @Test
+  void twoRestoresNeverStartWithTheSameTermOrIds() throws IOException {
+    SelectedBackup first = select(at(1));
+    SelectedBackup concurrent = select(at(1));
+
+    first.takeOver(UUID.randomUUID(), 9000, true);
+
+    assertThatThrownBy(() -> concurrent.takeOver(UUID.randomUUID(), 9000, true))
+        .hasMessageContaining("another restore");
+    assertThat(select(at(1)).raisedCounters())
+        .isEqualTo(new Manifest.Counters(2001, 2_000_000, 2_000_000));
+  }
+
+  @Test
+  void copiesAreIndependentIncrementalAndRepeatable() throws IOException {
+    FaultyStore target = new FaultyStore(new MemoryStore());
+    target.injectOnce(Fault.LOST_RESPONSE, request -> request.key().contains("/wal/"));
+
+    assertThat(error(copy(backup.store, target, at(2))).code())
+        .isEqualTo(ErrorCode.BUCKET_UNAVAILABLE);
+    value(copy(backup.store, target, at(2)));
+    value(copy(backup.store, target, NEWEST));
+    value(copy(backup.store, target, NEWEST));
+
+    assertThat(target.requests())
+        .filteredOn(
+            request ->
+                request.operation() == Operation.CREATE
+                    && request.key().startsWith(backup.archive.directory()))
+        .doesNotHaveDuplicates();
+    assertThat(endOffsets(target, at(2))).containsOnly(2L);
+    assertThat(value(verify(target, NEWEST)).restorePoint()).isEqualTo(3);
+    assertThat(error(copy(backup.store, target, at(1))).detail()).contains("a later backup");
+    assertThat(error(copy(target, backup.store, NEWEST)).detail()).contains("a continuous backup");
+  }
+
+  private static Optional<Instant> at(long second) {
+    return Optional.of(Instant.ofEpochSecond(second));
+  }
+
+  private SelectedBackup select(Optional<Instant> at) {
+    return value(SelectedBackup.use(backup.store, ONLY_CLUSTER, at, selected -> selected));
+  }
+
+  private ServiceResult<RestorePointSummary> verify(ObjectStore store, Optional<Instant> at) {
+    return BackupVerifier.verify(store, ONLY_CLUSTER, at, scratch, RestoreProgress.NONE);
+  }
+
+  private static ServiceResult<RestorePointSummary> copy(
+      ObjectStore from, ObjectStore to, Optional<Instant> at) {
+    return BackupCopier.copy(from, to, ONLY_CLUSTER, at, RestoreProgress.NONE);
+  }
+
+  private List<Long> endOffsets(ObjectStore store, Optional<Instant> at) {
+    var directory = new ScratchDirectory(new SystemDisk(), DiskReserve.automatic(), scratch);
+    return value(
+        SelectedBackup.use(
+            store,
+            ONLY_CLUSTER,
+            at,
+            selected -> {
+              try (var cluster = ReplayedCluster.open(selected, directory, RestoreProgress.NONE)) {
+                Topic topic = cluster.view().topic(ScriptedBackup.TOPIC).orElseThrow();
+                return cluster.offsetRanges(topic).stream()
+                    .map(LogBounds.Bounds::endOffset)
+                    .toList();
+              }
+            }));
+  }
+}
