@@ -8,6 +8,7 @@ import io.ottla.replication.api.CheckpointStore;
 import io.ottla.replication.api.FailureListener;
 import io.ottla.replication.api.FileCheck;
 import io.ottla.replication.api.GroupSpec;
+import io.ottla.replication.api.LeaderJournal;
 import io.ottla.replication.api.ReplicaFiles;
 import io.ottla.replication.api.ReplicaStatus;
 import io.ottla.replication.api.ReplicatedState;
@@ -384,6 +385,15 @@ public final class RaftBroker implements AutoCloseable {
       throw new IOException("group " + group + " is being rebuilt");
     }
     runCheckpointTask(() -> hosted.checkpoints().takeUntilBothCover(index));
+  }
+
+  /** Returns the journal of a group's replica, if that is the leader in this term. Never blocks. */
+  public Optional<LeaderJournal> leaderJournal(int group, long term) {
+    HostedReplica hosted = replicas.get(group);
+    ReplicaStatus status = status(group);
+    return hosted != null && status.leaderReady() && status.term() == term
+        ? Optional.of(new HostedLeaderJournal(this, config, hosted, term))
+        : Optional.empty();
   }
 
   void runCheckpointTask(IoScheduler.IoTask task) throws IOException {

@@ -6,6 +6,7 @@ import io.ottla.replication.api.CheckpointStore;
 import io.ottla.replication.api.ReplicatedState.LostReplicaException;
 import io.ottla.replication.api.ReplicatedState.ObsoleteFiles;
 import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.journal.JournalReader;
 import io.ottla.replication.replica.GroupReplica;
 import io.ottla.replication.replica.GroupReplica.CapturedState;
 import io.ottla.replication.transport.ClusterNetwork;
@@ -44,7 +45,7 @@ import org.slf4j.LoggerFactory;
  * <p>The journal is not purged past the commit index of the slowest member until it reaches {@link
  * ReplicationSettings#lagRetentionBytes} or {@link ReplicationSettings#maxRetainedEntries}, or an
  * entry approaches the {@link ReplicationSettings#erasureDeadline}. After such a purge, that member
- * has to be rebuilt.
+ * has to be rebuilt. The backup is treated like such a member, and then resumes with a snapshot.
  */
 final class ReplicaCheckpoints {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaCheckpoints.class);
@@ -76,6 +77,11 @@ final class ReplicaCheckpoints {
   private long previousIndex = -1;
 
   private long latestIndex;
+
+  /** The index of the checkpoint whose files a backup is uploading, or {@link Long#MAX_VALUE}. */
+  private long uploadingIndex = Long.MAX_VALUE;
+
+  private long uploadingSinceNanos;
 
   /** True until the replica is first observed to be up to date after startup. */
   private boolean isReplaying = true;
@@ -116,6 +122,9 @@ final class ReplicaCheckpoints {
   void takeIfDue() throws IOException {
     if (isJournalSizeStale) {
       measureJournal();
+    }
+    if (uploadingIndex != Long.MAX_VALUE && mustUnpinFiles()) {
+      unpinFiles();
     }
     boolean sizeLimitReached =
         replica.bytesSinceCapture() >= settings.checkpointIntervalBytes()
@@ -285,6 +294,27 @@ final class ReplicaCheckpoints {
     return store.readLatest().filter(checkpoint -> checkpoint.index() == latestIndex);
   }
 
+  /** Like {@link #pin}, but retains no journal entries, and only one checkpoint at a time. */
+  Checkpoint pinFiles() throws IOException {
+    Checkpoint checkpoint = pin();
+    uploadingIndex = checkpoint.index();
+    uploadingSinceNanos = System.nanoTime();
+    unpin(checkpoint);
+    return checkpoint;
+  }
+
+  void unpinFiles() throws IOException {
+    uploadingIndex = Long.MAX_VALUE;
+    releaseObsoleteFiles();
+  }
+
+  /** A slow bucket must neither fill the disk nor keep deleted data on it. */
+  private boolean mustUnpinFiles() {
+    return network.isLocalDiskLow(replica.brokerId())
+        || System.nanoTime() - uploadingSinceNanos
+            > settings.erasureDeadline().uploadRetention().toNanos();
+  }
+
   void unpin(Checkpoint checkpoint) throws IOException {
     pinnedIndexes.remove(checkpoint.index());
     releaseObsoleteFiles();
@@ -303,7 +333,7 @@ final class ReplicaCheckpoints {
   }
 
   private void releaseObsoleteFiles() throws IOException {
-    long oldestIndex = oldestRequiredIndex();
+    long oldestIndex = Math.min(oldestRequiredIndex(), uploadingIndex);
     while (!pendingReleases.isEmpty() && pendingReleases.peek().checkpointIndex() <= oldestIndex) {
       pendingReleases.remove().files().release();
     }
@@ -321,10 +351,23 @@ final class ReplicaCheckpoints {
         && !isErasureDue()) {
       purgeIndex = Math.min(purgeIndex, minCommitIndex(division));
     }
+    long backupIndex = network.backupRetainedIndex(replica.spec().number());
+    if (backupIndex < purgeIndex && canRetainForBackup(raftLog, backupIndex)) {
+      purgeIndex = backupIndex;
+    }
     // Retain one extra entry: a leader needs the entry preceding the first one that it sends.
     if (purgeIndex > 1) {
       var _ = raftLog.purge(purgeIndex - 1).thenRun(() -> isJournalSizeStale = true);
     }
+  }
+
+  /** Measures the backup's own lag, so that a dead follower does not cause a gap in it. */
+  private boolean canRetainForBackup(RaftLog raftLog, long index) throws IOException {
+    return raftLog.getNextIndex() - Math.max(index, raftLog.getStartIndex()) <= maxRetainedEntries()
+        && new JournalReader(disk, journal, raftLog).closedBytesAfter(index)
+            < settings.lagRetentionBytes()
+        && !network.isLocalDiskLow(replica.brokerId())
+        && !isErasureDue();
   }
 
   /**

@@ -108,6 +108,7 @@ class PackageDependenciesTest {
                   "directory.layout",
                   "archive",
                   "restore",
+                  "backup",
                   "placement",
                   "reassignment",
                   "membership",

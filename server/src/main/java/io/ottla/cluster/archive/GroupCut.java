@@ -9,8 +9,8 @@ import com.fasterxml.jackson.annotation.JsonProperty;
  * @param term the term of the last entry in the cut
  * @param index the index of that entry, which is not below the index of the snapshot
  * @param checksum distinguishes that entry from one that a clone of the cluster wrote at the same
- *     term and index; 0 if it is unknown
- * @param walBytes approximately how much WAL follows the snapshot
+ *     term and index
+ * @param walBytes approximately how much WAL follows the snapshot, with a minimum for each manifest
  */
 public record GroupCut(
     @JsonProperty("group") int group,

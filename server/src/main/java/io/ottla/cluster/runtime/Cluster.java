@@ -6,6 +6,7 @@ import io.ottla.cluster.api.PartitionHolds;
 import io.ottla.cluster.api.PartitionWaiters;
 import io.ottla.cluster.api.QueueSignals;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.backup.ClusterArchiver;
 import io.ottla.cluster.directory.identity.BrokerDirectories;
 import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.directory.layout.ClusterLayout;
@@ -79,6 +80,7 @@ public final class Cluster implements ServingCluster {
 
   private final ClusterMembers members;
   private final ClusterMode mode;
+  private final ClusterArchiver archiver;
   private volatile boolean isRestoreRunning;
 
   private Cluster(
@@ -138,6 +140,7 @@ public final class Cluster implements ServingCluster {
             identity.name(), localBrokers, this::catalogSnapshot, settings.catalogInterval());
     network.groups().stream().skip(1).map(mode::newDataGroup).forEach(members::addDataGroup);
     this.leaderLogTask = newLeaderLogTask();
+    this.archiver = ClusterBackupHost.newArchiver(this, network, context);
   }
 
   /**
@@ -232,6 +235,7 @@ public final class Cluster implements ServingCluster {
     maintenance.start();
     catalogWriter.start();
     brokerMonitor.start();
+    archiver.start();
     leaderLogTask.start(Thread.ofVirtual());
   }
 
@@ -329,6 +333,11 @@ public final class Cluster implements ServingCluster {
   /** Returns the counters of the copies to the local brokers. */
   public CopyContext copies() {
     return copies;
+  }
+
+  /** Returns the backup of the cluster, which is disabled if there is no bucket. */
+  public ClusterArchiver backup() {
+    return archiver;
   }
 
   /** Returns the background tasks of the cluster. */
@@ -611,6 +620,10 @@ public final class Cluster implements ServingCluster {
     if (lifecycle.isClosed()) {
       return;
     }
+    if (brokerDirectories.isReady()) {
+      archiver.flush();
+    }
+    archiver.close();
     mode.beginClose();
     recovery.close();
     brokerMonitor.close();

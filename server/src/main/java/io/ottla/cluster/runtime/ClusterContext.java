@@ -1,5 +1,6 @@
 package io.ottla.cluster.runtime;
 
+import io.ottla.cluster.api.PeerQueries;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.cluster.listener.ServerAddress;
@@ -26,5 +27,6 @@ record ClusterContext(
     IdleTracker idleTracker,
     IdleTracker controlPlaneTracker,
     boolean isMultiNode,
+    PeerQueries peers,
     IntSupplier featureLevel,
     BiFunction<ServingCluster, ClusterComponents, ClusterMode> modeFactory) {}

@@ -1,5 +1,6 @@
 package io.ottla.cluster.runtime;
 
+import io.ottla.cluster.backup.BackupNames;
 import io.ottla.cluster.directory.identity.BrokerDirectories;
 import io.ottla.cluster.directory.identity.BrokerDirectoryException;
 import io.ottla.cluster.directory.identity.ClusterFile;
@@ -302,6 +303,7 @@ final class ClusterProvisioner {
             idleTracker.newChild(),
             controlPlaneTracker,
             mode.nodes().isPresent(),
+            mode.peers(),
             this::featureLevel,
             mode::newClusterMode),
         scrubThrottler,
@@ -398,6 +400,18 @@ final class ClusterProvisioner {
                   + replicas));
     }
     return Optional.empty();
+  }
+
+  /**
+   * Returns an error if a new cluster would take the name of one that should be restored instead.
+   */
+  Optional<ServiceError> checkNoBackup(Deployment.ClusterSpec spec, ClusterList existing) {
+    boolean isExempt = spec.originalNumber().isPresent() || existing.find(spec.name()).isPresent();
+    return config
+        .settings()
+        .bucket()
+        .filter(_ -> !isExempt)
+        .flatMap(settings -> BackupNames.checkUnused(settings.bucket(), spec.name()));
   }
 
   /** Returns an error if a new cluster cannot use this log directory on this node. */
@@ -566,6 +580,12 @@ final class ClusterProvisioner {
       throw e;
     }
     cluster.close();
+    config
+        .settings()
+        .bucket()
+        .ifPresent(
+            settings ->
+                BackupNames.release(settings.bucket(), cluster.view(), cluster.clock().millis()));
     remove(cluster.identity().logDirectory());
     LOG.info("cluster deleted: cluster={}", cluster.name());
   }

@@ -3,6 +3,7 @@ package io.ottla.cluster.runtime;
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.cluster.api.PeerQueries.EmptyResponse;
 import io.ottla.cluster.api.PeerQueries.NodeCommand;
+import io.ottla.cluster.backup.ClusterArchiver;
 import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.directory.space.DiskSpaceMonitor;
 import io.ottla.cluster.listener.KafkaPorts;
@@ -150,6 +151,7 @@ final class ClusterReconciler implements ClusterRegistry {
    * Registers the requests through which a peer waits for its change to take effect on this node.
    */
   private void registerHandlers() {
+    ClusterArchiver.registerHandlers(nodes.peers(), id -> findCluster(id).map(Cluster::backup));
     SplitMemoryCheck.registerHandler(nodes.peers(), provisioner.stateBudget());
     nodes
         .peers()

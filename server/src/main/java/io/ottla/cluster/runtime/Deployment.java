@@ -3,6 +3,7 @@ package io.ottla.cluster.runtime;
 import io.ottla.cluster.api.PeerQueries;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
+import io.ottla.cluster.backup.ClusterArchiver;
 import io.ottla.cluster.directory.identity.DeploymentFiles;
 import io.ottla.cluster.directory.identity.NodeFile;
 import io.ottla.cluster.directory.identity.NodeFiles;
@@ -267,6 +268,7 @@ public final class Deployment implements TopicResolver, AutoCloseable {
       Optional<ServiceError> error =
           mode.validateBrokerCount(spec.brokers())
               .or(() -> replaced.isPresent() ? Optional.empty() : validate(spec))
+              .or(() -> provisioner.checkNoBackup(spec, snapshot()))
               .or(() -> config.reserve().checkFreeSpace(config.disk(), config.dataDirectories()))
               .or(() -> spec.kafkaPort().stream().boxed().findAny().flatMap(ports::validate));
       if (error.isEmpty()
@@ -488,6 +490,7 @@ public final class Deployment implements TopicResolver, AutoCloseable {
   public ServiceResult<Done> deleteCluster(String name) {
     provisioningLock.lock();
     try {
+      find(name).map(Cluster::backup).ifPresent(ClusterArchiver::flush);
       Optional<ServiceResult<Done>> quorumResult = registry.delete(name);
       if (quorumResult.orElse(null) instanceof ServiceResult.Rejected<Done> failure) {
         return failure;

@@ -35,6 +35,11 @@ public record ErasureDeadline(Duration duration) {
     return duration.toMillis() * 3 / 4;
   }
 
+  /** Returns how long obsolete files are retained for a backup that is uploading them. */
+  public Duration uploadRetention() {
+    return duration.dividedBy(16);
+  }
+
   /** Returns by how much an erasure that has been pending this long is late, or zero. */
   public Duration overdue(long pendingMs) {
     return pendingMs > duration.toMillis()

@@ -19,7 +19,7 @@ public interface ReplicationGroup {
   Optional<Leadership> leadership();
 
   /**
-   * Proposes an entry to the leader of {@code term}.
+   * Proposes an entry to the leader of {@code term}. Blocks while a {@link WriteBarrier} is held.
    *
    * @param term the {@link #leadership} term in which the caller built the entry; the proposal is
    *     rejected if the term has changed

@@ -34,6 +34,11 @@ record JournalFile(Path path, long firstIndex, long lastIndex) {
 
   /** Lists a journal's segments in index order, omitting zero-length open segments. */
   static List<JournalFile> list(Disk disk, Path journal) throws IOException {
+    return list(disk, journal, /* includesOpen= */ true);
+  }
+
+  private static List<JournalFile> list(Disk disk, Path journal, boolean includesOpen)
+      throws IOException {
     List<JournalFile> segments = new ArrayList<>();
     for (Path path : disk.list(journal)) {
       Matcher matcher = NAME_PATTERN.matcher(path.getFileName().toString());
@@ -44,11 +49,16 @@ record JournalFile(Path path, long firstIndex, long lastIndex) {
         segments.add(
             new JournalFile(
                 path, Long.parseLong(matcher.group(2)), Long.parseLong(matcher.group(3))));
-      } else if (disk.sizeBytes(path) > 0) {
+      } else if (includesOpen && disk.sizeBytes(path) > 0) {
         segments.add(new JournalFile(path, Long.parseLong(matcher.group(1)), -1));
       }
     }
     segments.sort(Comparator.comparingLong(JournalFile::firstIndex));
     return segments;
+  }
+
+  /** Lists the closed segments in index order. Safe while the journal is being written. */
+  static List<JournalFile> listClosed(Disk disk, Path journal) throws IOException {
+    return list(disk, journal, /* includesOpen= */ false);
   }
 }

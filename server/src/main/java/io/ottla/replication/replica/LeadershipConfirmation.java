@@ -73,7 +73,7 @@ public final class LeadershipConfirmation {
    *
    * @return false on timeout
    */
-  boolean await(long leaderTerm, Duration timeout) throws InterruptedException {
+  public boolean await(long leaderTerm, Duration timeout) throws InterruptedException {
     return await(leaderTerm, memberCount / 2, timeout);
   }
 

@@ -3,6 +3,7 @@ package io.ottla.replication.replica;
 import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
+import io.ottla.replication.api.WriteBarrier;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -28,6 +29,7 @@ public final class LocalReplicationGroup implements ReplicationGroup {
 
   private final int number;
   private final IdleTracker idleTracker;
+  private final WriteBarrier writeBarrier;
   private final AtomicReference<@Nullable Leader> leader = new AtomicReference<>();
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private final PendingProposals pendingProposals = new PendingProposals();
@@ -35,7 +37,8 @@ public final class LocalReplicationGroup implements ReplicationGroup {
 
   private record Leader(GroupReplica replica, Leadership leadership) {}
 
-  public LocalReplicationGroup(int number, IdleTracker idleTracker) {
+  public LocalReplicationGroup(int number, IdleTracker idleTracker, WriteBarrier writeBarrier) {
+    this.writeBarrier = writeBarrier;
     this.idleTracker = idleTracker;
     this.number = number;
   }
@@ -64,6 +67,7 @@ public final class LocalReplicationGroup implements ReplicationGroup {
               "payload of " + payload.remaining() + " bytes is too large"));
     }
     idleTracker.markActive();
+    writeBarrier.pass();
     return current.replica().submit(term, payload);
   }
 

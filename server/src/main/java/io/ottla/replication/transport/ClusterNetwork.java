@@ -4,6 +4,7 @@ import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicaStatus;
 import io.ottla.replication.api.ReplicationGroup;
+import io.ottla.replication.api.WriteBarrier;
 import io.ottla.replication.replica.GroupReplica;
 import io.ottla.replication.replica.LocalReplicationGroup;
 import java.io.IOException;
@@ -22,6 +23,7 @@ import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
+import java.util.function.IntToLongFunction;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
@@ -49,12 +51,14 @@ public final class ClusterNetwork {
   private final ConcurrentMap<Integer, BrokerLink> brokers = new ConcurrentHashMap<>();
   private final ConcurrentMap<Integer, RaftPeerId> peerIds = new ConcurrentHashMap<>();
   private final VoteGuard voteGuard = new VoteGuard();
+  private final WriteBarrier writeBarrier = new WriteBarrier();
 
   /** If true, leadership is not moved back to the preferred brokers. */
   private volatile boolean leaderBalancingDisabled;
 
   private volatile IntPredicate lowDiskCheck = _ -> false;
   private volatile BooleanSupplier canServe = () -> true;
+  private volatile IntToLongFunction backupRetention = _ -> Long.MAX_VALUE;
 
   /** Creates a network that may have remote brokers, with an idle tracker of its own. */
   public ClusterNetwork(UUID clusterId, List<GroupSpec> specs) {
@@ -80,7 +84,8 @@ public final class ClusterNetwork {
    * @throws IllegalArgumentException if the group number is already in use
    */
   public void add(GroupSpec spec) {
-    if (groups.putIfAbsent(spec.number(), new LocalReplicationGroup(spec.number(), idleTracker))
+    if (groups.putIfAbsent(
+            spec.number(), new LocalReplicationGroup(spec.number(), idleTracker, writeBarrier))
         != null) {
       throw new IllegalArgumentException("duplicate group number " + spec.number());
     }
@@ -142,6 +147,21 @@ public final class ClusterNetwork {
    */
   public boolean canServe() {
     return canServe.getAsBoolean();
+  }
+
+  /** Returns the barrier that all proposals to local leaders pass. */
+  public WriteBarrier writeBarrier() {
+    return writeBarrier;
+  }
+
+  /** Sets the source of {@link #backupRetainedIndex}. It must not block. */
+  public void setBackupRetention(IntToLongFunction retainedIndexOfGroup) {
+    backupRetention = retainedIndexOfGroup;
+  }
+
+  /** Returns the first entry of a group that a backup needs, or {@link Long#MAX_VALUE}. */
+  public long backupRetainedIndex(int group) {
+    return backupRetention.applyAsLong(group);
   }
 
   /** Stops moving leadership to the preferred brokers. */

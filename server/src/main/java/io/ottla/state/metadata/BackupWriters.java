@@ -11,14 +11,11 @@ import java.util.UUID;
  * @param ids the writer of the newest manifest that the cluster has read, then those registered
  *     since
  * @param knownManifest the bucket has a manifest with at least this number; 0 if none is known
- * @param takesOver whether the next writer continues any backup that it finds, as after a recovery
  */
 public record BackupWriters(
-    @JsonProperty("ids") List<UUID> ids,
-    @JsonProperty("known_manifest") long knownManifest,
-    @JsonProperty("takes_over") boolean takesOver) {
+    @JsonProperty("ids") List<UUID> ids, @JsonProperty("known_manifest") long knownManifest) {
   /** The state of a cluster that has never had a bucket. */
-  public static final BackupWriters NONE = new BackupWriters(List.of(), 0, false);
+  public static final BackupWriters NONE = new BackupWriters(List.of(), 0);
 
   public BackupWriters {
     ids = List.copyOf(ids);
@@ -26,6 +23,6 @@ public record BackupWriters(
 
   /** Returns the state of a cluster that knows only one writer. */
   public static BackupWriters of(UUID writer, long knownManifest) {
-    return new BackupWriters(List.of(writer), knownManifest, false);
+    return new BackupWriters(List.of(writer), knownManifest);
   }
 }

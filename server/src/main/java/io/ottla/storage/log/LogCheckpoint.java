@@ -69,7 +69,8 @@ public record LogCheckpoint(
       return new AbortIndexSummary(baseOffset, 0, Long.MAX_VALUE, 0);
     }
 
-    String fileName() {
+    /** Returns the name of the file within its partition directory. */
+    public String fileName() {
       return SegmentNames.stem(baseOffset, 0) + SegmentNames.ABORT_INDEX_SUFFIX;
     }
 

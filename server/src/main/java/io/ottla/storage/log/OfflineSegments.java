@@ -69,6 +69,21 @@ public final class OfflineSegments {
     return (position, isValid) -> findBatch(disk, directory, checkpoint, position).filter(isValid);
   }
 
+  /** Verifies the summarized entries of an abort index. Only reads, so its log may be open. */
+  public static boolean isIntact(Disk disk, Path file, AbortIndexSummary summary)
+      throws IOException {
+    try (AbortIndex index = new AbortIndex(new OpenFileCache(1).newHandle(disk, file), summary)) {
+      for (long positionBytes = 0; positionBytes < summary.sizeBytes(); ) {
+        int intactBytes = index.entriesAt(positionBytes).map(ByteBuffer::remaining).orElse(0);
+        if (intactBytes == 0) {
+          return false;
+        }
+        positionBytes += intactBytes;
+      }
+      return true;
+    }
+  }
+
   private static Optional<ByteBuffer> findBatch(
       Disk disk, Path directory, LogCheckpoint checkpoint, BatchPosition position) {
     Optional<Segment> opened = Optional.empty();

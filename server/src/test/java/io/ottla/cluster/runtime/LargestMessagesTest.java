@@ -101,6 +101,11 @@ class LargestMessagesTest {
     add(
         MessageShape.of(ClusterIdentity.MAX_BROKERS).withText(1024),
         "stage_restore cancel_restore");
+    add(
+        MessageShape.of(ClusterIdentity.MAX_BROKERS + 1),
+        "backup_inspect backup_hold backup_release backup_announce backup_upload_snapshot");
+    // Each group's full journal in objects of 4 MiB, few of which span two groups.
+    add(MessageShape.of(128L * ClusterIdentity.MAX_BROKERS, 2), "backup_upload_wal backup_now");
     // The pools for metadata are a ninth of the heap. A cached entry has at most 4 KiB.
     add(MessageShape.of(256).withText(4096).withBuffers(HEAP_BYTES / 9), "metadata_changes");
 

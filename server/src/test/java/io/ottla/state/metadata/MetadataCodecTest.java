@@ -122,8 +122,7 @@ class MetadataCodecTest {
             "{\"kind\":\"skip_ids\",\"consumers\":7,\"producers\":9}",
             "{\"kind\":\"set_phase\",\"phase\":\"retired\"}",
             "{\"kind\":\"record_rejected_topic\",\"name\":\"t\"}",
-            "{\"kind\":\"set_backup_writers\",\"writers\":"
-                + "{\"ids\":[],\"known_manifest\":0,\"takes_over\":false}}",
+            "{\"kind\":\"set_backup_writers\",\"writers\":" + "{\"ids\":[],\"known_manifest\":0}}",
             "{\"kind\":\"set_limits\",\"limits\":{\"by_kind\":{\"queues\":5}}}",
             "{\"kind\":\"allocate_producer_ids\",\"count\":100}",
             "{\"kind\":\"begin_restore\",\"topics\":[]}",

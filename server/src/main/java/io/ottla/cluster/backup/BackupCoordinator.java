@@ -1,0 +1,267 @@
+package io.ottla.cluster.backup;
+
+import io.ottla.cluster.archive.ClusterArchive;
+import io.ottla.cluster.archive.GroupCut;
+import io.ottla.cluster.archive.Manifest;
+import io.ottla.cluster.backup.BackupException.Failure;
+import io.ottla.platform.time.GuardedClock;
+import io.ottla.storage.bucket.BucketSettings;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the rounds of the continuous backup for one term of the local metadata leader, and schedules
+ * garbage collection. Confined to one thread, except that any thread may call {@link #status} and
+ * {@link #close}.
+ */
+final class BackupCoordinator {
+  private static final Logger LOG = LoggerFactory.getLogger(BackupCoordinator.class);
+  private static final Duration MAX_PERIOD = Duration.ofDays(1);
+
+  /** A failed garbage collection is retried this many times per period. */
+  private static final int COLLECTION_RETRIES = 24;
+
+  /** Elections and failed cuts are routine, so they are reported only after this many rounds. */
+  private static final int QUIET_FAILURES = 5;
+
+  private final BackupHost host;
+  private final Participants participants;
+  private final BucketSettings settings;
+  private final long term;
+  private final Executor executor;
+
+  /** The time between garbage collections, and between the snapshots of a group that changes. */
+  private final Duration period;
+
+  private @Nullable BackupSession session;
+  private int consecutiveFailures;
+
+  private @Nullable CompletableFuture<SortedSet<String>> collection;
+
+  /** When to repeat a garbage collection without raising the low-water mark. */
+  private long recollectAtMs = Long.MAX_VALUE;
+
+  private SortedSet<String> damagedKeys = new TreeSet<>();
+  private Optional<String> collectionError = Optional.empty();
+
+  private volatile BackupStatus status;
+
+  /** The newest restore point contains everything that was acknowledged before this time. */
+  private volatile long caughtUpAtMs;
+
+  private volatile boolean isBehind = true;
+  private volatile boolean isClosed;
+
+  /**
+   * Creates a coordinator.
+   *
+   * @param executor runs the garbage collections
+   * @param inherited the last status known on this node, so that a new leader does not reset the
+   *     lag
+   */
+  BackupCoordinator(
+      Participants participants,
+      BucketSettings settings,
+      long term,
+      Executor executor,
+      BackupStatus inherited) {
+    this.host = participants.host();
+    this.participants = participants;
+    this.settings = settings;
+    this.term = term;
+    this.executor = executor;
+    this.period = Collections.min(List.of(MAX_PERIOD, settings.backupRetention()));
+    this.status = inherited;
+    this.caughtUpAtMs = host.clock().millis() - inherited.lagMs();
+    if (inherited.damagedObjects() > 0) {
+      recollectAtMs = 0;
+    }
+  }
+
+  long term() {
+    return term;
+  }
+
+  BackupStatus status() {
+    return status.withLagMs(isBehind ? Math.max(1, host.clock().millis() - caughtUpAtMs) : 0);
+  }
+
+  boolean isUploading() {
+    return session != null && session.isUploading();
+  }
+
+  /** Stops a garbage collection in progress. */
+  void close() {
+    isClosed = true;
+  }
+
+  /**
+   * Runs one round, and announces its result to all nodes.
+   *
+   * @param isForced whether to write a restore point even if nothing has changed
+   * @param takesOver whether to proceed even if the cluster is fenced
+   * @return the new restore point, or empty if nothing has changed or snapshots are still needed
+   */
+  Optional<Manifest> runRound(boolean isForced, boolean takesOver) throws IOException {
+    try {
+      if (session == null) {
+        session =
+            new BackupSession(
+                participants,
+                ManifestWriter.open(host, settings.bucket(), term, takesOver),
+                Optional.empty());
+      }
+      BackupSession current = session;
+      Optional<Manifest> manifest = advance(current, isForced);
+      consecutiveFailures = 0;
+      report(
+          current.isReady() ? BackupStatus.State.ACTIVE : BackupStatus.State.STARTING,
+          collectionError.or(current::snapshotError));
+      return manifest;
+    } catch (IOException | RuntimeException e) {
+      onFailure(Failure.of(e));
+      throw e;
+    }
+  }
+
+  private Optional<Manifest> advance(BackupSession current, boolean isForced) throws IOException {
+    long startMs = host.clock().millis();
+    current.settle();
+    finishCollection(current);
+    current.prepare(period);
+    isBehind = current.hasNewEntries();
+    if (!current.isReady()) {
+      return Optional.empty();
+    }
+    OptionalLong newMark = nextLowWaterMark(current);
+    if (newMark.isPresent()) {
+      recollectAtMs = 0; // Set first, because the manifest may be committed by a later round.
+    }
+    Optional<Manifest> manifest = Optional.empty();
+    if (isForced || isBehind || current.hasNewSnapshot() || newMark.isPresent()) {
+      manifest = Optional.of(current.commit(newMark));
+    }
+    caughtUpAtMs = startMs;
+    isBehind = false;
+    if (collection == null && startMs >= recollectAtMs) {
+      current
+          .writer()
+          .own()
+          .ifPresent(newest -> startCollection(current.writer().archive(), newest));
+    }
+    return manifest;
+  }
+
+  /** Returns the last restore point from before the retention, if a garbage collection is due. */
+  private OptionalLong nextLowWaterMark(BackupSession current) throws IOException {
+    ManifestWriter writer = current.writer();
+    GuardedClock clock = host.clock();
+    Manifest newest = writer.own().orElse(null);
+    if (newest == null
+        || collection != null
+        || clock.millis() - newest.collectedAtMs() < period.toMillis()) {
+      return OptionalLong.empty();
+    }
+    long retentionMs = settings.backupRetention().toMillis();
+    long cutoffMs = clock.millis() - retentionMs - clock.untrustedTime().toMillis();
+    if (clock.ageMs(cutoffMs) < retentionMs) {
+      return OptionalLong.empty(); // The clock may have jumped forward.
+    }
+    long mark = writer.archive().findAt(newest, cutoffMs).map(Manifest::number).orElse(0L);
+    // Otherwise a snapshot that takes longer than the retention could never be committed.
+    mark = Math.min(mark, current.oldestRunningGeneration());
+    return OptionalLong.of(Math.max(mark, newest.lowWaterMark()));
+  }
+
+  private void startCollection(ClusterArchive archive, Manifest newest) {
+    recollectAtMs = Long.MAX_VALUE;
+    collection = new CompletableFuture<>();
+    Jobs.run(executor, collection, new GarbageCollection(archive, newest, () -> isClosed)::run);
+  }
+
+  /** After new damage, takes snapshots and then checks again. */
+  private void finishCollection(BackupSession current) {
+    CompletableFuture<SortedSet<String>> finished = collection;
+    if (finished == null || !finished.isDone()) {
+      return;
+    }
+    collection = null;
+    if (finished.isCompletedExceptionally()) {
+      collectionError =
+          Optional.of(
+              "garbage collection failed: " + Failure.of(finished.exceptionNow()).message());
+      recollectAtMs = host.clock().millis() + period.toMillis() / COLLECTION_RETRIES;
+      return;
+    }
+    SortedSet<String> found = finished.resultNow();
+    if (!damagedKeys.containsAll(found)) {
+      current.restartFromSnapshots();
+      recollectAtMs = 0;
+    }
+    damagedKeys = found;
+    collectionError =
+        found.stream().findFirst().map(key -> "backup object " + key + " is missing or corrupt");
+  }
+
+  private void onFailure(Failure failure) {
+    isBehind = true;
+    if (session != null && session.writer().hasEnded()) {
+      session = null;
+    }
+    consecutiveFailures++;
+    if (failure.cause() == BackupException.Cause.FENCED) {
+      report(BackupStatus.State.FENCED, Optional.of(failure.message()));
+    } else if (failure.cause() == BackupException.Cause.BUCKET
+        || consecutiveFailures > QUIET_FAILURES) {
+      report(BackupStatus.State.FAILING, Optional.of(failure.message()));
+    } else {
+      report(status.state(), status.error());
+    }
+  }
+
+  private void report(BackupStatus.State state, Optional<String> error) {
+    String name = host.identity().name();
+    if (error.isPresent() && (state != status.state() || status.error().isEmpty())) {
+      LOG.warn("backup needs attention: cluster={} state={} reason={}", name, state, error.get());
+    } else if (state == BackupStatus.State.ACTIVE && state != status.state()) {
+      LOG.info("backup is active: cluster={} bucket={}", name, settings.bucket().location());
+    }
+    Optional<BackupSession> current = Optional.ofNullable(session);
+    Optional<Manifest> newest = current.flatMap(open -> open.writer().base());
+    status =
+        new BackupStatus(
+            state,
+            newest.map(Manifest::number).orElse(status.restorePoint()),
+            newest.map(Manifest::timeMs).orElse(status.restorePointTimeMs()),
+            0,
+            damagedKeys.size(),
+            error);
+
+    // Without a session it is unknown which entries the backup has.
+    List<Long> retained =
+        current
+            .map(BackupSession::retainedIndexes)
+            .orElse(Collections.nCopies(host.identity().dataGroupCount() + 1, 0L));
+    List<GroupCut> offloadable =
+        current
+            .filter(_ -> state == BackupStatus.State.ACTIVE)
+            .flatMap(open -> open.writer().own())
+            .map(Manifest::groups)
+            .orElse(List.of());
+    participants.announce(
+        status(),
+        state == BackupStatus.State.FENCED ? List.of() : retained,
+        offloadable.stream().map(group -> group.snapshot().object()).toList());
+  }
+}

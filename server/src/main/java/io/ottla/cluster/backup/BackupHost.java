@@ -1,0 +1,45 @@
+package io.ottla.cluster.backup;
+
+import io.ottla.cluster.api.PeerQueries;
+import io.ottla.platform.time.GuardedClock;
+import io.ottla.replication.api.LeaderJournal;
+import io.ottla.replication.api.WriteBarrier;
+import io.ottla.state.metadata.BackupWriters;
+import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.state.metadata.ClusterView;
+import java.util.Optional;
+import java.util.OptionalInt;
+
+/** What the backup needs from a cluster on this node. Thread-safe. */
+public interface BackupHost {
+  ClusterIdentity identity();
+
+  /** Returns the latest metadata that this node has. Never blocks. */
+  ClusterView view();
+
+  /**
+   * Blocks until {@link #view} has all committed changes. Returns false if it cannot confirm that.
+   */
+  boolean awaitCurrentView();
+
+  int featureLevel();
+
+  GuardedClock clock();
+
+  PeerQueries peers();
+
+  /** Returns the node of the metadata leader, if it is known. Never blocks. */
+  OptionalInt metadataLeaderNode();
+
+  /** Returns the journal of a group's leader, if that is on this node. Never blocks. */
+  Optional<LeaderJournal> localLeader(int group);
+
+  WriteBarrier writeBarrier();
+
+  /**
+   * Commits the known writers to the metadata, provided that its leader is local and in this term.
+   *
+   * @return false if the command failed, or if its outcome is unknown
+   */
+  boolean setWriters(long term, BackupWriters writers);
+}

@@ -1,0 +1,92 @@
+package io.ottla.cluster.backup;
+
+import io.ottla.cluster.archive.ClusterArchive;
+import io.ottla.cluster.archive.Manifest;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.state.metadata.ClusterView;
+import io.ottla.storage.bucket.ObjectStore;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the name of a cluster reserved while its backup is live, so that a server that has lost its
+ * disk does not start an empty cluster in its place. Waits only briefly for the bucket, because
+ * objects are kept apart by cluster id in any case. Thread-safe.
+ */
+public final class BackupNames {
+  private static final Logger LOG = LoggerFactory.getLogger(BackupNames.class);
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+  private BackupNames() {}
+
+  /** Returns an error if the bucket is known to have a live backup of a cluster with this name. */
+  public static Optional<ServiceError> checkUnused(ObjectStore bucket, String name) {
+    Callable<Boolean> isLive =
+        () -> {
+          for (ClusterArchive archive : ClusterArchive.list(bucket)) {
+            if (archive.name().equals(name)
+                && archive.newest().filter(Manifest::isLive).isPresent()) {
+              return true;
+            }
+          }
+          return false;
+        };
+    if (!isTrueInTime(isLive)) {
+      return Optional.empty();
+    }
+    String detail =
+        "bucket %s has a backup of cluster %s: restore it with 'ottla restore %2$s', delete it with 'ottla backup delete %2$s', or use another name or bucket"
+            .formatted(bucket.location(), name);
+    return Optional.of(ServiceError.of(ErrorCode.CLUSTER_EXISTS, detail).inField("name"));
+  }
+
+  /**
+   * Writes the last manifest of a deleted cluster, unless the backup is not its own.
+   *
+   * @param view the cluster's last metadata
+   */
+  public static void release(ObjectStore bucket, ClusterView view, long nowMs) {
+    ClusterIdentity identity = view.identity().orElse(null);
+    if (identity == null || identity.isDrill() || view.backupWriters().ids().isEmpty()) {
+      return;
+    }
+    ClusterArchive archive = ClusterArchive.of(bucket, identity);
+    Callable<Boolean> markDeleted =
+        () -> {
+          Optional<Manifest> own;
+          do { // The last coordinator may still have had a manifest in flight.
+            own =
+                archive
+                    .newest()
+                    .filter(newest -> view.backupWriters().ids().contains(newest.writer()));
+          } while (own.isPresent() && !archive.commitFirst(own.get().deleted(nowMs)));
+          return true;
+        };
+    if (!isTrueInTime(markDeleted)) {
+      LOG.warn(
+          "the bucket did not record the deletion, so the name stays reserved until its backup is"
+              + " deleted: cluster={}",
+          identity.name());
+    }
+  }
+
+  private static boolean isTrueInTime(Callable<Boolean> task) {
+    CompletableFuture<Boolean> result = new CompletableFuture<>();
+    Jobs.run(Thread::startVirtualThread, result, task);
+    return result
+        .orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+        .exceptionally(
+            failure -> {
+              LOG.debug("the bucket is unavailable", failure);
+              return false;
+            })
+        .join();
+  }
+}

@@ -1,0 +1,267 @@
+package io.ottla.cluster.backup;
+
+import io.ottla.cluster.archive.ClusterArchive;
+import io.ottla.cluster.archive.Manifest;
+import io.ottla.cluster.archive.ObjectRef;
+import io.ottla.cluster.backup.BackupRequest.Announce;
+import io.ottla.cluster.backup.BackupRequest.BackUpNow;
+import io.ottla.cluster.backup.BackupRequest.Continuity;
+import io.ottla.cluster.backup.BackupRequest.Destination;
+import io.ottla.cluster.backup.BackupRequest.Hold;
+import io.ottla.cluster.backup.BackupRequest.Inspect;
+import io.ottla.cluster.backup.BackupRequest.LeaderReport;
+import io.ottla.cluster.backup.BackupRequest.LeaderReports;
+import io.ottla.cluster.backup.BackupRequest.Outcome;
+import io.ottla.cluster.backup.BackupRequest.Position;
+import io.ottla.cluster.backup.BackupRequest.Positions;
+import io.ottla.cluster.backup.BackupRequest.Release;
+import io.ottla.cluster.backup.BackupRequest.UploadSnapshot;
+import io.ottla.cluster.backup.BackupRequest.UploadWal;
+import io.ottla.cluster.backup.BackupRequest.UploadedSnapshot;
+import io.ottla.cluster.backup.BackupRequest.UploadedWal;
+import io.ottla.cluster.directory.identity.FeatureLevel;
+import io.ottla.platform.concurrent.ParallelIo;
+import io.ottla.platform.metrics.Histogram;
+import io.ottla.replication.api.LeaderJournal;
+import io.ottla.replication.api.MissingEntryException;
+import io.ottla.storage.bucket.Bucket;
+import io.ottla.storage.bucket.BucketUrl;
+import io.ottla.storage.bucket.ObjectStore;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+
+/** Executes the {@link BackupRequest}s of one cluster on this node. Thread-safe. */
+final class BackupParticipant {
+  /** Below the timeout of a call between nodes. */
+  private static final Duration MAX_WAIT = Duration.ofSeconds(2);
+
+  /** How long journals are retained for a one-off backup whose coordinator has gone silent. */
+  private static final Duration ONE_OFF_RETENTION = Duration.ofMinutes(5);
+
+  private final BackupHost host;
+  private final Optional<ObjectStore> bucket;
+  private final Executor executor;
+  private final Consumer<Demand> onDemand;
+  private final SnapshotUploader snapshotUploader;
+  private final Jobs<UploadedWal> walJobs = new Jobs<>();
+  private final Jobs<UploadedSnapshot> snapshotJobs = new Jobs<>();
+  private final Jobs<Manifest> demands = new Jobs<>();
+  private final Set<Integer> wantedSnapshots = ConcurrentHashMap.newKeySet();
+  private final Histogram barrierDurations = Histogram.ofNanos();
+
+  /** The latest position of each group that is known to be committed, so it is not read again. */
+  private final Map<Integer, Position> verified = new ConcurrentHashMap<>();
+
+  private volatile long heldAtNanos;
+  private volatile Optional<Announcement> announcement = Optional.empty();
+
+  /** A request for a restore point. */
+  record Demand(boolean takesOver, CompletableFuture<Manifest> result) {}
+
+  /** An announcement, and when it arrived by the cluster's clock. */
+  record Announcement(Announce content, long receivedAtMs) {}
+
+  /**
+   * Creates a participant.
+   *
+   * @param executor runs the uploads
+   * @param onDemand passes a request for a restore point to the coordinator; must not block
+   */
+  BackupParticipant(
+      BackupHost host, Optional<ObjectStore> bucket, Executor executor, Consumer<Demand> onDemand) {
+    this.host = host;
+    this.bucket = bucket;
+    this.executor = executor;
+    this.onDemand = onDemand;
+    this.snapshotUploader = new SnapshotUploader(host);
+  }
+
+  LeaderReports inspect(Inspect request) throws IOException, InterruptedException {
+    List<LeaderReport> reports = new ArrayList<>();
+    for (int group = 0; group <= host.identity().dataGroupCount(); group++) {
+      LeaderJournal leader = host.localLeader(group).orElse(null);
+      if (leader == null) {
+        continue;
+      }
+      Continuity continuity =
+          group < request.previous().size()
+              ? compare(leader, request.previous().get(group))
+              : Continuity.UNKNOWN;
+      // A deposed leader also lacks entries, which must not fence the cluster.
+      if (continuity != Continuity.DIVERGES || leader.confirm(0, MAX_WAIT)) {
+        reports.add(new LeaderReport(group, leader.term(), leader.commitIndex(), continuity));
+      }
+    }
+    return new LeaderReports(reports, List.copyOf(wantedSnapshots));
+  }
+
+  private Continuity compare(LeaderJournal leader, Position position) throws IOException {
+    if (leader.commitIndex() < position.index() || leader.term() < position.term()) {
+      return Continuity.DIVERGES;
+    }
+    if (!leader.contains(position.index())) {
+      return Continuity.UNKNOWN;
+    }
+    try {
+      if (!position.equals(verified.get(position.group()))
+          && leader.checksum(position.index()) != position.checksum()) {
+        return Continuity.DIVERGES;
+      }
+    } catch (MissingEntryException e) {
+      return Continuity.UNKNOWN;
+    }
+    verified.put(position.group(), position);
+    return Continuity.CONTINUES;
+  }
+
+  Positions hold(Hold request) throws IOException {
+    heldAtNanos = System.nanoTime();
+    host.writeBarrier().hold(request.cut(), Duration.ofMillis(request.timeoutMs()));
+    List<Position> ends = new ArrayList<>();
+    for (int group : request.groups()) {
+      Optional<LeaderJournal> leader = host.localLeader(group);
+      if (leader.isPresent()) {
+        ends.add(new Position(group, leader.get().term(), leader.get().lastIndex(), 0));
+      }
+    }
+    return new Positions(ends);
+  }
+
+  /** Checks the two conditions of {@link ConsistentCuts} for each position. */
+  Positions release(Release request) throws IOException, InterruptedException {
+    Map<Position, LeaderJournal> valid = new LinkedHashMap<>();
+    for (Position held : request.held()) {
+      host.localLeader(held.group())
+          .filter(leader -> leader.term() == held.term() && leader.commitIndex() <= held.index())
+          .ifPresent(leader -> valid.put(held, leader));
+    }
+    host.writeBarrier().release(request.cut());
+    barrierDurations.addSince(heldAtNanos);
+
+    List<Position> confirmed = new ArrayList<>();
+    for (var entry : valid.entrySet()) {
+      Position held = entry.getKey();
+      if (!entry.getValue().confirm(held.index(), MAX_WAIT)) {
+        break;
+      }
+      confirmed.add(
+          new Position(
+              held.group(), held.term(), held.index(), entry.getValue().checksum(held.index())));
+      verified.put(held.group(), confirmed.getLast());
+    }
+    return new Positions(confirmed);
+  }
+
+  Outcome<UploadedWal> uploadWal(UploadWal request) throws InterruptedException {
+    Destination destination = request.destination();
+    return walJobs.poll(
+        request.job(),
+        MAX_WAIT,
+        job ->
+            start(
+                job,
+                destination,
+                archive ->
+                    new WalUpload(archive, destination.generation()).run(host, request.ranges())));
+  }
+
+  Outcome<UploadedSnapshot> uploadSnapshot(UploadSnapshot request) throws InterruptedException {
+    return snapshotJobs.poll(
+        request.job(),
+        Duration.ZERO,
+        job ->
+            start(
+                job, request.destination(), archive -> snapshotUploader.upload(archive, request)));
+  }
+
+  private <T> void start(
+      CompletableFuture<T> job,
+      Destination destination,
+      ParallelIo.IoFunction<ClusterArchive, T> upload) {
+    Jobs.run(
+        executor,
+        job,
+        () -> {
+          if (destination.url().isEmpty()) {
+            return upload.apply(ClusterArchive.of(requireBucket(), host.identity()));
+          }
+          try (Bucket store = Bucket.open(BucketUrl.parse(destination.url().get()))) {
+            return upload.apply(ClusterArchive.of(store, host.identity()));
+          }
+        });
+  }
+
+  private ObjectStore requireBucket() throws BackupException {
+    return bucket.orElseThrow(BackupParticipant::noBucket);
+  }
+
+  private static BackupException noBucket() {
+    return new BackupException(
+        BackupException.Cause.BUCKET,
+        "a node has no bucket: start all nodes with the same --bucket");
+  }
+
+  Outcome<Manifest> backUpNow(BackUpNow request) throws InterruptedException {
+    return demands.poll(
+        request.job(),
+        MAX_WAIT,
+        job -> {
+          if (bucket.isEmpty()) {
+            job.completeExceptionally(noBucket());
+          } else {
+            onDemand.accept(new Demand(request.takesOver(), job));
+          }
+        });
+  }
+
+  void onAnnouncement(Announce content) {
+    wantedSnapshots.removeIf(group -> !snapshotOf(content, group).equals(committedSnapshot(group)));
+    announcement = Optional.of(new Announcement(content, host.clock().millis()));
+  }
+
+  Optional<Announcement> announcement() {
+    return announcement;
+  }
+
+  Optional<ObjectRef> committedSnapshot(int group) {
+    return announcement.flatMap(latest -> snapshotOf(latest.content(), group));
+  }
+
+  private static Optional<ObjectRef> snapshotOf(Announce content, int group) {
+    return group < content.snapshots().size()
+        ? Optional.of(content.snapshots().get(group))
+        : Optional.empty();
+  }
+
+  /** Asks for a snapshot, until the group's next one has been committed. */
+  void requestSnapshot(int group) {
+    wantedSnapshots.add(group);
+  }
+
+  /** Returns the first entry of a group that the backup may need, or {@link Long#MAX_VALUE}. */
+  long retainedIndex(int group) {
+    Announcement latest = announcement.orElse(null);
+    if (latest == null) {
+      return bucket.isPresent() && host.featureLevel() >= FeatureLevel.BUCKET ? 0 : Long.MAX_VALUE;
+    }
+    List<Long> indexes = latest.content().retainedIndexes();
+    boolean hasExpired =
+        bucket.isEmpty()
+            && host.clock().millis() - latest.receivedAtMs() > ONE_OFF_RETENTION.toMillis();
+    return hasExpired || group >= indexes.size() ? Long.MAX_VALUE : indexes.get(group);
+  }
+
+  Histogram barrierDurations() {
+    return barrierDurations;
+  }
+}

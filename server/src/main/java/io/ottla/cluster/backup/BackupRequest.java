@@ -1,0 +1,181 @@
+package io.ottla.cluster.backup;
+
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonTypeName;
+import io.ottla.cluster.api.PeerQueries;
+import io.ottla.cluster.archive.Manifest;
+import io.ottla.cluster.archive.ObjectRef;
+import io.ottla.cluster.archive.SnapshotRef;
+import io.ottla.cluster.archive.WalObject;
+import io.ottla.cluster.backup.BackupException.Failure;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * A request between the nodes of a cluster about its backup. All require feature level 2, and are
+ * idempotent. A request with a {@code job} id starts that job once, and is repeated until the
+ * response has its outcome. Immutable.
+ *
+ * @param <R> the type of the response
+ */
+sealed interface BackupRequest<R extends Record> extends PeerQueries.NodeQuery<R> {
+  /** Returns the id of the cluster. */
+  UUID cluster();
+
+  /** Executes the request on the receiving node. */
+  R execute(BackupParticipant participant) throws IOException, InterruptedException;
+
+  /**
+   * An entry of a group's journal.
+   *
+   * @param checksum see {@link LeaderJournal#checksum}; 0 until the entry is committed
+   */
+  record Position(int group, long term, long index, int checksum) {}
+
+  /** How a leader's journal relates to a position. */
+  enum Continuity {
+    /** The journal has that entry, and all later ones. */
+    @JsonProperty("continues")
+    CONTINUES,
+    /** The entry cannot be read any longer, or no position was given. */
+    @JsonProperty("unknown")
+    UNKNOWN,
+    /** The journal ends before the entry, or has a different one. */
+    @JsonProperty("diverges")
+    DIVERGES
+  }
+
+  /** The state of a group's leader. */
+  record LeaderReport(int group, long term, long commitIndex, Continuity continuity) {}
+
+  /** The leaders on a node, and the groups of which it wants a snapshot in order to offload. */
+  record LeaderReports(List<LeaderReport> leaders, List<Integer> wantedSnapshots) {}
+
+  /** Asks which groups a node leads, and whether their journals continue the previous cut. */
+  @JsonTypeName("backup_inspect")
+  record Inspect(UUID cluster, List<Position> previous) implements BackupRequest<LeaderReports> {
+    @Override
+    public LeaderReports execute(BackupParticipant participant)
+        throws IOException, InterruptedException {
+      return participant.inspect(this);
+    }
+  }
+
+  record Positions(List<Position> positions) {}
+
+  /**
+   * Delays a node's proposals, and returns the journal ends of those groups that it still leads.
+   */
+  @JsonTypeName("backup_hold")
+  record Hold(UUID cluster, UUID cut, long timeoutMs, List<Integer> groups)
+      implements BackupRequest<Positions> {
+    @Override
+    public Positions execute(BackupParticipant participant) throws IOException {
+      return participant.hold(this);
+    }
+  }
+
+  /** Ends a hold, and returns those of its positions that are valid and committed. */
+  @JsonTypeName("backup_release")
+  record Release(UUID cluster, UUID cut, List<Position> held) implements BackupRequest<Positions> {
+    @Override
+    public Positions execute(BackupParticipant participant)
+        throws IOException, InterruptedException {
+      return participant.release(this);
+    }
+  }
+
+  /**
+   * Where objects are uploaded.
+   *
+   * @param url the store of a one-off backup, or empty for the node's bucket
+   * @param generation the number of the newest manifest
+   * @param lowWaterMark earlier uploads below this generation must not be reused
+   */
+  record Destination(Optional<String> url, long generation, long lowWaterMark) {}
+
+  /** The state of a job, which is still running if it has neither a result nor a failure. */
+  record Outcome<T>(Optional<T> result, Optional<Failure> failure) {
+    /** Returns the result, or empty while the job is running. */
+    Optional<T> orThrow() throws BackupException {
+      if (failure.isPresent()) {
+        throw failure.get().toException();
+      }
+      return result;
+    }
+  }
+
+  /** The entries {@code (afterIndex, lastIndex]} of a group. */
+  record EntryRange(int group, long afterIndex, long lastIndex) {}
+
+  /** The objects of a WAL upload, which are unusable if the entries of any group were missing. */
+  record UploadedWal(List<WalObject> objects, List<Integer> incompleteGroups) {}
+
+  /** Uploads committed entries of groups that the node leads. */
+  @JsonTypeName("backup_upload_wal")
+  record UploadWal(UUID cluster, UUID job, Destination destination, List<EntryRange> ranges)
+      implements BackupRequest<Outcome<UploadedWal>> {
+    @Override
+    public Outcome<UploadedWal> execute(BackupParticipant participant) throws InterruptedException {
+      return participant.uploadWal(this);
+    }
+  }
+
+  /**
+   * A snapshot that no manifest references yet.
+   *
+   * @param oldestGeneration the lowest generation of the objects that its base does not have
+   */
+  record UploadedSnapshot(SnapshotRef snapshot, long oldestGeneration) {}
+
+  /**
+   * Uploads a snapshot of a group that the node leads.
+   *
+   * @param base the committed snapshot whose objects are reused
+   * @param checksBase whether each of them is first checked to exist
+   */
+  @JsonTypeName("backup_upload_snapshot")
+  record UploadSnapshot(
+      UUID cluster,
+      UUID job,
+      Destination destination,
+      int group,
+      Optional<ObjectRef> base,
+      boolean checksBase)
+      implements BackupRequest<Outcome<UploadedSnapshot>> {
+    @Override
+    public Outcome<UploadedSnapshot> execute(BackupParticipant participant)
+        throws InterruptedException {
+      return participant.uploadSnapshot(this);
+    }
+  }
+
+  /**
+   * Tells every node the result of a round. Both lists have group k at index k.
+   *
+   * @param retainedIndexes the first journal entry that the backup needs; empty if it needs none
+   * @param snapshots the snapshots of the newest manifest; empty if nothing may be offloaded
+   */
+  @JsonTypeName("backup_announce")
+  record Announce(
+      UUID cluster, BackupStatus status, List<Long> retainedIndexes, List<ObjectRef> snapshots)
+      implements BackupRequest<PeerQueries.EmptyResponse> {
+    @Override
+    public PeerQueries.EmptyResponse execute(BackupParticipant participant) {
+      participant.onAnnouncement(this);
+      return new PeerQueries.EmptyResponse();
+    }
+  }
+
+  /** Asks the coordinator for a restore point whose cut begins after this request. */
+  @JsonTypeName("backup_now")
+  record BackUpNow(UUID cluster, UUID job, boolean takesOver)
+      implements BackupRequest<Outcome<Manifest>> {
+    @Override
+    public Outcome<Manifest> execute(BackupParticipant participant) throws InterruptedException {
+      return participant.backUpNow(this);
+    }
+  }
+}

@@ -1,0 +1,54 @@
+package io.ottla.cluster.backup;
+
+import com.fasterxml.jackson.annotation.JsonProperty;
+import java.util.Optional;
+
+/**
+ * The state of a cluster's continuous backup. Immutable.
+ *
+ * @param restorePoint the number of the cluster's newest manifest, or 0 if none is known
+ * @param restorePointTimeMs its time in epoch milliseconds, or 0
+ * @param lagMs an upper bound on the age of the oldest entry that no restore point contains, or 0
+ *     if the latest round found none
+ * @param damagedObjects the number of missing or corrupt objects that the latest check found
+ * @param error why the latest round failed or, failing that, what the latest check found
+ */
+public record BackupStatus(
+    State state,
+    long restorePoint,
+    long restorePointTimeMs,
+    long lagMs,
+    int damagedObjects,
+    Optional<String> error) {
+  /** Whether restore points are being written. */
+  public enum State {
+    /** There is no bucket, or the cluster is a drill. */
+    @JsonProperty("disabled")
+    DISABLED,
+    /** The next restore point waits for snapshots. */
+    @JsonProperty("starting")
+    STARTING,
+    @JsonProperty("active")
+    ACTIVE,
+    /** The latest round failed, and is being retried. */
+    @JsonProperty("failing")
+    FAILING,
+    /** The backup in the bucket is not this cluster's to continue. An operator must act. */
+    @JsonProperty("fenced")
+    FENCED
+  }
+
+  static BackupStatus of(State state) {
+    return new BackupStatus(state, 0, 0, 0, 0, Optional.empty());
+  }
+
+  BackupStatus with(State newState, Optional<String> newError) {
+    return new BackupStatus(
+        newState, restorePoint, restorePointTimeMs, lagMs, damagedObjects, newError);
+  }
+
+  BackupStatus withLagMs(long newLagMs) {
+    return new BackupStatus(
+        state, restorePoint, restorePointTimeMs, newLagMs, damagedObjects, error);
+  }
+}

@@ -1,0 +1,450 @@
+package io.ottla.cluster.backup;
+
+import io.ottla.cluster.api.PeerQueries;
+import io.ottla.cluster.archive.ClusterArchive;
+import io.ottla.cluster.archive.Manifest;
+import io.ottla.cluster.archive.ObjectRef;
+import io.ottla.cluster.archive.Snapshot;
+import io.ottla.cluster.backup.BackupException.Failure;
+import io.ottla.cluster.backup.BackupRequest.Announce;
+import io.ottla.cluster.backup.BackupRequest.BackUpNow;
+import io.ottla.cluster.backup.BackupRequest.Hold;
+import io.ottla.cluster.backup.BackupRequest.Inspect;
+import io.ottla.cluster.backup.BackupRequest.Release;
+import io.ottla.cluster.backup.BackupRequest.UploadSnapshot;
+import io.ottla.cluster.backup.BackupRequest.UploadWal;
+import io.ottla.cluster.directory.identity.FeatureLevel;
+import io.ottla.platform.concurrent.IdleTracker;
+import io.ottla.platform.concurrent.Loop;
+import io.ottla.platform.concurrent.WakeupSignal;
+import io.ottla.platform.metrics.Histogram;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.replication.api.LeaderJournal;
+import io.ottla.state.metadata.BackupWriters;
+import io.ottla.state.metadata.ClusterPhase;
+import io.ottla.state.metadata.ClusterView;
+import io.ottla.state.metadata.Topic;
+import io.ottla.storage.bucket.Bucket;
+import io.ottla.storage.bucket.BucketSettings;
+import io.ottla.storage.bucket.BucketUrl;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The backup of one cluster, as seen from one node. Runs the coordinator while the metadata leader
+ * is local. Without a bucket it has no thread, and only takes part in one-off backups. Thread-safe.
+ */
+public final class ClusterArchiver implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(ClusterArchiver.class);
+  private static final Executor THREADS = task -> Thread.ofVirtual().name("backup-job").start(task);
+
+  /** The time between attempts while a caller is waiting. */
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
+
+  private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
+  private static final Duration FENCED_INTERVAL = Duration.ofMinutes(1);
+
+  /** How many failures of the cluster, as opposed to the bucket, a caller waits out. */
+  private static final int MAX_ATTEMPTS = 100;
+
+  /** How long a shutdown or a deletion waits for a last restore point. */
+  private static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(5);
+
+  /** A new, empty cluster may still become provisional, and is then not worth a backup. */
+  private static final Duration EMPTY_CLUSTER_DELAY = Duration.ofSeconds(10);
+
+  /** By how much an announcement may be late before the backup is considered to be failing. */
+  private static final Duration MAX_ANNOUNCEMENT_DELAY = Duration.ofSeconds(30);
+
+  private static final String LEVEL_MESSAGE =
+      "backups require feature level 2: run ottla feature upgrade";
+
+  private final BackupHost host;
+  private final Optional<BucketSettings> settings;
+  private final BackupParticipant participant;
+  private final Participants participants;
+
+  private final WakeupSignal wakeupSignal = new WakeupSignal(new IdleTracker());
+  private final List<BackupParticipant.Demand> demands = new CopyOnWriteArrayList<>();
+  private final Map<Integer, CachedSnapshot> snapshots = new ConcurrentHashMap<>();
+  private final AtomicBoolean isOneOffRunning = new AtomicBoolean();
+
+  private volatile @Nullable BackupCoordinator coordinator;
+  private volatile boolean isRunning;
+
+  /** When the archiver was created, or last found that the cluster needs no backup yet. */
+  private volatile long unusedAtMs;
+
+  private record CachedSnapshot(ObjectRef object, Snapshot snapshot) {}
+
+  /** Creates an unstarted archiver. It ignores the bucket if the cluster is a drill. */
+  public ClusterArchiver(BackupHost host, Optional<BucketSettings> bucket) {
+    this.host = host;
+    this.settings = bucket.filter(_ -> !host.identity().isDrill());
+    this.participant =
+        new BackupParticipant(host, settings.map(BucketSettings::bucket), THREADS, this::onDemand);
+    this.participants = new Participants(host, participant);
+    this.unusedAtMs = host.clock().millis();
+  }
+
+  /** Serves the requests of other nodes, for the clusters that the function finds by id. */
+  public static void registerHandlers(
+      PeerQueries peers, Function<UUID, Optional<ClusterArchiver>> archivers) {
+    register(peers, archivers, Inspect.class);
+    register(peers, archivers, Hold.class);
+    register(peers, archivers, Release.class);
+    register(peers, archivers, UploadWal.class);
+    register(peers, archivers, UploadSnapshot.class);
+    register(peers, archivers, Announce.class);
+    register(peers, archivers, BackUpNow.class);
+  }
+
+  private static <R extends Record, Q extends Record & BackupRequest<R>> void register(
+      PeerQueries peers, Function<UUID, Optional<ClusterArchiver>> archivers, Class<Q> type) {
+    peers.<R, Q>registerHandler(
+        type,
+        request ->
+            request.execute(
+                archivers
+                    .apply(request.cluster())
+                    .orElseThrow(() -> new IOException("no such cluster"))
+                    .participant));
+  }
+
+  /** Starts the continuous backup, if there is a bucket. */
+  public void start() {
+    isRunning = true;
+    settings.ifPresent(
+        bucket ->
+            Loop.create(
+                    Thread.ofVirtual(), "backup-" + host.identity().name(), () -> runOnce(bucket))
+                .start());
+  }
+
+  /** Reacts to a change of the metadata leader. Does not block. */
+  public void wakeUp() {
+    wakeupSignal.signal();
+  }
+
+  private void onDemand(BackupParticipant.Demand demand) {
+    demands.add(demand);
+    wakeUp();
+    if (!isRunning) {
+      fail(demands, BackupException.retriable("the cluster is stopping"));
+    }
+  }
+
+  private static void fail(List<BackupParticipant.Demand> waiting, Exception failure) {
+    waiting.forEach(demand -> demand.result().completeExceptionally(failure));
+  }
+
+  private boolean runOnce(BucketSettings bucket) throws InterruptedException {
+    long startNanos = System.nanoTime();
+    demands.removeIf(demand -> demand.result().isDone());
+    Duration interval = runRound(bucket, List.copyOf(demands));
+    wakeupSignal.await(interval.minusNanos(System.nanoTime() - startNanos));
+    return isRunning;
+  }
+
+  /** Returns the time from the start of this round to the start of the next. */
+  private Duration runRound(BucketSettings bucket, List<BackupParticipant.Demand> waiting) {
+    Duration interval = bucket.backupInterval();
+    Duration soon = Collections.min(List.of(interval, RETRY_INTERVAL));
+    BackupCoordinator current = updateCoordinator(bucket, !waiting.isEmpty());
+    if (current == null) {
+      fail(waiting, BackupException.noLeader(0));
+      return host.localLeader(0).isPresent()
+          ? soon
+          : Collections.min(List.of(interval, IdleTracker.IDLE_POLL_INTERVAL));
+    }
+    try {
+      Optional<Manifest> manifest =
+          current.runRound(
+              !waiting.isEmpty(), waiting.stream().anyMatch(BackupParticipant.Demand::takesOver));
+      if (manifest.isPresent()) {
+        waiting.forEach(demand -> demand.result().complete(manifest.get()));
+      } else if (!waiting.isEmpty()) {
+        return POLL_INTERVAL;
+      }
+      return manifest.isEmpty() && current.isUploading() ? soon : interval;
+    } catch (IOException e) {
+      LOG.debug("backup round failed: cluster={}", host.identity().name(), e);
+      fail(waiting, e);
+      return switch (Failure.of(e).cause()) {
+        case CLUSTER -> soon;
+        case BUCKET -> Collections.min(List.of(interval, FENCED_INTERVAL));
+        case FENCED -> FENCED_INTERVAL;
+      };
+    } catch (RuntimeException e) {
+      fail(waiting, e);
+      throw e;
+    }
+  }
+
+  /** Returns the coordinator of the local metadata leader's term, or null if none is to run. */
+  private @Nullable BackupCoordinator updateCoordinator(BucketSettings bucket, boolean isDemanded) {
+    if (isUnused()) {
+      unusedAtMs = host.clock().millis();
+    }
+    Optional<Long> term = host.localLeader(0).map(LeaderJournal::term);
+    BackupCoordinator current = coordinator;
+    if (current != null && !term.equals(Optional.of(current.term()))) {
+      current.close();
+      coordinator = null;
+    }
+    if (coordinator == null
+        && term.isPresent()
+        && isSupported()
+        && host.view().identity().isPresent()
+        && (isDemanded || !isUnused())) {
+      coordinator = new BackupCoordinator(participants, bucket, term.get(), THREADS, status());
+    }
+    return coordinator;
+  }
+
+  private boolean isSupported() {
+    return host.featureLevel() >= FeatureLevel.BUCKET;
+  }
+
+  private boolean isUnused() {
+    ClusterView view = host.view();
+    boolean isNew =
+        host.clock().millis() - host.identity().createdAtMs() < EMPTY_CLUSTER_DELAY.toMillis();
+    return view.backupWriters().equals(BackupWriters.NONE)
+        && (view.phase() != ClusterPhase.PERMANENT
+            || (isNew && view.topics().stream().allMatch(Topic::internal)));
+  }
+
+  /** Returns the status as of the coordinator's latest round. Never blocks. */
+  public BackupStatus status() {
+    BackupCoordinator current = coordinator;
+    if (current != null) {
+      return current.status();
+    }
+    if (settings.isEmpty() || isUnused()) {
+      return BackupStatus.of(
+          settings.isEmpty() ? BackupStatus.State.DISABLED : BackupStatus.State.STARTING);
+    }
+    Optional<BackupParticipant.Announcement> latest = participant.announcement();
+    BackupStatus known =
+        latest
+            .map(announced -> announced.content().status())
+            .orElse(BackupStatus.of(BackupStatus.State.STARTING));
+    long silenceMs =
+        host.clock().millis()
+            - latest.map(BackupParticipant.Announcement::receivedAtMs).orElse(unusedAtMs);
+    BackupStatus aged = known.withLagMs(known.lagMs() + silenceMs);
+    if (!isSupported()) {
+      return aged.with(BackupStatus.State.FAILING, Optional.of(LEVEL_MESSAGE));
+    }
+    if (known.state() != BackupStatus.State.FENCED
+        && silenceMs > settings.get().backupInterval().plus(MAX_ANNOUNCEMENT_DELAY).toMillis()) {
+      return aged.with(
+          BackupStatus.State.FAILING,
+          known
+              .error()
+              .or(
+                  () ->
+                      Optional.of(
+                          "the metadata group has no leader, or the leader's node cannot use the"
+                              + " bucket")));
+    }
+    return known.lagMs() > 0 ? aged : known;
+  }
+
+  /**
+   * Returns the status if this node is to export it: as the coordinator, or because there may be
+   * none. Never blocks.
+   */
+  public Optional<BackupStatus> localStatus() {
+    return Optional.of(status())
+        .filter(
+            status ->
+                coordinator != null
+                    || status.state() == BackupStatus.State.FAILING
+                    || host.metadataLeaderNode().isEmpty());
+  }
+
+  /** Returns for how long cuts have delayed the proposals of this node, in nanoseconds. */
+  public Histogram barrierDurations() {
+    return participant.barrierDurations();
+  }
+
+  /**
+   * Blocks until the bucket has a restore point with everything that was acknowledged before this
+   * call. That includes the time for any snapshots that it needs.
+   *
+   * @param takesOver whether a fenced cluster takes over the backup, and so fences its other writer
+   */
+  public ServiceResult<Manifest> backUpNow(boolean takesOver) {
+    if (settings.isEmpty()) {
+      return ServiceResult.rejected(
+          ErrorCode.NO_BUCKET,
+          host.identity().isDrill()
+              ? "a drill never writes to the bucket"
+              : "this server has no bucket: start it with --bucket, or name a destination with"
+                  + " --to");
+    }
+    return retry(() -> demandRestorePoint(takesOver));
+  }
+
+  private Manifest demandRestorePoint(boolean takesOver) throws IOException {
+    int node =
+        host.localLeader(0).isPresent()
+            ? Participants.LOCAL
+            : host.metadataLeaderNode().orElseThrow(() -> BackupException.noLeader(0));
+    var request = new BackUpNow(participants.cluster(), UUID.randomUUID(), takesOver);
+    Optional<Manifest> manifest = Optional.empty();
+    while (manifest.isEmpty() && isRunning) {
+      manifest = participants.call(node, request).orThrow();
+    }
+    return manifest.orElseThrow(() -> BackupException.retriable("the cluster is stopping"));
+  }
+
+  /**
+   * Writes one restore point to a store, and blocks until it is complete. Files that an earlier
+   * one-off backup has put there are not uploaded again.
+   *
+   * @param url a valid {@link BucketUrl}, which must mean the same store on all nodes
+   * @throws IllegalStateException if the cluster has a continuous backup, which is copied instead
+   */
+  public ServiceResult<Manifest> backUpTo(String url) {
+    if (settings.isPresent()) {
+      throw new IllegalStateException("the cluster has a continuous backup");
+    }
+    if (!isOneOffRunning.compareAndSet(false, true)) {
+      return ServiceResult.rejected(
+          ErrorCode.BACKUP_RUNNING, "a backup of this cluster is already running");
+    }
+    try (Bucket store = Bucket.open(BucketUrl.parse(url))) {
+      return retry(() -> writeOneOff(store, url));
+    } finally {
+      isOneOffRunning.set(false);
+    }
+  }
+
+  private Manifest writeOneOff(Bucket store, String url) throws IOException, InterruptedException {
+    var session =
+        new BackupSession(participants, ManifestWriter.openOneOff(host, store), Optional.of(url));
+    try {
+      while (isRunning) {
+        session.prepare(Duration.ZERO);
+        participants.announce(status(), session.retainedIndexes(), List.of());
+        if (session.isReady()) {
+          return session.commit(OptionalLong.empty());
+        }
+        Thread.sleep(POLL_INTERVAL);
+      }
+      throw BackupException.retriable("the cluster is stopping");
+    } finally {
+      participants.announce(status(), List.of(), List.of());
+    }
+  }
+
+  private interface Attempt {
+    Manifest run() throws IOException, InterruptedException;
+  }
+
+  private ServiceResult<Manifest> retry(Attempt attempt) {
+    if (!isSupported()) {
+      return ServiceResult.rejected(ErrorCode.INVALID_REQUEST, LEVEL_MESSAGE);
+    }
+    try {
+      for (int attempts = 1; ; attempts++) {
+        try {
+          return ServiceResult.ok(attempt.run());
+        } catch (IOException e) {
+          Failure failure = Failure.of(e);
+          if (failure.cause() != BackupException.Cause.CLUSTER
+              || attempts == MAX_ATTEMPTS
+              || !isRunning) {
+            return ServiceResult.rejected(failure.toError());
+          }
+        }
+        Thread.sleep(POLL_INTERVAL);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return ServiceResult.rejected(ErrorCode.NOT_READY, "the server is stopping");
+    }
+  }
+
+  /** Tries for a few seconds to write a last restore point, unless the backup is known to fail. */
+  public void flush() {
+    BackupStatus.State state = status().state();
+    boolean isHealthy = state == BackupStatus.State.ACTIVE || state == BackupStatus.State.STARTING;
+    if (isRunning && isHealthy && !isUnused() && host.metadataLeaderNode().isPresent()) {
+      boolean isWritten =
+          CompletableFuture.supplyAsync(() -> backUpNow(false).toOptional().isPresent(), THREADS)
+              .completeOnTimeout(false, FLUSH_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+              .exceptionally(_ -> false)
+              .join();
+      if (!isWritten) {
+        LOG.warn("no final restore point was written: cluster={}", host.identity().name());
+      }
+    }
+  }
+
+  /**
+   * Returns a group's snapshot in the newest manifest, without the objects of offloaded segments.
+   * Makes a request only if it has changed.
+   *
+   * @return empty unless the backup is active, so that a fenced cluster offloads nothing
+   */
+  public Optional<Snapshot> committedSnapshot(int group) throws IOException {
+    Optional<ObjectRef> object = participant.committedSnapshot(group);
+    if (settings.isEmpty() || object.isEmpty() || status().state() != BackupStatus.State.ACTIVE) {
+      return Optional.empty();
+    }
+    CachedSnapshot cached = snapshots.get(group);
+    if (cached == null || !cached.object().equals(object.get())) {
+      Snapshot read =
+          ClusterArchive.of(settings.get().bucket(), host.identity()).snapshot(object.get());
+      cached =
+          new CachedSnapshot(
+              object.get(),
+              new Snapshot(read.groupId(), read.checkpoint(), read.partitions(), List.of()));
+      snapshots.put(group, cached);
+    }
+    return Optional.of(cached.snapshot());
+  }
+
+  /** Makes the next round start a snapshot of a group. Does not block. */
+  public void requestSnapshot(int group) {
+    participant.requestSnapshot(group);
+  }
+
+  /**
+   * Returns the first entry of a group that the backup needs, or {@link Long#MAX_VALUE}. Never
+   * blocks.
+   */
+  public long retainedIndex(int group) {
+    return participant.retainedIndex(group);
+  }
+
+  /** Prevents further rounds. Does not wait for the bucket. */
+  @Override
+  public void close() {
+    isRunning = false;
+    Optional.ofNullable(coordinator).ifPresent(BackupCoordinator::close);
+    fail(demands, BackupException.retriable("the cluster is stopping"));
+    wakeUp();
+  }
+}

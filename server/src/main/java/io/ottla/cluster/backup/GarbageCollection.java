@@ -1,0 +1,149 @@
+package io.ottla.cluster.backup;
+
+import io.ottla.cluster.archive.ClusterArchive;
+import io.ottla.cluster.archive.DamagedArchiveException;
+import io.ottla.cluster.archive.GroupCut;
+import io.ottla.cluster.archive.Manifest;
+import io.ottla.cluster.archive.ObjectKeys;
+import io.ottla.cluster.archive.RestorePoint;
+import io.ottla.platform.concurrent.ParallelIo;
+import io.ottla.storage.bucket.ObjectInfo;
+import java.io.IOException;
+import java.util.HashSet;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
+import java.util.stream.LongStream;
+
+/**
+ * One pass that deletes the objects of expired restore points, and checks that those of the newest
+ * one exist. Single use; not thread-safe.
+ *
+ * <p>Invariant: an object is deleted only if its generation is below a committed low-water mark,
+ * and no manifest from that mark on needs it. A later manifest references only objects of those
+ * manifests, or of a generation at or above the mark. A deletion is therefore safe however late it
+ * arrives, even from a writer that has been fenced.
+ */
+final class GarbageCollection {
+  private static final int MANIFESTS_PER_BATCH = 128;
+
+  private final ClusterArchive archive;
+  private final Manifest newest;
+  private final BooleanSupplier isCancelled;
+
+  /** The keys below the low-water mark that are still needed. */
+  private final Set<String> needed = new HashSet<>();
+
+  private final Set<String> visitedSnapshots = new HashSet<>();
+  private final SortedSet<String> damaged = new TreeSet<>();
+
+  /**
+   * Creates a pass.
+   *
+   * @param newest a committed manifest, whose low-water mark applies
+   */
+  GarbageCollection(ClusterArchive archive, Manifest newest, BooleanSupplier isCancelled) {
+    this.archive = archive;
+    this.newest = newest;
+    this.isCancelled = isCancelled;
+  }
+
+  /**
+   * Runs the pass. It deletes nothing if a manifest or snapshot that has not expired is unreadable,
+   * because it is then unknown what that one needs.
+   *
+   * @return the keys of the objects that were found to be missing or corrupt
+   */
+  SortedSet<String> run() throws IOException {
+    Set<ObjectInfo> unseen = new HashSet<>();
+    try {
+      RestorePoint.load(archive, newest)
+          .objects()
+          .forEach(object -> unseen.add(new ObjectInfo(object.key(), object.sizeBytes())));
+      markRetained();
+    } catch (DamagedArchiveException e) {
+      damaged.add(e.key());
+    }
+    boolean mayDelete = damaged.isEmpty();
+    archive.forEachPage(
+        page -> {
+          requireNotCancelled();
+          page.forEach(unseen::remove);
+          if (mayDelete) {
+            List<String> keys =
+                page.stream()
+                    .map(ObjectInfo::key)
+                    .filter(key -> isBelowMark(key) && !needed.contains(key))
+                    .toList();
+            ParallelIo.forEach(keys, ClusterArchive.PARALLEL_REQUESTS, this::deleteUnlessFence);
+          }
+        });
+    unseen.forEach(object -> damaged.add(object.key()));
+    return damaged;
+  }
+
+  private void markRetained() throws IOException {
+    for (long first = newest.lowWaterMark();
+        first <= newest.number();
+        first += MANIFESTS_PER_BATCH) {
+      requireNotCancelled();
+      List<Long> numbers =
+          LongStream.rangeClosed(first, newest.number())
+              .limit(MANIFESTS_PER_BATCH)
+              .boxed()
+              .toList();
+      for (Manifest manifest :
+          ParallelIo.map(numbers, ClusterArchive.PARALLEL_REQUESTS, archive::manifest)) {
+        mark(manifest);
+      }
+    }
+  }
+
+  private void mark(Manifest manifest) throws IOException {
+    manifest.wal().forEach(object -> keep(object.object().key()));
+    // Apart from its own WAL, a manifest needs none that its parent does not need.
+    if (manifest.parent() < newest.lowWaterMark()) {
+      RestorePoint point = RestorePoint.load(archive, manifest);
+      point.wal().forEach(object -> keep(object.object().key()));
+      point.ancestors().forEach(number -> keep(ObjectKeys.manifest(number)));
+    }
+    for (GroupCut group : manifest.groups()) {
+      String key = group.snapshot().object().key();
+      if (visitedSnapshots.add(key)) {
+        keep(key);
+        archive.snapshot(group).objects().forEach(object -> keep(object.key()));
+      }
+    }
+  }
+
+  private void keep(String key) {
+    if (isBelowMark(key)) {
+      needed.add(key);
+    }
+  }
+
+  private boolean isBelowMark(String key) {
+    return ObjectKeys.generation(key).orElse(Long.MAX_VALUE) < newest.lowWaterMark();
+  }
+
+  /** Keeps each writer's first manifest, and any corrupt one, which may be such a manifest. */
+  private void deleteUnlessFence(String key) throws IOException {
+    OptionalLong number = ObjectKeys.manifestNumber(key);
+    if (number.isEmpty()
+        || !archive
+            .intactManifest(number.getAsLong())
+            .map(Manifest::isFirstOfWriter)
+            .orElse(true)) {
+      archive.delete(key);
+    }
+  }
+
+  private void requireNotCancelled() throws BackupException {
+    if (isCancelled.getAsBoolean()) {
+      throw BackupException.retriable("the coordinator has stopped");
+    }
+  }
+}

@@ -1,0 +1,72 @@
+package io.ottla.cluster.backup;
+
+import io.ottla.cluster.backup.BackupException.Failure;
+import io.ottla.cluster.backup.BackupRequest.Outcome;
+import java.time.Duration;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+
+/** Work that outlasts the request that starts it, by the id that the caller chose. Thread-safe. */
+final class Jobs<T> {
+  /** Outcomes are kept in case a response is lost. A job that was forgotten is only run again. */
+  private static final int MAX_JOBS = 128;
+
+  /** In the order of their starts. Guarded by {@code this}. */
+  private final Map<UUID, CompletableFuture<T>> jobs = new LinkedHashMap<>();
+
+  /**
+   * Starts a job unless it is known, and waits for its outcome for at most {@code maxWait}.
+   *
+   * @param start arranges for the future to be completed
+   */
+  Outcome<T> poll(UUID id, Duration maxWait, Consumer<CompletableFuture<T>> start)
+      throws InterruptedException {
+    CompletableFuture<T> created = new CompletableFuture<>();
+    CompletableFuture<T> job = register(id, created);
+    if (job.equals(created)) {
+      start.accept(job);
+    }
+    try {
+      return new Outcome<>(
+          Optional.of(job.get(maxWait.toNanos(), TimeUnit.NANOSECONDS)), Optional.empty());
+    } catch (TimeoutException e) {
+      return new Outcome<>(Optional.empty(), Optional.empty());
+    } catch (ExecutionException e) {
+      return new Outcome<>(
+          Optional.empty(), Optional.of(Failure.of(Objects.requireNonNullElse(e.getCause(), e))));
+    }
+  }
+
+  private synchronized CompletableFuture<T> register(UUID id, CompletableFuture<T> created) {
+    Iterator<CompletableFuture<T>> oldestFirst = jobs.values().iterator();
+    while (jobs.size() > MAX_JOBS && oldestFirst.hasNext()) {
+      if (oldestFirst.next().isDone()) {
+        oldestFirst.remove();
+      }
+    }
+    return jobs.computeIfAbsent(id, _ -> created);
+  }
+
+  /** Runs a task on an executor, and completes a future with its result or failure. */
+  static <T> void run(Executor executor, CompletableFuture<T> future, Callable<T> task) {
+    executor.execute(
+        () -> {
+          try {
+            future.complete(task.call());
+          } catch (Exception | Error e) {
+            future.completeExceptionally(e);
+          }
+        });
+  }
+}

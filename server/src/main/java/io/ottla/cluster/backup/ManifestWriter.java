@@ -1,0 +1,276 @@
+package io.ottla.cluster.backup;
+
+import io.ottla.cluster.archive.ClusterArchive;
+import io.ottla.cluster.archive.DamagedArchiveException;
+import io.ottla.cluster.archive.GroupCut;
+import io.ottla.cluster.archive.Manifest;
+import io.ottla.cluster.archive.WalObject;
+import io.ottla.replication.api.LeaderJournal;
+import io.ottla.state.metadata.BackupWriters;
+import io.ottla.state.metadata.ClusterView;
+import io.ottla.storage.bucket.Bucket;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.UUID;
+
+/**
+ * The right to append manifests to a backup under one writer id. It ends when another writer has
+ * taken a number. Confined to the coordinator's thread.
+ *
+ * <h2>Fencing</h2>
+ *
+ * A writer id is committed to the metadata before it is used, and a cluster continues only a backup
+ * whose newest writer it knows. A restore or a clone uses an id that this cluster has never seen.
+ */
+final class ManifestWriter {
+  /** Bounds the metadata if many writers in a row fail before their first manifest. */
+  private static final int MAX_KNOWN_WRITERS = 32;
+
+  private static final Duration CONFIRMATION_TIMEOUT = Duration.ofSeconds(2);
+
+  private final BackupHost host;
+  private final ClusterArchive archive;
+  private final UUID id = UUID.randomUUID();
+
+  /** The term of the metadata leader, or empty for a one-off backup, which is not registered. */
+  private final OptionalLong term;
+
+  private long newestNumber;
+
+  /** The newest intact manifest. */
+  private Optional<Manifest> newest;
+
+  /**
+   * Whether an operator has taken over, so that {@link #newest} is not of this cluster's history.
+   */
+  private boolean isForeign;
+
+  /** A manifest that may or may not have been created. It is repeated before any other. */
+  private Optional<Manifest> inDoubt = Optional.empty();
+
+  private boolean hasEnded;
+
+  private ManifestWriter(
+      BackupHost host,
+      ClusterArchive archive,
+      OptionalLong term,
+      long newestNumber,
+      Optional<Manifest> newest) {
+    this.host = host;
+    this.archive = archive;
+    this.term = term;
+    this.newestNumber = newestNumber;
+    this.newest = newest;
+  }
+
+  private static ManifestWriter read(BackupHost host, ClusterArchive archive, OptionalLong term)
+      throws IOException {
+    long newestNumber = archive.newestNumber();
+    Optional<Manifest> newest = Optional.empty();
+    for (long number = newestNumber; number > 0 && newest.isEmpty(); number--) {
+      newest = archive.intactManifest(number);
+    }
+    return new ManifestWriter(host, archive, term, newestNumber, newest);
+  }
+
+  /** Returns a writer for a one-off backup, which must not interfere with a continuous one. */
+  static ManifestWriter openOneOff(BackupHost host, Bucket bucket) throws IOException {
+    bucket.probe();
+    ManifestWriter writer =
+        read(host, ClusterArchive.of(bucket, host.identity()), OptionalLong.empty());
+    if (writer.newest.filter(Manifest::isLive).isPresent()) {
+      throw new BackupException(
+          BackupException.Cause.FENCED,
+          bucket.location() + " has a continuous backup of this cluster: choose another location");
+    }
+    return writer;
+  }
+
+  /**
+   * Registers a new writer of the continuous backup.
+   *
+   * @param takesOver whether to proceed even if the cluster is fenced
+   */
+  static ManifestWriter open(BackupHost host, Bucket bucket, long term, boolean takesOver)
+      throws IOException {
+    BackupWriters known = host.view().backupWriters();
+    if (known.knownManifest() == 0 || takesOver) {
+      bucket.probe(); // Otherwise a missing directory is unmounted, and must not be created.
+    }
+    ManifestWriter writer =
+        read(host, ClusterArchive.of(bucket, host.identity()), OptionalLong.of(term));
+    Optional<String> objection = writer.findObjection(known);
+    if (objection.isPresent() && !takesOver) {
+      requireLeadership(host, term); // A deposed coordinator does not know its successor either.
+      throw writer.fenced(objection.get());
+    }
+    writer.isForeign = objection.isPresent();
+    writer.register(known);
+    return writer;
+  }
+
+  private Optional<String> findObjection(BackupWriters known) {
+    if (newestNumber < known.knownManifest()) {
+      return Optional.of(
+          "it lacks restore points that this cluster wrote, so it may be the wrong bucket or an"
+              + " unmounted directory");
+    }
+    if (newest.map(Manifest::number).orElse(0L) != newestNumber) {
+      return Optional.of("its newest manifest is corrupt");
+    }
+    return newest
+        .filter(manifest -> manifest.kind() != Manifest.Kind.STANDALONE)
+        .filter(manifest -> !known.ids().contains(manifest.writer()))
+        .map(
+            _ ->
+                "it has changes that this cluster lacks, as after a restore elsewhere, a recovery,"
+                    + " or a start from a copied data directory");
+  }
+
+  private static void requireLeadership(BackupHost host, long term) throws IOException {
+    Optional<LeaderJournal> leader = host.localLeader(0).filter(journal -> journal.term() == term);
+    try {
+      if (leader.isEmpty() || !leader.get().confirm(0, CONFIRMATION_TIMEOUT)) {
+        throw BackupException.noLeader(0);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IOException("the server is stopping", e);
+    }
+  }
+
+  /** Keeps the writers since that of the newest manifest, whose requests may still arrive. */
+  private void register(BackupWriters known) throws IOException {
+    int first = newest.map(manifest -> known.ids().indexOf(manifest.writer())).orElse(0);
+    List<UUID> ids = new ArrayList<>(known.ids().subList(Math.max(0, first), known.ids().size()));
+    if (ids.size() >= MAX_KNOWN_WRITERS) {
+      ids.remove(1);
+    }
+    ids.add(id);
+    // A take-over has no effect on later writers until it has a manifest.
+    setWriters(new BackupWriters(ids, isForeign ? known.knownManifest() : newestNumber));
+  }
+
+  private void setWriters(BackupWriters writers) throws IOException {
+    if (!host.setWriters(term.orElseThrow(), writers)) {
+      throw BackupException.noLeader(0);
+    }
+  }
+
+  private BackupException fenced(String reason) {
+    return new BackupException(
+        BackupException.Cause.FENCED,
+        "cluster %s does not continue the backup in %s, because %s. If this cluster is to be backed up there, run: ottla backup now --take-over"
+            .formatted(archive.name(), archive.store().location(), reason));
+  }
+
+  /**
+   * Ends this writer and forgets all writers, because a journal contradicts the newest manifest.
+   * The cluster thus remains fenced after that part of the journal has been purged.
+   */
+  void renounce() throws IOException {
+    hasEnded = true;
+    setWriters(new BackupWriters(List.of(), newestNumber));
+  }
+
+  boolean hasEnded() {
+    return hasEnded;
+  }
+
+  ClusterArchive archive() {
+    return archive;
+  }
+
+  long newestNumber() {
+    return newestNumber;
+  }
+
+  /** Returns the newest intact manifest, whoever wrote it. */
+  Optional<Manifest> newest() {
+    return newest;
+  }
+
+  /** Returns the newest manifest if it is an earlier state of this cluster. */
+  Optional<Manifest> base() {
+    return isForeign ? Optional.empty() : newest;
+  }
+
+  /** Returns the newest manifest if this writer wrote it. */
+  Optional<Manifest> own() {
+    return newest.filter(manifest -> manifest.writer().equals(id));
+  }
+
+  /** Ends this writer if its newest manifest is gone, as after a directory has been unmounted. */
+  void requireNewestIntact() throws IOException {
+    if (base().isPresent() && archive.intactManifest(base().get().number()).isEmpty()) {
+      hasEnded = true;
+      throw BackupException.retriable("the newest manifest is missing or corrupt");
+    }
+  }
+
+  /**
+   * Creates the next manifest. After a failure, {@link #settle} must succeed before the next call.
+   *
+   * @param newLowWaterMark present if a garbage collection is to follow
+   */
+  Manifest append(
+      long timeMs, List<GroupCut> groups, List<WalObject> wal, OptionalLong newLowWaterMark)
+      throws IOException {
+    ClusterView view = host.view();
+    var counters =
+        new Manifest.Counters(
+            groups.stream().mapToLong(GroupCut::term).max().orElseThrow(),
+            view.consumersRegistered(),
+            view.producersRegistered());
+    var manifest =
+        new Manifest(
+            newestNumber + 1,
+            base().map(Manifest::number).orElse(0L),
+            term.isPresent() ? Manifest.Kind.CONTINUOUS : Manifest.Kind.STANDALONE,
+            id,
+            own().isEmpty(),
+            Math.max(timeMs, newest.map(last -> last.timeMs() + 1).orElse(timeMs)),
+            newLowWaterMark.orElse(newest.map(Manifest::lowWaterMark).orElse(newestNumber + 1)),
+            newLowWaterMark.isPresent()
+                ? timeMs
+                : newest.map(Manifest::collectedAtMs).orElse(timeMs),
+            newest.map(last -> last.counters().max(counters)).orElse(counters),
+            groups,
+            wal);
+    inDoubt = Optional.of(manifest);
+    settle();
+    return manifest;
+  }
+
+  /** Completes an append whose outcome is unknown, and returns its manifest if there was one. */
+  Optional<Manifest> settle() throws IOException {
+    Manifest manifest = inDoubt.orElse(null);
+    if (manifest == null) {
+      return Optional.empty();
+    }
+    if (!commit(manifest)) {
+      hasEnded = true;
+      throw BackupException.retriable("another writer has created manifest " + manifest.number());
+    }
+    if (term.isPresent() && (newestNumber == 0 || isForeign)) {
+      setWriters(BackupWriters.of(id, manifest.number()));
+    }
+    newestNumber = manifest.number();
+    newest = inDoubt;
+    isForeign = false;
+    inDoubt = Optional.empty();
+    return newest;
+  }
+
+  private boolean commit(Manifest manifest) throws IOException {
+    try {
+      return manifest.isFirstOfWriter() ? archive.commitFirst(manifest) : archive.commit(manifest);
+    } catch (DamagedArchiveException e) {
+      return false;
+    }
+  }
+}

@@ -1,0 +1,101 @@
+package io.ottla.cluster.backup;
+
+import io.ottla.cluster.archive.ClusterArchive;
+import io.ottla.cluster.archive.ObjectRef;
+import io.ottla.cluster.backup.BackupRequest.Announce;
+import io.ottla.cluster.backup.BackupRequest.Inspect;
+import io.ottla.cluster.backup.BackupRequest.LeaderReport;
+import io.ottla.cluster.backup.BackupRequest.LeaderReports;
+import io.ottla.cluster.backup.BackupRequest.Position;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+
+/** Sends requests to the participants of all nodes, including this one. Thread-safe. */
+record Participants(BackupHost host, BackupParticipant local) {
+  /** Stands for this node. Node ids start at 1. */
+  static final int LOCAL = 0;
+
+  /** A group's leader, and its node. */
+  record Leader(int node, LeaderReport report, boolean isSnapshotWanted) {}
+
+  UUID cluster() {
+    return host.identity().clusterId();
+  }
+
+  <R extends Record, Q extends Record & BackupRequest<R>> R call(int node, Q request)
+      throws IOException {
+    if (node != LOCAL) {
+      ServiceResult<R> result = host.peers().call(node, request);
+      return switch (result) {
+        case ServiceResult.Ok<R>(R response) -> response;
+        case ServiceResult.Rejected<R>(ServiceError error) ->
+            throw BackupException.retriable(error.detail());
+      };
+    }
+    try {
+      return request.execute(local);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IOException("the server is stopping", e);
+    }
+  }
+
+  /**
+   * Returns the leader of each group, with group k at index k.
+   *
+   * @param previous the cut with which the leaders compare their journals, or an empty list
+   * @throws BackupException if a group has no leader that responds
+   */
+  List<Leader> findLeaders(int groupCount, List<Position> previous) throws IOException {
+    var request = new Inspect(cluster(), previous);
+    Map<Integer, LeaderReports> reports = new HashMap<>(host.peers().queryAll(request));
+    reports.put(LOCAL, call(LOCAL, request));
+    Set<Integer> wanted = new HashSet<>();
+    reports.values().forEach(response -> wanted.addAll(response.wantedSnapshots()));
+    Map<Integer, Leader> byGroup = new HashMap<>();
+    reports.forEach(
+        (node, response) -> {
+          for (LeaderReport report : response.leaders()) {
+            byGroup.merge(
+                report.group(),
+                new Leader(node, report, wanted.contains(report.group())),
+                (a, b) -> a.report().term() > b.report().term() ? a : b);
+          }
+        });
+    List<Leader> leaders = new ArrayList<>();
+    for (int group = 0; group < groupCount; group++) {
+      Leader leader = byGroup.get(group);
+      if (leader == null) {
+        throw BackupException.noLeader(group);
+      }
+      leaders.add(leader);
+    }
+    return leaders;
+  }
+
+  /** Informs all nodes that respond. */
+  void announce(BackupStatus status, List<Long> retainedIndexes, List<ObjectRef> snapshots) {
+    var announcement = new Announce(cluster(), status, retainedIndexes, snapshots);
+    local.onAnnouncement(announcement);
+    host.peers().queryAll(announcement);
+  }
+
+  /** Fails unless an object that a node has uploaded is in the store that this node uses. */
+  static void requireVisible(ClusterArchive archive, int node, ObjectRef object)
+      throws IOException {
+    if (node != LOCAL && !archive.contains(object)) {
+      throw new BackupException(
+          BackupException.Cause.BUCKET,
+          "what node %s uploads does not appear in %s: all nodes need the same bucket, and a directory must be a shared mount"
+              .formatted(node, archive.store().location()));
+    }
+  }
+}

@@ -1,0 +1,221 @@
+package io.ottla.cluster.backup;
+
+import io.ottla.cluster.archive.ClusterArchive;
+import io.ottla.cluster.archive.DamagedArchiveException;
+import io.ottla.cluster.archive.ObjectKeys;
+import io.ottla.cluster.archive.ObjectRef;
+import io.ottla.cluster.archive.Snapshot;
+import io.ottla.cluster.archive.Snapshot.StoredFile;
+import io.ottla.cluster.archive.Snapshot.StoredPartition;
+import io.ottla.cluster.archive.SnapshotRef;
+import io.ottla.cluster.backup.BackupRequest.UploadSnapshot;
+import io.ottla.cluster.backup.BackupRequest.UploadedSnapshot;
+import io.ottla.platform.concurrent.ParallelIo;
+import io.ottla.replication.api.Checkpoint;
+import io.ottla.replication.api.LeaderJournal;
+import io.ottla.replication.api.LeaderJournal.PinnedCheckpoint;
+import io.ottla.state.partition.CheckpointedLog;
+import io.ottla.state.partition.PartitionMetadata;
+import io.ottla.storage.bucket.Content;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Uploads the snapshots of the groups that this node leads. They run one at a time, because each
+ * holds a checkpoint in memory. Thread-safe.
+ *
+ * <p>A file keeps the object that it has in the base snapshot. Failing that, it keeps the one from
+ * an attempt that was never committed, so repeated attempts become shorter even if each one takes
+ * longer than the journal lasts.
+ */
+final class SnapshotUploader {
+  private static final Logger LOG = LoggerFactory.getLogger(SnapshotUploader.class);
+  private static final int PARALLEL_FILES = 4;
+  private static final int MAX_OFFLOADED_SAMPLES = 16;
+
+  private final BackupHost host;
+  private final Semaphore turn = new Semaphore(1, true);
+
+  /** By group, the files that recent attempts have uploaded. */
+  private final Map<Integer, Map<LocalFile.Id, StoredFile>> recentUploads =
+      new ConcurrentHashMap<>();
+
+  SnapshotUploader(BackupHost host) {
+    this.host = host;
+  }
+
+  UploadedSnapshot upload(ClusterArchive archive, UploadSnapshot request) throws IOException {
+    int group = request.group();
+    turn.acquireUninterruptibly();
+    try {
+      var attempt =
+          new Attempt(
+              archive,
+              request,
+              readBase(archive, request),
+              recentUploads.computeIfAbsent(group, _ -> new ConcurrentHashMap<>()));
+      LeaderJournal leader =
+          host.localLeader(group).orElseThrow(() -> BackupException.noLeader(group));
+      long timeMs = host.clock().millis();
+      try (PinnedCheckpoint pinned = leader.pinCheckpoint()) {
+        return attempt.run(pinned, timeMs);
+      }
+    } finally {
+      turn.release();
+    }
+  }
+
+  private static Map<LocalFile.Id, StoredFile> readBase(
+      ClusterArchive archive, UploadSnapshot request) throws IOException {
+    Map<LocalFile.Id, StoredFile> files = new HashMap<>();
+    if (request.base().isPresent()) {
+      try {
+        for (StoredPartition partition : archive.snapshot(request.base().get()).partitions()) {
+          partition.files().forEach(file -> files.put(LocalFile.Id.of(partition, file), file));
+        }
+      } catch (DamagedArchiveException e) {
+        LOG.warn(
+            "uploading all files again: cluster={} group={} reason={}",
+            archive.name(),
+            request.group(),
+            e.getMessage());
+      }
+    }
+    return files;
+  }
+
+  private record Attempt(
+      ClusterArchive archive,
+      UploadSnapshot request,
+      Map<LocalFile.Id, StoredFile> base,
+      Map<LocalFile.Id, StoredFile> recent) {
+    UploadedSnapshot run(PinnedCheckpoint pinned, long timeMs) throws IOException {
+      Checkpoint checkpoint = pinned.checkpoint();
+      int group = request.group();
+      long generation = request.destination().generation();
+      List<CheckpointedLog> logs =
+          checkpoint.files().isEmpty() ? List.of() : CheckpointedLog.listOf(group, checkpoint);
+      List<ObjectRef> offloaded = offloadedObjects(logs);
+      List<LocalFile> files =
+          logs.stream().flatMap(log -> LocalFile.listOf(pinned, log).stream()).toList();
+      recent.keySet().retainAll(files.stream().map(LocalFile::id).collect(Collectors.toSet()));
+      List<StoredFile> stored = ParallelIo.map(files, PARALLEL_FILES, this::store);
+
+      Map<Path, List<StoredFile>> byDirectory = new HashMap<>();
+      long oldestGeneration = generation;
+      long mutableBytes = checkpoint.state().remaining();
+      for (int i = 0; i < files.size(); i++) {
+        LocalFile file = files.get(i);
+        byDirectory
+            .computeIfAbsent(file.log().directory(), _ -> new ArrayList<>())
+            .add(stored.get(i));
+        if (!stored.get(i).equals(base.get(file.id()))) {
+          oldestGeneration = Math.min(oldestGeneration, generationOf(stored.get(i)));
+          mutableBytes += file.isActiveSegment() ? file.id().sizeBytes() : 0;
+        }
+      }
+      var snapshot =
+          new Snapshot(
+              checkpoint.group(),
+              archive.upload(
+                  ObjectKeys.newCheckpoint(group, checkpoint.index(), generation),
+                  Content.of(checkpoint.toBytes())),
+              logs.stream()
+                  .map(log -> describe(log, byDirectory.getOrDefault(log.directory(), List.of())))
+                  .toList(),
+              offloaded);
+      ObjectRef object =
+          archive.upload(
+              ObjectKeys.newSnapshot(group, checkpoint.index(), generation),
+              Content.of(snapshot.toBytes()));
+      return new UploadedSnapshot(
+          new SnapshotRef(object, checkpoint.index(), timeMs, mutableBytes), oldestGeneration);
+    }
+
+    /** Fails if a new backup is begun in a store other than the one with the offloaded segments. */
+    private List<ObjectRef> offloadedObjects(List<CheckpointedLog> logs) throws IOException {
+      List<ObjectRef> objects =
+          logs.stream()
+              .flatMap(log -> log.log().remoteSegments().values().stream())
+              .map(remote -> new ObjectRef(remote.key(), remote.sizeBytes(), remote.sha256()))
+              .distinct()
+              .toList();
+      if (request.destination().generation() == 0 && !objects.isEmpty()) {
+        List<ObjectRef> samples = objects.stream().limit(MAX_OFFLOADED_SAMPLES).toList();
+        if (!ParallelIo.map(samples, PARALLEL_FILES, archive::contains).contains(true)) {
+          throw new BackupException(
+              BackupException.Cause.BUCKET,
+              "bucket %s does not have the offloaded segments: copy %s from the previous bucket"
+                  .formatted(archive.store().location(), archive.directory()));
+        }
+      }
+      return objects;
+    }
+
+    private StoredFile store(LocalFile file) throws IOException {
+      Optional<StoredFile> existing = findExisting(file.id());
+      if (existing.isPresent() && !existing.get().isCorrupt()) {
+        return existing.get();
+      }
+      Optional<Content> verified = file.verifiedContent();
+      if (existing.isPresent() && verified.isEmpty()) {
+        return existing.get();
+      }
+      LocalFile.Id id = file.id();
+      String key =
+          ObjectKeys.newFile(
+              id.topicId(), id.partition(), id.name(), request.destination().generation());
+      ObjectRef object = archive.upload(key, verified.orElseGet(file::rawContent));
+      file.requireSamePartition();
+      if (verified.isEmpty()) {
+        LOG.warn(
+            "backed up a corrupt file that no replica could repair: cluster={} file={}",
+            archive.name(),
+            file.path());
+      }
+      var stored =
+          new StoredFile(id.name(), id.sizeBytes(), id.version(), verified.isEmpty(), object);
+      recent.put(id, stored);
+      return stored;
+    }
+
+    private Optional<StoredFile> findExisting(LocalFile.Id id) throws IOException {
+      StoredFile committed = base.get(id);
+      if (committed != null && (!request.checksBase() || archive.contains(committed.object()))) {
+        recent.remove(id);
+        return Optional.of(committed);
+      }
+      StoredFile uploaded = recent.get(id);
+      return uploaded != null
+              && generationOf(uploaded) >= request.destination().lowWaterMark()
+              && archive.contains(uploaded.object())
+          ? Optional.of(uploaded)
+          : Optional.empty();
+    }
+  }
+
+  private static long generationOf(StoredFile file) {
+    return ObjectKeys.generation(file.object().key()).orElseThrow();
+  }
+
+  private static StoredPartition describe(CheckpointedLog log, List<StoredFile> files) {
+    PartitionMetadata metadata = log.metadata();
+    return new StoredPartition(
+        metadata.topicId(),
+        metadata.partition(),
+        log.directory().toString(),
+        new String(metadata.toBytes(), StandardCharsets.UTF_8),
+        files);
+  }
+}

@@ -1,0 +1,13 @@
+/**
+ * Writes a cluster's backup to the bucket. {@link io.ottla.cluster.backup.ClusterArchiver} is the
+ * entry point on every node.
+ *
+ * <p>On the node of the metadata leader, one virtual thread runs the {@code BackupCoordinator}. It
+ * sends {@code BackupRequest}s to the {@code BackupParticipant} of each node, which uploads the
+ * entries and snapshots of the groups that it leads. Uploads and garbage collection run on virtual
+ * threads of their own. No proposal and no apply waits for the bucket.
+ */
+@NullMarked
+package io.ottla.cluster.backup;
+
+import org.jspecify.annotations.NullMarked;

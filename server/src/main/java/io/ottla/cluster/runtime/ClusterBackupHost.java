@@ -1,0 +1,101 @@
+package io.ottla.cluster.runtime;
+
+import io.ottla.cluster.api.PeerQueries;
+import io.ottla.cluster.backup.BackupHost;
+import io.ottla.cluster.backup.ClusterArchiver;
+import io.ottla.platform.time.GuardedClock;
+import io.ottla.replication.api.LeaderJournal;
+import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
+import io.ottla.replication.api.WriteBarrier;
+import io.ottla.replication.transport.ClusterNetwork;
+import io.ottla.state.metadata.BackupWriters;
+import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.state.metadata.ClusterView;
+import io.ottla.state.metadata.MetadataCodec;
+import io.ottla.state.metadata.MetadataCommand;
+import io.ottla.state.metadata.MetadataResult;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.concurrent.TimeUnit;
+
+/** Gives the backup access to a cluster's local leaders and its metadata. Thread-safe. */
+record ClusterBackupHost(Cluster cluster, ClusterNetwork network, PeerQueries peers)
+    implements BackupHost {
+  private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(10);
+
+  /** Creates a cluster's archiver, and connects it to the journals and the metadata leadership. */
+  static ClusterArchiver newArchiver(
+      Cluster cluster, ClusterNetwork network, ClusterContext context) {
+    var archiver =
+        new ClusterArchiver(
+            new ClusterBackupHost(cluster, network, context.peers()), context.settings().bucket());
+    network.setBackupRetention(archiver::retainedIndex);
+    network.group(0).onLeadershipChange(archiver::wakeUp);
+    return archiver;
+  }
+
+  @Override
+  public ClusterIdentity identity() {
+    return cluster.identity();
+  }
+
+  @Override
+  public ClusterView view() {
+    return cluster.view();
+  }
+
+  @Override
+  public boolean awaitCurrentView() {
+    return cluster.awaitCurrentView();
+  }
+
+  @Override
+  public int featureLevel() {
+    return cluster.featureLevel();
+  }
+
+  @Override
+  public GuardedClock clock() {
+    return cluster.clock();
+  }
+
+  @Override
+  public OptionalInt metadataLeaderNode() {
+    return cluster.locator().metadataLeader().stream()
+        .mapToInt(leader -> cluster.locator().nodeOf(leader.brokerId()))
+        .findAny();
+  }
+
+  @Override
+  public Optional<LeaderJournal> localLeader(int group) {
+    return network
+        .group(group)
+        .leadership()
+        .flatMap(
+            leader ->
+                cluster
+                    .broker(leader.brokerId())
+                    .flatMap(Broker::raft)
+                    .flatMap(raft -> raft.leaderJournal(group, leader.term())));
+  }
+
+  @Override
+  public WriteBarrier writeBarrier() {
+    return network.writeBarrier();
+  }
+
+  @Override
+  public boolean setWriters(long term, BackupWriters writers) {
+    ByteBuffer command = MetadataCodec.encode(new MetadataCommand.SetBackupWriters(writers));
+    return network
+        .group(0)
+        .submit(term, command)
+        .thenApply(
+            outcome ->
+                outcome instanceof ProposalOutcome.Applied(_, MetadataResult.BackupWritersSet _))
+        .completeOnTimeout(false, COMMAND_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+        .join();
+  }
+}
