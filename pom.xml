@@ -33,6 +33,7 @@
     <helidon.version>4.5.0</helidon.version>
     <jackson.version>3.1.0</jackson.version>
     <re2j.version>1.8</re2j.version>
+    <aws-sdk.version>2.59.7</aws-sdk.version>
     <cel.version>0.15.0</cel.version>
     <guava.version>33.7.2-jre</guava.version>
     <sqlite-jdbc.version>3.53.2.0</sqlite-jdbc.version>
@@ -122,6 +123,7 @@
 
       <dependency><groupId>io.helidon</groupId><artifactId>helidon-bom</artifactId><version>${helidon.version}</version><type>pom</type><scope>import</scope></dependency>
       <dependency><groupId>tools.jackson</groupId><artifactId>jackson-bom</artifactId><version>${jackson.version}</version><type>pom</type><scope>import</scope></dependency>
+      <dependency><groupId>software.amazon.awssdk</groupId><artifactId>bom</artifactId><version>${aws-sdk.version}</version><type>pom</type><scope>import</scope></dependency>
       <dependency><groupId>org.junit</groupId><artifactId>junit-bom</artifactId><version>${junit.version}</version><type>pom</type><scope>import</scope></dependency>
 
       <dependency><groupId>com.google.re2j</groupId><artifactId>re2j</artifactId><version>${re2j.version}</version></dependency>

@@ -6,6 +6,8 @@ import io.ottla.platform.disk.SystemDisk;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
@@ -39,7 +41,7 @@ public final class DirectoryStore implements ObjectStore {
   /** An upload that has not grown for this long was left by a process that crashed. */
   private static final Duration ABANDONED_UPLOAD_AGE = Duration.ofHours(1);
 
-  private static final int READ_BUFFER_BYTES = 256 * 1024;
+  private static final int BUFFER_BYTES = 256 * 1024;
   private static final int MAX_LINK_ATTEMPTS = 100;
 
   private final Disk disk = new SystemDisk();
@@ -94,10 +96,27 @@ public final class DirectoryStore implements ObjectStore {
   }
 
   private static void write(Path upload, Content content) throws IOException {
-    try (InputStream in = content.open();
+    try (InputStream in = fromSource(content::open);
         FileChannel channel = FileChannel.open(upload, StandardOpenOption.WRITE)) {
-      in.transferTo(Channels.newOutputStream(channel));
+      OutputStream out = Channels.newOutputStream(channel);
+      byte[] buffer = new byte[Math.clamp(content.sizeBytes(), 1, BUFFER_BYTES)];
+      int count;
+      while ((count = fromSource(() -> in.read(buffer))) >= 0) {
+        out.write(buffer, 0, count);
+      }
       channel.force(true);
+    }
+  }
+
+  /**
+   * Wraps the failures of an upload's source, so that {@link #call} does not attribute them to the
+   * store.
+   */
+  private static <T> T fromSource(StoreThreads.Task<T> read) {
+    try {
+      return read.run();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
@@ -147,7 +166,7 @@ public final class DirectoryStore implements ObjectStore {
                 new FileStream(
                     disk.open(file, Disk.OpenMode.READ),
                     positionBytes,
-                    Math.clamp(lengthBytes, 1, READ_BUFFER_BYTES));
+                    Math.clamp(lengthBytes, 1, BUFFER_BYTES));
             return new FixedLengthStream(in, lengthBytes, e -> failure("read " + key, e));
           } catch (NoSuchFileException e) {
             requireRoot();
@@ -270,6 +289,8 @@ public final class DirectoryStore implements ObjectStore {
   private <T> T call(String action, StoreThreads.Task<T> task) throws IOException {
     try {
       return StoreThreads.call(task);
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
     } catch (IOException e) {
       throw failure(action, e);
     }

@@ -80,7 +80,7 @@ final class S3Store implements ObjectStore {
   }
 
   /** Returns the SDK's client, which it creates if necessary. */
-  S3Client client() throws BucketException {
+  private S3Client client() throws BucketException {
     if (client.get() == null && !isClosed) {
       S3Client created = newClient();
       if (!client.compareAndSet(null, created) || isClosed) {

@@ -1,0 +1,69 @@
+package io.ottla.storage.bucket;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.ottla.platform.disk.SystemDisk;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.FileTime;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Instant;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class DirectoryStoreTest extends ObjectStoreContract {
+  @TempDir private Path directory;
+
+  @Override
+  ObjectStore newStore() {
+    return new DirectoryStore(root());
+  }
+
+  private Path root() {
+    return directory.resolve("bucket");
+  }
+
+  @Test
+  void missingDirectoryIsNotAnEmptyStore() {
+    assertThatThrownBy(() -> store.list("")).hasMessageContaining("the directory does not exist");
+    assertThatThrownBy(() -> store.get("a")).isExactlyInstanceOf(BucketException.class);
+    assertThat(root()).doesNotExist();
+  }
+
+  @Test
+  void writesNothingToTheMountPointOfAnUnmountedVolume() throws IOException {
+    store.create("a", new byte[1]);
+    Path volume = Files.move(root(), directory.resolve("volume"));
+    Files.createDirectory(root());
+
+    assertThatThrownBy(() -> store.create("b", new byte[1])).hasMessageContaining("unmounted");
+    assertThat(root()).isEmptyDirectory();
+
+    Files.move(volume, root(), StandardCopyOption.REPLACE_EXISTING);
+    assertThat(store.create("b", new byte[1])).isTrue();
+  }
+
+  @Test
+  void deletesOnlyAbandonedUploads() throws IOException {
+    store.create("a", new byte[1]);
+    Path running = Files.createFile(root().resolve(".uploads/running"));
+    Files.setLastModifiedTime(
+        Files.createFile(root().resolve(".uploads/abandoned")), FileTime.from(Instant.EPOCH));
+
+    store.create("b", new byte[1]);
+
+    assertThat(new SystemDisk().list(root().resolve(".uploads"))).containsExactly(running);
+    assertThat(store.list("")).hasSize(2);
+  }
+
+  @Test
+  void onlyTheOwnerCanReadObjects() throws IOException {
+    store.create("a", new byte[1]);
+
+    assertThat(Files.getPosixFilePermissions(root().resolve("a")))
+        .isEqualTo(PosixFilePermissions.fromString("rw-------"));
+  }
+}

@@ -1,0 +1,48 @@
+package io.ottla.storage.bucket;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.time.Duration;
+import java.util.Optional;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
+
+/**
+ * Runs the contract against the MinIO server that {@code .ci/bucket} starts, with the credentials
+ * in the environment.
+ */
+@EnabledIfSystemProperty(named = "ottla.s3.endpoint", matches = ".+")
+class MinioStoreTest extends ObjectStoreContract {
+  @Override
+  ObjectStore newStore() {
+    return url("ottla").open();
+  }
+
+  private static BucketUrl.S3 url(String name) {
+    return (BucketUrl.S3)
+        BucketUrl.parse(
+            "s3://%s/%s?endpoint=%s"
+                .formatted(name, UUID.randomUUID(), System.getProperty("ottla.s3.endpoint")));
+  }
+
+  @Test
+  void missingBucketIsNotAMissingObject() {
+    try (ObjectStore missing = url("missing").open()) {
+      assertThatThrownBy(() -> missing.get("a"))
+          .isExactlyInstanceOf(BucketException.class)
+          .hasMessageContaining("the bucket does not exist");
+    }
+  }
+
+  @Test
+  void explainsWrongCredentials() {
+    var options =
+        new S3Store.Options(
+            Optional.of(() -> AwsBasicCredentials.create("wrong", "wrong")), Duration.ofMinutes(1));
+    try (Bucket bucket = new Bucket(new S3Store(url("ottla"), options))) {
+      assertThatThrownBy(bucket::probe).hasMessageContaining("the credentials were rejected");
+    }
+  }
+}

@@ -1,0 +1,140 @@
+package io.ottla.storage.bucket;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
+
+/** Tests the S3 client against responses that a working service does not send. */
+class S3StoreTest {
+  private HttpServer server;
+  private S3Store store;
+
+  @BeforeEach
+  void start() throws IOException {
+    server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+    server.start();
+    store = open(Duration.ofMinutes(2));
+  }
+
+  @AfterEach
+  void stop() {
+    store.close();
+    server.stop(0);
+  }
+
+  private S3Store open(Duration timeout) {
+    var url =
+        (BucketUrl.S3)
+            BucketUrl.parse(
+                "s3://name/prefix?region=auto&endpoint=http://127.0.0.1:"
+                    + server.getAddress().getPort());
+    return new S3Store(
+        url,
+        new S3Store.Options(
+            Optional.of(() -> AwsBasicCredentials.create("id", "secret")), timeout));
+  }
+
+  private static void sendError(HttpExchange exchange, int status, String code) throws IOException {
+    byte[] body = ("<Error><Code>" + code + "</Code></Error>").getBytes(UTF_8);
+    try (exchange) {
+      exchange.sendResponseHeaders(status, body.length);
+      exchange.getResponseBody().write(body);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "404, NoSuchBucket, the bucket does not exist",
+    "404, Other, did not send an S3 response",
+    "403, SignatureDoesNotMatch, the credentials were rejected",
+    "403, AccessDenied, s3:ListBucket",
+    "301, PermanentRedirect, another region"
+  })
+  void explainsErrorsThatDoNotMeanAMissingObject(int status, String code, String explanation) {
+    server.createContext("/", exchange -> sendError(exchange, status, code));
+
+    assertThatThrownBy(() -> store.get("a"))
+        .isExactlyInstanceOf(BucketException.class)
+        .hasMessageContainingAll("s3://name/prefix", explanation);
+  }
+
+  @Test
+  void retryAfterLostResponseRepeatsTheConditionAndTheBody() throws IOException {
+    List<String> requests = new CopyOnWriteArrayList<>();
+    server.createContext(
+        "/name/prefix/a",
+        exchange -> {
+          var headers = exchange.getRequestHeaders();
+          requests.add(
+              String.join(
+                  " ",
+                  headers.getFirst("If-None-Match"),
+                  headers.getFirst("Content-MD5"),
+                  new String(exchange.getRequestBody().readAllBytes(), UTF_8)));
+          if (requests.size() == 1) {
+            exchange.close();
+          } else {
+            sendError(exchange, 412, "PreconditionFailed");
+          }
+        });
+
+    assertThat(store.create("a", "abc".getBytes(UTF_8))).isFalse();
+    // The digest is from the test suite of RFC 1321.
+    assertThat(requests).hasSize(2).containsOnly("* kAFQmDzST7DWlj99KOF/cg== abc");
+  }
+
+  @Test
+  void rejectsTruncatedBodyAndIgnoredRange() {
+    server.createContext(
+        "/",
+        exchange -> {
+          exchange.sendResponseHeaders(200, 10);
+          exchange.getResponseBody().write(new byte[5]);
+          exchange.getResponseBody().flush();
+          throw new IOException("closes the connection");
+        });
+
+    assertThatThrownBy(() -> store.get("a")).isExactlyInstanceOf(BucketException.class);
+    assertThatThrownBy(() -> store.get("a", 1, 2))
+        .hasMessageContaining("received the entire object");
+  }
+
+  @Test
+  void stalledUploadTimesOutWithoutInterruptingTheCaller() {
+    server.createContext("/", exchange -> {});
+
+    try (S3Store shortTimeout = open(Duration.ofMillis(200))) {
+      assertThatThrownBy(() -> shortTimeout.create("a", new byte[1]))
+          .isExactlyInstanceOf(BucketException.class);
+    }
+    assertThat(Thread.interrupted()).isFalse();
+  }
+
+  @Test
+  void interruptEndsTheWaitForAResponse() {
+    Thread caller = Thread.currentThread();
+    server.createContext("/", exchange -> caller.interrupt());
+
+    Throwable failure = catchThrowable(() -> store.get("a"));
+
+    assertThat(Thread.interrupted()).isTrue();
+    assertThat(failure).isInstanceOf(InterruptedIOException.class);
+  }
+}
