@@ -27,7 +27,7 @@
   </logger>
   <!-- The access log, enabled by the setting log.access. -->
   <logger name="access" level="OFF"/>
-  <logger name="io.ottla" level="INFO"/>
+  <logger name="io.ottla" level="${ottla.log.level:-INFO}"/>
   <root level="WARN">
     <appender-ref ref="STDERR"/>
   </root>

@@ -28,6 +28,7 @@ import io.ottla.service.admin.Readiness;
 import io.ottla.service.admin.RecoverQuorum;
 import io.ottla.service.admin.Topics;
 import io.ottla.service.admin.TrimTopic;
+import io.ottla.service.admin.backup.Backups;
 import io.ottla.service.admin.backup.RestoreBackup;
 import io.ottla.service.admin.manifest.Manifests;
 import io.ottla.service.admin.verification.CheckCluster;
@@ -129,6 +130,7 @@ public final class Services implements AutoCloseable {
   private final RestoreBackup restoreBackup;
   private final AdministerNodes administerNodes;
   private final RecoverQuorum recoverQuorum;
+  private final Backups backups;
   private final Readiness readiness;
   private final DeploymentStatsCollector statsCollector;
 
@@ -165,6 +167,7 @@ public final class Services implements AutoCloseable {
     restoreBackup = new RestoreBackup(deployment, coordinators);
     administerNodes = new AdministerNodes(deployment);
     recoverQuorum = new RecoverQuorum(deployment);
+    backups = new Backups(deployment);
     readiness = new Readiness(deployment);
     statsCollector = new DeploymentStatsCollector(deployment, timeLagSampler);
     activityRecorder =
@@ -266,6 +269,10 @@ public final class Services implements AutoCloseable {
 
   public RecoverQuorum recoverQuorum() {
     return recoverQuorum;
+  }
+
+  public Backups backups() {
+    return backups;
   }
 
   public Readiness readiness() {

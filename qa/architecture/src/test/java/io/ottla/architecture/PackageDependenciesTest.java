@@ -71,7 +71,8 @@ class PackageDependenciesTest {
           allow(
               "http",
               "platform.concurrent platform.memory platform.metrics platform.result platform.yaml",
-              "security storage.record replication.rpc state content cluster service"),
+              "security storage.bucket storage.record replication.rpc state content cluster"
+                  + " service"),
           allow(
               "kafka",
               "platform.concurrent platform.memory platform.metrics platform.result",
@@ -82,7 +83,9 @@ class PackageDependenciesTest {
               "security storage.record replication content cluster service http kafka"),
           allow("client"),
           allow("junit", "client"),
-          allow("cli", "client platform.disk security storage.archive"),
+          allow(
+              "cli",
+              "client platform.disk platform.result security storage.bucket cluster.restore"),
           allow("testkit"),
           allow("demo", "testkit"),
           allow("benchmarks", "testkit client"),

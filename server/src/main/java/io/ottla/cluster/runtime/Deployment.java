@@ -245,9 +245,9 @@ public final class Deployment implements TopicResolver, AutoCloseable {
     return clusters.stream().sorted(Comparator.comparingInt(c -> c.identity().number())).toList();
   }
 
-  /** Returns the maximum number of partitions per topic. */
-  public int maxTopicPartitions() {
-    return config.settings().maxTopicPartitions();
+  /** Returns the settings of the brokers. */
+  public BrokerSettings settings() {
+    return config.settings();
   }
 
   /**
@@ -412,7 +412,7 @@ public final class Deployment implements TopicResolver, AutoCloseable {
 
   /** Returns the default number of partitions per topic for a new cluster. */
   public int defaultPartitions() {
-    return Math.min(DEFAULT_PARTITIONS, maxTopicPartitions());
+    return Math.min(DEFAULT_PARTITIONS, settings().maxTopicPartitions());
   }
 
   /** Returns the default number of brokers for a new cluster. */

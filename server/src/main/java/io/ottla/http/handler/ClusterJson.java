@@ -2,13 +2,16 @@ package io.ottla.http.handler;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
+import io.ottla.cluster.backup.BackupStatus;
 import io.ottla.cluster.runtime.QuarantineListing.ListedDirectory;
 import io.ottla.http.json.JsonDocument;
 import io.ottla.service.admin.ClusterDescription;
 import io.ottla.service.admin.TopicDescription;
+import io.ottla.service.admin.backup.BackupDurability;
 import io.ottla.state.metadata.TopicConfig;
 import java.time.Instant;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -18,6 +21,7 @@ import java.util.UUID;
  */
 record ClusterJson(
     String durability,
+    @JsonInclude(Include.NON_ABSENT) Optional<BackupJson> backup,
     UUID clusterId,
     String name,
     int numBrokers,
@@ -33,6 +37,23 @@ record ClusterJson(
     Instant createdAt,
     @JsonInclude(Include.NON_ABSENT) Optional<List<QuarantinedJson>> quarantined,
     @JsonInclude(Include.NON_ABSENT) Optional<List<TopicOutlineJson>> topics) {
+
+  /**
+   * The state of the backup. It omits the error, because only operators may see the bucket's
+   * location.
+   */
+  private record BackupJson(
+      String state, Optional<Instant> newestRestorePoint, long lagMs, int damagedObjects) {
+    static BackupJson of(BackupStatus status) {
+      return new BackupJson(
+          status.state().name().toLowerCase(Locale.ROOT),
+          status.restorePoint() == 0
+              ? Optional.empty()
+              : Optional.of(Instant.ofEpochMilli(status.restorePointTimeMs())),
+          status.lagMs(),
+          status.damagedObjects());
+    }
+  }
 
   /** A quarantined broker directory. */
   private record QuarantinedJson(
@@ -54,10 +75,11 @@ record ClusterJson(
     }
   }
 
-  static ClusterJson of(ClusterDescription cluster) {
+  static ClusterJson of(ClusterDescription cluster, Optional<BackupDurability> backup) {
     Number retentionHours = JsonDocument.number(cluster.retentionHours());
     return new ClusterJson(
-        cluster.durability(),
+        cluster.durability() + backup.map(BackupDurability::describe).orElse(""),
+        backup.map(BackupDurability::status).map(BackupJson::of),
         cluster.clusterId(),
         cluster.name(),
         cluster.brokers().size(),

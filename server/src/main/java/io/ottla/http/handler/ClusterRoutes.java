@@ -71,7 +71,7 @@ public final class ClusterRoutes {
             TopicFields.partitions(fields),
             TopicFields.retentionHours(fields),
             kafkaPort(fields));
-    return Reply.json(201, ClusterJson.of(orProblem(services.clusters().create(newCluster))));
+    return Reply.json(201, toJson(orProblem(services.clusters().create(newCluster))));
   }
 
   record ClusterListJson(
@@ -101,7 +101,7 @@ public final class ClusterRoutes {
     return Reply.json(
         200,
         new ClusterListJson(
-            clusters.describeAll().stream().map(ClusterJson::of).toList(),
+            clusters.describeAll().stream().map(this::toJson).toList(),
             clusters.offlineClusters().stream().map(OfflineClusterJson::of).toList()));
   }
 
@@ -112,7 +112,7 @@ public final class ClusterRoutes {
     String name = request.pathParameter(0);
     ClusterDescription cluster =
         orProblem(isSummary ? clusters.summarize(name) : clusters.describe(name));
-    return Reply.json(200, ClusterJson.of(cluster));
+    return Reply.json(200, toJson(cluster));
   }
 
   /**
@@ -155,7 +155,7 @@ public final class ClusterRoutes {
     String name = request.pathParameter(0);
     return Reply.json(
         200,
-        ClusterJson.of(
+        toJson(
             orProblem(
                 numBrokers.isPresent()
                     ? services.clusters().split(name, numBrokers.getAsInt(), allowsShorterIdWindow)
@@ -214,5 +214,9 @@ public final class ClusterRoutes {
 
   static Reply brokerStateReply(BrokerDescription broker) {
     return Reply.json(200, new BrokerStateJson(broker.id(), BrokerJson.state(broker)));
+  }
+
+  private ClusterJson toJson(ClusterDescription cluster) {
+    return ClusterJson.of(cluster, services.backups().durabilityOf(cluster.name()));
   }
 }

@@ -97,6 +97,8 @@ public enum ErrorCode {
   BACKUP_FENCED(Category.CONFLICT, false),
   /** A backup has a format that is too new, or the local disk failed during its replay. */
   RESTORE_FAILED(Category.CONFLICT, false),
+  /** A backup cannot be deleted, because a cluster may depend on it. */
+  BACKUP_IN_USE(Category.CONFLICT, false),
   NOT_READY(Category.UNAVAILABLE, true);
 
   /** The classes of errors, for protocols that have a status as well as an error code. */

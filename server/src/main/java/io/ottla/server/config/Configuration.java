@@ -164,9 +164,15 @@ public final class Configuration {
     return (value == null ? setting.key() : value.errorPrefix()) + " " + reason;
   }
 
-  /** Formats raw values for an error message, as one line of bounded length. */
+  /**
+   * Formats raw values for an error message, as one line of bounded length without the passwords of
+   * URLs.
+   */
   private static String abbreviate(List<String> texts) {
-    String text = String.join(",", texts).replaceAll("\\p{Cntrl}", "?");
+    String text =
+        String.join(",", texts)
+            .replaceAll("\\p{Cntrl}", "?")
+            .replaceFirst("://.*@", "://(hidden)@");
     return text.length() > MAX_DISPLAY_CHARS ? text.substring(0, MAX_DISPLAY_CHARS) + "…" : text;
   }
 }

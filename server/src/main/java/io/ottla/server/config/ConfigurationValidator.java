@@ -9,6 +9,7 @@ import io.ottla.cluster.membership.NodeConfig;
 import io.ottla.content.Filter;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Grant;
+import io.ottla.storage.bucket.BucketUrl;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.file.Files;
@@ -40,6 +41,7 @@ final class ConfigurationValidator {
               Settings.DEV, "runs a single server, so peer must not be set"));
     }
     checkDataDirectories(configuration, errors);
+    checkBucket(configuration, errors);
     return errors;
   }
 
@@ -230,6 +232,44 @@ final class ConfigurationValidator {
                       configuration.errorMessage(
                           setting, "uses filter " + name + ", which is not in filters")));
     }
+  }
+
+  /**
+   * Checks that no setting suggests a backup that does not exist, and that a directory is not lost
+   * together with the data.
+   */
+  private static void checkBucket(Configuration configuration, List<String> errors) {
+    for (Setting<?> setting :
+        List.of(
+            Settings.BACKUP_INTERVAL,
+            Settings.BACKUP_RETENTION,
+            Settings.TIERING_LOCAL_RETENTION,
+            Settings.TIERING_CACHE)) {
+      if (!hasDefaultValue(configuration, setting)) {
+        checkRequires(configuration, setting, Settings.BUCKET, errors);
+      }
+    }
+    if (configuration.find(Settings.BUCKET).orElse(null)
+        instanceof BucketUrl.Directory(Path bucket)) {
+      if (Files.isRegularFile(bucket)) {
+        errors.add(
+            configuration.errorMessage(Settings.BUCKET, bucket + " is a file, not a directory"));
+      }
+      if (configuration.get(Settings.DATA_DIR).stream()
+          .anyMatch(data -> bucket.startsWith(data) || data.startsWith(bucket))) {
+        errors.add(
+            configuration.errorMessage(
+                Settings.BUCKET,
+                bucket + " overlaps the data directory; use a directory on another disk"));
+      }
+    }
+  }
+
+  private static <T> boolean hasDefaultValue(Configuration configuration, Setting<T> setting) {
+    return setting
+        .type()
+        .format(configuration.get(setting))
+        .equals(setting.defaultText().stream().toList());
   }
 
   private static void checkRequires(

@@ -73,7 +73,7 @@ public final class Clusters {
    */
   public ServiceResult<Cluster> create(NewCluster request, OptionalInt originalNumber) {
     int brokers = request.numBrokers().orElse(deployment.defaultBrokers());
-    int maxPartitions = deployment.maxTopicPartitions();
+    int maxPartitions = deployment.settings().maxTopicPartitions();
     int partitions = request.partitions().orElse(deployment.defaultPartitions());
     double retentionHours = request.retentionHours().orElse(DefaultCluster.RETENTION_HOURS);
     if (!Names.isClusterName(request.name())) {

@@ -172,7 +172,7 @@ public final class Topics {
   private ServiceResult<TopicConfig> newConfig(
       TopicRequest request, int partitions, double defaultRetentionHours, int replicas) {
     Optional<ServiceError> error =
-        TopicRules.validatePartitions(partitions, deployment.maxTopicPartitions());
+        TopicRules.validatePartitions(partitions, deployment.settings().maxTopicPartitions());
     TopicConfig defaults = TopicConfig.defaults(defaultRetentionHours);
     return error.isPresent()
         ? ServiceResult.rejected(error.get())
@@ -400,7 +400,7 @@ public final class Topics {
     Optional<ServiceError> error =
         partitions == topic.partitions()
             ? Optional.empty()
-            : TopicRules.validatePartitions(partitions, deployment.maxTopicPartitions());
+            : TopicRules.validatePartitions(partitions, deployment.settings().maxTopicPartitions());
     if (error.isPresent()) {
       return ServiceResult.rejected(error.get());
     }

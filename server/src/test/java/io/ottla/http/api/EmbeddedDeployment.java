@@ -19,6 +19,8 @@ import io.ottla.security.token.Tokens;
 import io.ottla.service.Services;
 import io.ottla.service.webhook.EndpointPolicy;
 import io.ottla.service.webhook.WebhookClient;
+import io.ottla.storage.bucket.BucketSettings;
+import io.ottla.storage.bucket.ObjectStore;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -130,6 +132,15 @@ final class EmbeddedDeployment implements AutoCloseable {
    * timeouts, a short stall on a busy machine triggers elections, and consumers lose their
    * positions.
    */
+  static EmbeddedDeployment openWithBucket(Path dataDirectory, ObjectStore store)
+      throws IOException {
+    Duration interval = Duration.ofMillis(100);
+    return open(
+        dataDirectory,
+        new BrokerSettings(replicationSettings(), 100, 50, interval, interval)
+            .withBucket(BucketSettings.of(store).withBackupInterval(interval)));
+  }
+
   private static ReplicationSettings replicationSettings() {
     ReplicationSettings production = ReplicationSettings.production();
     ReplicationSettings tests = ReplicationSettings.forTests();

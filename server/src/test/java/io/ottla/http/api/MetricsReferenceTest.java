@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.http.handler.metrics.KafkaStats;
 import io.ottla.platform.metrics.Histogram;
+import io.ottla.storage.bucket.MemoryStore;
 import io.ottla.testkit.Golden;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -110,7 +111,16 @@ class MetricsReferenceTest {
     try (EmbeddedNodes nodes = EmbeddedNodes.bootstrap(directory, clock, clock, clock)) {
       MetricsPage.read(nodes.api(1)).families().forEach(families::putIfAbsent);
     }
+    collectBucketMetrics(directory.resolve("with-bucket"), families);
     page = new MetricsPage(families);
+  }
+
+  private static void collectBucketMetrics(Path directory, Map<String, MetricsPage.Family> families)
+      throws IOException {
+    try (var server = EmbeddedDeployment.openWithBucket(directory, new MemoryStore())) {
+      server.api().post("/cluster", "{\"name\":\"c1\",\"num_brokers\":1}").ok(201);
+      MetricsPage.read(server.api()).families().forEach(families::putIfAbsent);
+    }
   }
 
   private static Path docs() {

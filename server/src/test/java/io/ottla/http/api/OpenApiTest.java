@@ -39,10 +39,13 @@ class OpenApiTest {
   private static final String CONSUMER_ID = "consumer_id";
   private static final String POSITION_LOST = "\"code\":\"position_lost\"";
 
-  /** Operations whose examples are not run, because they need a backup or additional nodes. */
+  /** Operations whose examples are not run, because they need a bucket or additional nodes. */
   private static final Set<String> SKIPPED_EXAMPLES =
       Set.of(
-          "restoreTopics",
+          "listBackups",
+          "backUpCluster",
+          "restoreBackup",
+          "deleteBackup",
           "replaceNode",
           "recoverQuorum",
           "drainNode",

@@ -54,7 +54,11 @@ class PermissionsTest {
       GET /cluster | odrws
       GET /cluster/c1 | odrws
       GET /cluster/c1/check | o
-      GET /cluster/none/backup | o
+      POST /cluster/none/backup | o
+      POST /cluster/none/backup?to=s3://name%3Fendpoint=http://host |
+      GET /backup | o
+      DELETE /backup/none | o
+      GET /restore | o
       POST /restore | o
       DELETE /cluster/none | o
       POST /cluster/c1/brokers/9/stop | o

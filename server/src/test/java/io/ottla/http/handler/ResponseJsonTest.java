@@ -152,7 +152,7 @@ class ResponseJsonTest {
     assertThat(
             json(
                 new ClusterRoutes.ClusterListJson(
-                    List.of(ClusterJson.of(online)),
+                    List.of(withoutBackup(online)),
                     List.of(
                         ClusterRoutes.OfflineClusterJson.of(unlisted),
                         ClusterRoutes.OfflineClusterJson.of(damaged)))))
@@ -182,7 +182,7 @@ class ResponseJsonTest {
 
     assertThat(
             json(
-                ClusterJson.of(
+                withoutBackup(
                     cluster(
                         Optional.of(List.of(quarantined)),
                         Optional.of(List.of(topic(168, OptionalInt.of(2))))))))
@@ -198,7 +198,7 @@ class ResponseJsonTest {
             "size_bytes":17,"reason":"older-copy"}],"topics":[{"name":"liked","partitions":[{"partition":0,\
             "leader":2,"replicas":[1,2],"start_offset":3,"end_offset":1099511627776,"last_stable_offset":1099511627776}]}]}
             """);
-    assertThat(json(ClusterJson.of(cluster(Optional.of(List.of()), Optional.of(List.of())))))
+    assertThat(json(withoutBackup(cluster(Optional.of(List.of()), Optional.of(List.of())))))
         .isEqualTo(
             """
             {"durability":"little","cluster_id":"00000000-0000-0001-0000-000000000002","name":"c1","num_brokers":2,\
@@ -571,5 +571,9 @@ class ResponseJsonTest {
             """
             {"status":"ready"}
             """);
+  }
+
+  private static ClusterJson withoutBackup(ClusterDescription cluster) {
+    return ClusterJson.of(cluster, Optional.empty());
   }
 }

@@ -59,7 +59,10 @@ class ForeignObjectsTest {
       """
       POST /cluster {'name':'c2'}
       GET /cluster/c1/check
-      GET /cluster/c1/backup
+      POST /cluster/c1/backup
+      GET /backup
+      DELETE /backup/c1
+      GET /restore
       POST /restore
       PATCH /cluster/c1 {}
       DELETE /cluster/c1

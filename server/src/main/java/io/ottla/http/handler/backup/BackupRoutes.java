@@ -4,34 +4,49 @@ import static io.ottla.http.routing.RequestHandler.orProblem;
 import static io.ottla.security.authorization.Action.OPERATE;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import io.ottla.cluster.restore.RestoreProgress;
+import io.ottla.cluster.restore.RestorePointSummary;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.json.KnownFields;
+import io.ottla.http.json.IsoTime;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
-import io.ottla.http.wire.body.StreamingRequestBody;
 import io.ottla.http.wire.response.Reply;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.security.authorization.Action;
 import io.ottla.service.Services;
+import io.ottla.service.admin.backup.BackupListing;
 import io.ottla.service.admin.backup.BackupSelector;
+import io.ottla.service.admin.backup.Backups;
 import io.ottla.service.admin.backup.RestoreBackup;
-import io.ottla.service.admin.backup.RestoreBackup.RestoreResult;
-import java.io.IOException;
-import java.io.InputStream;
+import io.ottla.service.admin.backup.RestoreStatus;
+import io.ottla.storage.bucket.BucketUrl;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
+import java.util.UUID;
 
 /** Backup and restore routes. Thread-safe. */
 public final class BackupRoutes {
-
-  private static final KnownFields RESTORE_FIELDS =
-      KnownFields.of(Set.of("cluster", "topics", "as", "commits", "queues"));
-
-  /** How often a restore checks for an idle client or server shutdown. */
-  private static final long CHECK_INTERVAL_MS = 500;
+  private static final Set<String> RESTORE_FIELDS =
+      Set.of(
+          "cluster",
+          "from",
+          "at",
+          "take_over",
+          "drill",
+          "topics",
+          "into",
+          "as",
+          "commits",
+          "queues");
 
   private final Services services;
 
@@ -40,11 +55,134 @@ public final class BackupRoutes {
   }
 
   public List<Route> routes() {
-    return List.of(Route.of("POST", "/restore", this::restore).requires(OPERATE));
+    return List.of(
+        Route.of("GET", "/backup", this::list).requires(OPERATE),
+        Route.of("DELETE", "/backup/{name}", this::delete).requires(OPERATE),
+        Route.of("POST", "/cluster/{name}/backup", this::backUp).requires(OPERATE),
+        Route.of("GET", "/restore", this::restoreStatus).requires(OPERATE),
+        Route.of("POST", "/restore", this::restore).requires(OPERATE));
+  }
+
+  record BackupListJson(String bucket, List<BackupEntryJson> clusters, Optional<String> error) {}
+
+  record BackupEntryJson(
+      String name,
+      UUID id,
+      String state,
+      Optional<Instant> oldestRestorePoint,
+      Optional<Instant> newestRestorePoint,
+      OptionalLong lagMs,
+      Optional<String> error) {
+    static BackupEntryJson of(BackupListing.Entry entry) {
+      return new BackupEntryJson(
+          entry.name(),
+          entry.id(),
+          entry.state().name().toLowerCase(Locale.ROOT),
+          entry.oldestRestorePoint(),
+          entry.newestRestorePoint(),
+          entry.lagMs(),
+          entry.error());
+    }
+  }
+
+  /** {@code GET /backup}: lists the backups in a bucket. */
+  private Reply list(Request request) throws InvalidJsonException, ProblemException {
+    Optional<BucketUrl> from = parseLocation(request, request.fields(Set.of("from")), "from");
+    BackupListing listing = orProblem(services.backups().list(from));
+    return Reply.json(
+        200,
+        new BackupListJson(
+            listing.bucket(),
+            listing.clusters().stream().map(BackupEntryJson::of).toList(),
+            listing.error()));
+  }
+
+  /** {@code DELETE /backup/{name}}: deletes the backup of a cluster that no longer exists. */
+  private Reply delete(Request request) throws InvalidJsonException, ProblemException {
+    boolean isForced = request.fields(Set.of("force")).bool("force").orElse(false);
+    orProblem(services.backups().delete(request.pathParameter(0), isForced));
+    return Reply.noContent();
+  }
+
+  record RestorePointJson(String cluster, long restorePoint, Instant time) {}
+
+  /**
+   * {@code POST /cluster/{name}/backup}: waits for a restore point that has all acknowledged
+   * changes.
+   */
+  private Reply backUp(Request request) throws InvalidJsonException, ProblemException {
+    Fields fields = request.fields(Set.of("to", "take_over"));
+    Optional<BucketUrl> to = parseLocation(request, fields, "to");
+    boolean takesOver = fields.bool("take_over").orElse(false);
+    if (takesOver && to.isPresent()) {
+      throw fields.invalid("take_over", "cannot be combined with \"to\"");
+    }
+    String cluster = request.pathParameter(0);
+    Backups.CompletedBackup backup =
+        orProblem(
+            to.isPresent()
+                ? services.backups().backUpTo(cluster, to.get())
+                : services.backups().backUp(cluster, takesOver));
+    return Reply.json(
+        200, new RestorePointJson(backup.cluster(), backup.restorePoint(), backup.time()));
+  }
+
+  record RestoreStatusJson(
+      String state, String phase, long doneBytes, long totalBytes, Optional<String> error) {}
+
+  /** {@code GET /restore}: returns the progress or outcome of the latest restore. */
+  private Reply restoreStatus(Request request) throws InvalidJsonException {
+    request.fields(Set.of());
+    RestoreStatus status = services.backups().restoreStatus();
+    return Reply.json(
+        200,
+        new RestoreStatusJson(
+            status.state().name().toLowerCase(Locale.ROOT),
+            status.phase(),
+            status.doneBytes(),
+            status.totalBytes(),
+            status.error()));
+  }
+
+  /**
+   * {@code POST /restore}: restores a cluster or topics. It continues if the client disconnects.
+   */
+  private Reply restore(Request request) throws InvalidJsonException, ProblemException {
+    Fields fields = request.fields(RESTORE_FIELDS);
+    var selector =
+        new BackupSelector(
+            parseLocation(request, fields, "from"), fields.text("cluster"), parseTime(fields));
+    return fields.has("topics") || fields.has("into") || fields.has("as")
+        ? restoreTopics(selector, fields)
+        : restoreCluster(selector, fields);
+  }
+
+  private Reply restoreCluster(BackupSelector selector, Fields fields)
+      throws InvalidJsonException, ProblemException {
+    for (String name : List.of("commits", "queues")) {
+      if (fields.has(name)) {
+        throw fields.invalid(name, "applies only to a restore of topics");
+      }
+    }
+    boolean takesOver = fields.bool("take_over").orElse(false);
+    boolean isDrill = fields.bool("drill").orElse(false);
+    RestorePointSummary point =
+        orProblem(
+            services
+                .backups()
+                .runRestore(
+                    progress ->
+                        services
+                            .restoreBackup()
+                            .restoreCluster(selector, takesOver, isDrill, progress)));
+    return Reply.json(
+        201, new RestorePointJson(point.cluster(), point.restorePoint(), point.time()));
   }
 
   record RestoredJson(
       String cluster,
+      long restorePoint,
+      Instant time,
       List<String> topics,
       long groups,
       @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> continuedQueues,
@@ -52,29 +190,37 @@ public final class BackupRoutes {
       @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> missingQueues,
       @JsonInclude(JsonInclude.Include.NON_DEFAULT) long scheduledEvents) {}
 
-  /** {@code POST /restore}: restores topics from a backup that is streamed in the request body. */
-  private Reply restore(Request request)
-      throws InvalidJsonException, ProblemException, InterruptedException {
-    Fields fields = request.fields(RESTORE_FIELDS);
-    var restoreRequest =
+  private Reply restoreTopics(BackupSelector selector, Fields fields)
+      throws InvalidJsonException, ProblemException {
+    for (String name : List.of("take_over", "drill")) {
+      if (fields.bool(name).orElse(false)) {
+        throw fields.invalid(name, "applies only to a restore of an entire cluster");
+      }
+    }
+    var request =
         new RestoreBackup.RestoreRequest(
-            fields.text("cluster"),
+            fields.text("into"),
             parseTopics(fields),
             fields.text("as"),
             fields.bool("commits"),
             parseReplaysQueues(fields));
-    var newest = new BackupSelector(Optional.empty(), Optional.empty(), Optional.empty());
-    RestoreResult restored =
+    RestoreBackup.RestoreResult restored =
         orProblem(
-            services.restoreBackup().restoreTopics(newest, restoreRequest, RestoreProgress.NONE));
+            services
+                .backups()
+                .runRestore(
+                    progress ->
+                        services.restoreBackup().restoreTopics(selector, request, progress)));
     return Reply.json(
         201,
         new RestoredJson(
             restored.cluster(),
+            restored.source().restorePoint(),
+            restored.source().time(),
             restored.topics(),
             restored.groups(),
-            restoreRequest.replaysQueues() ? List.of() : restored.existingQueues(),
-            restoreRequest.replaysQueues() ? restored.existingQueues() : List.of(),
+            request.replaysQueues() ? List.of() : restored.existingQueues(),
+            request.replaysQueues() ? restored.existingQueues() : List.of(),
             restored.missingQueues(),
             restored.scheduledEvents()));
   }
@@ -87,60 +233,54 @@ public final class BackupRoutes {
     };
   }
 
-  /** Parses the comma-separated {@code topics} field. Returns an empty list if it is absent. */
+  /**
+   * Parses {@code topics}, a list or a comma-separated string. Returns an empty list if it is
+   * absent.
+   */
   private static List<String> parseTopics(Fields fields) throws InvalidJsonException {
-    Optional<String> text = fields.text("topics");
-    if (text.isEmpty()) {
-      return List.of();
-    }
-    List<String> names = List.of(text.get().split(",", -1));
-    if (names.contains("")) {
-      throw fields.invalid("topics", "must be a comma-separated list of topic names");
+    List<String> names =
+        fields.oneOrMoreTexts("topics").stream()
+            .flatMap(text -> Arrays.stream(text.split(",", -1)))
+            .toList();
+    if (fields.has("topics") && (names.isEmpty() || names.contains(""))) {
+      throw fields.invalid("topics", "must list one or more topic names");
     }
     return names;
   }
 
-  /** Adapts a request body to an {@link InputStream}. Not thread-safe. */
-  private static final class BodyInputStream extends InputStream {
-    private final StreamingRequestBody body;
-
-    /** Thrown if the body cannot be read completely. */
-    static final class BodyException extends IOException {
-      private static final long serialVersionUID = 1L;
-
-      private final transient Problem problem;
-
-      private BodyException(Problem problem) {
-        super(problem.detail());
-        this.problem = problem;
-      }
-
-      Problem problem() {
-        return problem;
-      }
+  private static Optional<Instant> parseTime(Fields fields) throws InvalidJsonException {
+    Optional<Instant> time = fields.text("at").flatMap(IsoTime::parse);
+    if (fields.has("at") && time.isEmpty()) {
+      throw fields.invalid("at", "must be a time such as 2026-01-31T12:00:00Z");
     }
+    return time;
+  }
 
-    BodyInputStream(StreamingRequestBody body) {
-      this.body = body;
+  private static Optional<BucketUrl> parseLocation(Request request, Fields fields, String name)
+      throws InvalidJsonException, ProblemException {
+    Optional<String> text = fields.text(name);
+    if (text.isEmpty()) {
+      return Optional.empty();
     }
-
-    @Override
-    public int read() throws IOException {
-      byte[] buffer = new byte[1];
-      int count = read(buffer, 0, 1);
-      return count < 0 ? -1 : buffer[0] & 0xff;
+    BucketUrl url;
+    try {
+      url = BucketUrl.parse(text.get());
+    } catch (IllegalArgumentException e) {
+      throw fields.invalid(name, "must be " + BucketUrl.SYNTAX);
     }
-
-    @Override
-    public int read(byte[] buffer, int from, int length) throws IOException {
-      if (length == 0) {
-        return 0;
-      }
-      try {
-        return body.read(buffer, from, length);
-      } catch (ProblemException e) {
-        throw new BodyException(e.problem());
-      }
+    if (url instanceof BucketUrl.Directory && !Path.of(text.get()).isAbsolute()) {
+      throw fields.invalid(name, "must be an absolute path on the server, or an s3:// URL");
     }
+    // The server would send signed requests to any address, bypassing the restrictions on webhooks.
+    if (url instanceof BucketUrl.S3 s3
+        && s3.endpoint().isPresent()
+        && !request.permissions().allows(Action.ADMINISTER)) {
+      throw new ProblemException(
+          Problem.of(
+              ServiceError.of(
+                      ErrorCode.FORBIDDEN, "a location with an endpoint requires the admin role")
+                  .inField(name)));
+    }
+    return Optional.of(url);
   }
 }

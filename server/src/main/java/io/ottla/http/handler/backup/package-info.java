@@ -1,6 +1,6 @@
 /**
- * Routes that stream a backup of a cluster and restore topics from a backup. They only adapt HTTP
- * requests and bodies to the backup services.
+ * Routes that list, create, restore and delete backups. They block the request's thread until the
+ * operation ends.
  */
 @NullMarked
 package io.ottla.http.handler.backup;

@@ -101,16 +101,21 @@ public final class GetMetrics implements RequestHandler {
     scrape.add(Metric.AVAILABLE_FEATURE_LEVEL, features.availableLevel());
   }
 
-  private MetricSnapshots snapshots(Optional<Set<String>> names) {
-    Scrape scrape = new Scrape();
-    addVersions(scrape);
-    scrape.add(Metric.READY, services.readiness().reasonsNotReady().isEmpty());
+  private void addCertificates(Scrape scrape) {
     counts
         .certificates()
         .forEach(
             (audience, expiry) ->
                 scrape.add(Metric.CERTIFICATE_EXPIRY, expiry.get().getEpochSecond(), audience));
+  }
+
+  private MetricSnapshots snapshots(Optional<Set<String>> names) {
+    Scrape scrape = new Scrape();
+    addVersions(scrape);
+    scrape.add(Metric.READY, services.readiness().reasonsNotReady().isEmpty());
+    addCertificates(scrape);
     addRequests(scrape);
+    BackupMetrics.add(scrape, services.backups());
     services.webhooks().statistics().ifPresent(senders -> addWebhookSenders(scrape, senders));
     if (names.isEmpty()
         || QueueMetrics.METRICS.stream().map(Metric::fullName).anyMatch(names.get()::contains)) {

@@ -436,6 +436,46 @@ enum Metric {
       "cluster"),
   EXPIRED_EVENTS(
       COUNTER, "ottla_retention_expired_events_total", "Events deleted by retention.", "cluster"),
+  BACKUP_LAG(
+      GAUGE,
+      "ottla_backup_lag_seconds",
+      "Age of the oldest change that no restore point contains, or 0.",
+      "cluster"),
+  BACKUP_FAILING(
+      GAUGE,
+      "ottla_backup_failing",
+      "1 if the last attempt to write a restore point failed, else 0.",
+      "cluster"),
+  BACKUP_FENCED(
+      GAUGE,
+      "ottla_backup_fenced",
+      "1 if the backup has stopped because the bucket does not match the cluster, else 0.",
+      "cluster"),
+  BACKUP_DAMAGED_OBJECTS(
+      GAUGE,
+      "ottla_backup_damaged_objects",
+      "Objects that restore points need, and that were found missing or corrupt.",
+      "cluster"),
+  BACKUP_BARRIER_TIME(
+      HISTOGRAM,
+      "ottla_backup_barrier_seconds",
+      "Time for which writes were paused to determine a restore point.",
+      "cluster"),
+  BUCKET_REQUESTS(
+      COUNTER,
+      "ottla_bucket_requests_total",
+      "Requests to the bucket, without retries. The operations are create, get, list and delete.",
+      "operation"),
+  BUCKET_ERRORS(
+      COUNTER,
+      "ottla_bucket_errors_total",
+      "Requests to the bucket that failed despite retries.",
+      "operation"),
+  BUCKET_BYTES(
+      COUNTER,
+      "ottla_bucket_transferred_bytes_total",
+      "Bytes of objects sent to or received from the bucket.",
+      "operation"),
   ERASURE_OVERDUE(
       GAUGE,
       "ottla_erasure_overdue_seconds",

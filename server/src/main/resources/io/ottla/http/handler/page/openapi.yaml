@@ -236,41 +236,162 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
 
-  /cluster/{name}/backup:
-    parameters:
-      - $ref: '#/components/parameters/ClusterName'
+  /backup:
     get:
-      operationId: backUpCluster
+      operationId: listBackups
       tags: [Operating]
-      summary: Take an online backup of a cluster
-      description: |
-        Returns a tar archive of everything that was acknowledged before the request. If the backup fails after the response has started,
-        the last file in the archive is `failure.txt`.
+      summary: List the backups in a bucket
       parameters:
-        - name: topics
+        - name: from
           in: query
-          description: 'Comma-separated topic names. Default: all topics.'
+          description: 'An `s3://` URL or an absolute path on the server. An `endpoint` requires the admin role. Default: the server''s bucket.'
           schema: {type: string}
-        - name: max_bytes_per_second
-          in: query
-          description: Maximum read rate, in bytes per second
-          schema: {type: integer, format: int64, minimum: 1024, default: 67108864}
       responses:
         '200':
-          description: The backup
+          description: The backups and the state of those that this deployment writes
           content:
-            application/x-tar: {schema: {type: string, format: binary}}
+            application/json:
+              schema:
+                type: object
+                required: [bucket, clusters, error]
+                properties:
+                  bucket: {type: string}
+                  error: {type: [string, 'null'], description: 'Why the bucket could not be read, in which case the list is incomplete'}
+                  clusters:
+                    type: array
+                    items:
+                      type: object
+                      required: [name, id, state, oldest_restore_point, newest_restore_point, lag_ms, error]
+                      properties:
+                        name: {type: string}
+                        id: {type: string, format: uuid}
+                        state:
+                          description: |
+                            The first five states apply to the clusters of this deployment. A `detached` cluster runs elsewhere or was lost,
+                            a `standalone` backup is a one-off backup or a copy, and an `incomplete` one has no restore point.
+                          type: string
+                          enum: [starting, active, failing, fenced, drill, detached, deleted, standalone, incomplete, damaged]
+                        oldest_restore_point: {type: [string, 'null'], format: date-time}
+                        newest_restore_point: {type: [string, 'null'], format: date-time}
+                        lag_ms: {type: [integer, 'null'], format: int64, description: The age of the oldest change that no restore point has}
+                        error: {type: [string, 'null']}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409':
+          description: |
+            - `no_bucket`: the server has no `bucket` setting.
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [no_bucket]
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
+  /backup/{name}:
+    parameters:
+      - name: name
+        in: path
+        required: true
+        description: The name of the cluster, or `NAME-ID` if several backups have that name
+        schema: {type: string}
+        example: c1
+    delete:
+      operationId: deleteBackup
+      tags: [Operating]
+      summary: Delete the backup of a deleted cluster
+      description: An interrupted deletion can be repeated.
+      parameters:
+        - name: force
+          in: query
+          description: 'Whether to proceed although the cluster may run in another deployment, which would lose its offloaded events'
+          schema: {type: boolean, default: false}
+      responses:
+        '204':
+          description: The backup is deleted
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404':
-          description: '`cluster_not_found` or `topic_not_found`'
+          description: |
+            - `backup_not_found`: the bucket has no such cluster or restore point.
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [cluster_not_found, topic_not_found]
+              x-codes: [backup_not_found]
+        '409':
+          description: |
+            - `no_bucket`: the server has no `bucket` setting.
+            - `backup_in_use`: the cluster exists, or is not known to be deleted.
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [backup_in_use, no_bucket]
         '429':
-          description: '`backup_running`: only one backup and one restore can run at a time'
+          description: |
+            - `backup_running`: a backup is being restored or deleted.
+          headers: {Retry-After: {$ref: '#/components/headers/Retry-After'}}
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [backup_running]
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
+  /cluster/{name}/backup:
+    parameters:
+      - $ref: '#/components/parameters/ClusterName'
+    post:
+      operationId: backUpCluster
+      tags: [Operating]
+      summary: Back up a cluster now
+      description: Responds when everything that was acknowledged before the request is backed up. With `to`, the server needs no bucket.
+      parameters:
+        - name: to
+          in: query
+          description: 'An `s3://` URL or an absolute path on the server. An `endpoint` requires the admin role. Default: the server''s bucket.'
+          schema: {type: string}
+        - name: take_over
+          in: query
+          description: 'Whether to resume a fenced backup, which fences any other server that writes it'
+          schema: {type: boolean, default: false}
+      responses:
+        '200':
+          description: The restore point
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [cluster, restore_point, time]
+                properties:
+                  cluster: {type: string}
+                  restore_point: {type: integer, format: int64, description: The number of the restore point}
+                  time: {type: string, format: date-time, description: The restore point has everything that was acknowledged before this time}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/ClusterNotFound'}
+        '409':
+          description: |
+            - `no_bucket`: the server has no `bucket` setting.
+            - `backup_fenced`: the bucket does not match the history of the cluster.
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [backup_fenced, no_bucket]
+        '422':
+          description: |
+            - `invalid_feature_level`: backups need a higher feature level.
+            - `damaged_backup`: an object is missing or corrupt; `detail` names it.
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [damaged_backup, invalid_feature_level]
+        '429':
+          description: |
+            - `backup_running`: another backup is being written.
           headers: {Retry-After: {$ref: '#/components/headers/Retry-After'}}
           content:
             application/problem+json:
@@ -281,19 +402,66 @@ paths:
         default: {$ref: '#/components/responses/GenericError'}
 
   /restore:
-    post:
-      operationId: restoreTopics
+    get:
+      operationId: getRestoreStatus
       tags: [Operating]
-      summary: Create topics from a backup
-      description: After any status other than `201` or `503`, none of the topics has been created.
+      summary: Show the progress of a restore
+      description: Describes the latest restore. It is forgotten after a restart or a change of the controller.
+      responses:
+        '200':
+          description: The progress or outcome
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [state, phase, done_bytes, total_bytes, error]
+                properties:
+                  state: {type: string, enum: [none, running, succeeded, failed]}
+                  phase: {type: string, description: The current or last step}
+                  done_bytes: {type: integer, format: int64}
+                  total_bytes: {type: integer, format: int64, description: 'The size of the step, which may grow, or 0 if it has none'}
+                  error: {type: [string, 'null']}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+    post:
+      operationId: restoreBackup
+      tags: [Operating]
+      summary: Restore a cluster or topics
+      description: |
+        Restores an entire cluster, or only topics if `topics`, `into` or `as` is set. Never replaces an existing cluster or topic.
+        Responds when the restore has ended. If the client disconnects, the restore continues, and `GET /restore` shows its outcome.
       parameters:
         - name: cluster
           in: query
-          description: 'The destination cluster, which is created if it does not exist. Default: the cluster named in the backup.'
+          description: 'The cluster in the backup, as `NAME` or `NAME-ID`. Optional if there is only one.'
           schema: {type: string}
+        - name: from
+          in: query
+          description: 'An `s3://` URL or an absolute path on the server. An `endpoint` requires the admin role. Default: the server''s bucket.'
+          schema: {type: string}
+        - name: at
+          in: query
+          description: 'Selects the last restore point at or before this ISO 8601 time. Default: the newest one.'
+          schema: {type: string}
+        - name: take_over
+          in: query
+          description: 'Whether to restore a cluster although another server still writes its backup'
+          schema: {type: boolean, default: false}
+        - name: drill
+          in: query
+          description: 'Whether the restored cluster never writes to the bucket, and starts with paused webhooks'
+          schema: {type: boolean, default: false}
         - name: topics
           in: query
           description: 'Comma-separated names of the topics to restore. Default: all topics in the backup.'
+          schema: {type: string}
+        - name: into
+          in: query
+          description: 'The cluster that receives the topics, which is created if necessary. Default: the cluster named in the backup.'
           schema: {type: string}
         - name: as
           in: query
@@ -309,55 +477,63 @@ paths:
             What existing queues and webhooks do with the restored events of their topics. With `continue`, they deliver only those that
             are not due yet. With `replay`, they deliver all of them.
           schema: {type: string, enum: [continue, replay], default: continue}
-      requestBody:
-        required: true
-        description: A backup
-        content:
-          application/octet-stream:
-            schema: {type: string, format: binary}
-            example: the bytes of a backup
       responses:
         '201':
-          description: The topics can be read and written
+          description: The cluster or the topics can be read and written
           content:
             application/json:
               schema:
                 type: object
-                required: [cluster, topics, groups, left_out]
+                required: [cluster, restore_point, time]
                 properties:
                   cluster: {type: string}
+                  restore_point: {type: integer, format: int64, description: The number of the restore point}
+                  time: {type: string, format: date-time, description: The restore point has everything that was acknowledged before this time}
                   topics: {type: array, items: {type: string}}
                   groups: {type: integer, description: The number of consumer groups whose committed offsets were restored}
-                  left_out: {type: array, items: {type: string}, description: The topics that were deleted during the backup}
                   continued_queues: {type: array, items: {type: string}, description: 'With `queues=continue`: the existing queues of the restored topics'}
                   replayed_queues: {type: array, items: {type: string}, description: 'With `queues=replay`: the existing queues of the restored topics'}
-                  missing_queues: {type: array, items: {type: string}, description: 'Queues that existed at the time of the backup, but do not exist in the cluster. Backups do not include queues.'}
+                  missing_queues: {type: array, items: {type: string}, description: 'Queues that existed at the time of the backup, but do not exist in the cluster. A restore of topics does not include queues.'}
                   scheduled_events: {type: integer, format: int64, description: 'The number of restored events that are not due yet, if any. They have their original due times, even if they were cancelled or rescheduled.'}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
-        '409':
-          description: '`topic_exists`'
+        '404':
+          description: |
+            - `backup_not_found`: the bucket has no such cluster or restore point.
+            - `topic_not_found`: the restore point has no such topic.
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [topic_exists]
+              x-codes: [backup_not_found, topic_not_found]
+        '409':
+          description: |
+            - `no_bucket`: the server has no `bucket` setting.
+            - `cluster_exists`: the deployment already has this cluster.
+            - `topic_exists`: the cluster already has one of the topics.
+            - `restore_failed`: `detail` gives the cause.
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [backup_fenced, cluster_exists, log_directory_in_use, no_bucket, port_in_use, restore_failed, topic_exists]
         '422':
           description: |
-            - `damaged_backup`: the archive is corrupt or incomplete; `detail` gives the location.
+            - `damaged_backup`: an object is missing or corrupt; `detail` names it.
+            - `invalid_feature_level`: backups need a higher feature level.
             - `topic_compacted`: a topic is compacted, and queues consume a topic of its name.
             - `compression_unavailable`: the server cannot load the library for a codec that the backup uses.
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [compression_unavailable, damaged_backup, topic_compacted]
+              x-codes: [compression_unavailable, damaged_backup, invalid_feature_level, not_enough_nodes, topic_compacted]
         '429':
-          description: '`backup_running`: only one backup and one restore can run at a time'
+          description: |
+            - `backup_running`: a backup is being restored or deleted, or another server still writes this one.
           headers: {Retry-After: {$ref: '#/components/headers/Retry-After'}}
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [backup_running, too_many_groups, too_many_partitions, too_many_queues]
+              x-codes: [backup_running, too_many_clusters, too_many_groups, too_many_partitions, too_many_queues]
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         '507': {$ref: '#/components/responses/DiskFull'}
@@ -4395,6 +4571,15 @@ components:
           description: A human-readable description of the failures that the cluster survives. Brokers that share a disk fail together.
           type: string
           examples: ['survives a process crash, but not the loss of the disk']
+        backup:
+          description: The state of the continuous backup; absent if there is none. `GET /backup` has the details.
+          type: object
+          required: [state, newest_restore_point, lag_ms, damaged_objects]
+          properties:
+            state: {type: string, enum: [starting, active, failing, fenced]}
+            newest_restore_point: {type: [string, 'null'], format: date-time}
+            lag_ms: {type: integer, format: int64, description: The age of the oldest change that no restore point has}
+            damaged_objects: {type: integer, description: The number of objects that were found missing or corrupt}
         log_directory: {type: string}
         partitions: {description: The default partition count for new topics, type: integer}
         retention_policies: {description: Alias of `retention_hours`, type: number}

@@ -1,0 +1,41 @@
+package io.ottla.service.admin.backup;
+
+import io.ottla.cluster.backup.BackupStatus;
+import java.time.Duration;
+
+/**
+ * What a cluster's backup adds to the durability of its replicas. Immutable.
+ *
+ * @param nowMs the cluster's time when the status was read
+ */
+public record BackupDurability(BackupStatus status, long nowMs) {
+  /** Returns a clause to append to the description of the replicas. */
+  public String describe() {
+    boolean hasRestorePoint = status.restorePoint() > 0;
+    String age =
+        "newest restore point is %s old".formatted(formatAge(nowMs - status.restorePointTimeMs()));
+    return switch (status.state()) {
+      case DISABLED -> "";
+      case FENCED -> "; its backup is fenced and receives no changes";
+      case FAILING -> "; its backup is failing" + (hasRestorePoint ? ", and the " + age : "");
+      case STARTING -> "; its backup is starting" + (hasRestorePoint ? ", and the " + age : "");
+      case ACTIVE ->
+          status.damagedObjects() > 0
+              ? "; its backup has missing or corrupt objects"
+              : "; if all data directories are lost, it can be restored from the bucket, whose "
+                  + age
+                  + (status.lagMs() == 0 ? " and up to date" : "");
+    };
+  }
+
+  private static String formatAge(long ageMs) {
+    Duration age = Duration.ofMillis(Math.max(0, ageMs));
+    if (age.toMinutes() < 2) {
+      return age.toSeconds() + " s";
+    }
+    if (age.toHours() < 2) {
+      return age.toMinutes() + " min";
+    }
+    return age.toDays() < 2 ? age.toHours() + " h" : age.toDays() + " days";
+  }
+}

@@ -1,0 +1,145 @@
+package io.ottla.service.admin.backup;
+
+import io.ottla.cluster.archive.ClusterArchive;
+import io.ottla.cluster.archive.DamagedArchiveException;
+import io.ottla.cluster.archive.Manifest;
+import io.ottla.cluster.backup.BackupStatus;
+import io.ottla.cluster.runtime.Cluster;
+import io.ottla.storage.bucket.ObjectStore;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+import java.util.UUID;
+
+/**
+ * The backups in a bucket, and those that this deployment has yet to write. Immutable.
+ *
+ * @param error why the bucket could not be read, in which case the list is incomplete
+ */
+public record BackupListing(String bucket, List<Entry> clusters, Optional<String> error) {
+  /** The state of a backup. The first five apply to the clusters of this deployment. */
+  public enum State {
+    /** The cluster is connecting to the bucket, or uploading its first restore point. */
+    STARTING,
+    /** Restore points are being written as needed. */
+    ACTIVE,
+    /** The last attempt failed, and is being retried. */
+    FAILING,
+    /** The bucket does not match the cluster's history, so nothing is written. */
+    FENCED,
+    /** The cluster was restored as a drill, and never writes. */
+    DRILL,
+    /** The cluster is not in this deployment. It may be running elsewhere, or have been lost. */
+    DETACHED,
+    /** The cluster was deleted. */
+    DELETED,
+    /** A one-off backup or a copy. */
+    STANDALONE,
+    /** There are objects, but no restore point. */
+    INCOMPLETE,
+    /** The newest manifest cannot be read. */
+    DAMAGED
+  }
+
+  /**
+   * The backup of one cluster.
+   *
+   * @param lagMs the age of the oldest change that no restore point has; empty unless this
+   *     deployment writes the backup
+   */
+  public record Entry(
+      String name,
+      UUID id,
+      State state,
+      Optional<Instant> oldestRestorePoint,
+      Optional<Instant> newestRestorePoint,
+      OptionalLong lagMs,
+      Optional<String> error) {}
+
+  /** Reads a store, and adds the status of the clusters that use it. */
+  static BackupListing read(ObjectStore store, List<Cluster> clusters) {
+    Map<String, Entry> entries = new TreeMap<>();
+    Optional<String> error = Optional.empty();
+    try {
+      for (ClusterArchive archive : ClusterArchive.list(store)) {
+        entries.put(archive.directory(), readEntry(archive));
+      }
+    } catch (IOException e) {
+      error = Optional.of(String.valueOf(e.getMessage()));
+    }
+    for (Cluster cluster : clusters) {
+      String directory = ClusterArchive.of(store, cluster.identity()).directory();
+      entries.put(directory, localEntry(cluster, Optional.ofNullable(entries.get(directory))));
+    }
+    return new BackupListing(store.location(), List.copyOf(entries.values()), error);
+  }
+
+  private static Entry readEntry(ClusterArchive archive) throws IOException {
+    try {
+      Optional<Manifest> newest = archive.newest();
+      if (newest.isEmpty()) {
+        return unusableEntry(archive, State.INCOMPLETE, Optional.empty());
+      }
+      State state =
+          switch (newest.get().kind()) {
+            case CONTINUOUS, TAKE_OVER -> State.DETACHED;
+            case STANDALONE -> State.STANDALONE;
+            case DELETED -> State.DELETED;
+          };
+      return new Entry(
+          archive.name(),
+          archive.id(),
+          state,
+          timeOf(archive.oldest(newest.get())),
+          timeOf(newest.get()),
+          OptionalLong.empty(),
+          Optional.empty());
+    } catch (DamagedArchiveException e) {
+      return unusableEntry(archive, State.DAMAGED, Optional.ofNullable(e.getMessage()));
+    }
+  }
+
+  private static Optional<Instant> timeOf(Manifest manifest) {
+    return Optional.of(Instant.ofEpochMilli(manifest.timeMs()));
+  }
+
+  private static Entry unusableEntry(ClusterArchive archive, State state, Optional<String> error) {
+    return new Entry(
+        archive.name(),
+        archive.id(),
+        state,
+        Optional.empty(),
+        Optional.empty(),
+        OptionalLong.empty(),
+        error);
+  }
+
+  private static Entry localEntry(Cluster cluster, Optional<Entry> stored) {
+    BackupStatus status = cluster.backup().status();
+    State state =
+        switch (status.state()) {
+          case DISABLED -> State.DRILL;
+          case STARTING -> State.STARTING;
+          case ACTIVE -> State.ACTIVE;
+          case FAILING -> State.FAILING;
+          case FENCED -> State.FENCED;
+        };
+    Optional<String> damage =
+        status.damagedObjects() == 0
+            ? stored.flatMap(Entry::error)
+            : Optional.of(
+                status.damagedObjects() + " objects are missing or corrupt; the log names them");
+    return new Entry(
+        cluster.name(),
+        cluster.identity().backupId(),
+        state,
+        stored.flatMap(Entry::oldestRestorePoint),
+        stored.flatMap(Entry::newestRestorePoint),
+        state == State.DRILL ? OptionalLong.empty() : OptionalLong.of(status.lagMs()),
+        status.error().or(() -> damage));
+  }
+}

@@ -1,0 +1,267 @@
+package io.ottla.service.admin.backup;
+
+import io.ottla.cluster.archive.ClusterArchive;
+import io.ottla.cluster.archive.Manifest;
+import io.ottla.cluster.backup.BackupStatus;
+import io.ottla.cluster.backup.ClusterArchiver;
+import io.ottla.cluster.restore.BackupCopier;
+import io.ottla.cluster.restore.RestoreProgress;
+import io.ottla.cluster.runtime.Deployment;
+import io.ottla.platform.result.Done;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.storage.bucket.Bucket;
+import io.ottla.storage.bucket.BucketSettings;
+import io.ottla.storage.bucket.BucketUrl;
+import io.ottla.storage.bucket.ObjectStore;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * Lists, creates and deletes backups, and tracks the running restore. Runs on the controller.
+ * Thread-safe.
+ *
+ * <p>At most one restore or deletion runs at a time, so that a backup is not deleted while this
+ * deployment restores it.
+ */
+public final class Backups {
+  private final Deployment deployment;
+  private final AtomicBoolean isBusy = new AtomicBoolean();
+  private final AtomicReference<RestoreStatus> restoreStatus =
+      new AtomicReference<>(RestoreStatus.NONE);
+
+  public Backups(Deployment deployment) {
+    this.deployment = deployment;
+  }
+
+  /** A restore point that contains everything acknowledged before it was requested. */
+  public record CompletedBackup(String cluster, long restorePoint, Instant time) {}
+
+  /** Returns the configured bucket, if any. */
+  public Optional<Bucket> bucket() {
+    return deployment.settings().bucket().map(BucketSettings::bucket);
+  }
+
+  /** Returns the archiver of each online cluster by the cluster's name. */
+  public Map<String, ClusterArchiver> archivers() {
+    Map<String, ClusterArchiver> archivers = new TreeMap<>();
+    deployment.onlineClusters().forEach(cluster -> archivers.put(cluster.name(), cluster.backup()));
+    return archivers;
+  }
+
+  /** Returns empty if the cluster is not backed up. Does not block. */
+  public Optional<BackupDurability> durabilityOf(String name) {
+    return deployment.onlineClusters().stream()
+        .filter(cluster -> cluster.name().equals(name))
+        .findAny()
+        .map(cluster -> new BackupDurability(cluster.backup().status(), cluster.clock().millis()))
+        .filter(backup -> backup.status().state() != BackupStatus.State.DISABLED);
+  }
+
+  /**
+   * Lists the backups at a location, by default in the configured bucket. An outage is reported in
+   * the listing.
+   */
+  public ServiceResult<BackupListing> list(Optional<BucketUrl> from) {
+    if (from.isEmpty()) {
+      return requireBucket().map(bucket -> BackupListing.read(bucket, deployment.onlineClusters()));
+    }
+    try (ObjectStore store = from.get().open()) {
+      return ServiceResult.ok(BackupListing.read(store, List.of()));
+    }
+  }
+
+  /**
+   * Blocks until the configured bucket has everything that the cluster has acknowledged.
+   *
+   * @param takesOver whether a fenced cluster replaces the backup's current writer
+   */
+  public ServiceResult<CompletedBackup> backUp(String name, boolean takesOver) {
+    return deployment
+        .resolveCluster(Optional.of(name))
+        .then(cluster -> cluster.backup().backUpNow(takesOver))
+        .map(manifest -> completed(name, manifest));
+  }
+
+  /** Blocks until a self-contained backup of the cluster is at the given location. */
+  public ServiceResult<CompletedBackup> backUpTo(String name, BucketUrl to) {
+    return deployment
+        .resolveCluster(Optional.of(name))
+        .then(
+            cluster -> {
+              Optional<Bucket> bucket = bucket();
+              if (bucket.isEmpty()) {
+                return cluster
+                    .backup()
+                    .backUpTo(to.toString())
+                    .map(manifest -> completed(name, manifest));
+              }
+              // Offloaded segments exist only in the bucket, so the backup is copied from there.
+              return cluster
+                  .backup()
+                  .backUpNow(false)
+                  .then(_ -> copy(ClusterArchive.of(bucket.get(), cluster.identity()), to));
+            });
+  }
+
+  private static ServiceResult<CompletedBackup> copy(ClusterArchive source, BucketUrl to) {
+    try (Bucket target = Bucket.open(to)) {
+      return BackupCopier.copy(
+              source.store(),
+              target,
+              Optional.of(source.directory()),
+              Optional.empty(),
+              RestoreProgress.NONE)
+          .map(
+              copied ->
+                  new CompletedBackup(copied.cluster(), copied.restorePoint(), copied.time()));
+    }
+  }
+
+  private static CompletedBackup completed(String cluster, Manifest manifest) {
+    return new CompletedBackup(cluster, manifest.number(), Instant.ofEpochMilli(manifest.timeMs()));
+  }
+
+  /**
+   * Runs an operation of {@link RestoreBackup}, and records its progress and outcome for {@link
+   * #restoreStatus}.
+   */
+  public <T> ServiceResult<T> runRestore(Function<RestoreProgress, ServiceResult<T>> restore) {
+    return runExclusively(
+        () -> {
+          restoreStatus.set(RestoreStatus.running("reading the backup", 0, 0));
+          Optional<String> failure =
+              Optional.of("an internal error occurred; see the server's log");
+          try {
+            ServiceResult<T> result =
+                restore.apply(
+                    (phase, done, total) ->
+                        restoreStatus.set(RestoreStatus.running(phase, done, total)));
+            failure =
+                result instanceof ServiceResult.Rejected<T>(ServiceError error)
+                    ? Optional.of(error.detail())
+                    : Optional.empty();
+            return result;
+          } finally {
+            restoreStatus.set(restoreStatus.get().finished(failure));
+          }
+        });
+  }
+
+  public RestoreStatus restoreStatus() {
+    return restoreStatus.get();
+  }
+
+  /**
+   * Deletes a backup from the configured bucket, unless a cluster of this deployment uses it. An
+   * interrupted deletion can be repeated.
+   *
+   * @param name a cluster's name, or {@code NAME-ID} if several backups have that name
+   * @param isForced whether to delete it even though another deployment may be using it
+   */
+  public ServiceResult<Done> delete(String name, boolean isForced) {
+    return runExclusively(
+        () ->
+            deployment
+                .confirmClusters(Optional.empty())
+                .then(_ -> requireBucket())
+                .then(bucket -> find(bucket, name))
+                .then(archive -> delete(archive, isForced)));
+  }
+
+  private ServiceResult<Done> delete(ClusterArchive archive, boolean isForced) {
+    if (isInUse(archive)) {
+      return ServiceResult.rejected(
+          ErrorCode.BACKUP_IN_USE,
+          "cluster %s uses this backup; delete the cluster first".formatted(archive.name()));
+    }
+    try {
+      if (!isForced && mayBeInUseElsewhere(archive)) {
+        return ServiceResult.rejected(
+            ErrorCode.BACKUP_IN_USE,
+            ("cluster %s is not known to be deleted. If it runs elsewhere, this backup may hold the"
+                    + " only copy of its older events; use force to delete it anyway")
+                .formatted(archive.name()));
+      }
+      archive.deleteAll();
+      return ServiceResult.ok(Done.DONE);
+    } catch (IOException e) {
+      return unavailable(e);
+    }
+  }
+
+  private boolean isInUse(ClusterArchive archive) {
+    // The id of an offline cluster is unknown, and sometimes its name too.
+    return deployment.onlineClusters().stream()
+            .anyMatch(cluster -> cluster.identity().backupId().equals(archive.id()))
+        || deployment.offlineClusters().stream()
+            .anyMatch(cluster -> cluster.name().map(archive.name()::equals).orElse(true));
+  }
+
+  private static boolean mayBeInUseElsewhere(ClusterArchive archive) throws IOException {
+    long newest = archive.newestNumber();
+    return newest == 0 || archive.intactManifest(newest).map(Manifest::isLive).orElse(true);
+  }
+
+  private static ServiceResult<ClusterArchive> find(Bucket bucket, String name) {
+    List<ClusterArchive> matches;
+    try {
+      matches =
+          ClusterArchive.list(bucket).stream()
+              .filter(archive -> archive.name().equals(name) || archive.directory().equals(name))
+              .toList();
+    } catch (IOException e) {
+      return unavailable(e);
+    }
+    return switch (matches.size()) {
+      case 0 ->
+          ServiceResult.rejected(
+              ErrorCode.BACKUP_NOT_FOUND,
+              "the bucket has no backup named " + ServiceError.abbreviate(name));
+      case 1 -> ServiceResult.ok(matches.getFirst());
+      default ->
+          ServiceResult.rejected(
+              ServiceError.invalid(
+                  "name",
+                  "several backups have that name; specify one of "
+                      + String.join(
+                          ", ", matches.stream().map(ClusterArchive::directory).toList())));
+    };
+  }
+
+  private ServiceResult<Bucket> requireBucket() {
+    return bucket()
+        .map(ServiceResult::ok)
+        .orElseGet(
+            () ->
+                ServiceResult.rejected(
+                    ErrorCode.NO_BUCKET,
+                    "the server has no bucket; start it with --bucket for continuous backup"));
+  }
+
+  private <T> ServiceResult<T> runExclusively(Supplier<ServiceResult<T>> operation) {
+    if (!isBusy.compareAndSet(false, true)) {
+      return ServiceResult.rejected(
+          ErrorCode.BACKUP_RUNNING,
+          "a backup is being restored or deleted; only one such operation can run at a time");
+    }
+    try {
+      return operation.get();
+    } finally {
+      isBusy.set(false);
+    }
+  }
+
+  private static <T> ServiceResult<T> unavailable(IOException e) {
+    return ServiceResult.rejected(ErrorCode.BUCKET_UNAVAILABLE, String.valueOf(e.getMessage()));
+  }
+}
