@@ -3,6 +3,9 @@
 
 data_dir: /var/lib/ottla/data
 
+# Continuous backup and tiered storage. See docs/backup.md for credentials, and for using a directory instead.
+#bucket: s3://example-backups/ottla?region=eu-west-1
+
 # The JVM heap size. Many limits are derived from it.
 #memory: 2GiB
 

@@ -1,7 +1,6 @@
 package io.ottla.cli;
 
-import io.ottla.cli.backup.BackupCommand;
-import io.ottla.cli.backup.BackupVerifyCommand;
+import io.ottla.cli.backup.BackupCommands;
 import io.ottla.cli.backup.RestoreCommand;
 import io.ottla.cli.cluster.BrokerCommands;
 import io.ottla.cli.cluster.ClusterCommands;
@@ -134,9 +133,7 @@ final class CommandTree {
       case "feature" ->
           commandGroup("Shows and raises the feature level.", FeatureCommands.subcommands(console));
       case "certs" -> new CommandLine(new CertsCommand(console));
-      case "backup" ->
-          new CommandLine(new BackupCommand(console))
-              .addSubcommand(new BackupVerifyCommand(console));
+      case "backup" -> commandGroup("Manages backups.", BackupCommands.subcommands(console));
       case "restore" -> new CommandLine(new RestoreCommand(console));
       case "status" -> new CommandLine(new StatusCommand(console));
       case "completion" -> new CommandLine(new CompletionCommand(console));

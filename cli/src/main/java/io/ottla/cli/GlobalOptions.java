@@ -24,7 +24,6 @@ final class GlobalOptions {
           "apply",
           "export",
           "certs",
-          "backup",
           "restore",
           "status",
           "completion");
@@ -45,14 +44,6 @@ final class GlobalOptions {
     List<String> reordered = new ArrayList<>(arguments.subList(commandStart, commandEnd));
     reordered.addAll(arguments.subList(0, commandStart));
     reordered.addAll(arguments.subList(commandEnd, arguments.size()));
-    boolean isBackupVerify =
-        arguments.get(commandStart).equals("backup")
-            && commandEnd < arguments.size()
-            && arguments.get(commandEnd).equals("verify");
-    // "verify" accepts only --json, so the other options stay with "backup".
-    if (isBackupVerify && reordered.subList(0, commandEnd).remove(JSON_FLAG)) {
-      reordered.add(commandEnd, JSON_FLAG);
-    }
     return reordered;
   }
 

@@ -15,6 +15,8 @@ public final class Main {
 
   public static void main(String[] arguments) {
     Locale.setDefault(Locale.ROOT);
+    // Some commands run server code, which logs its normal operation at INFO.
+    System.setProperty("ottla.log.level", "WARN");
     Console console =
         new Console(
             new FileInputStream(FileDescriptor.in),

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -78,25 +79,25 @@ class CliIT {
   void createsVerifiesAndRestoresBackup() throws IOException, InterruptedException {
     runSuccessfully("topic", "create", "saved");
     produce(earthquakes, "produce", "saved");
-    Path backups = Files.createDirectory(directory.resolve("backups"));
+    Path original = directory.resolve("backup");
+    String copy = directory.resolve("copy").toString();
 
-    String file =
-        runSuccessfully("backup", backups.toString(), "--topic", "saved").lines().getFirst();
-    Result verifyIntact = runSuccessfully("backup", "verify", file);
-    runSuccessfully("restore", file, "--as", "restored");
-    byte[] bytes = Files.readAllBytes(Path.of(file));
-    bytes[bytes.length / 2] ^= 1;
-    Path corruptFile = Files.write(directory.resolve("harmed.tar"), bytes);
-    Result verifyCorrupt = cli.run("backup", "verify", corruptFile.toString());
-
-    try (var backupFiles = Files.list(backups)) {
-      assertThat(backupFiles).containsExactly(Path.of(file));
+    runSuccessfully("backup", "now", "--cluster", "c1", "--to", original.toString());
+    runSuccessfully("backup", "copy", original.toString(), copy);
+    try (var files = Files.walk(original)) {
+      Path largest =
+          files.max(Comparator.comparingLong(file -> file.toFile().length())).orElseThrow();
+      byte[] bytes = Files.readAllBytes(largest);
+      bytes[bytes.length / 2] ^= 1;
+      Files.write(largest, bytes);
     }
+    Result verifyCorrupt = cli.run("backup", "verify", original.toString());
+    Result verifyIntact = runSuccessfully("backup", "verify", copy);
+    runSuccessfully("restore", "--from", copy, "--topic", "saved", "--as", "restored");
+
     assertThat(verifyIntact.lines().getFirst()).startsWith("intact: cluster c1 at ");
     assertThat(verifyCorrupt.exitCode()).isEqualTo(1);
-    assertThat(verifyCorrupt.err()).contains("the backup is damaged in topics/1-saved/");
-    assertThat(cli.run("restore", file).err())
-        .contains("cluster c1 already has a topic named saved");
+    assertThat(verifyCorrupt.err()).contains("checksum");
     Path emptyInput = Files.writeString(directory.resolve("no-input"), "");
     long count = Files.readAllLines(earthquakes).size();
     Result consumed =

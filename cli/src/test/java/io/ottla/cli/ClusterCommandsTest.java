@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.cli.Shell.Result;
 import io.ottla.testkit.FakeServer.RecordedRequest;
 import java.io.IOException;
-import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -183,48 +182,5 @@ class ClusterCommandsTest {
 
     assertThat(result.exitCode()).isZero();
     assertThat(result.out()).contains("LIVE  READY", "yes   yes", "\nINSECURE: a\n");
-  }
-
-  @Test
-  void restoreReportsWhatExistingQueuesDo() {
-    String response = "{\"cluster\":\"c1\",\"topics\":[],\"groups\":0,\"%s_queues\":[\"q\"]}";
-    shell.server.stub("POST /restore?commits=true", 201, response.replace("%s", "continued"));
-    shell.server.stub(
-        "POST /restore?commits=true&queues=replay", 201, response.replace("%s", "replayed"));
-
-    assertThat(shell.run("restore", "-").err()).contains("skip the restored events", ": q\n");
-    assertThat(shell.run("restore", "-", "--replay-queues").err())
-        .contains("deliver all restored events, including cancelled jobs: q\n");
-  }
-
-  @Test
-  void restoreWarnsThatCancelledJobsAreScheduledAgain() {
-    shell.server.stub(
-        "POST /restore?commits=true",
-        201,
-        "{\"cluster\":\"c1\",\"topics\":[],\"groups\":0,\"scheduled_events\":2}");
-
-    assertThat(shell.run("restore", "-").err()).contains("warning: 2 delayed jobs", "cancelled");
-  }
-
-  @Test
-  void restoreUnderNewNameOmitsCommittedOffsetsByDefault() {
-    for (String query : List.of("commits=true", "commits=false")) {
-      String response = "{\"cluster\":\"c1\",\"topics\":[],\"groups\":0,\"left_out\":[]}";
-      shell.server.stub("POST /restore?" + query, 201, response);
-      shell.server.stub("POST /restore?as=t&" + query, 201, response);
-    }
-
-    shell.run("restore", "-");
-    shell.run("restore", "-", "--no-commits");
-    shell.run("restore", "-", "--as", "t");
-    shell.run("restore", "-", "--as", "t", "--commits");
-
-    assertThat(shell.server.requests())
-        .containsExactly(
-            "POST /restore?commits=true",
-            "POST /restore?commits=false",
-            "POST /restore?as=t&commits=false",
-            "POST /restore?as=t&commits=true");
   }
 }

@@ -201,10 +201,8 @@ class CommandLineBehaviorTest {
     assertThat(GlobalOptions.moveAfterCommand(List.of("--url", "U", "work", "--cluster", "c1")))
         .containsExactly("work", "--url", "U", "--cluster", "c1");
     assertThat(
-            GlobalOptions.moveAfterCommand(List.of("--json", "--url=U", "backup", "verify", "F")))
-        .containsExactly("backup", "--url=U", "verify", "--json", "F");
-    assertThat(GlobalOptions.moveAfterCommand(List.of("--json", "backup", "F")))
-        .containsExactly("backup", "--json", "F");
+            GlobalOptions.moveAfterCommand(List.of("--json", "--url=U", "backup", "delete", "c1")))
+        .containsExactly("backup", "delete", "--json", "--url=U", "c1");
   }
 
   @Test

@@ -10,13 +10,16 @@ import { h, useState } from './preact.js';
 import { QuarantinedDirectories } from './quarantine.js';
 import { link, navigate } from './route.js';
 import { Traffic } from './traffic.js';
-import { Badge, DeleteDialog, DeleteSection, Dialog, ErrorNotice, Loaded, Section, View } from './ui.js';
+import { Badge, DeleteDialog, DeleteSection, Dialog, ErrorNotice, Loaded, Notice, Section, View } from './ui.js';
 
 /** Above this topic count, the broker cards omit their topic lists, which would be too long to read. */
 const MAX_TOPICS = 200;
 
 /** The maximum number of partitions shown per topic and broker. */
 const MAX_PARTITIONS = 50;
+
+/** The backup lag above which a warning is shown. Matches the Prometheus alert rule. */
+const MAX_BACKUP_LAG_MS = 300_000;
 
 /** A cluster as a tree: its brokers, their topics, and the partitions with their leaders and followers. */
 export function Cluster({ name }) {
@@ -41,9 +44,23 @@ export function Cluster({ name }) {
   );
 }
 
-/** Shows the server's description of the failures that a cluster survives. */
+/** Shows the server's description of the failures that a cluster survives, and warns if its backup needs attention. */
 export function Durability({ cluster }) {
-  return h('p', { class: 'hint' }, h('a', { href: link(['cluster', cluster.name]) }, `Cluster ${cluster.name}`), ` ${cluster.durability}.`);
+  const problem = cluster.backup && backupProblem(cluster.backup);
+  return [
+    problem && h(Notice, { kind: 'warning' }, `The backup of cluster ${cluster.name} ${problem}. For details, run `, h('code', null, 'ottla backup status'), '.'),
+    h('p', { class: 'hint' }, h('a', { href: link(['cluster', cluster.name]) }, `Cluster ${cluster.name}`), ` ${cluster.durability}.`),
+  ];
+}
+
+function backupProblem(backup) {
+  if (backup.state === 'failing' || backup.state === 'fenced') {
+    return `is ${backup.state}`;
+  }
+  if (backup.damaged_objects > 0) {
+    return 'has missing or corrupt objects';
+  }
+  return backup.lag_ms > MAX_BACKUP_LAG_MS ? `is ${number(Math.floor(backup.lag_ms / 60_000))} minutes behind` : null;
 }
 
 /** All brokers side by side, each with the same topics in the same order. */

@@ -10,7 +10,7 @@ import { Badge, Field, Form, Loaded, Section, View } from './ui.js';
 
 const TONES = { get: 'idle', post: 'good', put: 'warning', patch: 'warning', delete: 'error' };
 
-/** Responses are truncated at this length, because they can be streams or backups. */
+/** Responses are truncated at this length, because they can be streams. */
 const MAX_CHARACTERS = 100_000;
 
 /** Returns a copy of the node with every `$ref` inlined. The document must not contain reference cycles. */

@@ -1,50 +1,83 @@
 package io.ottla.cli.backup;
 
+import io.ottla.cli.backup.ProgressReporter.Step;
 import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.ExitCode;
+import io.ottla.cli.terminal.TimestampConverter;
+import io.ottla.client.OttlaException;
 import io.ottla.client.admin.OttlaAdmin;
+import io.ottla.client.admin.RestoreStatus;
 import io.ottla.client.admin.RestoredBackup;
-import io.ottla.client.admin.TopicDescription;
-import io.ottla.storage.archive.BackupHeader;
-import io.ottla.storage.archive.BackupReader;
-import io.ottla.storage.archive.DamagedBackupException;
-import java.io.IOException;
-import java.io.InputStream;
+import io.ottla.client.admin.Settings;
+import io.ottla.storage.bucket.BucketUrl;
+import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code ./ottla restore}: uploads a backup to a running server. */
+/** {@code ./ottla restore}: has a running server restore a cluster or topics. */
 @Command(
     name = "restore",
     description = {
-      "Restores topics from a backup into a running server.",
-      "Event offsets and the committed offsets of groups are preserved. Existing data is not"
-          + " modified."
+      "Restores a cluster, or some of its topics, from a backup.",
+      "Existing clusters and topics are never replaced. The server continues if this command is"
+          + " interrupted."
     })
 public final class RestoreCommand extends AdminCommand {
-  @Parameters(paramLabel = "FILE", description = "The backup file, or - for standard input.")
-  private String file;
+  @Parameters(
+      paramLabel = "CLUSTER",
+      arity = "0..1",
+      description = "The cluster in the backup. Optional if there is only one.")
+  private @Nullable String cluster;
 
   @Option(
-      names = "--cluster",
-      paramLabel = "CLUSTER",
-      completionCandidates = Completions.Clusters.class,
+      names = "--from",
+      paramLabel = "URL",
+      converter = LocationConverter.class,
+      description = "An s3:// URL, or a directory on the server. Default: the server's bucket.")
+  private @Nullable BucketUrl from;
+
+  @Option(
+      names = "--at",
+      paramLabel = "TIME",
+      converter = TimestampConverter.class,
       description =
-          "The cluster to restore into, created if it does not exist. Default: the cluster named"
-              + " in the backup.")
-  private @Nullable String cluster;
+          "Use the last restore point at or before this time, which is in UTC unless it has an"
+              + " offset. Default: the newest one.")
+  private @Nullable Long atMs;
+
+  @Option(
+      names = "--take-over",
+      description =
+          "Proceed although another server still writes this backup, and fence that server's"
+              + " backup.")
+  private @Nullable Boolean takesOver;
+
+  @Option(
+      names = "--drill",
+      description =
+          "Test the restore: the cluster never writes to the bucket, and its webhooks are paused.")
+  private @Nullable Boolean isDrill;
 
   @Option(
       names = "--topic",
       paramLabel = "TOPIC",
-      description = "A topic to restore. Can be repeated. Default: all topics.")
-  private List<String> topics = List.of();
+      description = "Restore only this topic, into a running cluster. Can be repeated.")
+  private @Nullable List<String> topics;
+
+  @Option(
+      names = "--into",
+      paramLabel = "CLUSTER",
+      completionCandidates = Completions.Clusters.class,
+      description =
+          "Restore only topics, into this cluster, which is created if necessary. Default with"
+              + " --topic: the cluster named in the backup.")
+  private @Nullable String targetCluster;
 
   @Option(
       names = "--as",
@@ -55,9 +88,7 @@ public final class RestoreCommand extends AdminCommand {
   @Option(
       names = "--commits",
       negatable = true,
-      description =
-          "Restore the committed offsets of consumer groups. Default: true, unless --as is"
-              + " given.")
+      description = "Restore the topics' committed offsets. Default: true, unless --as is given.")
   private @Nullable Boolean restoreOffsets;
 
   @Option(
@@ -73,27 +104,68 @@ public final class RestoreCommand extends AdminCommand {
 
   @Override
   protected int run(OttlaAdmin admin) {
-    RestoredBackup restored;
-    try {
-      if (!file.equals("-")) {
-        failIfTopicExists(admin);
-      }
-      InputStream backup = BackupVerifyCommand.open(console(), file);
-      restored =
-          admin.restore(
-              backup,
-              cluster,
-              topics,
-              newTopicName,
-              restoreOffsets == null ? newTopicName == null : restoreOffsets,
-              replayQueues);
-    } catch (IOException e) {
-      throw CommandFailure.failed("cannot read " + file + ": " + e.getMessage());
+    if (cluster != null && cluster.contains("/")) {
+      throw CommandFailure.usage(
+          "expected a cluster name; use --from for the location of a backup");
     }
+    RestoredBackup restored;
+    try (var _ = ProgressReporter.start(console(), () -> currentStep(admin))) {
+      restored = admin.backups().restore(options());
+    }
+    if (topics == null && targetCluster == null && newTopicName == null) {
+      console()
+          .printMessage(
+              "restored cluster %s as of %s".formatted(restored.cluster(), restored.time()));
+    } else {
+      reportTopics(restored);
+    }
+    if (Boolean.TRUE.equals(isDrill)) {
+      console()
+          .printMessage(
+              "this is a drill: the cluster is not backed up, and its webhooks are paused");
+    }
+    if (json()) {
+      console().printLine(restored.json());
+    } else {
+      restored.topics().forEach(console()::printLine);
+    }
+    return ExitCode.OK;
+  }
+
+  private Settings options() {
+    return Settings.NONE
+        .with("cluster", cluster)
+        .with("from", from == null ? null : from.toString())
+        .with("at", atMs == null ? null : Instant.ofEpochMilli(atMs).toString())
+        .with("take_over", takesOver)
+        .with("drill", isDrill)
+        .with("topics", topics)
+        .with("into", targetCluster)
+        .with("as", newTopicName)
+        .with("commits", restoreOffsets)
+        .with("queues", replayQueues ? "replay" : null);
+  }
+
+  private static Step currentStep(OttlaAdmin admin) {
+    try {
+      RestoreStatus status = admin.backups().restoreStatus();
+      return status.state().equals("running")
+          ? new Step(status.phase(), status.doneBytes(), status.totalBytes())
+          : new Step("restoring");
+    } catch (OttlaException e) {
+      return new Step("waiting for the server");
+    }
+  }
+
+  private void reportTopics(RestoredBackup restored) {
     console()
         .printMessage(
-            "restored %d topics and the offsets of %d groups in cluster %s"
-                .formatted(restored.topics().size(), restored.groups(), restored.cluster()));
+            "restored %s topics and the offsets of %s groups in cluster %s, as of %s"
+                .formatted(
+                    restored.topics().size(),
+                    restored.groups(),
+                    restored.cluster(),
+                    restored.time()));
     printNames(
         "these queues skip the restored events, except those that are not due yet",
         restored.continuedQueues());
@@ -101,8 +173,8 @@ public final class RestoreCommand extends AdminCommand {
         "these queues deliver all restored events, including cancelled jobs",
         restored.replayedQueues());
     printNames(
-        "backups do not include queues or webhooks. Recreate these queues (an early start"
-            + " time redelivers completed jobs, a late one skips unfinished jobs)",
+        "a restore of topics does not include queues or webhooks. Recreate these queues (an early"
+            + " start time redelivers completed jobs, a late one skips unfinished jobs)",
         restored.missingQueues());
     if (restored.scheduledEvents() > 0) {
       console()
@@ -111,48 +183,11 @@ public final class RestoreCommand extends AdminCommand {
                       + " cancelled or rescheduled. Pause their queues, and repeat those changes")
                   .formatted(restored.scheduledEvents()));
     }
-    printNames("skipped topics that were deleted during the backup", restored.skippedTopics());
-    if (json()) {
-      console().printLine(restored.json());
-    } else {
-      restored.topics().forEach(topic -> console().printLine(topic));
-    }
-    return ExitCode.OK;
   }
 
   private void printNames(String message, List<String> names) {
     if (!names.isEmpty()) {
       console().printMessage(message + ": " + String.join(", ", names));
-    }
-  }
-
-  /**
-   * Fails before the upload if a target topic already exists. The server also rejects this, but its
-   * error response cannot reach a client that is still sending a large file.
-   */
-  private void failIfTopicExists(OttlaAdmin admin) throws IOException {
-    BackupHeader header;
-    try (InputStream backup = BackupVerifyCommand.open(console(), file)) {
-      header = BackupReader.readHeader(backup);
-    } catch (DamagedBackupException e) {
-      throw CommandFailure.failed(file + ": " + e.getMessage());
-    }
-    String targetCluster = cluster == null ? header.cluster().name() : cluster;
-    if (admin.listClusters().stream()
-        .noneMatch(candidate -> candidate.name().equals(targetCluster))) {
-      return;
-    }
-    for (TopicDescription existing : admin.listTopics(targetCluster)) {
-      for (BackupHeader.BackedUpTopic topic : header.topics()) {
-        boolean selected = topics.isEmpty() || topics.contains(topic.name());
-        if (selected
-            && existing.name().equals(newTopicName == null ? topic.name() : newTopicName)) {
-          throw CommandFailure.failed(
-              ("cluster %s already has a topic named %s; use --as to restore under another name,"
-                      + " or --cluster to choose another cluster")
-                  .formatted(targetCluster, existing.name()));
-        }
-      }
     }
   }
 }

@@ -1,6 +1,6 @@
 /**
- * The {@code backup}, {@code backup verify} and {@code restore} commands. Every backup is verified
- * while it is saved.
+ * The {@code backup} and {@code restore} commands. {@code backup verify} and {@code backup copy}
+ * access the bucket directly; the others call a server.
  */
 @NullMarked
 package io.ottla.cli.backup;

@@ -12,7 +12,6 @@ import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.io.Writer;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -168,21 +167,6 @@ public final class Console {
     } catch (IOException e) {
       throw recordFailure(e);
     }
-  }
-
-  /** Returns a stream that writes to standard output without escaping. */
-  public OutputStream outputStream() {
-    return new OutputStream() {
-      @Override
-      public void write(int oneByte) {
-        Console.this.write(new byte[] {(byte) oneByte});
-      }
-
-      @Override
-      public void write(byte[] bytes, int offset, int count) {
-        Console.this.write(Arrays.copyOfRange(bytes, offset, offset + count));
-      }
-    };
   }
 
   /** Flushes standard output. Does nothing after a write has failed. */

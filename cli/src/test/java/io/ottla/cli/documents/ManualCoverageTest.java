@@ -23,6 +23,9 @@ class ManualCoverageTest {
   private static final Map<String, String> DEDICATED_TESTS =
       Map.ofEntries(
           entry("README.md", "clients/test/pages.test.mjs"),
+          entry(
+              "docs/backup.md",
+              "server/src/test/java/io/ottla/server/config/BucketConfigurationTest.java"),
           entry("docs/clients.md", "clients/test/pages.test.mjs"),
           entry(
               "docs/configuration.md",

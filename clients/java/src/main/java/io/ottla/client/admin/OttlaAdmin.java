@@ -7,7 +7,6 @@ import io.ottla.client.wire.Fields;
 import io.ottla.client.wire.Request;
 import io.ottla.client.wire.Response;
 import io.ottla.client.wire.Transport;
-import java.io.InputStream;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -472,57 +471,6 @@ public final class OttlaAdmin implements AutoCloseable {
     return commit(resetRequest(cluster, group, topic).offsets(partitionOffsets));
   }
 
-  /**
-   * Starts an online backup of a cluster. The caller must read the stream to its end and close it.
-   * Verify the backup before relying on it, as {@code ./ottla backup} does.
-   *
-   * @param cluster the cluster name
-   * @param topics the topics to back up; empty for all
-   * @param maxBytesPerSecond the server's read rate limit; null for its default
-   * @return the backup, as a tar stream
-   */
-  public InputStream backup(String cluster, List<String> topics, @Nullable Long maxBytesPerSecond) {
-    return transport.download(
-        Request.get("cluster", cluster, "backup")
-            .query("topics", joinOrNull(topics))
-            .query("max_bytes_per_second", maxBytesPerSecond)
-            .timeout(TIMEOUT));
-  }
-
-  /**
-   * Restores topics from a backup, creating the cluster if necessary. Blocks without a timeout.
-   *
-   * @param backup the backup stream, which is read and closed
-   * @param cluster the target cluster; null to use the name in the backup
-   * @param topics the topics to restore; empty for all
-   * @param newName a new name for the topic, if only one is restored; null to keep its name
-   * @param restoreOffsets whether to restore consumer groups' committed offsets for these topics
-   * @param replayQueues whether existing queues and webhooks deliver all restored events of their
-   *     topics, instead of only those that are not due yet
-   * @return a summary of what was restored
-   */
-  public RestoredBackup restore(
-      InputStream backup,
-      @Nullable String cluster,
-      List<String> topics,
-      @Nullable String newName,
-      boolean restoreOffsets,
-      boolean replayQueues) {
-    Request request =
-        Request.post("restore")
-            .query("cluster", cluster)
-            .query("topics", joinOrNull(topics))
-            .query("as", newName)
-            .query("commits", restoreOffsets)
-            .query("queues", replayQueues ? "replay" : null)
-            .header("Content-Type", "application/x-tar");
-    return RestoredBackup.of(Fields.of(transport.upload(request, backup).orThrow()));
-  }
-
-  private static @Nullable String joinOrNull(List<String> names) {
-    return names.isEmpty() ? null : String.join(",", names);
-  }
-
   private static Request resetRequest(@Nullable String cluster, String group, String topic) {
     return Request.post("offset")
         .field("cluster", cluster)
@@ -666,6 +614,11 @@ public final class OttlaAdmin implements AutoCloseable {
     OttlaException problem = response.toException();
     List<String> reasons = new Fields(problem.attributes()).texts("reasons");
     return new Readiness(reasons.isEmpty() ? List.of(problem.getMessage()) : reasons, List.of());
+  }
+
+  /** {@return the operations on backups, which are usable until this client is closed} */
+  public Backups backups() {
+    return new Backups(transport);
   }
 
   /** {@return the operations on manifests, which are usable until this client is closed} */

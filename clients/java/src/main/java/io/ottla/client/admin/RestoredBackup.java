@@ -1,16 +1,17 @@
 package io.ottla.client.admin;
 
 import io.ottla.client.wire.Fields;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 
 /**
- * The result of a restore. Immutable.
+ * The result of a restore. The lists and counts apply only to a restore of topics. Immutable.
  *
  * @param cluster the name of the target cluster
+ * @param time the time of the restore point
  * @param topics the names of the restored topics
  * @param groups the number of consumer groups whose committed offsets were restored
- * @param skippedTopics the topics skipped because they were deleted during the backup
  * @param continuedQueues the existing queues and webhooks that skip the restored events, except
  *     those that are not due yet
  * @param replayedQueues the existing queues and webhooks that deliver all restored events
@@ -22,9 +23,9 @@ import java.util.Objects;
  */
 public record RestoredBackup(
     String cluster,
+    Instant time,
     List<String> topics,
     long groups,
-    List<String> skippedTopics,
     List<String> continuedQueues,
     List<String> replayedQueues,
     List<String> missingQueues,
@@ -34,9 +35,9 @@ public record RestoredBackup(
   static RestoredBackup of(Fields fields) {
     return new RestoredBackup(
         fields.text("cluster"),
+        Instant.parse(fields.text("time")),
         fields.texts("topics"),
-        fields.number("groups"),
-        fields.texts("left_out"),
+        fields.count("groups"),
         fields.texts("continued_queues"),
         fields.texts("replayed_queues"),
         fields.texts("missing_queues"),

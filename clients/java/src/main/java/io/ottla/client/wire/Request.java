@@ -86,10 +86,7 @@ public final class Request {
     return header("Content-Type", "application/json");
   }
 
-  /**
-   * Sets the timeout for the complete response or, if the response is streamed, for its first
-   * bytes.
-   */
+  /** Sets the timeout for the complete response. */
   public Request timeout(Duration duration) {
     this.timeout = duration;
     return this;

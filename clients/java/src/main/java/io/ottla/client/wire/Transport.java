@@ -25,7 +25,6 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.channels.UnresolvedAddressException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.time.temporal.ChronoUnit;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
@@ -50,9 +49,9 @@ import org.jspecify.annotations.Nullable;
  * Sends HTTP/1.1 requests to a server, or to any of several equivalent nodes with failover.
  * Thread-safe.
  *
- * <p>Responses are returned regardless of status, except by {@link #download}. Transport failures
- * are thrown as {@link OttlaException} with status 0. A request with a body is never resent by this
- * class; one without a body may be.
+ * <p>Responses are returned regardless of status. Transport failures are thrown as {@link
+ * OttlaException} with status 0. A request with a body is never resent by this class; one without a
+ * body may be.
  */
 public final class Transport implements AutoCloseable {
 
@@ -213,35 +212,6 @@ public final class Transport implements AutoCloseable {
   }
 
   /**
-   * Sends the request and returns the response body as a stream, which the caller must close.
-   *
-   * @throws OttlaException if the exchange fails or the status is 300 or higher
-   */
-  public InputStream download(Request request) {
-    for (int attempts = 1; ; attempts++) {
-      HttpResponse<InputStream> response = exchange(request, null, BodyHandlers.ofInputStream());
-      if (response.statusCode() < 300) {
-        return response.body();
-      }
-      Response error = readFully(request, response);
-      if (attempts == urls.size() || !isFromIsolatedNode(error)) {
-        throw error.toException();
-      }
-    }
-  }
-
-  /**
-   * Streams a request body of any size, and blocks for the response without a timeout.
-   *
-   * @param body the body, which is read once and closed
-   */
-  public Response upload(Request request, InputStream body) {
-    request.timeout(ChronoUnit.FOREVER.getDuration());
-    return readFully(
-        request, exchange(request, oneShotPublisher(body), BodyHandlers.ofInputStream()));
-  }
-
-  /**
    * Returns a publisher that supplies the body only once. {@link HttpClient} automatically retries
    * a GET when the connection closes; this makes that retry fail before it reaches the server.
    */
@@ -339,14 +309,6 @@ public final class Transport implements AutoCloseable {
       throw interrupted(e);
     } finally {
       exchange.cancel(true);
-    }
-  }
-
-  private Response readFully(Request request, HttpResponse<InputStream> response) {
-    try (InputStream body = response.body()) {
-      return new Response(response.statusCode(), response.headers(), body.readAllBytes());
-    } catch (IOException e) {
-      throw translateFailure(e, request);
     }
   }
 

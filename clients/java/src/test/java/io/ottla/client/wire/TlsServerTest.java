@@ -9,7 +9,6 @@ import com.sun.net.httpserver.HttpsServer;
 import io.ottla.client.OttlaException;
 import io.ottla.client.ServerAddress;
 import io.ottla.testkit.LoadPause;
-import java.io.ByteArrayInputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -139,9 +138,9 @@ class TlsServerTest {
   @Test
   void uploadSucceedsDespiteSlowHandshake() {
     try (Transport transport = transportToSlowNodes()) {
-      var body = new ByteArrayInputStream(new byte[10]);
+      Request request = Request.post("events").json(new byte[10]);
 
-      assertThat(transport.upload(Request.post("events"), body).status()).isEqualTo(204);
+      assertThat(transport.send(request).status()).isEqualTo(204);
     }
   }
 

@@ -1,0 +1,183 @@
+package io.ottla.cli.backup;
+
+import io.ottla.cli.backup.ProgressReporter.Step;
+import io.ottla.cli.terminal.AdminCommand;
+import io.ottla.cli.terminal.ClusterOption;
+import io.ottla.cli.terminal.CommandFailure;
+import io.ottla.cli.terminal.Confirmation;
+import io.ottla.cli.terminal.Console;
+import io.ottla.cli.terminal.ExitCode;
+import io.ottla.cli.terminal.Table;
+import io.ottla.client.admin.BackupListing;
+import io.ottla.client.admin.ClusterDescription;
+import io.ottla.client.admin.OttlaAdmin;
+import io.ottla.client.admin.RestorePoint;
+import io.ottla.client.admin.Settings;
+import io.ottla.storage.bucket.BucketUrl;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The subcommands of {@code ./ottla backup}. */
+public final class BackupCommands {
+  private BackupCommands() {}
+
+  /** Creates the subcommands, bound to the given console. */
+  public static List<Object> subcommands(Console console) {
+    return List.of(
+        new Status(console),
+        new Now(console),
+        new OfflineBackupCommand.Verify(console),
+        new OfflineBackupCommand.Copy(console),
+        new Delete(console));
+  }
+
+  @Command(
+      name = "status",
+      description = "Lists the backups and their restore points. Fails if any has an error.")
+  static final class Status extends AdminCommand {
+    @Option(
+        names = "--from",
+        paramLabel = "URL",
+        converter = LocationConverter.class,
+        description = "An s3:// URL, or a directory on the server. Default: the server's bucket.")
+    private @Nullable BucketUrl from;
+
+    Status(Console console) {
+      super(console);
+    }
+
+    @Override
+    protected int run(OttlaAdmin admin) {
+      BackupListing listing = admin.backups().status(from == null ? null : from.toString());
+      if (json()) {
+        console().printLine(listing.json());
+      } else {
+        printTable(listing);
+      }
+      console().flush();
+      List<String> errors =
+          Stream.concat(
+                  Stream.ofNullable(listing.error()),
+                  listing.clusters().stream()
+                      .filter(entry -> entry.error() != null)
+                      .map(entry -> entry.name() + ": " + entry.error()))
+              .toList();
+      errors.forEach(console()::printMessage);
+      return errors.isEmpty() ? ExitCode.OK : ExitCode.FAILED;
+    }
+
+    private void printTable(BackupListing listing) {
+      console().printLine("bucket " + listing.bucket());
+      Table table = new Table("CLUSTER", "STATE", "OLDEST POINT", "NEWEST POINT", "LAG");
+      for (BackupListing.Entry entry : listing.clusters()) {
+        boolean isAmbiguous =
+            listing.clusters().stream().filter(other -> other.name().equals(entry.name())).count()
+                > 1;
+        Long lagMs = entry.lagMs();
+        table.addRow(
+            isAmbiguous ? entry.name() + "-" + entry.id() : entry.name(),
+            entry.state(),
+            entry.oldestRestorePoint(),
+            entry.newestRestorePoint(),
+            lagMs == null ? null : String.format(Locale.ROOT, "%.1f s", lagMs / 1e3));
+      }
+      table.print(console());
+    }
+  }
+
+  @Command(name = "now", description = "Waits until all acknowledged changes are backed up.")
+  static final class Now extends AdminCommand {
+    @Mixin private ClusterOption cluster;
+
+    @Option(
+        names = "--to",
+        paramLabel = "URL",
+        converter = LocationConverter.class,
+        description =
+            "Write a one-off backup to an s3:// URL, or to a directory on the server. Default: the"
+                + " server's bucket.")
+    private @Nullable BucketUrl to;
+
+    @Option(
+        names = "--take-over",
+        description = "Resume a fenced backup, and fence any other server that writes it.")
+    private @Nullable Boolean takesOver;
+
+    Now(Console console) {
+      super(console);
+    }
+
+    @Override
+    protected int run(OttlaAdmin admin) {
+      String name = Objects.requireNonNullElseGet(cluster.name(), () -> soleClusterName(admin));
+      Settings options =
+          Settings.NONE.with("to", to == null ? null : to.toString()).with("take_over", takesOver);
+      RestorePoint point;
+      try (var _ =
+          ProgressReporter.start(console(), () -> new Step("backing up cluster " + name))) {
+        point = admin.backups().backUp(name, options);
+      }
+      console()
+          .printLine(
+              json()
+                  ? point.json()
+                  : "backed up cluster %s at %s%s"
+                      .formatted(name, point.time(), describeDestination()));
+      return ExitCode.OK;
+    }
+
+    private String describeDestination() {
+      return switch (to) {
+        case null -> "";
+        case BucketUrl.S3 bucket -> " to " + bucket;
+        case BucketUrl.Directory directory -> " to " + directory + " on the server";
+      };
+    }
+
+    private static String soleClusterName(OttlaAdmin admin) {
+      List<ClusterDescription> clusters = admin.listClusters();
+      if (clusters.size() != 1) {
+        throw CommandFailure.usage(
+            clusters.isEmpty()
+                ? "the server has no clusters"
+                : "the server has several clusters: select one with --cluster");
+      }
+      return clusters.getFirst().name();
+    }
+  }
+
+  @Command(name = "delete", description = "Permanently deletes the backup of a deleted cluster.")
+  static final class Delete extends AdminCommand {
+    @Parameters(paramLabel = "CLUSTER", description = "The cluster, as backup status shows it.")
+    private String name;
+
+    @Option(
+        names = "--force",
+        description =
+            "Also delete the backup of a cluster that was lost. If that cluster still runs"
+                + " elsewhere, it loses its offloaded events.")
+    private boolean force;
+
+    @Mixin private Confirmation confirmation;
+
+    Delete(Console console) {
+      super(console);
+    }
+
+    @Override
+    protected int run(OttlaAdmin admin) {
+      confirm(confirmation, () -> "Delete all restore points of cluster " + name + "?");
+      try (var _ = ProgressReporter.start(console(), () -> new Step("deleting objects"))) {
+        admin.backups().delete(name, force);
+      }
+      return reportSuccess("deleted the backup of cluster " + name);
+    }
+  }
+}

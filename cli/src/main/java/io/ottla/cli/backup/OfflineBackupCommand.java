@@ -1,0 +1,189 @@
+package io.ottla.cli.backup;
+
+import io.ottla.cli.backup.ProgressReporter.Step;
+import io.ottla.cli.terminal.CommandFailure;
+import io.ottla.cli.terminal.Console;
+import io.ottla.cli.terminal.ExitCode;
+import io.ottla.cli.terminal.Text;
+import io.ottla.cli.terminal.TimestampConverter;
+import io.ottla.cluster.restore.BackupCopier;
+import io.ottla.cluster.restore.BackupVerifier;
+import io.ottla.cluster.restore.RestorePointSummary;
+import io.ottla.cluster.restore.RestoreProgress;
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.storage.bucket.Bucket;
+import io.ottla.storage.bucket.BucketUrl;
+import io.ottla.storage.bucket.ObjectStore;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/**
+ * Base class of the commands that read one restore point directly from a bucket, with this
+ * process's credentials.
+ */
+@Command(
+    sortOptions = false,
+    mixinStandardHelpOptions = true,
+    version = "ottla ${sys:ottla.version}")
+abstract class OfflineBackupCommand implements Callable<Integer> {
+  private final Console console;
+  private final String outcome;
+
+  @Parameters(
+      index = "0",
+      paramLabel = "URL",
+      converter = LocationConverter.class,
+      description = "The bucket or directory that contains the backup.")
+  private BucketUrl source;
+
+  @Option(
+      names = "--cluster",
+      paramLabel = "CLUSTER",
+      description = "The cluster in the backup. Optional if there is only one.")
+  private @Nullable String cluster;
+
+  @Option(
+      names = "--at",
+      paramLabel = "TIME",
+      converter = TimestampConverter.class,
+      description =
+          "Use the last restore point at or before this time, which is in UTC unless it has an"
+              + " offset. Default: the newest one.")
+  private @Nullable Long atMs;
+
+  @Option(names = "--json", description = "Print JSON.")
+  private boolean json;
+
+  private OfflineBackupCommand(Console console, String outcome) {
+    this.console = console;
+    this.outcome = outcome;
+  }
+
+  abstract ServiceResult<RestorePointSummary> run(
+      ObjectStore store, Optional<String> name, Optional<Instant> at, RestoreProgress progress)
+      throws IOException;
+
+  @Override
+  public final Integer call() throws IOException {
+    var step = new AtomicReference<>(new Step("reading the backup"));
+    ServiceResult<RestorePointSummary> result;
+    try (ObjectStore store = source.open();
+        var _ = ProgressReporter.start(console, step::get)) {
+      result =
+          run(
+              store,
+              Optional.ofNullable(cluster),
+              Optional.ofNullable(atMs).map(Instant::ofEpochMilli),
+              (phase, done, total) -> step.set(new Step(phase, done, total)));
+    }
+    switch (result) {
+      case ServiceResult.Ok<RestorePointSummary>(var point) ->
+          console.printLine(json ? toJson(point) : toText(point));
+      case ServiceResult.Rejected<RestorePointSummary>(var error) ->
+          throw CommandFailure.failed(error.detail());
+    }
+    return ExitCode.OK;
+  }
+
+  private String toText(RestorePointSummary point) {
+    return String.format(
+        Locale.ROOT,
+        "%s: cluster %s at %s, %,d objects, %,d bytes",
+        outcome,
+        point.cluster(),
+        point.time(),
+        point.objects(),
+        point.sizeBytes());
+  }
+
+  private static String toJson(RestorePointSummary point) {
+    return "{\"cluster\":%s,\"restore_point\":%s,\"time\":\"%s\",\"objects\":%s,\"size_bytes\":%s}"
+        .formatted(
+            Text.quoteJson(point.cluster()),
+            point.restorePoint(),
+            point.time(),
+            point.objects(),
+            point.sizeBytes());
+  }
+
+  @Command(
+      name = "verify",
+      description = "Checks the objects of a restore point, and replays it. Needs no server.")
+  static final class Verify extends OfflineBackupCommand {
+    @Option(
+        names = "--temp-dir",
+        paramLabel = "DIR",
+        description =
+            "A directory with space for one replica of the cluster. Default: the system's temporary"
+                + " directory.")
+    private Path tempDirectory = Path.of(System.getProperty("java.io.tmpdir"));
+
+    Verify(Console console) {
+      super(console, "intact");
+    }
+
+    @Override
+    ServiceResult<RestorePointSummary> run(
+        ObjectStore store, Optional<String> name, Optional<Instant> at, RestoreProgress progress)
+        throws IOException {
+      if (!Files.isDirectory(tempDirectory)) {
+        throw CommandFailure.usage("directory not found: " + tempDirectory);
+      }
+      // The directory will contain events, so it must also be deleted after a signal.
+      AtomicBoolean isCancelled = new AtomicBoolean();
+      super.console.onStopSignals(() -> isCancelled.set(true));
+      Path scratch = Files.createTempDirectory(tempDirectory, "ottla-verify-");
+      try {
+        return BackupVerifier.verify(
+            store,
+            name,
+            at,
+            scratch,
+            (phase, done, total) -> {
+              if (isCancelled.get()) {
+                throw CommandFailure.failed("the verification was cancelled");
+              }
+              progress.report(phase, done, total);
+            });
+      } finally {
+        new SystemDisk().deleteTree(scratch);
+      }
+    }
+  }
+
+  @Command(
+      name = "copy",
+      description = "Copies one restore point, as an independent backup. Needs no server.")
+  static final class Copy extends OfflineBackupCommand {
+    @Parameters(
+        index = "1",
+        paramLabel = "TO",
+        converter = LocationConverter.class,
+        description = "The bucket or directory for the copy.")
+    private BucketUrl destination;
+
+    Copy(Console console) {
+      super(console, "copied");
+    }
+
+    @Override
+    ServiceResult<RestorePointSummary> run(
+        ObjectStore store, Optional<String> name, Optional<Instant> at, RestoreProgress progress) {
+      try (Bucket target = Bucket.open(destination)) {
+        return BackupCopier.copy(store, target, name, at, progress);
+      }
+    }
+  }
+}

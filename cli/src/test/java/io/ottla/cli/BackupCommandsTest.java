@@ -1,0 +1,91 @@
+package io.ottla.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.cli.Shell.Result;
+import io.ottla.testkit.FakeServer.RecordedRequest;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+class BackupCommandsTest {
+  private static final String POINT =
+      "{\"cluster\":\"c1\",\"restore_point\":7,\"time\":\"2026-01-31T10:00:00Z\"}";
+
+  @AutoClose private final Shell shell = new Shell();
+
+  BackupCommandsTest() throws IOException {}
+
+  @Test
+  void statusDistinguishesEqualNamesAndFailsOnErrors() {
+    shell.server.stub(
+        "GET /backup",
+        200,
+        """
+        {"bucket":"/b","error":null,"clusters":[{"name":"c1","id":"old","state":"deleted"},
+        {"name":"c1","id":"new","state":"failing","lag_ms":1500,"error":"access was denied"}]}
+        """);
+
+    Result result = shell.run("backup", "status");
+
+    assertThat(result.out()).contains("c1-old", "c1-new", "1.5 s");
+    assertThat(result.err()).contains("c1: access was denied");
+    assertThat(result.exitCode()).isEqualTo(1);
+  }
+
+  @Test
+  void oneOffBackupSendsAnAbsolutePath() {
+    shell.server.stub("POST /cluster/c1/backup", 200, POINT);
+
+    Result result = shell.run("backup", "now", "--cluster", "c1", "--to", "saved");
+
+    Path path = Path.of("saved").toAbsolutePath();
+    assertThat(shell.server.received().getFirst().body()).isEqualTo("{\"to\":\"" + path + "\"}");
+    assertThat(result.out()).contains(path + " on the server");
+  }
+
+  @Test
+  void restoreSendsOnlyTheGivenOptions() {
+    shell.server.stub("POST /restore", 201, POINT);
+
+    Result drill = shell.run("restore", "c1", "--at", "2026-01-31T12:00+02:00", "--drill");
+    shell.run("restore", "--topic", "t", "--as", "u", "--commits");
+    shell.run("restore", "--into", "c2", "--no-commits", "--replay-queues");
+
+    assertThat(drill.err())
+        .contains("restored cluster c1 as of 2026-01-31T10:00:00Z", "not backed up");
+    assertThat(shell.server.received())
+        .filteredOn(request -> request.request().startsWith("POST"))
+        .extracting(RecordedRequest::body)
+        .containsExactly(
+            "{\"cluster\":\"c1\",\"at\":\"2026-01-31T10:00:00Z\",\"drill\":true}",
+            "{\"topics\":[\"t\"],\"as\":\"u\",\"commits\":true}",
+            "{\"into\":\"c2\",\"commits\":false,\"queues\":\"replay\"}");
+  }
+
+  @Test
+  void restoreOfTopicsReportsWhatQueuesDo() {
+    shell.server.stub(
+        "POST /restore",
+        201,
+        """
+        {"cluster":"c1","time":"2026-01-31T10:00:00Z","topics":["t"],"scheduled_events":2,
+        "continued_queues":["a"],"replayed_queues":["b"],"missing_queues":["c"]}
+        """);
+
+    assertThat(shell.run("restore", "--topic", "t").err())
+        .contains(
+            "not due yet: a\n",
+            "including cancelled jobs: b\n",
+            "unfinished jobs): c\n",
+            "warning: 2 delayed jobs");
+  }
+
+  @Test
+  void mistypedLocationIsAUsageError() {
+    assertThat(shell.run("backup", "now", "--to", "s3:/name").exitCode()).isEqualTo(2);
+    assertThat(shell.run("restore", "s3://name").err()).contains("use --from");
+    assertThat(shell.server.requests()).isEmpty();
+  }
+}

@@ -1,0 +1,58 @@
+package io.ottla.client.admin;
+
+import io.ottla.client.wire.Fields;
+import java.time.Instant;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The backups in a bucket. Immutable.
+ *
+ * @param bucket the URL or directory
+ * @param clusters the backup of each cluster
+ * @param error why the bucket could not be read, in which case the list is incomplete; otherwise
+ *     null
+ * @param json the JSON returned by the server
+ */
+public record BackupListing(
+    String bucket, List<Entry> clusters, @Nullable String error, String json) {
+  /**
+   * The backup of one cluster.
+   *
+   * @param name the cluster name
+   * @param id the cluster id, which distinguishes backups with the same name
+   * @param state a state that {@code GET /backup} defines, such as {@code active} or {@code fenced}
+   * @param oldestRestorePoint the earliest time that can be restored; null if none is known
+   * @param newestRestorePoint the time of the latest restore point; null if none is known
+   * @param lagMs the age of the oldest change that no restore point has; null unless this
+   *     deployment writes the backup
+   * @param error the current problem; null if there is none
+   */
+  public record Entry(
+      String name,
+      String id,
+      String state,
+      @Nullable Instant oldestRestorePoint,
+      @Nullable Instant newestRestorePoint,
+      @Nullable Long lagMs,
+      @Nullable String error) {
+    static Entry of(Fields fields) {
+      return new Entry(
+          fields.text("name"),
+          fields.text("id"),
+          fields.text("state"),
+          fields.optionalInstant("oldest_restore_point"),
+          fields.optionalInstant("newest_restore_point"),
+          fields.optionalNumber("lag_ms"),
+          fields.optionalText("error"));
+    }
+  }
+
+  static BackupListing of(Fields fields) {
+    return new BackupListing(
+        fields.text("bucket"),
+        fields.objects("clusters", Entry::of),
+        fields.optionalText("error"),
+        fields.json());
+  }
+}

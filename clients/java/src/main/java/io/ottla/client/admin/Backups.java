@@ -1,0 +1,76 @@
+package io.ottla.client.admin;
+
+import io.ottla.client.wire.Fields;
+import io.ottla.client.wire.Request;
+import io.ottla.client.wire.Transport;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lists, creates, restores and deletes backups. Requires the operator role. Obtained from {@link
+ * OttlaAdmin#backups}. Thread-safe.
+ *
+ * <p>The server transfers the data, so a location is an {@code s3://} URL or an absolute path on
+ * the server. Calls that transfer or delete data block without a timeout, and the server continues
+ * if they are interrupted.
+ */
+public final class Backups {
+  private static final Duration NO_TIMEOUT = ChronoUnit.FOREVER.getDuration();
+
+  private final Transport transport;
+
+  Backups(Transport transport) {
+    this.transport = transport;
+  }
+
+  /**
+   * {@return the backups at a location}
+   *
+   * @param from the location; null for the server's bucket
+   */
+  public BackupListing status(@Nullable String from) {
+    return BackupListing.of(send(Request.get("backup").query("from", from), ClusterClient.TIMEOUT));
+  }
+
+  /**
+   * Waits until everything that a cluster has acknowledged is backed up.
+   *
+   * @param cluster the cluster name
+   * @param options the fields of {@code POST /cluster/NAME/backup}, such as {@code to}
+   * @return the restore point that has these changes
+   */
+  public RestorePoint backUp(String cluster, Settings options) {
+    return RestorePoint.of(
+        send(options.addTo(Request.post("cluster", cluster, "backup")), NO_TIMEOUT));
+  }
+
+  /**
+   * Restores a cluster or topics. Never replaces an existing cluster or topic.
+   *
+   * @param options the fields of {@code POST /restore}, such as {@code at} and {@code topics}
+   * @return a summary of what was restored
+   */
+  public RestoredBackup restore(Settings options) {
+    return RestoredBackup.of(send(options.addTo(Request.post("restore")), NO_TIMEOUT));
+  }
+
+  /** {@return the progress or outcome of the latest restore} */
+  public RestoreStatus restoreStatus() {
+    return RestoreStatus.of(send(Request.get("restore"), ClusterClient.TIMEOUT));
+  }
+
+  /**
+   * Permanently deletes the backup of a cluster that is not in this deployment.
+   *
+   * @param name the cluster name, or {@code NAME-ID} if several backups have that name
+   * @param force whether to proceed although the cluster may be running elsewhere
+   */
+  public void delete(String name, boolean force) {
+    send(Request.delete("backup", name).query("force", force), NO_TIMEOUT);
+  }
+
+  private Fields send(Request request, Duration timeout) {
+    return Fields.of(transport.send(request.timeout(timeout)).orThrow());
+  }
+}

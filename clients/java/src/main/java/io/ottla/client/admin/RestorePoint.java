@@ -1,0 +1,22 @@
+package io.ottla.client.admin;
+
+import io.ottla.client.wire.Fields;
+import java.time.Instant;
+
+/**
+ * A consistent state of a cluster in a backup. Immutable.
+ *
+ * @param cluster the cluster name
+ * @param number the sequence number within the backup
+ * @param time the restore point has everything that was acknowledged before this time
+ * @param json the JSON returned by the server
+ */
+public record RestorePoint(String cluster, long number, Instant time, String json) {
+  static RestorePoint of(Fields fields) {
+    return new RestorePoint(
+        fields.text("cluster"),
+        fields.number("restore_point"),
+        Instant.parse(fields.text("time")),
+        fields.json());
+  }
+}
