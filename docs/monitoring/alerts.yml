@@ -175,6 +175,42 @@ groups:
           summary: Broker {{ $labels.broker }} of cluster {{ $labels.cluster }} has not checkpointed Raft group {{ $labels.raft_group }} for {{ $value | humanizeDuration }}.
           description: Search the server log for "checkpoint", and check the disk. Until a checkpoint is written, the journal grows and a restart takes longer.
 
+      - alert: OttlaBackupLagHigh
+        expr: max by (job, cluster) (ottla_backup_lag_seconds) > 300
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: The backup of cluster {{ $labels.cluster }} is {{ $value | humanizeDuration }} behind.
+          description: Newer changes would be lost with the disks. Run "ottla backup status".
+
+      - alert: OttlaBackupFailing
+        expr: max by (job, cluster) (ottla_backup_failing) == 1
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: The backup of cluster {{ $labels.cluster }} is failing.
+          description: Run "ottla backup status" for the cause. The server keeps retrying.
+
+      - alert: OttlaBackupFenced
+        expr: max by (job, cluster) (ottla_backup_fenced) == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: The backup of cluster {{ $labels.cluster }} is fenced.
+          description: Another server has taken over the backup, or the bucket is the wrong one. Nothing is being backed up.
+
+      - alert: OttlaBackupDamaged
+        expr: max by (job, cluster) (ottla_backup_damaged_objects) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: The backup of cluster {{ $labels.cluster }} has {{ $value }} missing or corrupt objects.
+          description: The server log names them. Check the lifecycle rules of the bucket, and recover the objects from their versions.
+
       - alert: OttlaErasureOverdue
         expr: ottla_erasure_overdue_seconds > 0
         for: 5m
