@@ -181,7 +181,7 @@ abstract class OfflineBackupCommand implements Callable<Integer> {
     @Override
     ServiceResult<RestorePointSummary> run(
         ObjectStore store, Optional<String> name, Optional<Instant> at, RestoreProgress progress) {
-      try (Bucket target = Bucket.open(destination)) {
+      try (ObjectStore target = destination.open()) {
         return BackupCopier.copy(store, target, name, at, progress);
       }
     }

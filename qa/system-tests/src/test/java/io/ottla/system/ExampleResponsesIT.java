@@ -71,7 +71,6 @@ class ExampleResponsesIT {
    */
   private static final Set<String> HEADERS_ONLY_OPERATIONS =
       Set.of(
-          "backUpCluster",
           "getMetrics",
           "getOpenApi",
           "getDocs",

@@ -33,7 +33,9 @@ public final class MalformedRequestsScenario {
   /** Operations whose examples need a backup, multiple nodes or a token file. */
   private static final Set<String> SKIPPED_EXAMPLES =
       Set.of(
-          "restoreTopics",
+          "backUpCluster",
+          "listBackups",
+          "restoreBackup",
           "replaceNode",
           "drainNode",
           "cancelDrain",

@@ -251,7 +251,7 @@ public final class BackupRoutes {
   private static Optional<Instant> parseTime(Fields fields) throws InvalidJsonException {
     Optional<Instant> time = fields.text("at").flatMap(IsoTime::parse);
     if (fields.has("at") && time.isEmpty()) {
-      throw fields.invalid("at", "must be a time such as 2026-01-31T12:00:00Z");
+      throw fields.invalid("at", "must be an ISO 8601 time such as 2026-01-31T12:00:00Z");
     }
     return time;
   }
@@ -266,7 +266,7 @@ public final class BackupRoutes {
     try {
       url = BucketUrl.parse(text.get());
     } catch (IllegalArgumentException e) {
-      throw fields.invalid(name, "must be " + BucketUrl.SYNTAX);
+      throw fields.invalid(name, "must name " + BucketUrl.SYNTAX);
     }
     if (url instanceof BucketUrl.Directory && !Path.of(text.get()).isAbsolute()) {
       throw fields.invalid(name, "must be an absolute path on the server, or an s3:// URL");

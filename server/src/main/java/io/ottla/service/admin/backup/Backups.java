@@ -114,7 +114,7 @@ public final class Backups {
   }
 
   private static ServiceResult<CompletedBackup> copy(ClusterArchive source, BucketUrl to) {
-    try (Bucket target = Bucket.open(to)) {
+    try (ObjectStore target = to.open()) {
       return BackupCopier.copy(
               source.store(),
               target,

@@ -383,12 +383,11 @@ paths:
               x-codes: [backup_fenced, no_bucket]
         '422':
           description: |
-            - `invalid_feature_level`: backups need a higher feature level.
             - `damaged_backup`: an object is missing or corrupt; `detail` names it.
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [damaged_backup, invalid_feature_level]
+              x-codes: [damaged_backup]
         '429':
           description: |
             - `backup_running`: another backup is being written.
@@ -519,13 +518,12 @@ paths:
         '422':
           description: |
             - `damaged_backup`: an object is missing or corrupt; `detail` names it.
-            - `invalid_feature_level`: backups need a higher feature level.
             - `topic_compacted`: a topic is compacted, and queues consume a topic of its name.
             - `compression_unavailable`: the server cannot load the library for a codec that the backup uses.
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [compression_unavailable, damaged_backup, invalid_feature_level, not_enough_nodes, topic_compacted]
+              x-codes: [compression_unavailable, damaged_backup, not_enough_nodes, topic_compacted]
         '429':
           description: |
             - `backup_running`: a backup is being restored or deleted, or another server still writes this one.
@@ -4293,12 +4291,13 @@ components:
         - `overloaded`: not enough memory is currently available for the request.
         - `coordinator_changed`: the group coordinator changed during the request.
         - `not_committed`: the commit timed out. The request may still take effect.
+        - `bucket_unavailable`: the bucket cannot be reached, rejects the request, or lacks an object. `detail` gives the cause.
         - `revocation_incomplete`: at least half of the nodes have not stored the revocation of a token, and may still accept it.
       headers: {Retry-After: {$ref: '#/components/headers/Retry-After'}}
       content:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
-          x-codes: [coordinator_changed, no_leader, node_call_failed, not_committed, not_ready, overloaded, revocation_incomplete]
+          x-codes: [bucket_unavailable, coordinator_changed, no_leader, node_call_failed, not_committed, not_ready, overloaded, revocation_incomplete]
     DiskFull:
       description: '`disk_full`: free disk space is below the reserve'
       headers: {Retry-After: {$ref: '#/components/headers/Retry-After'}}
