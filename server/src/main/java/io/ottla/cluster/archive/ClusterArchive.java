@@ -89,8 +89,8 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
   public Manifest manifest(long number) throws IOException {
     String key = ObjectKeys.manifest(number);
     Manifest manifest = ArchiveJson.decode(key, get(key), Manifest.class);
-    if (manifest.number() != number) {
-      throw new DamagedArchiveException(key, "contains manifest " + manifest.number());
+    if (manifest.number() != number || manifest.parent() >= number) {
+      throw new DamagedArchiveException(key, "has an invalid number or parent");
     }
     return manifest;
   }

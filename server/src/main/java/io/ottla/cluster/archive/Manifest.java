@@ -38,9 +38,6 @@ public record Manifest(
   public Manifest {
     groups = List.copyOf(groups);
     wal = List.copyOf(wal);
-    if (parent >= number || lowWaterMark > number) {
-      throw new IllegalArgumentException("manifest " + number + " refers to a later one");
-    }
   }
 
   /** Why a manifest was written. */

@@ -122,7 +122,10 @@ final class BackupCoordinator {
                 ManifestWriter.open(host, settings.bucket(), term, takesOver),
                 Optional.empty());
       }
-      BackupSession current = session;
+      if (takesOver) {
+recollectAtMs = 0; // The other writer may have collected offloaded segments.
+}
+BackupSession current = session;
       Optional<Manifest> manifest = advance(current, isForced);
       consecutiveFailures = 0;
       report(
@@ -187,7 +190,7 @@ final class BackupCoordinator {
   private void startCollection(ClusterArchive archive, Manifest newest) {
     recollectAtMs = Long.MAX_VALUE;
     collection = new CompletableFuture<>();
-    Jobs.run(executor, collection, new GarbageCollection(archive, newest, () -> isClosed)::run);
+    PolledTasks.run(executor, collection, new GarbageCollection(archive, newest, () -> isClosed)::run);
   }
 
   /** After new damage, takes snapshots and then checks again. */
@@ -262,6 +265,6 @@ final class BackupCoordinator {
     participants.announce(
         status(),
         state == BackupStatus.State.FENCED ? List.of() : retained,
-        offloadable.stream().map(group -> group.snapshot().object()).toList());
+        offloadable.stream().map(GroupCut::snapshot).toList());
   }
 }

@@ -79,7 +79,7 @@ public final class BackupNames {
 
   private static boolean isTrueInTime(Callable<Boolean> task) {
     CompletableFuture<Boolean> result = new CompletableFuture<>();
-    Jobs.run(Thread::startVirtualThread, result, task);
+    PolledTasks.run(Thread::startVirtualThread, result, task);
     return result
         .orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
         .exceptionally(

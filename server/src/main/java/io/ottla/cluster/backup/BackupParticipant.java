@@ -1,5 +1,6 @@
 package io.ottla.cluster.backup;
 
+import io.ottla.cluster.archive.SnapshotRef;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.Manifest;
 import io.ottla.cluster.archive.ObjectRef;
@@ -53,11 +54,14 @@ final class BackupParticipant {
   private final Executor executor;
   private final Consumer<Demand> onDemand;
   private final SnapshotUploader snapshotUploader;
-  private final Jobs<UploadedWal> walJobs = new Jobs<>();
-  private final Jobs<UploadedSnapshot> snapshotJobs = new Jobs<>();
-  private final Jobs<Manifest> demands = new Jobs<>();
-  private final Set<Integer> wantedSnapshots = ConcurrentHashMap.newKeySet();
+  private final PolledTasks<UploadedWal> walUploads = new PolledTasks<>();
+  private final PolledTasks<UploadedSnapshot> snapshotUploads = new PolledTasks<>();
+  private final PolledTasks<Manifest> demands = new PolledTasks<>();
+  
   private final Histogram barrierDurations = Histogram.ofNanos();
+
+/** By group, when a snapshot was last requested, in epoch milliseconds. */
+private final Map<Integer, Long> wantedSnapshots = new ConcurrentHashMap<>();
 
   /** The latest position of each group that is known to be committed, so it is not read again. */
   private final Map<Integer, Position> verified = new ConcurrentHashMap<>();
@@ -102,7 +106,7 @@ final class BackupParticipant {
         reports.add(new LeaderReport(group, leader.term(), leader.commitIndex(), continuity));
       }
     }
-    return new LeaderReports(reports, List.copyOf(wantedSnapshots));
+    return new LeaderReports(reports, List.copyOf(wantedSnapshots.keySet()));
   }
 
   private Continuity compare(LeaderJournal leader, Position position) throws IOException {
@@ -164,33 +168,33 @@ final class BackupParticipant {
 
   Outcome<UploadedWal> uploadWal(UploadWal request) throws InterruptedException {
     Destination destination = request.destination();
-    return walJobs.poll(
-        request.job(),
+    return walUploads.poll(
+        request.task(),
         MAX_WAIT,
-        job ->
+        task ->
             start(
-                job,
+                task,
                 destination,
                 archive ->
                     new WalUpload(archive, destination.generation()).run(host, request.ranges())));
   }
 
   Outcome<UploadedSnapshot> uploadSnapshot(UploadSnapshot request) throws InterruptedException {
-    return snapshotJobs.poll(
-        request.job(),
+    return snapshotUploads.poll(
+        request.task(),
         Duration.ZERO,
-        job ->
+        task ->
             start(
-                job, request.destination(), archive -> snapshotUploader.upload(archive, request)));
+                task, request.destination(), archive -> snapshotUploader.upload(archive, request)));
   }
 
   private <T> void start(
-      CompletableFuture<T> job,
+      CompletableFuture<T> task,
       Destination destination,
       ParallelIo.IoFunction<ClusterArchive, T> upload) {
-    Jobs.run(
+    PolledTasks.run(
         executor,
-        job,
+        task,
         () -> {
           if (destination.url().isEmpty()) {
             return upload.apply(ClusterArchive.of(requireBucket(), host.identity()));
@@ -213,19 +217,19 @@ final class BackupParticipant {
 
   Outcome<Manifest> backUpNow(BackUpNow request) throws InterruptedException {
     return demands.poll(
-        request.job(),
+        request.task(),
         MAX_WAIT,
-        job -> {
+        task -> {
           if (bucket.isEmpty()) {
-            job.completeExceptionally(noBucket());
+            task.completeExceptionally(noBucket());
           } else {
-            onDemand.accept(new Demand(request.takesOver(), job));
+            onDemand.accept(new Demand(request.takesOver(), task));
           }
         });
   }
 
   void onAnnouncement(Announce content) {
-    wantedSnapshots.removeIf(group -> !snapshotOf(content, group).equals(committedSnapshot(group)));
+    wantedSnapshots.entrySet().removeIf(wanted -> snapshotOf(content, wanted.getKey()).filter(snapshot -> snapshot.timeMs() > wanted.getValue()).isPresent());
     announcement = Optional.of(new Announcement(content, host.clock().millis()));
   }
 
@@ -234,18 +238,18 @@ final class BackupParticipant {
   }
 
   Optional<ObjectRef> committedSnapshot(int group) {
-    return announcement.flatMap(latest -> snapshotOf(latest.content(), group));
+    return announcement.flatMap(latest -> snapshotOf(latest.content(), group)).map(SnapshotRef::object);
   }
 
-  private static Optional<ObjectRef> snapshotOf(Announce content, int group) {
+  private static Optional<SnapshotRef> snapshotOf(Announce content, int group) {
     return group < content.snapshots().size()
         ? Optional.of(content.snapshots().get(group))
         : Optional.empty();
   }
 
-  /** Asks for a snapshot, until the group's next one has been committed. */
+  /** Asks for a snapshot, until one that was taken after this call has been committed. */
   void requestSnapshot(int group) {
-    wantedSnapshots.add(group);
+    wantedSnapshots.put(group, host.clock().millis());
   }
 
   /** Returns the first entry of a group that the backup may need, or {@link Long#MAX_VALUE}. */

@@ -15,7 +15,7 @@ import java.util.UUID;
 
 /**
  * A request between the nodes of a cluster about its backup. All require feature level 2, and are
- * idempotent. A request with a {@code job} id starts that job once, and is repeated until the
+ * idempotent. A request with a {@code task} id starts that task once, and is repeated until the
  * response has its outcome. Immutable.
  *
  * @param <R> the type of the response
@@ -96,9 +96,9 @@ sealed interface BackupRequest<R extends Record> extends PeerQueries.NodeQuery<R
    */
   record Destination(Optional<String> url, long generation, long lowWaterMark) {}
 
-  /** The state of a job, which is still running if it has neither a result nor a failure. */
+  /** The state of a task, which is still running if it has neither a result nor a failure. */
   record Outcome<T>(Optional<T> result, Optional<Failure> failure) {
-    /** Returns the result, or empty while the job is running. */
+    /** Returns the result, or empty while the task is running. */
     Optional<T> orThrow() throws BackupException {
       if (failure.isPresent()) {
         throw failure.get().toException();
@@ -115,7 +115,7 @@ sealed interface BackupRequest<R extends Record> extends PeerQueries.NodeQuery<R
 
   /** Uploads committed entries of groups that the node leads. */
   @JsonTypeName("backup_upload_wal")
-  record UploadWal(UUID cluster, UUID job, Destination destination, List<EntryRange> ranges)
+  record UploadWal(UUID cluster, UUID task, Destination destination, List<EntryRange> ranges)
       implements BackupRequest<Outcome<UploadedWal>> {
     @Override
     public Outcome<UploadedWal> execute(BackupParticipant participant) throws InterruptedException {
@@ -139,7 +139,7 @@ sealed interface BackupRequest<R extends Record> extends PeerQueries.NodeQuery<R
   @JsonTypeName("backup_upload_snapshot")
   record UploadSnapshot(
       UUID cluster,
-      UUID job,
+      UUID task,
       Destination destination,
       int group,
       Optional<ObjectRef> base,
@@ -160,7 +160,7 @@ sealed interface BackupRequest<R extends Record> extends PeerQueries.NodeQuery<R
    */
   @JsonTypeName("backup_announce")
   record Announce(
-      UUID cluster, BackupStatus status, List<Long> retainedIndexes, List<ObjectRef> snapshots)
+      UUID cluster, BackupStatus status, List<Long> retainedIndexes, List<SnapshotRef> snapshots)
       implements BackupRequest<PeerQueries.EmptyResponse> {
     @Override
     public PeerQueries.EmptyResponse execute(BackupParticipant participant) {
@@ -171,7 +171,7 @@ sealed interface BackupRequest<R extends Record> extends PeerQueries.NodeQuery<R
 
   /** Asks the coordinator for a restore point whose cut begins after this request. */
   @JsonTypeName("backup_now")
-  record BackUpNow(UUID cluster, UUID job, boolean takesOver)
+  record BackUpNow(UUID cluster, UUID task, boolean takesOver)
       implements BackupRequest<Outcome<Manifest>> {
     @Override
     public Outcome<Manifest> execute(BackupParticipant participant) throws InterruptedException {

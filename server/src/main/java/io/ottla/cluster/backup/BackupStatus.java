@@ -8,8 +8,7 @@ import java.util.Optional;
  *
  * @param restorePoint the number of the cluster's newest manifest, or 0 if none is known
  * @param restorePointTimeMs its time in epoch milliseconds, or 0
- * @param lagMs an upper bound on the age of the oldest entry that no restore point contains, or 0
- *     if the latest round found none
+ * @param lagMs the time since a round last found everything to be backed up, or since the server started; 0 if the latest round did
  * @param damagedObjects the number of missing or corrupt objects that the latest check found
  * @param error why the latest round failed or, failing that, what the latest check found
  */

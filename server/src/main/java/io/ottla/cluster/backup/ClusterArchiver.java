@@ -1,5 +1,6 @@
 package io.ottla.cluster.backup;
 
+import java.util.concurrent.TimeoutException;
 import io.ottla.cluster.api.PeerQueries;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.Manifest;
@@ -41,6 +42,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.Phaser;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -53,19 +55,21 @@ import org.slf4j.LoggerFactory;
  */
 public final class ClusterArchiver implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterArchiver.class);
-  private static final Executor THREADS = task -> Thread.ofVirtual().name("backup-job").start(task);
+  
 
   /** The time between attempts while a caller is waiting. */
   private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
   private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
-  private static final Duration FENCED_INTERVAL = Duration.ofMinutes(1);
+  private static final Duration MAX_RETRY_INTERVAL = Duration.ofMinutes(1);
 
   /** How many failures of the cluster, as opposed to the bucket, a caller waits out. */
   private static final int MAX_ATTEMPTS = 100;
 
   /** How long a shutdown or a deletion waits for a last restore point. */
   private static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(5);
+
+private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
 
   /** A new, empty cluster may still become provisional, and is then not worth a backup. */
   private static final Duration EMPTY_CLUSTER_DELAY = Duration.ofSeconds(10);
@@ -86,7 +90,10 @@ public final class ClusterArchiver implements AutoCloseable {
   private final Map<Integer, CachedSnapshot> snapshots = new ConcurrentHashMap<>();
   private final AtomicBoolean isOneOffRunning = new AtomicBoolean();
 
-  private volatile @Nullable BackupCoordinator coordinator;
+  /** Has one party for each round, upload or collection in progress, and one until {@link #close}. */
+private final Phaser work = new Phaser(1);
+
+private volatile @Nullable BackupCoordinator coordinator;
   private volatile boolean isRunning;
 
   /** When the archiver was created, or last found that the cluster needs no backup yet. */
@@ -99,7 +106,7 @@ public final class ClusterArchiver implements AutoCloseable {
     this.host = host;
     this.settings = bucket.filter(_ -> !host.identity().isDrill());
     this.participant =
-        new BackupParticipant(host, settings.map(BucketSettings::bucket), THREADS, this::onDemand);
+        new BackupParticipant(host, settings.map(BucketSettings::bucket), this::execute, this::onDemand);
     this.participants = new Participants(host, participant);
     this.unusedAtMs = host.clock().millis();
   }
@@ -143,7 +150,12 @@ public final class ClusterArchiver implements AutoCloseable {
     wakeupSignal.signal();
   }
 
-  private void onDemand(BackupParticipant.Demand demand) {
+  private void execute(Runnable task) {
+work.register();
+Thread.ofVirtual().name("backup-task").start(() -> { try { task.run(); } finally { work.arriveAndDeregister(); } });
+}
+
+private void onDemand(BackupParticipant.Demand demand) {
     demands.add(demand);
     wakeUp();
     if (!isRunning) {
@@ -158,7 +170,7 @@ public final class ClusterArchiver implements AutoCloseable {
   private boolean runOnce(BucketSettings bucket) throws InterruptedException {
     long startNanos = System.nanoTime();
     demands.removeIf(demand -> demand.result().isDone());
-    Duration interval = runRound(bucket, List.copyOf(demands));
+    Duration interval; work.register(); try { interval = isRunning ? runRound(bucket, List.copyOf(demands)) : Duration.ZERO; } finally { work.arriveAndDeregister(); }
     wakeupSignal.await(interval.minusNanos(System.nanoTime() - startNanos));
     return isRunning;
   }
@@ -189,8 +201,8 @@ public final class ClusterArchiver implements AutoCloseable {
       fail(waiting, e);
       return switch (Failure.of(e).cause()) {
         case CLUSTER -> soon;
-        case BUCKET -> Collections.min(List.of(interval, FENCED_INTERVAL));
-        case FENCED -> FENCED_INTERVAL;
+        case BUCKET -> Collections.min(List.of(interval, MAX_RETRY_INTERVAL));
+        case FENCED -> MAX_RETRY_INTERVAL;
       };
     } catch (RuntimeException e) {
       fail(waiting, e);
@@ -214,7 +226,7 @@ public final class ClusterArchiver implements AutoCloseable {
         && isSupported()
         && host.view().identity().isPresent()
         && (isDemanded || !isUnused())) {
-      coordinator = new BackupCoordinator(participants, bucket, term.get(), THREADS, status());
+      coordinator = new BackupCoordinator(participants, bucket, term.get(), this::execute, status());
     }
     return coordinator;
   }
@@ -305,7 +317,7 @@ public final class ClusterArchiver implements AutoCloseable {
     return retry(() -> demandRestorePoint(takesOver));
   }
 
-  private Manifest demandRestorePoint(boolean takesOver) throws IOException {
+  private Optional<Manifest> demandRestorePoint(boolean takesOver) throws IOException {
     int node =
         host.localLeader(0).isPresent()
             ? Participants.LOCAL
@@ -315,7 +327,7 @@ public final class ClusterArchiver implements AutoCloseable {
     while (manifest.isEmpty() && isRunning) {
       manifest = participants.call(node, request).orThrow();
     }
-    return manifest.orElseThrow(() -> BackupException.retriable("the cluster is stopping"));
+    return manifest;
   }
 
   /**
@@ -333,33 +345,15 @@ public final class ClusterArchiver implements AutoCloseable {
       return ServiceResult.rejected(
           ErrorCode.BACKUP_RUNNING, "a backup of this cluster is already running");
     }
-    try (Bucket store = Bucket.open(BucketUrl.parse(url))) {
-      return retry(() -> writeOneOff(store, url));
+    try (Bucket store = Bucket.open(BucketUrl.parse(url)); var backup = new OneOffBackup(participants, store, url)) { return retry(backup::advance);
     } finally {
       isOneOffRunning.set(false);
     }
   }
 
-  private Manifest writeOneOff(Bucket store, String url) throws IOException, InterruptedException {
-    var session =
-        new BackupSession(participants, ManifestWriter.openOneOff(host, store), Optional.of(url));
-    try {
-      while (isRunning) {
-        session.prepare(Duration.ZERO);
-        participants.announce(status(), session.retainedIndexes(), List.of());
-        if (session.isReady()) {
-          return session.commit(OptionalLong.empty());
-        }
-        Thread.sleep(POLL_INTERVAL);
-      }
-      throw BackupException.retriable("the cluster is stopping");
-    } finally {
-      participants.announce(status(), List.of(), List.of());
-    }
-  }
-
   private interface Attempt {
-    Manifest run() throws IOException, InterruptedException;
+    /** Returns the restore point, or empty if it is still in progress. */
+Optional<Manifest> run() throws IOException;
   }
 
   private ServiceResult<Manifest> retry(Attempt attempt) {
@@ -367,14 +361,13 @@ public final class ClusterArchiver implements AutoCloseable {
       return ServiceResult.rejected(ErrorCode.INVALID_REQUEST, LEVEL_MESSAGE);
     }
     try {
-      for (int attempts = 1; ; attempts++) {
+      int failures = 0; while (isRunning) {
         try {
-          return ServiceResult.ok(attempt.run());
+          Optional<Manifest> manifest = attempt.run(); if (manifest.isPresent()) { return ServiceResult.ok(manifest.get()); }
         } catch (IOException e) {
-          Failure failure = Failure.of(e);
+          Failure failure = Failure.of(e); failures++;
           if (failure.cause() != BackupException.Cause.CLUSTER
-              || attempts == MAX_ATTEMPTS
-              || !isRunning) {
+              || failures == MAX_ATTEMPTS) {
             return ServiceResult.rejected(failure.toError());
           }
         }
@@ -382,8 +375,7 @@ public final class ClusterArchiver implements AutoCloseable {
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return ServiceResult.rejected(ErrorCode.NOT_READY, "the server is stopping");
-    }
+      } return ServiceResult.rejected(ErrorCode.NOT_READY, "the cluster is stopping");
   }
 
   /** Tries for a few seconds to write a last restore point, unless the backup is known to fail. */
@@ -392,7 +384,7 @@ public final class ClusterArchiver implements AutoCloseable {
     boolean isHealthy = state == BackupStatus.State.ACTIVE || state == BackupStatus.State.STARTING;
     if (isRunning && isHealthy && !isUnused() && host.metadataLeaderNode().isPresent()) {
       boolean isWritten =
-          CompletableFuture.supplyAsync(() -> backUpNow(false).toOptional().isPresent(), THREADS)
+          CompletableFuture.supplyAsync(() -> backUpNow(false).toOptional().isPresent(), Thread::startVirtualThread)
               .completeOnTimeout(false, FLUSH_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
               .exceptionally(_ -> false)
               .join();
@@ -439,12 +431,15 @@ public final class ClusterArchiver implements AutoCloseable {
     return participant.retainedIndex(group);
   }
 
-  /** Prevents further rounds. Does not wait for the bucket. */
+  /** Prevents further rounds, and waits briefly for the requests in progress. */
   @Override
   public void close() {
     isRunning = false;
     Optional.ofNullable(coordinator).ifPresent(BackupCoordinator::close);
     fail(demands, BackupException.retriable("the cluster is stopping"));
     wakeUp();
+try { work.awaitAdvanceInterruptibly(work.arriveAndDeregister(), CLOSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+} catch (TimeoutException e) { LOG.debug("closed with a request to the bucket in progress: cluster={}", host.identity().name(), e);
+} catch (InterruptedException e) { Thread.currentThread().interrupt(); }
   }
 }

@@ -67,7 +67,11 @@ final class GarbageCollection {
     } catch (DamagedArchiveException e) {
       damaged.add(e.key());
     }
-    boolean mayDelete = damaged.isEmpty();
+    if (archive.newest().orElse(newest).lowWaterMark() > newest.lowWaterMark()) {
+// Some of the manifests may have been collected, and their keys reused by fenced writers.
+throw BackupException.retriable("a later garbage collection has begun");
+}
+boolean mayDelete = damaged.isEmpty();
     archive.forEachPage(
         page -> {
           requireNotCancelled();

@@ -1,5 +1,8 @@
 package io.ottla.cluster.backup;
 
+import io.ottla.cluster.archive.SnapshotRef;
+import io.ottla.storage.bucket.NoSuchObjectException;
+import java.io.InputStream;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.ObjectRef;
 import io.ottla.cluster.backup.BackupRequest.Announce;
@@ -82,7 +85,7 @@ record Participants(BackupHost host, BackupParticipant local) {
   }
 
   /** Informs all nodes that respond. */
-  void announce(BackupStatus status, List<Long> retainedIndexes, List<ObjectRef> snapshots) {
+  void announce(BackupStatus status, List<Long> retainedIndexes, List<SnapshotRef> snapshots) {
     var announcement = new Announce(cluster(), status, retainedIndexes, snapshots);
     local.onAnnouncement(announcement);
     host.peers().queryAll(announcement);
@@ -91,11 +94,17 @@ record Participants(BackupHost host, BackupParticipant local) {
   /** Fails unless an object that a node has uploaded is in the store that this node uses. */
   static void requireVisible(ClusterArchive archive, int node, ObjectRef object)
       throws IOException {
-    if (node != LOCAL && !archive.contains(object)) {
+    if (node != LOCAL && !exists(archive, object)) {
       throw new BackupException(
           BackupException.Cause.BUCKET,
           "what node %s uploads does not appear in %s: all nodes need the same bucket, and a directory must be a shared mount"
               .formatted(node, archive.store().location()));
     }
   }
+
+/** Reads at most one byte, which costs less than a listing. */
+private static boolean exists(ClusterArchive archive, ObjectRef object) throws IOException {
+if (object.sizeBytes() == 0) { return archive.contains(object); }
+try (InputStream in = archive.open(object.key(), 0, 1)) { return in.read() >= 0; } catch (NoSuchObjectException e) { return false; }
+}
 }

@@ -1,5 +1,6 @@
 package io.ottla.state.partition;
 
+import java.util.Objects;
 import io.ottla.replication.api.Checkpoint;
 import io.ottla.replication.api.ReplicatedState.PinnedFile;
 import io.ottla.storage.log.LogCheckpoint;
@@ -34,7 +35,7 @@ public record CheckpointedLog(PartitionMetadata metadata, Path directory, LogChe
                   () ->
                       new IOException(
                           "the checkpoint has no directory for " + partition.metadata()));
-      logs.add(new CheckpointedLog(partition.metadata(), unclaimed.remove(name), partition.log()));
+      logs.add(new CheckpointedLog(partition.metadata(), Objects.requireNonNull(unclaimed.remove(name)), partition.log()));
     }
     return logs;
   }

@@ -74,7 +74,7 @@ record MessageShape(int textChars, int bufferBytes, List<Long> counts) {
       return buildCollection(type, depth);
     }
     if (raw.isRecord()) {
-      return buildRecord(raw, depth, index);
+      return buildRecord(type, depth, index);
     }
     if (raw.isEnum()) {
       return raw.getEnumConstants()[index % raw.getEnumConstants().length];
@@ -114,13 +114,12 @@ record MessageShape(int textChars, int bufferBytes, List<Long> counts) {
     return type.hasRawClass(Set.class) ? new HashSet<>(elements) : elements;
   }
 
-  private Object buildRecord(Class<?> type, int depth, int index)
-      throws ReflectiveOperationException {
+  private Object buildRecord(JavaType generic, int depth, int index) throws ReflectiveOperationException { Class<?> type = generic.getRawClass();
     RecordComponent[] components = type.getRecordComponents();
     Object[] arguments = new Object[components.length];
     for (int i = 0; i < components.length; i++) {
       arguments[i] =
-          build(JsonSamples.TYPES.constructType(components[i].getGenericType()), depth, index);
+          build(JsonSamples.typeOf(components[i], generic), depth, index);
     }
     var constructor =
         type.getDeclaredConstructor(

@@ -117,7 +117,7 @@ public final class JsonSamples {
       return raw.getEnumConstants()[0];
     }
     if (raw.isRecord()) {
-      return sampleRecord(raw);
+      return sampleRecord(type);
     }
     if (raw.isSealed()) {
       return sample(raw.getPermittedSubclasses()[0]);
@@ -138,13 +138,16 @@ public final class JsonSamples {
     return raw == Set.class ? Set.of(element) : List.of(element);
   }
 
-  private static Object sampleRecord(Class<?> type) throws ReflectiveOperationException {
+  /** Returns the type of a component, with the type arguments of its record filled in. */
+public static JavaType typeOf(RecordComponent component, JavaType record) { return TYPES.resolveMemberType(component.getGenericType(), record.getBindings()); }
+
+private static Object sampleRecord(JavaType generic) throws ReflectiveOperationException { Class<?> type = generic.getRawClass();
     RecordComponent[] components = type.getRecordComponents();
     Class<?>[] parameters = new Class<?>[components.length];
     Object[] arguments = new Object[components.length];
     for (int i = 0; i < components.length; i++) {
       parameters[i] = components[i].getType();
-      arguments[i] = sample(components[i].getGenericType());
+      arguments[i] = sample(typeOf(components[i], generic));
     }
     Constructor<?> constructor = type.getDeclaredConstructor(parameters);
     constructor.setAccessible(true);

@@ -18,28 +18,27 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 
 /** Work that outlasts the request that starts it, by the id that the caller chose. Thread-safe. */
-final class Jobs<T> {
-  /** Outcomes are kept in case a response is lost. A job that was forgotten is only run again. */
-  private static final int MAX_JOBS = 128;
+final class PolledTasks<T> {
+  /** Outcomes are kept in case a response is lost. A task that was forgotten is only run again. */
+  private static final int MAX_TASKS = 128;
 
   /** In the order of their starts. Guarded by {@code this}. */
-  private final Map<UUID, CompletableFuture<T>> jobs = new LinkedHashMap<>();
+  private final Map<UUID, CompletableFuture<T>> tasks = new LinkedHashMap<>();
 
   /**
-   * Starts a job unless it is known, and waits for its outcome for at most {@code maxWait}.
+   * Starts a task unless it is known, and waits for its outcome for at most {@code maxWait}.
    *
    * @param start arranges for the future to be completed
    */
   Outcome<T> poll(UUID id, Duration maxWait, Consumer<CompletableFuture<T>> start)
       throws InterruptedException {
     CompletableFuture<T> created = new CompletableFuture<>();
-    CompletableFuture<T> job = register(id, created);
-    if (job.equals(created)) {
-      start.accept(job);
-    }
+    Optional<CompletableFuture<T>> known = putIfAbsent(id, created);
+if (known.isEmpty()) { start.accept(created); }
+CompletableFuture<T> task = known.orElse(created);
     try {
       return new Outcome<>(
-          Optional.of(job.get(maxWait.toNanos(), TimeUnit.NANOSECONDS)), Optional.empty());
+          Optional.of(task.get(maxWait.toNanos(), TimeUnit.NANOSECONDS)), Optional.empty());
     } catch (TimeoutException e) {
       return new Outcome<>(Optional.empty(), Optional.empty());
     } catch (ExecutionException e) {
@@ -48,14 +47,14 @@ final class Jobs<T> {
     }
   }
 
-  private synchronized CompletableFuture<T> register(UUID id, CompletableFuture<T> created) {
-    Iterator<CompletableFuture<T>> oldestFirst = jobs.values().iterator();
-    while (jobs.size() > MAX_JOBS && oldestFirst.hasNext()) {
+  private synchronized Optional<CompletableFuture<T>> putIfAbsent(UUID id, CompletableFuture<T> created) {
+    Iterator<CompletableFuture<T>> oldestFirst = tasks.values().iterator();
+    while (tasks.size() > MAX_TASKS && oldestFirst.hasNext()) {
       if (oldestFirst.next().isDone()) {
         oldestFirst.remove();
       }
     }
-    return jobs.computeIfAbsent(id, _ -> created);
+    return Optional.ofNullable(tasks.putIfAbsent(id, created));
   }
 
   /** Runs a task on an executor, and completes a future with its result or failure. */
