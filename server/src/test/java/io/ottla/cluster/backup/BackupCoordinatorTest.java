@@ -1,0 +1,418 @@
+package io.ottla.cluster.backup;
+
+import io.ottla.cluster.archive.GroupCut;
+import io.ottla.cluster.archive.ClusterArchive;
+import io.ottla.cluster.archive.Manifest;
+import io.ottla.cluster.archive.ObjectKeys;
+import io.ottla.cluster.archive.ObjectRef;
+import io.ottla.cluster.archive.RestorePoint;
+import io.ottla.cluster.backup.BackupRequest.Hold;
+import io.ottla.cluster.backup.BackupRequest.UploadSnapshot;
+import io.ottla.storage.bucket.BucketException;
+import io.ottla.storage.bucket.Content;
+import io.ottla.storage.bucket.FaultyStore;
+import io.ottla.storage.bucket.MemoryStore;
+import io.ottla.storage.bucket.ObjectInfo;
+import io.ottla.storage.bucket.Operation;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static io.ottla.cluster.backup.SimulatedCluster.DAY;
+import io.ottla.cluster.backup.BackupStatus.State;
+import io.ottla.storage.bucket.FaultyStore.Fault;
+import io.ottla.storage.bucket.FaultyStore.Request;
+
+/** Runs the coordinator of a {@link SimulatedCluster} of three nodes against a faulty store. */
+class BackupCoordinatorTest {
+  private final MemoryStore objects = new MemoryStore();
+  private final FaultyStore store = new FaultyStore(objects);
+  private final SimulatedCluster cluster = new SimulatedCluster(new AtomicLong(1L << 40), store, store, store);
+  private final ClusterArchive archive = ClusterArchive.of(objects, cluster.identity());
+
+  @BeforeEach
+  void writeTwoRestorePoints() throws IOException {
+    cluster.writeAndBackUp();
+    cluster.writeAndBackUp();
+  }
+
+  private void assertBackedUp(SimulatedCluster source) throws IOException {
+    assertThat(SimulatedCluster.restore(archive, archive.newest().orElseThrow())).isEqualTo(source.history);
+  }
+
+  /** Runs enough rounds to notice a conflict, and checks that later ones change nothing. */
+  private void assertFenced(SimulatedCluster fenced) throws IOException {
+    long newest = archive.newestNumber();
+    fenced.writeToAll();
+    fenced.tryRound();
+    fenced.tryRound();
+    List<ObjectInfo> before = objects.list("");
+
+    assertThatThrownBy(fenced::round).hasMessageContaining("--take-over");
+
+    assertThat(fenced.coordinator().status().state()).isEqualTo(State.FENCED);
+    assertThat(fenced.participant(1).committedSnapshot(1)).isEmpty();
+    assertThat(fenced.participant(1).retainedIndex(1)).isEqualTo(Long.MAX_VALUE);
+    assertThat(archive.newestNumber()).isEqualTo(newest);
+    assertThat(objects.list("")).isEqualTo(before);
+  }
+
+  private static boolean isManifestCreation(Request request) {
+    return request.operation() == Operation.CREATE && request.key().contains("/manifest/");
+  }
+
+  private static void runForDays(SimulatedCluster running, int days) throws IOException {
+    for (int day = 0; day < days; day++) {
+      running.advance(DAY);
+      running.writeAndBackUp();
+      running.writeAndBackUp();
+    }
+  }
+
+  @Test
+  void idleClusterMakesNoRequest() throws IOException {
+    int requests = store.requests().size();
+
+    for (int round = 0; round < 120; round++) {
+      assertThat(cluster.round()).isEmpty();
+    }
+
+    assertThat(store.requests()).hasSize(requests);
+    assertThat(cluster.coordinator().status().lagMs()).isZero();
+    assertBackedUp(cluster);
+  }
+
+  @Test
+void requestForASnapshotOutlastsAnOutageAndIsServedOnce() throws IOException {
+cluster.participant(3).requestSnapshot(1);
+store.inject(Fault.UNAVAILABLE);
+cluster.tryRound();
+store.heal();
+
+GroupCut served = cluster.writeAndBackUp().groups().get(1);
+
+assertThat(served.snapshot().index()).isEqualTo(served.index());
+assertThat(cluster.writeAndBackUp().groups().get(1).snapshot()).isEqualTo(served.snapshot());
+}
+
+@Test
+  void longWalIsSplitIntoObjects() throws IOException {
+    cluster.journals.get(3).payloadBytes = 2 << 20;
+    IntStream.range(0, 9).forEach(_ -> cluster.write(3));
+
+    Manifest manifest = cluster.writeAndBackUp();
+
+    assertThat(manifest.wal()).hasSize(7);
+    assertBackedUp(cluster);
+  }
+
+  @Test
+  void commitBetweenHoldAndReleaseInvalidatesTheCut() throws IOException {
+    cluster.onRequest = request -> {
+      if (request instanceof Hold) {
+        cluster.writeToAll();
+      }
+    };
+
+    assertThatThrownBy(cluster::writeAndBackUp).hasMessageContaining("no consistent cut");
+
+    assertThat(archive.newestNumber()).isEqualTo(2);
+  }
+
+  @Test
+  void deposedLeaderNeitherCompletesACutNorFencesTheCluster() throws IOException {
+    SimulatedCluster.Journal deposed = cluster.journals.get(1);
+    deposed.isDeposed = true;
+    cluster.write(2);
+    assertThatThrownBy(cluster::round).hasMessageContaining("no consistent cut");
+
+    deposed.removeLast();
+
+    assertThatThrownBy(cluster::round).hasMessageContaining("data group 1 has no");
+    assertThat(cluster.view().backupWriters().ids()).isNotEmpty();
+    assertThat(archive.newestNumber()).isEqualTo(2);
+  }
+
+  @Test
+  void groupWithoutLeaderSuspendsRestorePoints() throws IOException {
+    cluster.journals.get(2).hasLeader = false;
+    cluster.write(1);
+    for (int round = 0; round < 10; round++) {
+      assertThat(cluster.tryRound()).isEmpty();
+    }
+    assertThat(cluster.coordinator().status().error()).contains("data group 2 has no reachable leader");
+    assertThat(cluster.coordinator().status().lagMs()).isEqualTo(50_000);
+
+    cluster.journals.get(2).hasLeader = true;
+    cluster.round();
+
+    assertBackedUp(cluster);
+  }
+
+  @Test
+  void outageLongerThanTheJournalEndsWithASnapshotOfThatGroup() throws IOException {
+    Manifest before = archive.manifest(2);
+    store.inject(Fault.UNAVAILABLE);
+    assertThatThrownBy(cluster::writeAndBackUp).isInstanceOf(BucketException.class);
+    assertThat(cluster.coordinator().status().state()).isEqualTo(State.FAILING);
+    assertThat(cluster.participant(3).committedSnapshot(1)).isEmpty();
+    assertThat(cluster.participant(3).retainedIndex(1)).isEqualTo(before.groups().get(1).index());
+
+    cluster.journals.get(1).purge();
+    store.heal();
+    Manifest after = cluster.writeAndBackUp();
+
+    assertThat(after.groups().get(1).snapshot()).isNotEqualTo(before.groups().get(1).snapshot());
+    assertThat(after.groups().get(2).snapshot()).isEqualTo(before.groups().get(2).snapshot());
+    assertBackedUp(cluster);
+  }
+
+  @Test
+  void failingSnapshotIsReportedAndDoesNotStopTheWal() throws IOException {
+    store.inject(Fault.UNAVAILABLE, request -> request.key().contains("/snapshot/"));
+    cluster.participant(3).requestSnapshot(1);
+
+    cluster.writeAndBackUp();
+
+    assertThat(cluster.coordinator().status().error().orElseThrow()).contains("snapshot of group 1");
+    assertBackedUp(cluster);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"LOST_RESPONSE", "DELAYED"})
+  void manifestWithUnknownOutcomeDoesNotFenceItsOwnCluster(Fault fault) throws IOException {
+    for (boolean failsOver : List.of(false, true)) {
+      store.injectOnce(fault, BackupCoordinatorTest::isManifestCreation);
+      assertThatThrownBy(cluster::writeAndBackUp).isInstanceOf(BucketException.class);
+      if (failsOver) {
+        cluster.failOver();
+        store.injectOnce(Fault.UNAVAILABLE, request -> request.key().contains("/wal/"));
+        cluster.writeToAll();
+        cluster.tryRound();
+      }
+
+      store.deliverDelayed();
+      cluster.tryRound();
+      cluster.writeAndBackUp();
+
+      assertBackedUp(cluster);
+    }
+  }
+
+  @Test
+  void deposedCoordinatorWritesNoManifestEvenAfterItsSuccessorsHaveExpired() throws IOException {
+    BackupCoordinator deposed = cluster.failOver();
+    runForDays(cluster, 6);
+    String prefix = archive.directory() + "/manifest/";
+    List<ObjectInfo> manifests = objects.list(prefix);
+
+    for (int round = 0; round < 3; round++) {
+      assertThatThrownBy(() -> deposed.runRound(true, false)).isInstanceOf(BackupException.class);
+    }
+
+    assertThat(objects.list(prefix)).isEqualTo(manifests);
+    assertThat(archive.intactManifest(3)).as("the successor's first manifest").isPresent();
+    assertThat(archive.intactManifest(4)).isEmpty();
+  }
+
+  @Test
+  void restoreFencesTheOldServerUntilAnOperatorTakesOver() throws IOException {
+    Manifest newest = archive.manifest(2);
+    archive.commitFirst(newest.takeOver(newest, UUID.randomUUID(), 0, newest.counters()));
+    assertFenced(cluster);
+
+    cluster.coordinator().runRound(true, true);
+    cluster.failOver();
+    cluster.writeAndBackUp();
+
+    assertBackedUp(cluster);
+  }
+
+  @Test
+  void cloneWithOtherEntriesAtTheSameIndexesStaysFencedAfterAPurge() throws IOException {
+    SimulatedCluster clone = cluster.copy(store);
+    cluster.writeAndBackUp();
+    assertFenced(clone);
+
+    clone.writeToAll();
+    clone.journals.forEach(SimulatedCluster.Journal::purge);
+    clone.failOver();
+
+    assertFenced(clone);
+    cluster.writeAndBackUp();
+    assertBackedUp(cluster);
+  }
+
+  @Test
+  void cloneOfAnIdleClusterFencesTheOriginal() throws IOException {
+    SimulatedCluster clone = cluster.copy(store);
+
+    clone.writeAndBackUp();
+
+    assertFenced(cluster);
+    assertBackedUp(clone);
+  }
+
+  @Test
+  void nothingIsWrittenToTheWrongBucket() throws IOException {
+    MemoryStore wrong = new MemoryStore();
+
+    assertFenced(cluster.copy(wrong));
+
+    assertThat(wrong.list("")).isEmpty();
+  }
+
+  @Test
+  void nothingIsWrittenToADirectoryThatWasUnmounted() throws IOException {
+    archive.deleteAll();
+
+    assertFenced(cluster);
+
+    assertThat(objects.list("")).isEmpty();
+  }
+
+  @Test
+  void nodesWithDifferentBucketsGetNoRestorePoint() {
+    var divided = new SimulatedCluster(cluster.nowMs, new MemoryStore(), new MemoryStore());
+
+    assertThatThrownBy(divided::round).hasMessageContaining("all nodes need the same bucket");
+  }
+
+  @Test
+  void splitDuringACutPostponesItUntilTheChildrenHaveSnapshots() throws IOException {
+    AtomicBoolean hasSplit = new AtomicBoolean();
+    cluster.onRequest = request -> {
+      if (request instanceof Hold && !hasSplit.getAndSet(true)) {
+        cluster.split();
+      }
+    };
+    assertThatThrownBy(cluster::writeAndBackUp).hasMessageContaining("being split");
+    Map<Integer, ObjectRef> bases = new ConcurrentHashMap<>();
+    cluster.onRequest = request -> {
+      if (request instanceof UploadSnapshot upload) {
+        bases.put(upload.group(), upload.base().orElseThrow());
+      }
+    };
+
+    Manifest manifest = cluster.writeAndBackUp();
+
+    assertThat(manifest.groups()).hasSize(7);
+    assertThat(bases).containsEntry(5, manifest.groups().get(2).snapshot().object());
+    assertBackedUp(cluster);
+  }
+
+  @Test
+  void collectionDeletesOrphansAndExpiredObjectsButNoForeignOnes() throws IOException {
+    ObjectRef orphan = archive.upload(ObjectKeys.newWal(2), Content.of(new byte[1]));
+    ObjectRef foreign = archive.upload("wal/notes.txt", Content.of(new byte[1]));
+    List<ObjectRef> expiring = RestorePoint.load(archive, archive.manifest(2)).objects();
+    runForDays(cluster, 3);
+    assertThat(SimulatedCluster.restore(archive, archive.manifest(2))).hasSize(8);
+
+    runForDays(cluster, 2);
+
+    for (ObjectRef object : expiring) {
+      assertThat(archive.contains(object)).as(object.key()).isFalse();
+    }
+    assertThat(archive.contains(orphan)).isFalse();
+    assertThat(archive.contains(foreign)).isTrue();
+    assertBackedUp(cluster);
+  }
+
+  @Test
+  void unreadableManifestPreventsDeletionsUntilItExpires() throws IOException {
+    runForDays(cluster, 4);
+    objects.overwrite(archive.directory() + "/" + ObjectKeys.manifest(archive.newestNumber() - 1), new byte[3]);
+    List<ObjectInfo> before = objects.list("");
+
+    runForDays(cluster, 1);
+    assertThat(objects.list("")).containsAll(before);
+    assertThat(cluster.coordinator().status().damagedObjects()).isOne();
+
+    runForDays(cluster, 4);
+    assertThat(cluster.coordinator().status().damagedObjects()).isZero();
+    assertThat(objects.list("").containsAll(before)).isFalse();
+  }
+
+  @Test
+  void lostWalObjectIsNoticedAndReplacedBySnapshots() throws IOException {
+    cluster.advance(DAY.dividedBy(2));
+    cluster.participant(1).requestSnapshot(1);
+    cluster.round();
+    cluster.write(1);
+    String lost = cluster.round().orElseThrow().wal().getFirst().object().key();
+    archive.delete(lost);
+    cluster.advance(DAY.dividedBy(2));
+
+    cluster.round();
+    cluster.round();
+    assertThat(cluster.coordinator().status().error().orElseThrow()).contains(lost);
+    cluster.round();
+
+    assertThat(cluster.coordinator().status().damagedObjects()).isZero();
+    assertBackedUp(cluster);
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3, 4})
+  void everyRetainedRestorePointIsAPrefixOfTheHistoryDespiteRandomFaults(long seed) throws IOException {
+    Random random = new Random(seed);
+    cluster.onRequest = _ -> {
+      if (random.nextInt(12) == 0) {
+        cluster.writeToAll();
+      }
+    };
+    for (int step = 1; step <= 80; step++) {
+      injectRandomFault(random);
+      cluster.write(random.nextInt(4));
+      int acknowledged = cluster.history.size();
+      Optional<Manifest> manifest = cluster.tryRound();
+      if (manifest.isPresent()) {
+        assertThat(SimulatedCluster.restore(archive, manifest.get())).hasSizeGreaterThanOrEqualTo(acknowledged);
+      }
+      if (step % 20 == 0) {
+        assertRetainedPointsArePrefixes();
+      }
+    }
+
+    cluster.onRequest = _ -> {};
+    store.heal();
+    IntStream.range(0, 4).forEach(_ -> cluster.tryRound());
+    assertBackedUp(cluster);
+  }
+
+  private void injectRandomFault(Random random) throws IOException {
+    Fault fault = List.of(Fault.UNAVAILABLE, Fault.LOST_RESPONSE, Fault.DELAYED, Fault.SHORT_BODY).get(random.nextInt(4));
+    switch (random.nextInt(10)) {
+      case 0 -> store.injectOnce(fault, _ -> random.nextInt(5) == 0);
+      case 1 -> store.injectOnce(fault, BackupCoordinatorTest::isManifestCreation);
+      case 2 -> store.deliverDelayed();
+      case 3 -> cluster.failOver();
+      case 4 -> cluster.journals.get(random.nextInt(4)).purge();
+      case 5 -> cluster.participant(2).requestSnapshot(random.nextInt(4));
+      default -> cluster.advance(Duration.ofHours(random.nextInt(24)));
+    }
+  }
+
+  private void assertRetainedPointsArePrefixes() throws IOException {
+    Manifest newest = archive.newest().orElseThrow();
+    for (long number = newest.lowWaterMark(); number <= newest.number(); number++) {
+      List<Long> restored = SimulatedCluster.restore(archive, archive.manifest(number));
+      assertThat(restored).isEqualTo(cluster.history.subList(0, restored.size()));
+    }
+  }
+}

@@ -1,0 +1,312 @@
+package io.ottla.cluster.backup;
+
+import io.ottla.cluster.api.PeerQueries;
+import io.ottla.cluster.archive.ClusterArchive;
+import io.ottla.cluster.archive.GroupCut;
+import io.ottla.cluster.archive.Manifest;
+import io.ottla.cluster.archive.RestorePoint;
+import io.ottla.cluster.directory.identity.FeatureLevel;
+import io.ottla.cluster.runtime.TestTime;
+import io.ottla.platform.concurrent.ParallelIo;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.time.GuardedClock;
+import io.ottla.replication.api.Checkpoint;
+import io.ottla.replication.api.Entry;
+import io.ottla.replication.api.LeaderJournal.PinnedCheckpoint;
+import io.ottla.replication.api.LeaderJournal;
+import io.ottla.replication.api.MissingEntryException;
+import io.ottla.replication.api.WriteBarrier;
+import io.ottla.replication.rpc.RpcDispatcher;
+import io.ottla.state.metadata.BackupWriters;
+import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.state.metadata.ClusterView;
+import io.ottla.state.metadata.MetadataCommand;
+import io.ottla.state.metadata.MetadataStateMachine;
+import io.ottla.storage.bucket.BucketSettings;
+import io.ottla.storage.bucket.ObjectStore;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+/**
+ * A cluster whose journals are lists, with the real coordinator and participants. Uploads and
+ * collections run on the calling thread. Each entry holds one number, and depends on all earlier
+ * entries of all groups, so a consistent cut is exactly a prefix of {@link #history}.
+ *
+ * <p>The coordinator is on node 1, and the groups' leaders are spread over the nodes. Writes ignore the
+ * barrier, as if every hold had expired.
+ */
+final class SimulatedCluster {
+  static final Duration DAY = Duration.ofDays(1);
+  private static final AtomicLong VALUES = new AtomicLong();
+
+  final List<Journal> journals = new ArrayList<>();
+  final List<Long> history = new ArrayList<>();
+  final AtomicLong nowMs;
+
+  /** Called before and after each request to another node. */
+  volatile Consumer<Object> onRequest = _ -> {};
+
+  private final List<Participants> nodes = new ArrayList<>();
+  private final BucketSettings settings;
+  private final GuardedClock clock;
+  private ClusterView view;
+  private BackupCoordinator coordinator;
+
+  /** Creates a cluster of three data groups, with one node for each store. */
+  SimulatedCluster(AtomicLong nowMs, ObjectStore... stores) {
+    this.nowMs = nowMs;
+    this.clock = GuardedClock.start(new TestTime(nowMs::get), Optional.empty());
+    this.settings = BucketSettings.of(stores[0]);
+    var brokers = IntStream.rangeClosed(1, 3).mapToObj(id -> new ClusterIdentity.BrokerIdentity(id, "host", 1, 0)).toList();
+    view = ClusterView.empty();
+    apply(new MetadataCommand.InitializeCluster(new ClusterIdentity(new UUID(1, 1), 0, "c", "c", 1, -1, new UUID(2, 2), brokers, 0, false, List.of(), Optional.empty())));
+    for (ObjectStore store : stores) {
+      Host host = new Host(nodes.size() + 1);
+      nodes.add(new Participants(host, new BackupParticipant(host, Optional.of(store), Runnable::run, _ -> {})));
+    }
+    addJournals();
+    failOver();
+  }
+
+  private void apply(MetadataCommand command) {
+    view = MetadataStateMachine.simulate(view, command).view();
+  }
+
+  private void addJournals() {
+    while (journals.size() <= identity().dataGroupCount()) {
+      journals.add(new Journal());
+    }
+  }
+
+  ClusterIdentity identity() {
+    return view.identity().orElseThrow();
+  }
+
+  ClusterView view() {
+    return view;
+  }
+
+  /** Returns a cluster that starts from a copy of this one's data. */
+  SimulatedCluster copy(ObjectStore store) {
+    SimulatedCluster copy = new SimulatedCluster(nowMs, store);
+    copy.view = view;
+    copy.history.addAll(history);
+    for (int group = 0; group < journals.size(); group++) {
+      copy.journals.get(group).values = new ArrayList<>(journals.get(group).values);
+      copy.journals.get(group).term = journals.get(group).term;
+    }
+    copy.failOver();
+    return copy;
+  }
+
+  /** Starts a new term of the metadata group, and returns the deposed coordinator. */
+  BackupCoordinator failOver() {
+    BackupCoordinator deposed = coordinator;
+    journals.getFirst().term++;
+    coordinator = new BackupCoordinator(nodes.getFirst(), settings, journals.getFirst().term, Runnable::run, BackupStatus.of(BackupStatus.State.STARTING));
+    return deposed;
+  }
+
+  synchronized void split() {
+    apply(new MetadataCommand.SplitCells(identity().split(2, 0)));
+    addJournals();
+  }
+
+  synchronized void write(int group) {
+    history.add(VALUES.incrementAndGet());
+    journals.get(group).values.add(history.getLast());
+  }
+
+  void writeToAll() {
+    IntStream.range(0, journals.size()).forEach(this::write);
+  }
+
+  void advance(Duration time) {
+    nowMs.addAndGet(time.toMillis());
+  }
+
+  BackupCoordinator coordinator() {
+    return coordinator;
+  }
+
+  BackupParticipant participant(int node) {
+    return nodes.get(node - 1).local();
+  }
+
+  Optional<Manifest> round() throws IOException {
+    advance(Duration.ofSeconds(5));
+    return coordinator.runRound(false, false);
+  }
+
+  /** Runs a round, and returns empty if it fails. */
+  Optional<Manifest> tryRound() {
+    try {
+      return round();
+    } catch (IOException e) {
+      return Optional.empty();
+    }
+  }
+
+  /** Writes to each group, and returns the restore point that follows. */
+  Manifest writeAndBackUp() throws IOException {
+    writeToAll();
+    return round().orElseThrow();
+  }
+
+  /** Returns the sorted numbers in a restore point. */
+  static List<Long> restore(ClusterArchive archive, Manifest manifest) throws IOException {
+    List<Long> values = new ArrayList<>();
+    Set<Integer> groups = new HashSet<>();
+    for (GroupCut group : manifest.groups()) {
+      groups.add(group.group());
+      ByteBuffer state = archive.checkpoint(archive.snapshot(group)).state();
+      while (state.hasRemaining()) {
+        values.add(state.getLong());
+      }
+    }
+    RestorePoint.load(archive, manifest).replay(groups, (_, entry) -> values.add(entry.payload().getLong()));
+    return values.stream().sorted().toList();
+  }
+
+  /** A leader's journal. Entry 0 is internal, and entry i has the number at i - 1. */
+  static final class Journal implements LeaderJournal {
+    private List<Long> values = new CopyOnWriteArrayList<>();
+    private long term = 1;
+    volatile long firstIndex;
+    volatile int payloadBytes = Long.BYTES;
+    volatile boolean hasLeader = true;
+
+    /** Whether another leader has been elected without this one's knowledge. */
+    volatile boolean isDeposed;
+
+    void purge() {
+      firstIndex = lastIndex();
+    }
+
+    long removeLast() {
+      return values.removeLast();
+    }
+
+    @Override
+    public long term() { return term; }
+
+    @Override
+    public long lastIndex() { return values.size(); }
+
+    @Override
+    public long commitIndex() { return lastIndex(); }
+
+    @Override
+    public boolean contains(long index) { return index >= firstIndex && index <= lastIndex(); }
+
+    @Override
+    public boolean confirm(long index, Duration timeout) { return !isDeposed; }
+
+    @Override
+    public int checksum(long index) { return index == 0 ? 0 : values.get((int) index - 1).hashCode(); }
+
+    @Override
+    public void read(long afterIndex, long lastIndex, ParallelIo.IoConsumer<Entry> consumer) throws IOException {
+      for (long index = afterIndex + 1; index <= lastIndex; index++) {
+        if (!contains(index)) {
+          throw new MissingEntryException(index);
+        }
+        consumer.accept(new Entry(index, term, 0, ByteBuffer.allocate(payloadBytes).putLong(0, values.get((int) index - 1))));
+      }
+    }
+
+    @Override
+    public PinnedCheckpoint pinCheckpoint() {
+      List<Long> captured = List.copyOf(values);
+      ByteBuffer state = ByteBuffer.allocate(captured.size() * Long.BYTES);
+      captured.forEach(state::putLong);
+      var checkpoint = new Checkpoint(new UUID(3, 3), term, captured.size(), List.of(), state.flip());
+      return new PinnedCheckpoint(checkpoint, null, null, null, () -> {});
+    }
+  }
+
+  private final class Host implements BackupHost, PeerQueries {
+    private final int id;
+    private final WriteBarrier barrier = new WriteBarrier();
+
+    Host(int id) { this.id = id; }
+
+    @Override
+    public ClusterIdentity identity() { return view.identity().orElseThrow(); }
+
+    @Override
+    public ClusterView view() { return view; }
+
+    @Override
+    public boolean awaitCurrentView() { return true; }
+
+    @Override
+    public int featureLevel() { return FeatureLevel.BUCKET; }
+
+    @Override
+    public GuardedClock clock() { return clock; }
+
+    @Override
+    public PeerQueries peers() { return this; }
+
+    @Override
+    public OptionalInt metadataLeaderNode() { return OptionalInt.of(1); }
+
+    @Override
+    public Optional<LeaderJournal> localLeader(int group) {
+      synchronized (SimulatedCluster.this) {
+        Journal journal = journals.get(group);
+        return journal.hasLeader && group % nodes.size() == id - 1 ? Optional.of(journal) : Optional.empty();
+      }
+    }
+
+    @Override
+    public WriteBarrier writeBarrier() { return barrier; }
+
+    @Override
+    public boolean setWriters(long term, BackupWriters writers) {
+      if (term != journals.getFirst().term) {
+        return false;
+      }
+      apply(new MetadataCommand.SetBackupWriters(writers));
+      return true;
+    }
+
+    @Override
+    public <R extends Record, Q extends Record & PeerQueries.NodeQuery<R>> void registerHandler(Class<Q> type, RpcDispatcher.RpcHandler<Q, R> handler) {}
+
+    @Override
+    public <R extends Record, Q extends Record & PeerQueries.NodeQuery<R>> ServiceResult<R> call(int node, Q query) {
+      PeerQueries.NodeQuery<R> request = query;
+      try {
+        onRequest.accept(query);
+        R response = ((BackupRequest<R>) request).execute(participant(node));
+        onRequest.accept(query);
+        return ServiceResult.ok(response);
+      } catch (IOException | InterruptedException e) {
+        return ServiceResult.rejected(ErrorCode.NODE_CALL_FAILED, e.toString());
+      }
+    }
+
+    @Override
+    public <R extends Record, Q extends Record & PeerQueries.NodeQuery<R>> Map<Integer, R> queryAll(Q query) {
+      Map<Integer, R> responses = new TreeMap<>();
+      IntStream.rangeClosed(1, nodes.size()).filter(node -> node != id).forEach(node -> query(node, query).ifPresent(response -> responses.put(node, response)));
+      return responses;
+    }
+  }
+}
