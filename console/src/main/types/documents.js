@@ -37,7 +37,7 @@ var ReassignmentDocument;
 /** @typedef {{node: number, cluster: ?string, broker: ?number, reason: string, detail: string}} */
 var WaitingMove;
 
-/** @typedef {{broker: number, directory: string, start_offset: number, end_offset: number, size_bytes: number}} */
+/** @typedef {{broker: number, directory: string, start_offset: number, end_offset: number, size_bytes: number, remote_bytes: number}} */
 var Replica;
 
 /**

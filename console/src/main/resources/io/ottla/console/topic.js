@@ -41,7 +41,9 @@ export function Topic({ cluster, name, tab = '' }) {
 function StorageSummary({ cluster, name }) {
   const topic = useLive((signal) => get(pathOf('topic', name), { cluster }, signal), [], 30_000).value;
   const size = topic?.partitions.reduce((sum, partition) => sum + sizeOf(partition), 0);
-  return topic && h('span', { class: 'muted minor' }, `${bytes(size)} in ${pluralize(topic.num_partitions, 'partition')} · Retention: ${retentionOf(topic)} ·`);
+  const offloaded = topic?.partitions.reduce((sum, partition) => sum + remoteSizeOf(partition), 0);
+  const stored = topic && bytes(size) + (offloaded ? ` (${bytes(offloaded)} offloaded)` : '');
+  return topic && h('span', { class: 'muted minor' }, `${stored} in ${pluralize(topic.num_partitions, 'partition')} · Retention: ${retentionOf(topic)} ·`);
 }
 
 /** Returns a replica's lag behind the partition leader, in events; null if the replica is offline. */
@@ -69,6 +71,10 @@ function columnsOf(cluster, topic) {
     { name: 'end', isNumber: true, value: (partition) => partition.end_offset, show: (partition) => number(partition.end_offset) },
     { name: 'size', isNumber: true, value: sizeOf, show: (partition) => bytes(sizeOf(partition)) },
   ];
+}
+
+function remoteSizeOf(partition) {
+  return Math.max(0, ...partition.replica_details.map((replica) => replica.remote_bytes));
 }
 
 function sizeOf(partition) {

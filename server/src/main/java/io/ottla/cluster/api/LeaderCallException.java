@@ -14,8 +14,9 @@ public final class LeaderCallException extends IOException {
   /**
    * Wraps the cause of a failed request.
    *
-   * @param code {@code NO_LEADER} if the node is unreachable or no longer the leader, otherwise
-   *     {@code NODE_CALL_FAILED}
+   * @param code {@code NO_LEADER} if the node is unreachable or no longer the leader, {@code
+   *     BUCKET_UNAVAILABLE} if it cannot read an offloaded segment, otherwise {@code
+   *     NODE_CALL_FAILED}
    */
   public LeaderCallException(ErrorCode code, int node, IOException cause) {
     super("a request to the leader on node %s failed: %s".formatted(node, describe(cause)), cause);

@@ -155,6 +155,9 @@ final class LeaderClient {
    * Kafka's error codes cannot report it.
    */
   private LeaderCallException failure(IOException cause) {
+    if (LeaderRpc.isBucketUnavailable(cause)) {
+      return new LeaderCallException(ErrorCode.BUCKET_UNAVAILABLE, node, cause);
+    }
     if (cause instanceof EOFException
         || cause instanceof SocketException
         || cause instanceof SSLException

@@ -5,6 +5,7 @@ import io.ottla.replication.rpc.Frame;
 import io.ottla.replication.rpc.RpcRequest;
 import io.ottla.state.metadata.MetadataResult;
 import io.ottla.state.partition.CommandResult;
+import io.ottla.storage.segment.BucketUnavailableException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -27,6 +28,8 @@ enum LeaderRpc {
 
   /** Starts the message of a rejection that the next leader would not repeat. */
   private static final String NOT_LEADER = "not_leader: ";
+
+  private static final String BUCKET_UNAVAILABLE = "bucket_unavailable: ";
 
   private final int kind;
 
@@ -96,5 +99,15 @@ enum LeaderRpc {
   /** Returns whether a call was rejected with {@link #notLeader}. */
   static boolean isNotLeader(IOException failure) {
     return String.valueOf(failure.getMessage()).startsWith(NOT_LEADER);
+  }
+
+  /** Returns the exception with which a leader reports that it cannot read an offloaded segment. */
+  static IOException bucketUnavailable(BucketUnavailableException cause) {
+    return new IOException(BUCKET_UNAVAILABLE + cause.getMessage(), cause);
+  }
+
+  /** Returns whether a call failed with {@link #bucketUnavailable}. */
+  static boolean isBucketUnavailable(IOException failure) {
+    return String.valueOf(failure.getMessage()).startsWith(BUCKET_UNAVAILABLE);
   }
 }

@@ -7,6 +7,7 @@ import io.ottla.replication.rpc.PeerService;
 import io.ottla.replication.rpc.PeerService.ConnectionHandler;
 import io.ottla.replication.rpc.RpcCodec;
 import io.ottla.replication.rpc.RpcDispatcher;
+import io.ottla.storage.segment.BucketUnavailableException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
@@ -61,6 +62,8 @@ abstract class LeaderService implements PeerService {
     byte[] response;
     try {
       response = isLeaderInTerm(term) ? dispatcher.dispatch(body) : null;
+    } catch (BucketUnavailableException e) {
+      throw LeaderRpc.bucketUnavailable(e);
     } catch (IOException e) {
       // A broker that stops closes its files while requests are still reading them.
       throw isLeaderInTerm(term) ? e : LeaderRpc.notLeader(notLeaderMessage);

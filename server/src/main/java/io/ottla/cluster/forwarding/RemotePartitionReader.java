@@ -27,7 +27,6 @@ import io.ottla.storage.segment.ReadTarget;
 import io.ottla.storage.segment.SegmentSummary;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -271,10 +270,7 @@ final class RemotePartitionReader implements PartitionReader {
 
   @Override
   public Optional<LogInfo> logInfo(UUID topicId, int partition) {
-    return summary(topicId, partition)
-        .map(
-            summary ->
-                new LogInfo(summary.offsets(), summary.sizeBytes(), Path.of(summary.directory())));
+    return summary(topicId, partition).map(PartitionSummary::logInfo);
   }
 
   @Override

@@ -15,6 +15,7 @@ import io.ottla.state.partition.DataCommand;
 import io.ottla.state.partition.LeaderReplica;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionReader;
+import io.ottla.state.partition.PartitionReplica;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.segment.SegmentSummary;
@@ -172,7 +173,8 @@ public final class Compactor implements AutoCloseable {
     boolean wasAttempted = false;
     if (!state.isUncleanable) {
       dueRoll(reader, id, policy).ifPresent(roll -> submit(group, term, roll));
-      wasAttempted = compact(group, leader, id, topic.get(), policy, state);
+      wasAttempted =
+          !ensureLocal(group, leader, id) || compact(group, leader, id, topic.get(), policy, state);
     }
     if (!wasAttempted) {
       schedule.setDeadline(group, id, dueMs);
@@ -181,6 +183,24 @@ public final class Compactor implements AutoCloseable {
         state.progress.dirtySegments(reader.segments(id.topicId(), id.partition()));
     long lagMs = dirty.isEmpty() ? 0 : ageMs(dirty.getFirst());
     state.excessLagMs = Math.min(lagMs - policy.maxLagMs(), clock.millis() - state.sinceMs);
+  }
+
+  /**
+   * Recalls any segments that were offloaded while the topic was becoming compacted, and returns
+   * whether all segments are local. Compacting only the others could remove a tombstone, and leave
+   * the value that it deletes.
+   */
+  private static boolean ensureLocal(DataGroup group, LeaderReplica leader, PartitionId id) {
+    PartitionReplica replica = leader.partition(id.topicId(), id.partition()).orElse(null);
+    try {
+      return replica == null || SegmentRecall.recallBelow(group, replica, Long.MAX_VALUE);
+    } catch (IOException e) {
+      LOG.warn(
+          "cannot recall offloaded segments for compaction, retrying: partition={} reason={}",
+          id,
+          e.getMessage());
+      return false;
+    }
   }
 
   private Optional<DataCommand.RollSegment> dueRoll(

@@ -88,8 +88,7 @@ final class ErasureSweeper {
     PartitionId id = idOf(replica);
     long nowMs = cluster.clock().millis();
     long offset = replica.startOffset();
-    List<SegmentSummary> segments = replica.segments();
-    SegmentSummary first = segments.getFirst();
+    SegmentSummary first = replica.segments().getFirst();
     Attempt last = lastAttempts.getOrDefault(id, new Attempt(Long.MIN_VALUE, 0));
     if (offset <= Math.max(first.baseOffset(), last.erasedBelow())) {
       pendingSinceMs.remove(id);
@@ -103,6 +102,15 @@ final class ErasureSweeper {
       return;
     }
     try {
+      if (!SegmentRecall.recallBelow(group, replica, offset)) {
+        return;
+      }
+      // A recall replaces the first segment, and may leave nothing to erase.
+      List<SegmentSummary> segments = replica.segments();
+      first = segments.getFirst();
+      if (first.baseOffset() >= offset) {
+        return;
+      }
       boolean isCompacted = first.compactions() > 0;
       if (isCompacted) {
         // Never propose a rewrite that would fail on the leader.

@@ -1,7 +1,11 @@
 package io.ottla.cluster.membership;
 
+import com.fasterxml.jackson.annotation.JacksonInject;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.OptBoolean;
 import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.PartitionReader.LogInfo;
+import io.ottla.storage.log.RemoteExtent;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -14,9 +18,21 @@ public interface ReplicaLogInfoSource {
    * Offset range and size of one partition replica.
    *
    * @param directory the partition directory, relative to the broker directory
+   * @param remoteBytes see {@link RemoteExtent#sizeBytes}
+   * @param remoteEndOffset see {@link RemoteExtent#endOffset}
    */
   record ReplicaLogInfo(
-      UUID topicId, int partition, LogOffsets offsets, long sizeBytes, String directory) {
+      UUID topicId,
+      int partition,
+      LogOffsets offsets,
+      long sizeBytes,
+      String directory,
+      @JacksonInject(value = "zero", useInput = OptBoolean.TRUE)
+          @JsonInclude(JsonInclude.Include.NON_DEFAULT)
+          long remoteBytes,
+      @JacksonInject(value = "zero", useInput = OptBoolean.TRUE)
+          @JsonInclude(JsonInclude.Include.NON_DEFAULT)
+          long remoteEndOffset) {
     /** Creates an instance from the offset range and size of a partition's log. */
     public static ReplicaLogInfo of(UUID topicId, int partition, LogInfo logInfo) {
       return new ReplicaLogInfo(
@@ -24,12 +40,15 @@ public interface ReplicaLogInfoSource {
           partition,
           logInfo.offsets(),
           logInfo.sizeBytes(),
-          logInfo.directory().toString());
+          logInfo.directory().toString(),
+          logInfo.remote().sizeBytes(),
+          logInfo.remote().endOffset());
     }
 
     /** Converts this back to the offset range and size of a log. */
     public LogInfo logInfo() {
-      return new LogInfo(offsets, sizeBytes, Path.of(directory));
+      return new LogInfo(
+          offsets, sizeBytes, Path.of(directory), new RemoteExtent(remoteBytes, remoteEndOffset));
     }
   }
 

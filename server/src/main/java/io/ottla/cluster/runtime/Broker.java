@@ -13,6 +13,7 @@ import io.ottla.state.partition.PartitionDirectories;
 import io.ottla.state.partition.PartitionReplica;
 import io.ottla.storage.catalog.Catalog;
 import io.ottla.storage.segment.OpenFileCache;
+import io.ottla.storage.segment.RemoteLogStore;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collection;
@@ -49,6 +50,9 @@ public final class Broker {
   interface BrokerContext {
     /** Returns the disk that holds the broker's files. */
     Disk disk();
+
+    /** Returns the store from which offloaded segments are read. */
+    RemoteLogStore remoteLogStore();
 
     /**
      * Verifies that the directory belongs to this broker. Called before each start.
@@ -145,12 +149,14 @@ public final class Broker {
     return current == null ? List.of() : current.stateMachines().values();
   }
 
-  /** Returns the total size of the broker's partitions and journals, or 0 if it is not running. */
+  /**
+   * Returns the total size of the broker's local segments and journals, or 0 if it is not running.
+   */
   public long sizeBytes() {
     long partitionBytes =
         stateMachines().stream()
             .flatMap(stateMachine -> stateMachine.partitions().stream())
-            .mapToLong(PartitionReplica::sizeBytes)
+            .mapToLong(PartitionReplica::localBytes)
             .sum();
     return partitionBytes + raft().map(RaftBroker::journalBytes).orElse(0L);
   }
@@ -184,7 +190,7 @@ public final class Broker {
     }
     beginStart();
     boolean wasMember = prepareDirectory();
-    OpenFileCache files = new OpenFileCache(maxOpenFiles);
+    OpenFileCache files = new OpenFileCache(maxOpenFiles, context.remoteLogStore());
     Map<Integer, DataGroupStateMachine> stateMachines = new ConcurrentHashMap<>();
     RaftBroker raft;
     PartitionDirectories directories;

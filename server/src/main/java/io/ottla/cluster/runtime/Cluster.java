@@ -34,6 +34,7 @@ import io.ottla.state.metadata.MetadataResult;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.DataGroupStateMachine;
 import io.ottla.storage.catalog.CatalogSnapshot;
+import io.ottla.storage.segment.SegmentCache;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -338,6 +339,11 @@ public final class Cluster implements ServingCluster {
   /** Returns the backup of the cluster, which is disabled if there is no bucket. */
   public ClusterArchiver backup() {
     return archiver;
+  }
+
+  /** Returns the statistics of the cache of offloaded segments, which all clusters share. */
+  public SegmentCache.Stats segmentCacheStats() {
+    return context.segmentCache().stats();
   }
 
   /** Returns the background tasks of the cluster. */

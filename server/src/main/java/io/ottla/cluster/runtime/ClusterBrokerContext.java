@@ -9,6 +9,7 @@ import io.ottla.state.metadata.MetadataStateMachine;
 import io.ottla.state.partition.DataGroupStateMachine;
 import io.ottla.state.partition.PartitionDirectories;
 import io.ottla.storage.segment.OpenFileCache;
+import io.ottla.storage.segment.RemoteLogStore;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -27,6 +28,11 @@ record ClusterBrokerContext(
     Supplier<ReplicaApplyListener> applyListener,
     Consumer<Broker> onFailure)
     implements Broker.BrokerContext {
+  @Override
+  public RemoteLogStore remoteLogStore() {
+    return ClusterTiering.store(cluster.identity(), context);
+  }
+
   @Override
   public Disk disk() {
     return context.disk();

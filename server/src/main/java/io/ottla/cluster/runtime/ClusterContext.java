@@ -6,6 +6,7 @@ import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.cluster.listener.ServerAddress;
 import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.disk.Disk;
+import io.ottla.storage.segment.SegmentCache;
 import java.util.function.BiFunction;
 import java.util.function.IntSupplier;
 
@@ -22,6 +23,7 @@ record ClusterContext(
     ClusterClock clock,
     BrokerSettings settings,
     StateBudget stateBudget,
+    SegmentCache segmentCache,
     DiskReserve reserve,
     ServerAddress address,
     IdleTracker idleTracker,

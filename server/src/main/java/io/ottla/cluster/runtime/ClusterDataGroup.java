@@ -2,6 +2,7 @@ package io.ottla.cluster.runtime;
 
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderQuery;
+import io.ottla.cluster.api.TieredTopics;
 import io.ottla.cluster.append.Accumulator;
 import io.ottla.cluster.directory.space.DiskSpaceMonitor;
 import io.ottla.cluster.directory.space.DiskSpaceMonitor.Level;
@@ -15,6 +16,7 @@ import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.state.partition.DataGroupStateMachine;
 import io.ottla.state.partition.LeaderReplica;
 import io.ottla.state.partition.PartitionReader;
+import io.ottla.storage.segment.BucketUnavailableException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -127,6 +129,8 @@ public abstract class ClusterDataGroup implements DataGroup {
       return leader == null
           ? DataGroup.noLeader(number())
           : ServiceResult.ok(query.execute(leader));
+    } catch (BucketUnavailableException e) {
+      return ServiceResult.rejected(TieredTopics.toError(e));
     } catch (IOException e) {
       return ServiceResult.rejected(ErrorCode.NOT_READY, "the leader failed to read: " + e);
     }

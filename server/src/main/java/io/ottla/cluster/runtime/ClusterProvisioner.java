@@ -26,6 +26,7 @@ import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
 import io.ottla.storage.bucket.BucketSettings;
+import io.ottla.storage.segment.SegmentCache;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -74,6 +75,7 @@ final class ClusterProvisioner {
   private final DeploymentFiles deploymentFiles;
   private final Deployment.Config config;
   private final StateBudget stateBudget;
+  private final SegmentCache segmentCache;
   private final ScrubThrottler scrubThrottler;
   private final IdleTracker idleTracker = new IdleTracker();
   private final IdleTracker controlPlaneTracker = idleTracker.newChild();
@@ -87,8 +89,10 @@ final class ClusterProvisioner {
       LogDirectories directories,
       ClusterFiles files,
       DeploymentFiles deploymentFiles,
-      DeploymentMode mode) {
+      DeploymentMode mode,
+      SegmentCache segmentCache) {
     this.mode = mode;
+    this.segmentCache = segmentCache;
     this.disk = config.disk();
     this.clock = mode.clock();
     this.config = config;
@@ -111,7 +115,8 @@ final class ClusterProvisioner {
     ClusterFiles files = new ClusterFiles(config.disk(), directories.dataDirectories());
     DeploymentFiles deploymentFiles =
         DeploymentFiles.open(config.disk(), directories.dataDirectories(), files);
-    return new ClusterProvisioner(config, directories, files, deploymentFiles, mode);
+    return new ClusterProvisioner(
+        config, directories, files, deploymentFiles, mode, ClusterTiering.openCache(config));
   }
 
   RestoreStaging restoreStaging() {
@@ -298,6 +303,7 @@ final class ClusterProvisioner {
             clusterStorage.clock(),
             config.settings(),
             stateBudget,
+            segmentCache,
             config.reserve(),
             config.address(),
             idleTracker.newChild(),

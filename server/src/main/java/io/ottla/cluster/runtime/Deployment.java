@@ -195,6 +195,7 @@ public final class Deployment implements TopicResolver, AutoCloseable {
         cluster.start();
         LOG.info("cluster opened: cluster={} brokers={}", cluster.name(), cluster.brokers().size());
       }
+      ClusterTiering.requireBucket(existing.clusters(), config.settings());
       deployment.clusters = sorted(existing.clusters());
 
       deployment.registry.start();

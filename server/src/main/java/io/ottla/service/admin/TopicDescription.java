@@ -42,7 +42,15 @@ public record TopicDescription(
    * A replica of a partition on a running broker.
    *
    * @param directory the directory, relative to the data directory
+   * @param localBytes the part of {@code sizeBytes} that is on the broker's disk
+   * @param remoteBytes the part that is only in the bucket
    */
   public record ReplicaDescription(
-      int broker, String directory, long startOffset, long endOffset, long sizeBytes) {}
+      int broker,
+      String directory,
+      long startOffset,
+      long endOffset,
+      long sizeBytes,
+      long localBytes,
+      long remoteBytes) {}
 }

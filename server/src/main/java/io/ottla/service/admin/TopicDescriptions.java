@@ -120,7 +120,9 @@ final class TopicDescriptions {
               directory,
               replica.offsets().logStartOffset(),
               replica.offsets().logEndOffset(),
-              replica.sizeBytes()));
+              replica.sizeBytes(),
+              Math.max(0, replica.sizeBytes() - replica.remote().sizeBytes()),
+              replica.remote().sizeBytes()));
     }
     return new PartitionDescription(
         partition,

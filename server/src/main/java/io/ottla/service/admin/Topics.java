@@ -5,6 +5,7 @@ import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.QueueConstraints;
+import io.ottla.cluster.api.TieredTopics;
 import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.runtime.Cluster;
@@ -318,7 +319,7 @@ public final class Topics {
       if (pendingChange == null) {
         try {
           return planChange(request)
-              .then(Topics::checkQueues)
+              .then(Topics::checkStoredEvents)
               .then(checked -> checkGroups(checked, Map.of()))
               .then(this::submit);
         } finally {
@@ -343,16 +344,17 @@ public final class Topics {
   public ServiceResult<ValidatedTopic> previewAlter(
       TopicRequest request, Map<String, Integer> addedEarlier) {
     return planChange(request)
-        .then(Topics::checkQueues)
+        .then(Topics::checkStoredEvents)
         .then(change -> checkGroups(change, addedEarlier))
         .map(change -> new ValidatedTopic(change.partitions(), change.config()));
   }
 
-  private static ServiceResult<PlannedChange> checkQueues(PlannedChange change) {
+  private static ServiceResult<PlannedChange> checkStoredEvents(PlannedChange change) {
     Cluster cluster = change.cluster();
     Optional<ServiceError> error =
         QueueConstraints.checkCompaction(cluster.view(), change.topic().name(), change.config())
-            .or(() -> QueueConstraints.checkRetention(cluster, change.topic(), change.config()));
+            .or(() -> QueueConstraints.checkRetention(cluster, change.topic(), change.config()))
+            .or(() -> TieredTopics.checkCompaction(cluster, change.topic(), change.config()));
     return error.isPresent() ? ServiceResult.rejected(error.get()) : ServiceResult.ok(change);
   }
 

@@ -14,6 +14,7 @@ import io.ottla.storage.record.ControlBatch;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
+import io.ottla.storage.segment.BucketUnavailableException;
 import io.ottla.storage.segment.ReadTarget;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -41,6 +42,7 @@ final class BatchCollector {
   private long remainingBytes;
   private boolean empty = true;
   private boolean lowMemory;
+  private boolean hasPendingDownload;
 
   BatchCollector(FetchLimits limits, ReadBufferPool.BufferLease lease, TopicTraffic traffic) {
     this.lease = lease;
@@ -60,6 +62,11 @@ final class BatchCollector {
           });
     }
     return results;
+  }
+
+  /** Returns whether no batch was collected, but some are being downloaded from the bucket. */
+  boolean awaitsDownload() {
+    return empty && hasPendingDownload;
   }
 
   private FetchedPartition read(PartitionLocation.Local local, PartitionFetch request)
@@ -89,6 +96,9 @@ final class BatchCollector {
       }
     } catch (CorruptBatchException e) {
       return new FetchedPartition.Corrupt(e.getMessage());
+    } catch (BucketUnavailableException e) {
+      return new FetchedPartition.Unavailable(
+          PartitionUnavailable.of(UnavailableReason.BUCKET_UNAVAILABLE));
     } catch (IOException e) {
       return notLeader();
     }
@@ -99,7 +109,8 @@ final class BatchCollector {
   }
 
   /**
-   * Performs one read. Returns no batches if the response is full or no more memory is available.
+   * Performs one read. Returns no batches if the response is full, no more memory is available, or
+   * they are still being downloaded.
    */
   private PartitionRead readOnce(PartitionLocation.Local local, long offset, int maxBytes)
       throws IOException, InterruptedException {
@@ -108,9 +119,14 @@ final class BatchCollector {
     while (remainingBytes > 0) {
       try {
         int limitBytes = (int) Math.min(remainingBytes, partitionLimitBytes);
-        return local.reader().read(id.topicId(), id.partition(), offset, limitBytes, lease);
+        return local
+            .reader()
+            .read(id.topicId(), id.partition(), offset, limitBytes, lease.withoutWaiting());
       } catch (ReadTarget.TargetFullException e) {
         acquireMemory(e.requiredBytes());
+      } catch (BucketUnavailableException.DownloadPending e) {
+        hasPendingDownload = true;
+        break;
       }
     }
     return local

@@ -30,6 +30,9 @@ public final class FetchBatches {
   /** Maximum time that a fetch waits for records. */
   public static final Duration MAX_WAIT = Duration.ofSeconds(60);
 
+  /** How often a fetch that waits for the bucket checks all its partitions. */
+  private static final Duration DOWNLOAD_CHECK_INTERVAL = Duration.ofMillis(5);
+
   private final TopicResolver resolver;
   private final TopicTraffic traffic;
 
@@ -141,7 +144,8 @@ public final class FetchBatches {
 
     /**
      * Reads the batches. Blocks until {@code minBytes} are available, a partition has an error, or
-     * the wait times out or is cancelled.
+     * the wait times out or is cancelled. Waits for offloaded batches only while no partition has
+     * any others.
      *
      * @param lease provides memory for the batches; the caller closes it when they are no longer
      *     needed
@@ -151,7 +155,17 @@ public final class FetchBatches {
     public List<FetchedPartition> read(ReadBufferPool.BufferLease lease)
         throws InterruptedException {
       List<PartitionLocation> locations = needsWait ? awaitData() : initialLocations;
-      return new BatchCollector(limits, lease, traffic).collect(locations, requests);
+      while (true) {
+        BatchCollector collector = new BatchCollector(limits, lease, traffic);
+        List<FetchedPartition> results = collector.collect(locations, requests);
+        if (!collector.awaitsDownload()
+            || waitCancelled
+            || System.nanoTime() - deadlineNanos >= 0) {
+          return results;
+        }
+        Thread.sleep(DOWNLOAD_CHECK_INTERVAL);
+        locations = locatePartitions();
+      }
     }
 
     private List<PartitionLocation> locatePartitions() {

@@ -13,6 +13,7 @@ import io.ottla.state.partition.PartitionReader;
 import io.ottla.state.producer.KafkaProducerStates.LastWrite;
 import io.ottla.state.transaction.OpenTransactions.FirstWrite;
 import io.ottla.storage.record.CorruptBatchException;
+import io.ottla.storage.segment.BucketUnavailableException;
 import io.ottla.storage.segment.LeaderEpochCache;
 import java.io.IOException;
 import java.util.List;
@@ -37,6 +38,15 @@ public final class FindOffsets {
   public sealed interface OffsetSpec {
     /** The log start offset. */
     record Earliest() implements OffsetSpec {}
+
+    /** The offset from which all records are on the broker's disk (KIP-405). */
+    record EarliestLocal() implements OffsetSpec {}
+
+    /** The last offloaded offset, if there is one (KIP-1005). */
+    record LatestTiered() implements OffsetSpec {}
+
+    /** The offset after the last offloaded one, if there is one (KIP-1023). */
+    record EarliestPendingUpload() implements OffsetSpec {}
 
     /** The log end offset, or the last stable offset with {@code read_committed} isolation. */
     record Latest() implements OffsetSpec {}
@@ -93,6 +103,14 @@ public final class FindOffsets {
       return switch (spec) {
         case OffsetSpec.Earliest() ->
             new OffsetResult.Found(offsets.get().logStartOffset(), -1, local.epoch());
+        case OffsetSpec.EarliestLocal() ->
+            new OffsetResult.Found(
+                Math.max(
+                    offsets.get().logStartOffset(), reader.remoteEndOffset(topicId, partition)),
+                -1,
+                local.epoch());
+        case OffsetSpec.LatestTiered() -> relativeToRemoteEnd(local, -1);
+        case OffsetSpec.EarliestPendingUpload() -> relativeToRemoteEnd(local, 0);
         case OffsetSpec.Latest() -> new OffsetResult.Found(readLimit, -1, local.epoch());
         case OffsetSpec.MaxTimestamp() ->
             toResult(reader.offsetOfMaxTimestamp(topicId, partition), readLimit);
@@ -101,6 +119,9 @@ public final class FindOffsets {
       };
     } catch (CorruptBatchException e) {
       return new OffsetResult.Corrupt(e.getMessage());
+    } catch (BucketUnavailableException e) {
+      return new OffsetResult.Unavailable(
+          PartitionUnavailable.of(UnavailableReason.BUCKET_UNAVAILABLE));
     } catch (IOException e) {
       return notLeader();
     }
@@ -183,6 +204,13 @@ public final class FindOffsets {
       case OffsetLookup.NotFound(_) -> new OffsetResult.NotFound();
       case OffsetLookup.NoSuchPartition() -> notLeader();
     };
+  }
+
+  private static OffsetResult relativeToRemoteEnd(PartitionLocation.Local local, int distance) {
+    long endOffset = local.reader().remoteEndOffset(local.id().topicId(), local.id().partition());
+    return endOffset == 0
+        ? new OffsetResult.NotFound()
+        : new OffsetResult.Found(endOffset + distance, -1, local.epoch());
   }
 
   private static OffsetResult notLeader() {

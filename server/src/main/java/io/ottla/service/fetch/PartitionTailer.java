@@ -4,6 +4,7 @@ import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderCallException;
 import io.ottla.cluster.api.PartitionWaiters.Waiter;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.api.TieredTopics;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
@@ -22,6 +23,7 @@ import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionReader;
 import io.ottla.storage.record.CorruptBatchException;
+import io.ottla.storage.segment.BucketUnavailableException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -66,7 +68,7 @@ public final class PartitionTailer implements AutoCloseable {
 
   private volatile boolean cancelled;
 
-  /** Why the latest read attempt failed, if it was a request to a remote leader. */
+  /** Why the latest read attempt failed, if it was a request to a remote leader or the bucket. */
   private Optional<ServiceError> callError = Optional.empty();
 
   private PartitionTailer(
@@ -182,10 +184,14 @@ public final class PartitionTailer implements AutoCloseable {
     } catch (LeaderCallException e) {
       callError = Optional.of(e.error());
       return Optional.empty();
+    } catch (BucketUnavailableException e) {
+      callError = Optional.of(TieredTopics.toError(e));
+      return Optional.empty();
     }
   }
 
-  private Optional<ServiceResult<FetchResult>> resolveAndRead() throws LeaderCallException {
+  private Optional<ServiceResult<FetchResult>> resolveAndRead()
+      throws LeaderCallException, BucketUnavailableException {
     Optional<ReadSource> source = selectSource();
     if (nextOffset.isEmpty() && source.isPresent()) {
       StartFrom from = request.from().orElse(new StartFrom.Earliest());
@@ -293,6 +299,9 @@ public final class PartitionTailer implements AutoCloseable {
                   ErrorCode.DAMAGED_RECORD, "corrupt record: " + e.getMessage())));
     } catch (LeaderCallException e) {
       callError = Optional.of(e.error());
+      return new ReadAttempt.Failed(Optional.empty());
+    } catch (BucketUnavailableException e) {
+      callError = Optional.of(TieredTopics.toError(e));
       return new ReadAttempt.Failed(Optional.empty());
     } catch (IOException e) {
       return new ReadAttempt.Failed(Optional.empty());

@@ -22,7 +22,10 @@ public record PartitionUnavailable(UnavailableReason reason, Optional<Leadership
     /** The client's leader epoch is older than the broker's. */
     FENCED_EPOCH,
     /** The client's leader epoch is newer than the broker's. */
-    UNKNOWN_EPOCH
+    UNKNOWN_EPOCH,
+
+    /** The records are offloaded, and cannot be read from the bucket now. */
+    BUCKET_UNAVAILABLE
   }
 
   static PartitionUnavailable of(UnavailableReason reason) {

@@ -3,6 +3,7 @@ package io.ottla.service.fetch;
 import io.ottla.cluster.api.LeaderCallException;
 import io.ottla.cluster.api.LeaderOffsets;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.api.TieredTopics;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.state.group.model.StartFrom;
@@ -10,6 +11,7 @@ import io.ottla.state.group.model.TopicPartition;
 import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.OffsetLookup;
 import io.ottla.state.partition.PartitionReader;
+import io.ottla.storage.segment.BucketUnavailableException;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
@@ -27,7 +29,7 @@ public final class StartOffsets {
    * have the partition.
    */
   static OptionalLong resolve(PartitionReader reader, UUID topicId, int partition, StartFrom from)
-      throws LeaderCallException {
+      throws LeaderCallException, BucketUnavailableException {
     Optional<LogOffsets> offsets = reader.offsets(topicId, partition);
     if (offsets.isEmpty()) {
       return OptionalLong.empty();
@@ -46,7 +48,7 @@ public final class StartOffsets {
    */
   static OptionalLong resolveEnd(
       PartitionReader reader, UUID topicId, int partition, StartFrom until)
-      throws LeaderCallException {
+      throws LeaderCallException, BucketUnavailableException {
     return until instanceof StartFrom.Latest
         ? reader.offsets(topicId, partition).stream().mapToLong(LogOffsets::logEndOffset).findAny()
         : resolve(reader, topicId, partition, until);
@@ -89,19 +91,21 @@ public final class StartOffsets {
           : ServiceResult.rejected(CoordinatorErrors.unreadable(leaders.cluster(), partition));
     } catch (LeaderCallException e) {
       return ServiceResult.rejected(e.error());
+    } catch (BucketUnavailableException e) {
+      return ServiceResult.rejected(TieredTopics.toError(e));
     }
   }
 
   private static OptionalLong offsetForTimestamp(
       PartitionReader reader, UUID topicId, int partition, long timestampMs)
-      throws LeaderCallException {
+      throws LeaderCallException, BucketUnavailableException {
     try {
       return switch (reader.offsetForTimestamp(topicId, partition, timestampMs)) {
         case OffsetLookup.Found(long offset, _, _) -> OptionalLong.of(offset);
         case OffsetLookup.NotFound(long logEndOffset) -> OptionalLong.of(logEndOffset);
         case OffsetLookup.NoSuchPartition() -> OptionalLong.empty();
       };
-    } catch (LeaderCallException e) {
+    } catch (LeaderCallException | BucketUnavailableException e) {
       throw e;
     } catch (IOException e) {
       return OptionalLong.empty(); // The broker is shutting down; a retry uses another one.

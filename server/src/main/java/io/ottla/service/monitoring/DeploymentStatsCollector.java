@@ -57,6 +57,23 @@ public final class DeploymentStatsCollector {
     return deployment.disk().fsyncLatency();
   }
 
+  /**
+   * The size and counters of the cache of offloaded segments; see {@link
+   * io.ottla.storage.segment.SegmentCache.Stats}.
+   */
+  public record CacheStats(long sizeBytes, long hits, long misses, long downloadedBytes) {}
+
+  /** Returns the statistics of the cache of offloaded segments, or empty if there is no cluster. */
+  public Optional<CacheStats> segmentCache() {
+    return deployment.onlineClusters().stream()
+        .findAny()
+        .map(Cluster::segmentCacheStats)
+        .map(
+            stats ->
+                new CacheStats(
+                    stats.sizeBytes(), stats.hits(), stats.misses(), stats.downloadedBytes()));
+  }
+
   /** Returns the nodes of the deployment, or empty for a single-node deployment. */
   public Optional<Nodes> nodes() {
     return deployment.nodes();
@@ -185,7 +202,7 @@ public final class DeploymentStatsCollector {
     for (Broker broker : cluster.locator().localBrokers()) {
       for (DataGroupStateMachine stateMachine : broker.stateMachines()) {
         for (PartitionReplica partition : stateMachine.partitions()) {
-          diskBytes.merge(partition.topicId(), partition.sizeBytes(), Long::sum);
+          diskBytes.merge(partition.topicId(), partition.localBytes(), Long::sum);
         }
       }
     }

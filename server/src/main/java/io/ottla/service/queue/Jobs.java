@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.ottla.cluster.api.LeaderCallException;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.PartitionWaiters.Waiter;
+import io.ottla.cluster.api.TieredTopics;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
@@ -20,6 +21,7 @@ import io.ottla.state.queue.QueueCommand.ChangeJob;
 import io.ottla.state.queue.QueueState;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.DueTime;
+import io.ottla.storage.segment.BucketUnavailableException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -316,6 +318,8 @@ public final class Jobs {
       return ServiceResult.rejected(e.error);
     } catch (LeaderCallException e) {
       return ServiceResult.rejected(e.error());
+    } catch (BucketUnavailableException e) {
+      return ServiceResult.rejected(TieredTopics.toError(e));
     } catch (CorruptBatchException e) {
       return ServiceResult.rejected(ErrorCode.DAMAGED_RECORD, QueueState.CORRUPTION_REASON);
     } catch (IOException e) {

@@ -100,12 +100,16 @@ public record QueuePartition(
     return offsets.stream().flatMapToLong(offset -> dueSinceMs(offset).stream()).min();
   }
 
-  /** Returns the later of an event's timestamp and its due time. */
+  /**
+   * Returns the later of an event's timestamp and its due time. For an offloaded event, estimates
+   * the timestamp.
+   */
   private OptionalLong dueSinceMs(long offset) {
     try {
       PartitionReader reader = reader(offset);
-      if (reader.read(key.topicId(), key.partition(), offset, 1)
-          instanceof PartitionRead.Batches read) {
+      if (offset >= reader.remoteEndOffset(key.topicId(), key.partition())
+          && reader.read(key.topicId(), key.partition(), offset, 1)
+              instanceof PartitionRead.Batches read) {
         for (RecordBatch batch : RecordBatches.iterate(read.bytes())) {
           RecordScanner records = batch.scanner();
           while (records.next()) {

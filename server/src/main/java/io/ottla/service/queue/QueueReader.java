@@ -2,6 +2,7 @@ package io.ottla.service.queue;
 
 import io.ottla.cluster.api.LeaderCallException;
 import io.ottla.cluster.api.QueueQuery;
+import io.ottla.cluster.api.TieredTopics;
 import io.ottla.platform.metrics.TopicTraffic;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
@@ -18,6 +19,7 @@ import io.ottla.state.queue.QueueView;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.DueTime;
 import io.ottla.storage.record.StoredRecord;
+import io.ottla.storage.segment.BucketUnavailableException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -149,6 +151,8 @@ public final class QueueReader {
           offset++;
         } catch (LeaderCallException e) {
           stopReason = e.error();
+        } catch (BucketUnavailableException e) {
+          stopReason = TieredTopics.toError(e);
         } catch (IOException e) {
           stopReason = partition.group().readBarrierError().orElseGet(partition::unavailable);
         }

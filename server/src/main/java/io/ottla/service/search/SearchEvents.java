@@ -2,6 +2,7 @@ package io.ottla.service.search;
 
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderCallException;
+import io.ottla.cluster.api.TieredTopics;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
@@ -13,6 +14,7 @@ import io.ottla.service.fetch.reader.BatchReader;
 import io.ottla.service.fetch.reader.FilteredScan;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.PartitionReader;
+import io.ottla.storage.segment.BucketUnavailableException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -138,6 +140,8 @@ public final class SearchEvents {
       return ServiceResult.ok(run(topic, request, plan, fromLeaders));
     } catch (LeaderCallException e) {
       return ServiceResult.rejected(e.error());
+    } catch (BucketUnavailableException e) {
+      return ServiceResult.rejected(TieredTopics.toError(e));
     } catch (IOException e) {
       return ServiceResult.rejected(unavailableError(topicRef));
     }

@@ -3,6 +3,7 @@ package io.ottla.service.webhook;
 import io.ottla.cluster.api.LeaderCallException;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.api.TieredTopics;
 import io.ottla.content.EventContent;
 import io.ottla.content.Filter;
 import io.ottla.content.FilterThrottle;
@@ -27,6 +28,7 @@ import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
+import io.ottla.storage.segment.BucketUnavailableException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -204,6 +206,8 @@ public final class ResendEvents {
               Math.min(endOffset, offsets.lastStableOffset())));
     } catch (LeaderCallException e) {
       return ServiceResult.rejected(e.error());
+    } catch (BucketUnavailableException e) {
+      return ServiceResult.rejected(TieredTopics.toError(e));
     } catch (CorruptBatchException e) {
       return ServiceResult.rejected(
           ErrorCode.DAMAGED_RECORD,

@@ -217,7 +217,9 @@ public enum TopicSetting {
               "must be * or a list of partition:broker pairs");
       case REMOTE_STORAGE_ENABLE ->
           require(
-              !Boolean.parseBoolean(value), "must be false, because Ottla has no tiered storage");
+              !Boolean.parseBoolean(value),
+              "must be false, because the server setting bucket enables tiered storage for all"
+                  + " topics");
       default -> Optional.empty();
     };
   }

@@ -32,6 +32,7 @@ import io.ottla.state.queue.QueueTable;
 import io.ottla.state.transaction.TransactionCommand.EndTransaction;
 import io.ottla.state.webhook.AttemptTable;
 import io.ottla.storage.log.PartitionLog;
+import io.ottla.storage.log.RemoteExtent;
 import io.ottla.storage.segment.OpenFileCache;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -272,13 +273,16 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
 
   @Override
   public PartitionSummary summary(PartitionReplica replica) {
+    RemoteExtent remote = replica.remoteExtent();
     return new PartitionSummary(
         replica.metadata().id(),
         replica.offsets(),
         replica.compactableBelow(),
         replica.sizeBytes(),
         directories.relativePath(replica.directoryName()).toString(),
-        replica.log().epochs());
+        replica.log().epochs(),
+        remote.sizeBytes(),
+        remote.endOffset());
   }
 
   @Override

@@ -197,7 +197,8 @@ final class LocalPartitionReader implements PartitionReader, SegmentSource {
             new LogInfo(
                 replica.offsets(),
                 replica.sizeBytes(),
-                stateMachine.directories().relativePath(replica.directoryName())));
+                stateMachine.directories().relativePath(replica.directoryName()),
+                replica.remoteExtent()));
   }
 
   @Override

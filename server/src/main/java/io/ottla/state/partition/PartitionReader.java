@@ -1,5 +1,6 @@
 package io.ottla.state.partition;
 
+import io.ottla.storage.log.RemoteExtent;
 import io.ottla.storage.segment.LeaderEpochCache;
 import io.ottla.storage.segment.ReadTarget;
 import io.ottla.storage.segment.SegmentSummary;
@@ -17,7 +18,9 @@ import java.util.UUID;
  * offset, and aborted batches are returned without their records.
  *
  * <p>An {@link IOException} means that the replica cannot serve the read, for example because its
- * broker is stopping or its disk has failed. It never means that a record does not exist.
+ * broker is stopping or its disk has failed. It never means that a record does not exist. A read
+ * from an offloaded segment may block for a few seconds, and may throw a {@link
+ * io.ottla.storage.segment.BucketUnavailableException}.
  */
 public interface PartitionReader {
   /**
@@ -109,6 +112,14 @@ public interface PartitionReader {
   Optional<LogInfo> logInfo(UUID topicId, int partition);
 
   /**
+   * Returns the offset from which no record is offloaded, or 0 if none is or the partition is
+   * unknown.
+   */
+  default long remoteEndOffset(UUID topicId, int partition) {
+    return logInfo(topicId, partition).map(info -> info.remote().endOffset()).orElse(0L);
+  }
+
+  /**
    * A range of offsets whose batches are corrupt.
    *
    * @param startOffset the first offset, inclusive
@@ -119,8 +130,8 @@ public interface PartitionReader {
   /**
    * The offsets, size and location of a partition on one replica.
    *
-   * @param sizeBytes the total size of all segments
+   * @param sizeBytes the total size of all segments, including offloaded ones
    * @param directory the partition directory, relative to the broker directory
    */
-  record LogInfo(LogOffsets offsets, long sizeBytes, Path directory) {}
+  record LogInfo(LogOffsets offsets, long sizeBytes, Path directory, RemoteExtent remote) {}
 }

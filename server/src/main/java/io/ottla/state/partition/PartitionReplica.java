@@ -119,9 +119,19 @@ public final class PartitionReplica {
     return 0;
   }
 
-  /** Returns the total size of the partition's segments, in bytes. */
+  /** Returns the total size of the partition's segments, including offloaded ones. */
   public long sizeBytes() {
     return log.sizeBytes();
+  }
+
+  /** Returns the size of the segments that are not offloaded. */
+  public long localBytes() {
+    return Math.max(0, sizeBytes() - remoteExtent().sizeBytes());
+  }
+
+  /** Returns the disk space that the next checkpoints will free. */
+  public long obsoleteBytes() {
+    return log.obsoleteBytes();
   }
 
   /** Returns the segments in offset order, with the active segment last. */

@@ -1,12 +1,19 @@
 package io.ottla.state.partition;
 
+import com.fasterxml.jackson.annotation.JacksonInject;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.OptBoolean;
+import io.ottla.storage.log.RemoteExtent;
 import io.ottla.storage.segment.LeaderEpochCache;
+import java.nio.file.Path;
 
 /**
  * The partition state that readers on other nodes cache to avoid remote calls. Immutable.
  *
  * @param compactableBelow see {@link PartitionReader#compactableBelow}
  * @param directory the partition directory, relative to the broker directory
+ * @param remoteBytes see {@link RemoteExtent#sizeBytes}
+ * @param remoteEndOffset see {@link RemoteExtent#endOffset}
  */
 public record PartitionSummary(
     PartitionId id,
@@ -14,4 +21,16 @@ public record PartitionSummary(
     long compactableBelow,
     long sizeBytes,
     String directory,
-    LeaderEpochCache epochs) {}
+    LeaderEpochCache epochs,
+    @JacksonInject(value = "zero", useInput = OptBoolean.TRUE)
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT)
+        long remoteBytes,
+    @JacksonInject(value = "zero", useInput = OptBoolean.TRUE)
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT)
+        long remoteEndOffset) {
+  /** Returns the offsets, sizes and location of the leader's replica. */
+  public PartitionReader.LogInfo logInfo() {
+    return new PartitionReader.LogInfo(
+        offsets, sizeBytes, Path.of(directory), new RemoteExtent(remoteBytes, remoteEndOffset));
+  }
+}

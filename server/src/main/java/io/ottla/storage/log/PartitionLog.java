@@ -354,6 +354,19 @@ public final class PartitionLog implements AutoCloseable {
     return totalBytes;
   }
 
+  /**
+   * Returns the size of the segment files that are no longer part of the log, but have not been
+   * deleted yet.
+   */
+  public long obsoleteBytes() {
+    synchronized (obsoleteSegments) {
+      return obsoleteSegments.stream()
+          .filter(segment -> !segment.isRemote())
+          .mapToLong(segment -> segment.summary().sizeBytes())
+          .sum();
+    }
+  }
+
   /** Returns the latest leader epoch in this log, or -1 if nothing has been appended. */
   public int latestEpoch() {
     return epochs.latestEpoch();

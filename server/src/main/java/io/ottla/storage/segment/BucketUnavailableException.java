@@ -11,10 +11,6 @@ import org.jspecify.annotations.Nullable;
 public sealed class BucketUnavailableException extends IOException {
   private static final long serialVersionUID = 1L;
 
-  public BucketUnavailableException(String message) {
-    super(message);
-  }
-
   public BucketUnavailableException(String key, String reason, @Nullable Throwable cause) {
     super("cannot read offloaded events from object %s: %s".formatted(key, reason), cause);
   }
@@ -25,6 +21,15 @@ public sealed class BucketUnavailableException extends IOException {
 
     DownloadPending(String key) {
       super(key, "the download has not finished", null);
+    }
+  }
+
+  /** Thrown when the bucket has responded that it does not have the object. */
+  public static final class ObjectMissing extends BucketUnavailableException {
+    private static final long serialVersionUID = 1L;
+
+    public ObjectMissing(String key, @Nullable Throwable cause) {
+      super(key, "it is missing from the bucket", cause);
     }
   }
 }

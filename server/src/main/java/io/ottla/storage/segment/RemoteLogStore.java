@@ -20,8 +20,7 @@ public interface RemoteLogStore {
     /**
      * Opens a range of an object.
      *
-     * @throws BucketUnavailableException if the bucket has responded, and the failure concerns only
-     *     this object
+     * @throws BucketUnavailableException.ObjectMissing if the object does not exist
      */
     InputStream open(String key, long positionBytes, long lengthBytes) throws IOException;
   }

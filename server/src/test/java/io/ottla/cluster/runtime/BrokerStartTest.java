@@ -12,6 +12,7 @@ import io.ottla.state.metadata.MetadataStateMachine;
 import io.ottla.state.partition.DataGroupStateMachine;
 import io.ottla.state.partition.PartitionDirectories;
 import io.ottla.storage.segment.OpenFileCache;
+import io.ottla.storage.segment.RemoteLogStore;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -30,6 +31,11 @@ class BrokerStartTest {
 
     FailingContext(Throwable failure) {
       this.failure = failure;
+    }
+
+    @Override
+    public RemoteLogStore remoteLogStore() {
+      return RemoteLogStore.NONE;
     }
 
     @Override

@@ -264,7 +264,14 @@ class ClustersTest {
     assertThat(partition.get("start_offset").asInt()).isZero();
     assertThat(partition.get("end_offset").asInt()).isEqualTo(1);
     assertThat(partition.get("replica_details").get(0).propertyNames())
-        .containsExactly("broker", "directory", "start_offset", "end_offset", "size_bytes");
+        .containsExactly(
+            "broker",
+            "directory",
+            "start_offset",
+            "end_offset",
+            "size_bytes",
+            "local_bytes",
+            "remote_bytes");
     assertThat(api.get("/cluster/c1").ok(200).get("topics").toString()).contains("\"liked\"");
     assertThat(api.get("/topic?cluster=c1").ok(200).get("topics").toString()).contains("\"liked\"");
 

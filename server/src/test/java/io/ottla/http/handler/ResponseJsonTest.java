@@ -100,7 +100,9 @@ class ResponseJsonTest {
                 3,
                 1L << 40,
                 1L << 40,
-                List.of(new ReplicaDescription(1, "c1/broker-1/topics/liked-0", 3, 9, 1024)))));
+                List.of(
+                    new ReplicaDescription(
+                        1, "c1/broker-1/topics/liked-0", 3, 9, 1024, 24, 1000)))));
   }
 
   private static ClusterDescription cluster(
@@ -270,7 +272,8 @@ class ResponseJsonTest {
             "created_at":"2025-10-09T08:53:20Z","queues":[],\
             "partitions":[{"partition":0,"leader":null,"replicas":[1,2],"start_offset":3,\
             "end_offset":1099511627776,"last_stable_offset":1099511627776,"replica_details":[{"broker":1,\
-            "directory":"c1/broker-1/topics/liked-0","start_offset":3,"end_offset":9,"size_bytes":1024}]}]},\
+            "directory":"c1/broker-1/topics/liked-0","start_offset":3,"end_offset":9,"size_bytes":1024,\
+            "local_bytes":24,"remote_bytes":1000}]}]},\
             {"topic_id":"00000000-0000-0001-0000-000000000002","name":"liked","cluster":"c1",\
             "internal":false,"num_partitions":1,"retention_policies":2.7777777777777776E-7,\
             "retention_hours":2.7777777777777776E-7,"retention_ms":1,"retention_bytes":-1,\
@@ -280,7 +283,8 @@ class ResponseJsonTest {
             "created_at":"2025-10-09T08:53:20Z","queues":[],"partitions":[{"partition":0,\
             "leader":1,"replicas":[1,2],"start_offset":3,"end_offset":1099511627776,"last_stable_offset":1099511627776,\
             "replica_details":[{"broker":1,"directory":"c1/broker-1/topics/liked-0","start_offset":3,\
-            "end_offset":9,"size_bytes":1024}]}]}]}
+            "end_offset":9,"size_bytes":1024,\
+            "local_bytes":24,"remote_bytes":1000}]}]}]}
             """);
     assertThat(json(TopicJson.of(topic(168, OptionalInt.of(1)))))
         .isEqualTo(
@@ -293,7 +297,8 @@ class ResponseJsonTest {
             "created_at":"2025-10-09T08:53:20Z","queues":[],\
             "partitions":[{"partition":0,"leader":1,"replicas":[1,2],"start_offset":3,\
             "end_offset":1099511627776,"last_stable_offset":1099511627776,"replica_details":[{"broker":1,\
-            "directory":"c1/broker-1/topics/liked-0","start_offset":3,"end_offset":9,"size_bytes":1024}]}]}
+            "directory":"c1/broker-1/topics/liked-0","start_offset":3,"end_offset":9,"size_bytes":1024,\
+            "local_bytes":24,"remote_bytes":1000}]}]}
             """);
   }
 

@@ -86,6 +86,9 @@ final class Deployment implements AutoCloseable {
           disk(id).tokenFile().toString(),
           "--bucket",
           directory.resolve("bucket").toString(),
+          // The cases rely on disks that stay nearly full.
+          "--tiering-local-retention",
+          "off",
           "--max-view-age",
           MAX_VIEW_AGE.toSeconds() + "s");
       apis.add(new Api(url(id, tokens.user())));

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -47,6 +48,15 @@ public final class DiskSpaceMonitor {
     /** Returns whether the disk has been measured and has a finite capacity. */
     public boolean isKnown() {
       return usableBytes != Long.MAX_VALUE;
+    }
+
+    /**
+     * Returns how many bytes tiered storage should free: none until the disk is 80% full, and then
+     * enough to reach 70%. A large reserve lowers both marks.
+     */
+    public long excessBytes() {
+      long minFreeBytes = Math.max(totalBytes / 5, reserveBytes + totalBytes / 10);
+      return usableBytes < minFreeBytes ? minFreeBytes + minFreeBytes / 2 - usableBytes : 0;
     }
   }
 
@@ -155,6 +165,14 @@ public final class DiskSpaceMonitor {
     } catch (IOException e) {
       return false;
     }
+  }
+
+  /** Returns the ids of the local brokers whose disks have {@link MeasuredSpace#excessBytes}. */
+  public List<Integer> brokersWithExcess() {
+    return IntStream.rangeClosed(1, readings.size())
+        .filter(id -> reading(id).excessBytes() > 0)
+        .boxed()
+        .toList();
   }
 
   /** Returns whether no disk is below its reserve. */

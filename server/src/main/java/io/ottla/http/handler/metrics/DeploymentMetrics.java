@@ -11,6 +11,7 @@ import io.ottla.service.monitoring.ClusterStats.GroupStats;
 import io.ottla.service.monitoring.ClusterStats.Lag;
 import io.ottla.service.monitoring.ClusterStats.ReplicaStats;
 import io.ottla.service.monitoring.ClusterStats.TopicStats;
+import io.ottla.service.monitoring.DeploymentStatsCollector;
 import io.ottla.service.monitoring.DescribeLimits;
 import java.time.Duration;
 import java.util.HashMap;
@@ -65,6 +66,14 @@ final class DeploymentMetrics {
           scrape.add(Metric.DISK_FREE, space.usableBytes(), directory);
           scrape.add(Metric.DISK_RESERVE, space.reserveBytes(), directory);
         });
+  }
+
+  /** Adds the metrics of the cache of offloaded segments. */
+  void addSegmentCache(DeploymentStatsCollector.CacheStats cache) {
+    scrape.add(Metric.TIERING_CACHE_SIZE, cache.sizeBytes());
+    scrape.add(Metric.TIERING_CACHE_READS, cache.hits(), "hit");
+    scrape.add(Metric.TIERING_CACHE_READS, cache.misses(), "miss");
+    scrape.add(Metric.TIERING_DOWNLOADED, cache.downloadedBytes());
   }
 
   private void addErasure(ClusterStats cluster) {

@@ -151,6 +151,7 @@ public final class GetMetrics implements RequestHandler {
         .ifPresent(times -> scrape.set(Metric.FSYNC_TIME, times, "other"));
     List<ClusterStats> clusters = services.statsCollector().clusters();
     DeploymentMetrics deployment = new DeploymentMetrics(clusters, scrape);
+    services.statsCollector().segmentCache().ifPresent(deployment::addSegmentCache);
     deployment.collect();
     deployment.addTraffic(
         services.produceEvents(Permissions.ALL).metrics().traffic(),

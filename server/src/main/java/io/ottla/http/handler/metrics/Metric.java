@@ -493,6 +493,17 @@ enum Metric {
       "ottla_compaction_removed_bytes_total",
       "Bytes removed from the leader's segments by compaction.",
       "cluster"),
+  TIERING_CACHE_SIZE(
+      GAUGE, "ottla_tiering_cache_bytes", "Size of the disk cache of offloaded segments."),
+  TIERING_CACHE_READS(
+      COUNTER,
+      "ottla_tiering_cache_reads_total",
+      "Reads of offloaded data that found it in the cache (hit), or started a download (miss).",
+      "result"),
+  TIERING_DOWNLOADED(
+      COUNTER,
+      "ottla_tiering_downloaded_bytes_total",
+      "Bytes downloaded into the cache of offloaded segments."),
   SCRUBBED_BYTES(
       COUNTER,
       "ottla_scrub_read_bytes_total",

@@ -8,7 +8,7 @@ import io.ottla.service.fetch.FindOffsets.OffsetSpec;
 import io.ottla.service.fetch.RequestedPartition;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
+import java.util.Map;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
@@ -23,12 +23,15 @@ import org.apache.kafka.common.requests.ListOffsetsResponse;
  * timestamp.
  */
 final class ListOffsets implements Handler<ListOffsetsRequestData> {
-  private static final long LATEST = -1;
-  private static final long EARLIEST = -2;
-  private static final long MAX_TIMESTAMP = -3;
-  private static final long EARLIEST_LOCAL = -4;
-  private static final long LATEST_TIERED = -5;
-  private static final long EARLIEST_PENDING_UPLOAD = -6;
+  /** The values of the timestamp field that have a special meaning. */
+  private static final Map<Long, OffsetSpec> SENTINELS =
+      Map.of(
+          -1L, new OffsetSpec.Latest(),
+          -2L, new OffsetSpec.Earliest(),
+          -3L, new OffsetSpec.MaxTimestamp(),
+          -4L, new OffsetSpec.EarliestLocal(),
+          -5L, new OffsetSpec.LatestTiered(),
+          -6L, new OffsetSpec.EarliestPendingUpload());
 
   /** The first version whose response includes the leader epoch. */
   private static final short LEADER_EPOCH_VERSION = 4;
@@ -62,11 +65,10 @@ final class ListOffsets implements Handler<ListOffsetsRequestData> {
                 call.broker().cluster(),
                 call.broker().brokerId(),
                 requested,
-                offsetSpec(partition.timestamp()).orElse(new OffsetSpec.Latest()));
+                offsetSpec(partition.timestamp()));
     ListOffsetsPartitionResponse response =
         new ListOffsetsPartitionResponse().setPartitionIndex(partition.partitionIndex());
     return switch (result) {
-      case OffsetResult.Found _ when offsetSpec(partition.timestamp()).isEmpty() -> response;
       case OffsetResult.Found(long offset, long timestampMs, int epoch) -> {
         response.setOffset(offset).setTimestamp(timestampMs);
         yield call.version() < LEADER_EPOCH_VERSION ? response : response.setLeaderEpoch(epoch);
@@ -78,23 +80,8 @@ final class ListOffsets implements Handler<ListOffsetsRequestData> {
     };
   }
 
-  /**
-   * Decodes a timestamp or sentinel value. Returns empty for the tiered storage sentinels, because
-   * Ottla has no tiered storage.
-   */
-  private static Optional<OffsetSpec> offsetSpec(long timestamp) {
-    if (timestamp == LATEST_TIERED || timestamp == EARLIEST_PENDING_UPLOAD) {
-      return Optional.empty();
-    }
-    if (timestamp == LATEST) {
-      return Optional.of(new OffsetSpec.Latest());
-    }
-    if (timestamp == EARLIEST || timestamp == EARLIEST_LOCAL) {
-      return Optional.of(new OffsetSpec.Earliest());
-    }
-    return Optional.of(
-        timestamp == MAX_TIMESTAMP
-            ? new OffsetSpec.MaxTimestamp()
-            : new OffsetSpec.ForTimestamp(timestamp));
+  /** Decodes a timestamp or sentinel value. */
+  private static OffsetSpec offsetSpec(long timestamp) {
+    return SENTINELS.getOrDefault(timestamp, new OffsetSpec.ForTimestamp(timestamp));
   }
 }

@@ -17,6 +17,7 @@ final class PartitionErrors {
       case NOT_LEADER -> Errors.NOT_LEADER_OR_FOLLOWER;
       case FENCED_EPOCH -> Errors.FENCED_LEADER_EPOCH;
       case UNKNOWN_EPOCH -> Errors.UNKNOWN_LEADER_EPOCH;
+      case BUCKET_UNAVAILABLE -> Errors.KAFKA_STORAGE_ERROR;
     };
   }
 

@@ -58,6 +58,9 @@ import org.jspecify.annotations.Nullable;
  * acquired records. Not thread-safe.
  */
 final class ShareFetch {
+  /** Slows a client's retries while the bucket is unavailable, because each writes two entries. */
+  private static final long BUCKET_BACKOFF_MS = 500;
+
   /** Acknowledgement types, indexed by their Kafka protocol code. Code 0 denotes a gap. */
   private static final List<AckType> ACK_TYPES =
       List.of(AckType.SKIP, AckType.ACCEPT, AckType.RELEASE, AckType.REJECT, AckType.RENEW);
@@ -246,12 +249,25 @@ final class ShareFetch {
                   .setAcknowledgeErrorCode(
                       (allSettled ? Errors.NONE : Errors.INVALID_RECORD_STATE).code());
             });
-    if (!result.events().isEmpty()) {
-      putRecords(result.events(), responseFor(result.events().getFirst().partition().id()));
-    }
+    putOutcome(result, localQueue, wait);
     if (epoch == ShareSession.FINAL_EPOCH
         || subscribed.size() > ServedQueue.MAX_EVENTS_PER_REQUEST) {
       replaceSession(Optional.empty());
+    }
+  }
+
+  private void putOutcome(TakeResult result, ServedQueue localQueue, Duration maxWait)
+      throws InterruptedException {
+    if (!result.events().isEmpty()) {
+      putRecords(result.events(), responseFor(result.events().getFirst().partition().id()));
+    } else if (result
+        .error()
+        .filter(cause -> cause.code() == ErrorCode.BUCKET_UNAVAILABLE)
+        .isPresent()) {
+      for (QueuePartition partition : localQueue.partitions()) {
+        responseFor(partition.id()).setErrorCode(Errors.KAFKA_STORAGE_ERROR.code());
+      }
+      Thread.sleep(Math.min(maxWait.toMillis(), BUCKET_BACKOFF_MS));
     }
   }
 

@@ -76,7 +76,7 @@ final class DescribeLogDirs implements Handler<DescribeLogDirsRequestData> {
               partitions.add(
                   new DescribeLogDirsPartition()
                       .setPartitionIndex(partition.partition())
-                      .setPartitionSize(replica.sizeBytes())
+                      .setPartitionSize(replica.localBytes())
                       .setOffsetLag(partition.endOffset() - replica.endOffset()));
               break; // one listener may represent several replicas
             }

@@ -33,7 +33,8 @@ import org.slf4j.LoggerFactory;
  * only some replicas have compacted or trimmed is skipped and counted as not compared.
  *
  * <p>Contents are compared by SHA-256 digest, because replicas may be remote. If only one replica
- * is readable, its segments are still read to detect corruption.
+ * is readable, its segments are still read to detect corruption. Offloaded segments are not read:
+ * only the references to their objects are compared.
  */
 final class PartitionComparison {
   private static final Logger LOG = LoggerFactory.getLogger(PartitionComparison.class);
@@ -192,14 +193,20 @@ final class PartitionComparison {
     if (digests.isEmpty()) {
       return;
     }
+    boolean isRemote = digests.values().stream().anyMatch(SegmentDigest::describesObject);
+    if (isRemote && !digests.values().stream().allMatch(SegmentDigest::describesObject)) {
+      return; // offloaded concurrently
+    }
     digests.forEach(
         (broker, digest) ->
             digest.corruptRanges().forEach(range -> corruptRanges.add(toDamage(broker, range))));
     long fromOffset = Math.max(startOffset, segment.shortest.baseOffset());
     comparedOffsets += Math.max(0, Math.min(endOffset, segment.nextOffset) - fromOffset);
-    comparedBytes += segment.shortest.sizeBytes();
+    comparedBytes += isRemote ? 0 : segment.shortest.sizeBytes();
     differingBrokers.addAll(
-        segment.sizesConsistent ? outliers(digests, SegmentDigest::sha256) : digests.keySet());
+        segment.sizesConsistent || isRemote
+            ? outliers(digests, SegmentDigest::sha256)
+            : digests.keySet());
   }
 
   private Damage toDamage(int broker, CorruptRange range) {

@@ -1,7 +1,9 @@
 package io.ottla.service.consumer.poll;
 
+import io.ottla.cluster.api.LeaderCallException;
 import io.ottla.cluster.api.LeaderOffsets;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.api.TieredTopics;
 import io.ottla.cluster.api.TopicsSnapshot;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
@@ -18,6 +20,7 @@ import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.PartitionReader;
 import io.ottla.storage.record.CorruptBatchException;
+import io.ottla.storage.segment.BucketUnavailableException;
 import io.ottla.storage.segment.LeaderEpochCache;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -56,7 +59,7 @@ final class PollFetcher {
 
   private final Map<TopicPartition, List<RecordRun>> runs = new LinkedHashMap<>();
   private final Map<TopicPartition, RemovedOffsets> skipped = new LinkedHashMap<>();
-  private Optional<ServiceError> corruptionError = Optional.empty();
+  private Optional<ServiceError> readError = Optional.empty();
 
   /**
    * Leadership must have been confirmed at or after this time. A stream reuses its initial
@@ -239,9 +242,17 @@ final class PollFetcher {
         case RecordRead.NoSuchPartition() -> false;
       };
     } catch (CorruptBatchException e) {
-      corruptionError =
+      readError =
           Optional.of(
               ServiceError.of(ErrorCode.DAMAGED_RECORD, "corrupt record: " + e.getMessage()));
+      return false;
+    } catch (BucketUnavailableException e) {
+      readError = Optional.of(TieredTopics.toError(e));
+      return false;
+    } catch (LeaderCallException e) {
+      if (e.error().code() == ErrorCode.BUCKET_UNAVAILABLE) {
+        readError = Optional.of(e.error());
+      }
       return false;
     } catch (IOException e) {
       return false; // the broker is shutting down; retry on the next leader
@@ -310,8 +321,8 @@ final class PollFetcher {
   }
 
   /**
-   * Returns an error if events exist but none can be returned, because of corruption or a lack of
-   * memory.
+   * Returns an error if events exist but none can be returned, because of corruption, an
+   * unavailable bucket or a lack of memory.
    */
   Optional<ServiceError> error() {
     if (!collector.isEmpty() || !skipped.isEmpty()) {
@@ -319,6 +330,6 @@ final class PollFetcher {
     }
     return collector.isMemoryExhausted()
         ? Optional.of(RecordCollector.memoryExhaustedError())
-        : corruptionError;
+        : readError;
   }
 }

@@ -5032,13 +5032,15 @@ components:
           type: array
           items:
             type: object
-            required: [broker, directory, start_offset, end_offset, size_bytes]
+            required: [broker, directory, start_offset, end_offset, size_bytes, local_bytes, remote_bytes]
             properties:
               broker: {type: integer}
               directory: {type: string}
               start_offset: {type: integer, format: int64}
               end_offset: {type: integer, format: int64}
               size_bytes: {type: integer, format: int64}
+              local_bytes: {description: The part of `size_bytes` that is on the broker's disk, type: integer, format: int64}
+              remote_bytes: {description: The part that has been offloaded to the bucket, type: integer, format: int64}
 
     NewEvent:
       description: An event to publish. Without a value, it is a tombstone, which deletes its key from a compacted topic.

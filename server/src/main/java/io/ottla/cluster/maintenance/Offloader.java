@@ -1,0 +1,300 @@
+package io.ottla.cluster.maintenance;
+
+import io.ottla.cluster.api.DataGroup;
+import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.archive.Snapshot;
+import io.ottla.cluster.archive.Snapshot.StoredPartition;
+import io.ottla.cluster.directory.identity.FeatureLevel;
+import io.ottla.cluster.directory.space.DiskSpaceMonitor;
+import io.ottla.cluster.maintenance.PartitionSchedule.DuePartitions;
+import io.ottla.platform.concurrent.IdleTracker;
+import io.ottla.state.partition.DataCommand;
+import io.ottla.state.partition.LeaderReplica;
+import io.ottla.state.partition.PartitionId;
+import io.ottla.state.partition.PartitionReplica;
+import io.ottla.storage.record.CorruptBatchException;
+import io.ottla.storage.segment.BucketUnavailableException;
+import io.ottla.storage.segment.RemoteLogStore;
+import io.ottla.storage.segment.RemoteSegment;
+import io.ottla.storage.segment.SegmentObjects;
+import io.ottla.storage.segment.SegmentSummary;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Offloads closed segments to the bucket. A group's leader offloads those that are older than the
+ * local retention. Any node whose disk is filling up also offloads the oldest segments of its
+ * replicas. Not thread-safe.
+ *
+ * <p>Invariant: a segment is offloaded only if the group's committed snapshot names its object, and
+ * the end of that object has just been read back. This class never writes to the bucket.
+ */
+public final class Offloader {
+  private static final Logger LOG = LoggerFactory.getLogger(Offloader.class);
+
+  private static final int MAX_COMMANDS_PER_ENTRY = 64;
+
+  /** Smaller active segments are not rolled to free space, which bounds the number of objects. */
+  private static final long MIN_ROLL_BYTES = 16 << 20;
+
+  /**
+   * A snapshot uploads the active segments too, so age alone requests one only per local retention,
+   * or per this time.
+   */
+  private static final Duration MAX_SNAPSHOT_DELAY = Duration.ofHours(1);
+
+  /** The time after which a request that has had no effect is repeated. */
+  private static final Duration SNAPSHOT_RETRY = Duration.ofSeconds(30);
+
+  private final ServingCluster cluster;
+  private final Duration localRetention;
+  private final Snapshots snapshots;
+  private final RemoteLogStore bucket;
+  private final DiskSpaceMonitor disks;
+  private final PartitionSchedule schedule;
+  private final Map<Integer, SnapshotRequest> lastRequests = new HashMap<>();
+  private long nextWarningNanos = System.nanoTime();
+
+  /** The snapshots that the backup has uploaded. */
+  public interface Snapshots {
+    /**
+     * Returns a group's snapshot in the newest restore point, or empty if there is none or this
+     * cluster must not rely on it.
+     */
+    Optional<Snapshot> committedSnapshot(int group) throws IOException;
+
+    /** Requests a new snapshot of a group, without waiting for it. */
+    void requestSnapshot(int group);
+  }
+
+  /** A segment to offload. */
+  private record Candidate(int group, PartitionId id, SegmentSummary segment) {}
+
+  /** A request for a snapshot, and the first segment that it was meant to upload. */
+  private record SnapshotRequest(long timeNanos, Candidate cause) {}
+
+  /**
+   * Creates an offloader.
+   *
+   * @param localRetention how long after its last append a segment stays on the disks
+   * @param bucket reads objects without a cache
+   */
+  public Offloader(
+      ServingCluster cluster,
+      Duration localRetention,
+      Snapshots snapshots,
+      RemoteLogStore bucket,
+      DiskSpaceMonitor disks) {
+    this.cluster = cluster;
+    this.localRetention = localRetention;
+    this.snapshots = snapshots;
+    this.bucket = bucket;
+    this.disks = disks;
+    this.schedule = new PartitionSchedule(cluster, _ -> {});
+  }
+
+  /**
+   * Offloads the segments that are due, and returns how long a task with this interval may then
+   * sleep. Blocks on the bucket and on replication.
+   */
+  public Duration sweep(Duration interval) {
+    if (cluster.featureLevel() < FeatureLevel.TIERED_STORAGE) {
+      return IdleTracker.MAX_SLEEP;
+    }
+    List<Candidate> forSpace = selectForSpace();
+    Map<Integer, List<Candidate>> byGroup =
+        Stream.concat(forSpace.stream(), selectByAge().stream())
+            .distinct()
+            .collect(Collectors.groupingBy(Candidate::group));
+    byGroup.forEach(
+        (group, candidates) -> {
+          try {
+            offload(cluster.dataGroup(group), candidates, !forSpace.isEmpty());
+          } catch (IOException e) {
+            warn(e.getMessage());
+          }
+        });
+    return forSpace.isEmpty()
+        ? schedule.timeUntilDue(cluster.clock().millis(), interval)
+        : Duration.ZERO;
+  }
+
+  private List<Candidate> selectByAge() {
+    long nowMs = cluster.clock().millis();
+    List<Candidate> selected = new ArrayList<>();
+    for (DuePartitions due : schedule.poll(nowMs)) {
+      for (PartitionId id : due.ids()) {
+        List<SegmentSummary> segments =
+            due.leader()
+                .partition(id.topicId(), id.partition())
+                .map(this::offloadableSegments)
+                .orElse(List.of());
+        long deadlineMs = PartitionSchedule.NEVER;
+        for (SegmentSummary segment : segments) {
+          long dueMs =
+              PartitionSchedule.after(segment.lastAppendTimeMs(), localRetention.toMillis());
+          deadlineMs = Math.min(deadlineMs, dueMs);
+          if (dueMs <= nowMs) {
+            selected.add(new Candidate(due.group().number(), id, segment));
+          }
+        }
+        schedule.setDeadline(due.group(), id, deadlineMs);
+      }
+    }
+    return selected;
+  }
+
+  private List<SegmentSummary> offloadableSegments(PartitionReplica replica) {
+    return isTiered(replica) ? replica.offloadableSegments() : List.of();
+  }
+
+  private boolean isTiered(PartitionReplica replica) {
+    return cluster
+        .view()
+        .topic(replica.topicId())
+        .filter(topic -> !topic.internal() && !topic.config().compacted())
+        .isPresent();
+  }
+
+  /**
+   * Selects the oldest segments whose removal frees enough space. If there are too few, rolls
+   * active segments for the next sweep.
+   */
+  private List<Candidate> selectForSpace() {
+    long neededBytes = 0;
+    long pendingBytes = 0;
+    // Several brokers may share a disk, so a segment is listed once per replica.
+    List<Candidate> closed = new ArrayList<>();
+    Set<Candidate> active = new HashSet<>();
+    for (int broker : disks.brokersWithExcess()) {
+      neededBytes = Math.max(neededBytes, disks.reading(broker).excessBytes());
+      for (DataGroup group : cluster.dataGroups()) {
+        for (PartitionReplica replica :
+            group
+                .localReplica(id -> id == broker)
+                .map(LeaderReplica::partitions)
+                .orElse(List.of())) {
+          PartitionId id = new PartitionId(replica.topicId(), replica.partition());
+          pendingBytes += replica.obsoleteBytes();
+          offloadableSegments(replica)
+              .forEach(segment -> closed.add(new Candidate(group.number(), id, segment)));
+          SegmentSummary last = replica.segments().getLast();
+          if (last.sizeBytes() >= MIN_ROLL_BYTES && isTiered(replica)) {
+            active.add(new Candidate(group.number(), id, last));
+          }
+        }
+      }
+    }
+    closed.sort(Comparator.comparingLong(candidate -> candidate.segment().lastAppendTimeMs()));
+    int count = 0;
+    while (count < closed.size() && pendingBytes < neededBytes) {
+      pendingBytes += closed.get(count++).segment().sizeBytes();
+    }
+    if (pendingBytes < neededBytes) {
+      active.forEach(this::roll);
+    }
+    return closed.subList(0, count);
+  }
+
+  private void roll(Candidate active) {
+    var roll =
+        new DataCommand.RollSegment(
+            active.id().topicId(), active.id().partition(), active.segment().baseOffset());
+    submit(cluster.dataGroup(active.group()), List.of(roll));
+  }
+
+  private void offload(DataGroup group, List<Candidate> candidates, boolean needsSpace)
+      throws IOException {
+    Optional<Snapshot> snapshot = snapshots.committedSnapshot(group.number());
+    if (snapshot.isEmpty()) {
+      return;
+    }
+    Map<PartitionId, StoredPartition> stored = new HashMap<>();
+    for (StoredPartition partition : snapshot.get().partitions()) {
+      stored.put(new PartitionId(partition.topicId(), partition.partition()), partition);
+    }
+
+    List<DataCommand> commands = new ArrayList<>();
+    List<Candidate> notUploaded = new ArrayList<>();
+    for (Candidate candidate : candidates) {
+      PartitionId id = candidate.id();
+      SegmentSummary segment = candidate.segment();
+      Optional<RemoteSegment> object =
+          Optional.ofNullable(stored.get(id))
+              .flatMap(partition -> partition.objectOf(segment))
+              .map(
+                  ref ->
+                      new RemoteSegment(
+                          ref.key(), ref.sizeBytes(), ref.sha256(), segment.sizeBytes()));
+      if (object.isEmpty()) {
+        notUploaded.add(candidate);
+      } else if (isReadable(object.get())) {
+        commands.add(
+            new DataCommand.OffloadSegment(
+                id.topicId(), id.partition(), segment.baseOffset(), object.get()));
+      }
+      if (commands.size() == MAX_COMMANDS_PER_ENTRY) {
+        submit(group, List.copyOf(commands));
+        commands.clear();
+      }
+    }
+    submit(group, commands);
+    if (!notUploaded.isEmpty()) {
+      requestSnapshot(notUploaded.getFirst(), needsSpace);
+    }
+  }
+
+  /** Returns false if the object is missing or damaged, and throws if the bucket is unavailable. */
+  private boolean isReadable(RemoteSegment object) throws IOException {
+    try {
+      SegmentObjects.verifyTrailer(bucket, object);
+      return true;
+    } catch (BucketUnavailableException.ObjectMissing | CorruptBatchException e) {
+      warn("object " + object.key() + " is missing or damaged");
+      return false;
+    }
+  }
+
+  private static void submit(DataGroup group, List<DataCommand> commands) {
+    if (!commands.isEmpty()) {
+      // If this fails, the next sweep selects the same segments.
+      var _ = group.accumulator().submitAndAwait(commands);
+    }
+  }
+
+  private void requestSnapshot(Candidate cause, boolean needsSpace) {
+    SnapshotRequest last = lastRequests.get(cause.group());
+    long nowNanos = System.nanoTime();
+    if (last != null) {
+      Duration elapsed = Duration.ofNanos(nowNanos - last.timeNanos());
+      boolean isPending = last.cause().equals(cause) && elapsed.compareTo(SNAPSHOT_RETRY) < 0;
+      boolean isEarly =
+          elapsed.compareTo(localRetention) < 0 && elapsed.compareTo(MAX_SNAPSHOT_DELAY) < 0;
+      if (isPending || (isEarly && !needsSpace)) {
+        return;
+      }
+    }
+    lastRequests.put(cause.group(), new SnapshotRequest(nowNanos, cause));
+    snapshots.requestSnapshot(cause.group());
+  }
+
+  private void warn(@Nullable String reason) {
+    if (System.nanoTime() - nextWarningNanos >= 0) {
+      nextWarningNanos = System.nanoTime() + Duration.ofMinutes(1).toNanos();
+      LOG.warn("cannot offload segments, retrying: cluster={} reason={}", cluster.name(), reason);
+    }
+  }
+}

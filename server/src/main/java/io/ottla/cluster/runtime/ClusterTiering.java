@@ -1,0 +1,101 @@
+package io.ottla.cluster.runtime;
+
+import io.ottla.cluster.archive.ClusterArchive;
+import io.ottla.cluster.maintenance.Offloader;
+import io.ottla.platform.concurrent.RecurringTask;
+import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.storage.bucket.BucketSettings;
+import io.ottla.storage.bucket.NoSuchObjectException;
+import io.ottla.storage.segment.BucketUnavailableException;
+import io.ottla.storage.segment.RemoteLogStore;
+import io.ottla.storage.segment.SegmentCache;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+
+/** Connects a cluster's logs to the bucket, for offloading and reading segments. Stateless. */
+final class ClusterTiering {
+  private static final String CACHE_DIRECTORY = ".segment-cache";
+
+  private ClusterTiering() {}
+
+  /** Opens the process's cache of offloaded segments, in its first data directory. */
+  static SegmentCache openCache(Deployment.Config config) throws IOException {
+    long capacityBytes = config.settings().bucket().map(BucketSettings::cacheBytes).orElse(0L);
+    return SegmentCache.open(
+        config.disk(),
+        config.dataDirectories().getFirst().resolve(CACHE_DIRECTORY),
+        SegmentCache.Config.of(capacityBytes));
+  }
+
+  /**
+   * Returns the store from which a cluster reads its offloaded segments, even if it offloads no
+   * further ones.
+   */
+  static RemoteLogStore store(ClusterIdentity identity, ClusterContext context) {
+    return context
+        .settings()
+        .bucket()
+        .map(settings -> context.segmentCache().store(source(identity, settings)))
+        .orElse(RemoteLogStore.NONE);
+  }
+
+  private static RemoteLogStore.Source source(ClusterIdentity identity, BucketSettings settings) {
+    ClusterArchive archive = ClusterArchive.of(settings.bucket(), identity);
+    return (key, positionBytes, lengthBytes) -> {
+      try {
+        return archive.open(key, positionBytes, lengthBytes);
+      } catch (NoSuchObjectException e) {
+        throw new BucketUnavailableException.ObjectMissing(key, e);
+      }
+    };
+  }
+
+  /** Returns the unstarted task that offloads segments, or empty if tiered storage is off. */
+  static Optional<RecurringTask> newOffloadTask(
+      Cluster cluster, ClusterContext context, Offloader.Snapshots snapshots) {
+    BucketSettings settings = context.settings().bucket().orElse(null);
+    if (settings == null || settings.localRetention().isEmpty() || cluster.identity().isDrill()) {
+      return Optional.empty();
+    }
+    var offloader =
+        new Offloader(
+            cluster,
+            settings.localRetention().get(),
+            snapshots,
+            RemoteLogStore.uncached(source(cluster.identity(), settings)),
+            cluster.spaceMonitor());
+    Duration interval =
+        Collections.min(List.of(context.settings().retentionInterval(), settings.backupInterval()));
+    return Optional.of(
+        RecurringTask.onDemand(
+            "offload-" + cluster.name(),
+            interval,
+            context.idleTracker(),
+            () -> offloader.sweep(interval)));
+  }
+
+  /**
+   * Closes the started clusters and throws if one has offloaded segments, but no bucket is
+   * configured.
+   */
+  static void requireBucket(List<Cluster> clusters, BrokerSettings settings) throws IOException {
+    for (Cluster cluster : clusters) {
+      if (settings.bucket().isEmpty() && hasRemoteSegments(cluster)) {
+        clusters.forEach(Cluster::close);
+        throw new IOException(
+            ("cluster %s has events that are stored only in a bucket: set bucket again."
+                    + " To stop offloading, set tiering.local_retention to off")
+                .formatted(cluster.name()));
+      }
+    }
+  }
+
+  private static boolean hasRemoteSegments(Cluster cluster) {
+    return cluster.localStateMachines().stream()
+        .flatMap(stateMachine -> stateMachine.partitions().stream())
+        .anyMatch(partition -> partition.remoteExtent().sizeBytes() > 0);
+  }
+}
