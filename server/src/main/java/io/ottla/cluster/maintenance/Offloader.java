@@ -1,5 +1,6 @@
 package io.ottla.cluster.maintenance;
 
+import io.ottla.cluster.backup.ClusterArchiver;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.archive.Snapshot;
@@ -61,24 +62,12 @@ public final class Offloader {
 
   private final ServingCluster cluster;
   private final Duration localRetention;
-  private final Snapshots snapshots;
+  private final ClusterArchiver backup;
   private final RemoteLogStore bucket;
   private final DiskSpaceMonitor disks;
   private final PartitionSchedule schedule;
   private final Map<Integer, SnapshotRequest> lastRequests = new HashMap<>();
   private long nextWarningNanos = System.nanoTime();
-
-  /** The snapshots that the backup has uploaded. */
-  public interface Snapshots {
-    /**
-     * Returns a group's snapshot in the newest restore point, or empty if there is none or this
-     * cluster must not rely on it.
-     */
-    Optional<Snapshot> committedSnapshot(int group) throws IOException;
-
-    /** Requests a new snapshot of a group, without waiting for it. */
-    void requestSnapshot(int group);
-  }
 
   /** A segment to offload. */
   private record Candidate(int group, PartitionId id, SegmentSummary segment) {}
@@ -95,12 +84,12 @@ public final class Offloader {
   public Offloader(
       ServingCluster cluster,
       Duration localRetention,
-      Snapshots snapshots,
+      ClusterArchiver backup,
       RemoteLogStore bucket,
       DiskSpaceMonitor disks) {
     this.cluster = cluster;
     this.localRetention = localRetention;
-    this.snapshots = snapshots;
+    this.backup = backup;
     this.bucket = bucket;
     this.disks = disks;
     this.schedule = new PartitionSchedule(cluster, _ -> {});
@@ -218,7 +207,7 @@ public final class Offloader {
 
   private void offload(DataGroup group, List<Candidate> candidates, boolean needsSpace)
       throws IOException {
-    Optional<Snapshot> snapshot = snapshots.committedSnapshot(group.number());
+    Optional<Snapshot> snapshot = backup.committedSnapshot(group.number());
     if (snapshot.isEmpty()) {
       return;
     }
@@ -288,7 +277,7 @@ public final class Offloader {
       }
     }
     lastRequests.put(cause.group(), new SnapshotRequest(nowNanos, cause));
-    snapshots.requestSnapshot(cause.group());
+    backup.requestSnapshot(cause.group());
   }
 
   private void warn(@Nullable String reason) {

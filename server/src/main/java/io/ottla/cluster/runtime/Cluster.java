@@ -78,6 +78,7 @@ public final class Cluster implements ServingCluster {
   private final CopyContext copies;
   private final BrokerMonitor brokerMonitor;
   private final RecurringTask leaderLogTask;
+private final Optional<RecurringTask> offloadTask;
 
   private final ClusterMembers members;
   private final ClusterMode mode;
@@ -142,6 +143,7 @@ public final class Cluster implements ServingCluster {
     network.groups().stream().skip(1).map(mode::newDataGroup).forEach(members::addDataGroup);
     this.leaderLogTask = newLeaderLogTask();
     this.archiver = ClusterBackupHost.newArchiver(this, network, context);
+this.offloadTask = ClusterTiering.newOffloadTask(this, context);
   }
 
   /**
@@ -237,6 +239,7 @@ public final class Cluster implements ServingCluster {
     catalogWriter.start();
     brokerMonitor.start();
     archiver.start();
+offloadTask.ifPresent(task -> task.start(Thread.ofVirtual()));
     leaderLogTask.start(Thread.ofVirtual());
   }
 
@@ -637,6 +640,7 @@ public final class Cluster implements ServingCluster {
     catalogWriter.close();
     context.stateBudget().remove(this);
     maintenance.close();
+offloadTask.ifPresent(RecurringTask::close);
     dataGroups().forEach(group -> group.accumulator().close());
     try {
       mode.closeBrokers();

@@ -55,7 +55,7 @@ final class ClusterTiering {
 
   /** Returns the unstarted task that offloads segments, or empty if tiered storage is off. */
   static Optional<RecurringTask> newOffloadTask(
-      Cluster cluster, ClusterContext context, Offloader.Snapshots snapshots) {
+      Cluster cluster, ClusterContext context) {
     BucketSettings settings = context.settings().bucket().orElse(null);
     if (settings == null || settings.localRetention().isEmpty() || cluster.identity().isDrill()) {
       return Optional.empty();
@@ -64,7 +64,7 @@ final class ClusterTiering {
         new Offloader(
             cluster,
             settings.localRetention().get(),
-            snapshots,
+            cluster.backup(),
             RemoteLogStore.uncached(source(cluster.identity(), settings)),
             cluster.spaceMonitor());
     Duration interval =

@@ -732,7 +732,7 @@ paths:
           description: |
             - `partitions_cannot_shrink`: the partition count can only be increased.
             - `compression_unavailable`: the server cannot load the library for this codec.
-            - `topic_compacted`: a topic with queues or webhooks cannot be compacted.
+            - `topic_compacted`: a topic with queues, webhooks or offloaded events cannot be compacted.
             - `delay_exceeds_retention`: the new retention would delete an event before it is due.
           content:
             application/problem+json:
@@ -4289,6 +4289,7 @@ components:
         - `node_call_failed`: a request to another node failed. `detail` names the node and the cause.
         - `not_ready`: the server or cluster is starting or stopping, or this node cannot confirm its metadata. `detail` gives the cause.
         - `overloaded`: not enough memory is currently available for the request.
+        - `bucket_unavailable`: the events are offloaded, and cannot be read from the bucket now. `detail` names the object.
         - `coordinator_changed`: the group coordinator changed during the request.
         - `not_committed`: the commit timed out. The request may still take effect.
         - `bucket_unavailable`: the bucket cannot be reached, rejects the request, or lacks an object. `detail` gives the cause.
