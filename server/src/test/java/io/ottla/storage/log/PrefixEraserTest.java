@@ -1,5 +1,8 @@
 package io.ottla.storage.log;
 
+import static io.ottla.storage.log.TransactionalLogs.appendTransaction;
+import static io.ottla.storage.log.TransactionalLogs.readCommitted;
+import static io.ottla.storage.log.TransactionalLogs.valueAt;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -158,43 +161,6 @@ class PrefixEraserTest {
     log.close();
     return PartitionLog.restore(
         disk, log.directory(), CONFIG, new OpenFileCache(3), capture.checkpoint());
-  }
-
-  private static void appendTransaction(
-      PartitionLog log, int count, int epoch, boolean commit, Map<Long, String> committed)
-      throws IOException {
-    Map<Long, String> values = new TreeMap<>();
-    for (long offset = log.endOffset(); values.size() < count; offset++) {
-      values.put(offset, valueAt(offset));
-    }
-    log.transactions().begin(7, log.endOffset());
-    log.append(
-        KafkaBatches.transactional(7, 0, 0, values.values().toArray(String[]::new)), epoch, 1000);
-    log.endTransaction(7, commit);
-    if (commit) {
-      committed.putAll(values);
-    }
-  }
-
-  private static String valueAt(long offset) {
-    return "<value " + offset + ">";
-  }
-
-  private static Map<Long, String> readCommitted(PartitionLog log) throws IOException {
-    Map<Long, String> values = new TreeMap<>();
-    long offset = log.startOffset();
-    while (offset < log.endOffset()) {
-      var read = (ReadResult.Batches) log.reader().readCommitted(offset, 1000, ReadTarget.HEAP);
-      for (RecordBatch batch : RecordBatches.iterate(read.bytes())) {
-        for (StoredRecord record : batch.records()) {
-          if (record.offset() >= offset) {
-            values.put(record.offset(), ISO_8859_1.decode(record.value()).toString());
-          }
-        }
-        offset = batch.nextOffset();
-      }
-    }
-    return values;
   }
 
   private Map<Path, String> segmentFiles(Path directory) throws IOException {

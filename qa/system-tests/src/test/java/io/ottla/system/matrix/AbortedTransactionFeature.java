@@ -48,7 +48,7 @@ final class AbortedTransactionFeature extends KafkaTransactionFeature {
               this::readersSkipRecords,
               this::queueSkipsRecords,
               this::runsNewTransactions);
-      case ADD_PARTITIONS, RESTART, CRASH_AND_REBUILD, STATE_LIMITS ->
+      case ADD_PARTITIONS, OFFLOAD, RESTART, CRASH_AND_REBUILD, STATE_LIMITS ->
           List.of(this::readersSkipRecords, this::queueSkipsRecords, this::runsNewTransactions);
       case DISK_FULL -> List.of(this::readersSkipRecords, this::queueSkipsRecords);
       case SEARCH ->

@@ -34,7 +34,7 @@ final class DeadLetterFeature extends Feature {
       // A topic is restored without the state of its queues.
       case RECREATE_TOPIC, RESTORE ->
           List.of(() -> isGone(Map.of()), this::newDeadLettersBlockNothing);
-      case ADD_PARTITIONS, RESTORE_CLUSTER, RESTART, CRASH_AND_REBUILD, STATE_LIMITS ->
+      case ADD_PARTITIONS, RESTORE_CLUSTER, OFFLOAD, RESTART, CRASH_AND_REBUILD, STATE_LIMITS ->
           List.of(this::canBeRedriven, this::newDeadLettersBlockNothing);
       case DISK_FULL -> List.of(this::canBeRedriven);
       case SEARCH -> List.of(searchFinds("dead"), this::canBeRedriven);

@@ -70,7 +70,7 @@ final class HttpTransactionFeature extends Feature {
               this::cursorIsStale,
               this::recognizesRetries,
               this::commitsNextSequence);
-      case ADD_PARTITIONS, RESTORE_CLUSTER, RESTART, CRASH_AND_REBUILD, STATE_LIMITS ->
+      case ADD_PARTITIONS, RESTORE_CLUSTER, OFFLOAD, RESTART, CRASH_AND_REBUILD, STATE_LIMITS ->
           List.of(
               this::keepsEvents,
               this::recognizesAcceptedLease,

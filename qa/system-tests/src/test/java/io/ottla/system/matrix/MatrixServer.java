@@ -99,9 +99,9 @@ final class MatrixServer implements AutoCloseable {
     }
   }
 
-  void restart() throws Exception {
-    stop();
-    launch();
+  Path dataDirectory() { return directory.resolve("data"); }
+
+void restart(String... extraArguments) throws Exception { stop(); launch(extraArguments);
     awaitReady();
   }
 
@@ -157,6 +157,9 @@ final class MatrixServer implements AutoCloseable {
     // A small heap has low state limits, which take less time to reach.
     jvmOptions.add("-Xmx256m");
     List<String> arguments = new ArrayList<>(List.of(extraArguments));
+if (arguments.stream().noneMatch(argument -> argument.startsWith("--tiering"))) {
+// Otherwise the free space of this machine would decide what is offloaded.
+arguments.add("--tiering-local-retention=off"); }
     arguments.addAll(List.of("--port", Integer.toString(httpPort)));
     arguments.addAll(List.of("--data-dir", "data", "--tokens", "tokens.json"));
     arguments.addAll(List.of("--bucket", directory.resolve("bucket").toString()));

@@ -67,7 +67,7 @@ final class OpenTransactionFeature extends KafkaTransactionFeature {
       case RESTORE -> List.of(this::backupOmitsOnlyTransaction, this::runsNewTransactions);
       case RESTORE_CLUSTER ->
           List.of(this::isAborted, this::producerIsFenced, this::runsNewTransactions);
-      case RESTART, CRASH_AND_REBUILD ->
+      case OFFLOAD, RESTART, CRASH_AND_REBUILD ->
           List.of(this::commitUnblocksReaders, this::runsNewTransactions);
       case DISK_FULL -> List.of(this::commitUnblocksReaders);
       case SEARCH ->

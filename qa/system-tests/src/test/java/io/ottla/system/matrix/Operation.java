@@ -24,7 +24,9 @@ enum Operation {
   RESTORE,
   /** The server is killed, loses its data directory, and is restored from its bucket. */
   RESTORE_CLUSTER,
-  /** The server shuts down cleanly and starts again. */
+  /** Closed segments are offloaded, and a restart then empties all caches. */
+OFFLOAD,
+/** The server shuts down cleanly and starts again. */
   RESTART,
   /** The server is killed, and then each broker in turn loses its disk and is rebuilt. */
   CRASH_AND_REBUILD,
@@ -55,7 +57,11 @@ enum Operation {
           forEach(features, feature -> feature.topic.alter("{'partitions':3}").expect(200));
       case RESTORE -> forEach(features, feature -> feature.topic.backUpAndRestore(""));
       case RESTORE_CLUSTER -> server.loseDiskAndRestore();
-      case RESTART -> server.restart();
+      case OFFLOAD -> {
+server.restart("--tiering-local-retention=0s", "--backup-interval=200ms");
+forEach(features, feature -> awaitOffloading(feature.topic));
+server.restart(); }
+case RESTART -> server.restart();
       case CRASH_AND_REBUILD -> server.crashAndRebuild();
       case DISK_FULL -> server.restartWithFullDisk();
       case STREAM -> forEach(features, feature -> feature.topic.openStream());
@@ -81,7 +87,11 @@ enum Operation {
     }
   }
 
-  private interface Step {
+  /** One snapshot has all closed segments of a partition, so they are offloaded together. */
+private static void awaitOffloading(TestTopic topic) throws Exception {
+if (topic.hasOffloadableSegment()) { eventually(() -> assertThat(topic.offset("replica_details/0/remote_bytes")).isPositive()); } }
+
+private interface Step {
     void apply(Feature feature) throws Exception;
   }
 

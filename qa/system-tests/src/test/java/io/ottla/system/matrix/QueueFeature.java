@@ -40,7 +40,7 @@ final class QueueFeature extends Feature {
       case ADD_PARTITIONS ->
           List.of(this::partitionsCountAgainstLimit, this::finishesEvents, this::deliversNewEvent);
       case RESTORE -> List.of(this::skipsRestoredEvents, this::deliversNewEvent);
-      case RESTORE_CLUSTER, RESTART, CRASH_AND_REBUILD, STATE_LIMITS ->
+      case RESTORE_CLUSTER, OFFLOAD, RESTART, CRASH_AND_REBUILD, STATE_LIMITS ->
           List.of(this::finishesEvents, this::deliversNewEvent);
       case DISK_FULL -> List.of(this::finishesEvents);
       case SEARCH ->

@@ -33,7 +33,7 @@ final class ScannedQueueFeature extends Feature {
       case RETENTION, DELETE_RECORDS -> List.of(this::matchesExpired, this::filtersNewEvents);
       case COMPACTION -> List.of(this::compactionIsRejected, this::continuesInOrder);
       case RECREATE_TOPIC, RESTORE -> List.of(this::filtersNewEvents);
-      case ADD_PARTITIONS, RESTORE_CLUSTER, RESTART, CRASH_AND_REBUILD, STATE_LIMITS ->
+      case ADD_PARTITIONS, RESTORE_CLUSTER, OFFLOAD, RESTART, CRASH_AND_REBUILD, STATE_LIMITS ->
           List.of(this::continuesInOrder, this::filtersNewEvents);
       case DISK_FULL -> List.of(this::clearsAndRedrivesKey, this::continuesInOrder);
       case SEARCH -> List.of(searchFinds("x", "leased", "second", "third"), this::continuesInOrder);

@@ -42,7 +42,7 @@ final class ScheduledEventFeature extends Feature {
       case DELETE_RECORDS -> List.of(this::scheduledEventsExpired, this::schedulesNewEvents);
       case RECREATE_TOPIC -> List.of(this::deliversNewEvent, this::schedulesNewEvents);
       case RESTORE -> List.of(this::keepsOnlyFutureEvent, this::schedulesNewEvents);
-      case ADD_PARTITIONS, RESTORE_CLUSTER, RESTART, CRASH_AND_REBUILD, STATE_LIMITS ->
+      case ADD_PARTITIONS, RESTORE_CLUSTER, OFFLOAD, RESTART, CRASH_AND_REBUILD, STATE_LIMITS ->
           List.of(this::keepsSchedule, this::schedulesNewEvents);
       case DISK_FULL -> List.of(this::keepsSchedule);
       case SEARCH ->

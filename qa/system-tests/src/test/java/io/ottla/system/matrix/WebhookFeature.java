@@ -54,7 +54,7 @@ final class WebhookFeature extends Feature {
       case COMPACTION -> List.of(this::compactionIsRejected, this::postsPendingEvent);
       case RECREATE_TOPIC -> List.of(this::postsOnlyNewEvents);
       case RESTORE -> List.of(this::postsOnlyNewEvents, this::replaysOnlyOnRequest);
-      case ADD_PARTITIONS, RESTORE_CLUSTER, RESTART, CRASH_AND_REBUILD, STATE_LIMITS ->
+      case ADD_PARTITIONS, RESTORE_CLUSTER, OFFLOAD, RESTART, CRASH_AND_REBUILD, STATE_LIMITS ->
           List.of(this::postsPendingEvent, this::postsNewEvent, this::resendsDeliveredEvent);
       case DISK_FULL -> List.of(this::postsPendingEvent);
       case SEARCH -> List.of(searchFinds("older", "delivered", "pending"), this::postsPendingEvent);
