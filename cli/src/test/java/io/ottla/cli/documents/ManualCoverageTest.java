@@ -50,6 +50,7 @@ class ManualCoverageTest {
               "qa/system-tests/src/test/java/io/ottla/compatibility/ecosystem/MirrorMakerIT.java"),
           entry("docs/queues.md", "clients/test/pages.test.mjs"),
           entry("docs/testing.md", "clients/test/testing.test.mjs"),
+          entry("docs/tiered-storage.md", ".ci/sql"),
           entry("docs/recipes.md", "clients/test/pages.test.mjs"),
           entry(
               "docs/security.md",
