@@ -4289,7 +4289,6 @@ components:
         - `node_call_failed`: a request to another node failed. `detail` names the node and the cause.
         - `not_ready`: the server or cluster is starting or stopping, or this node cannot confirm its metadata. `detail` gives the cause.
         - `overloaded`: not enough memory is currently available for the request.
-        - `bucket_unavailable`: the events are offloaded, and cannot be read from the bucket now. `detail` names the object.
         - `coordinator_changed`: the group coordinator changed during the request.
         - `not_committed`: the commit timed out. The request may still take effect.
         - `bucket_unavailable`: the bucket cannot be reached, rejects the request, or lacks an object. `detail` gives the cause.
