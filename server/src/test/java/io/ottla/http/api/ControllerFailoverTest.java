@@ -2,18 +2,20 @@ package io.ottla.http.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.cluster.membership.DeploymentView.ClusterEntry;
+import io.ottla.cluster.restore.RestoreProgress;
 import io.ottla.cluster.runtime.Cluster;
+import io.ottla.cluster.runtime.TestDeployment;
+import io.ottla.service.admin.backup.RestoreBackup;
 import io.ottla.state.metadata.ClusterIdentity;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.Socket;
-import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -23,6 +25,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -42,9 +45,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("slow")
 class ControllerFailoverTest {
   private static final List<Integer> NODE_IDS = List.of(1, 2, 3);
-
-  /** Length of a tail of the backup that contains no events. */
-  private static final int TRAILER_BYTES = 600;
 
   @TempDir private static Path directory;
   private static EmbeddedNodes nodes;
@@ -155,43 +155,50 @@ class ControllerFailoverTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void restoreFailsOnControllerChangeAndCanBeRetried(boolean regainsLeadership) throws Exception {
+  void restoreFailsOnControllerChangeAndCanBeRetried(
+      boolean regainsLeadership, @TempDir Path backups) throws Exception {
     String topic = "saved-" + regainsLeadership;
     createTopic("c1", topic);
     publish("c1", topic);
     int events = eventCount(topic);
     int oldController = nodes.controllerId();
-    byte[] backup;
-    String url =
-        "http://127.0.0.1:" + nodes.port(oldController) + "/cluster/c1/backup?topics=" + topic;
-    try (InputStream in = URI.create(url).toURL().openStream()) {
-      backup = in.readAllBytes();
-    }
-    String restore = "/restore?as=copy-of-" + topic;
+    TestBackup backup = TestBackup.create(controller(), "c1", backups);
+    var request =
+        new RestoreBackup.RestoreRequest(
+            Optional.empty(), List.of(topic), Optional.of("copy-of-" + topic));
+    AtomicBoolean hasMoved = new AtomicBoolean();
+    RestoreProgress moveWhileCopying =
+        (phase, _, _) -> {
+          if (phase.equals("copying events") && !hasMoved.getAndSet(true)) {
+            assertThatCode(() -> moveControllerDuringRestore(oldController, regainsLeadership))
+                .doesNotThrowAnyException();
+          }
+        };
 
-    String response;
-    String head = "POST " + restore + " HTTP/1.1\r\nContent-Type: application/x-tar";
-    try (Socket socket =
-        startRequest(oldController, head + "\r\nContent-Length: " + backup.length)) {
-      socket.getOutputStream().write(backup, 0, backup.length - TRAILER_BYTES);
-      awaitTrue(ControllerFailoverTest::hasRestoringPartition);
-      int newController = nodes.moveController();
-      awaitTrue(
-          () ->
-              nodes.api(newController).get("/health/ready").status() == 200
-                  && !hasRestoringPartition());
-      if (regainsLeadership) {
-        nodes.moveControllerTo(oldController);
-      }
-      socket.getOutputStream().write(backup, backup.length - TRAILER_BYTES, TRAILER_BYTES);
-      response = readResponse(socket);
-    }
+    var result =
+        nodes
+            .services(oldController)
+            .restoreBackup()
+            .restoreTopics(backup.selector(), request, moveWhileCopying);
 
-    assertThat(response).startsWith("HTTP/1.1 503").contains("nothing was restored");
+    assertThat(TestDeployment.error(result).detail()).contains("nothing was restored");
     ensureAllReady();
     controller().get("/topic/copy-of-" + topic + "?cluster=c1").problem(404, "topic_not_found");
-    controller().post(restore, backup, "Content-Type", "application/x-tar").ok(201);
+    backup.restore(controller(), "topics=" + topic + "&as=copy-of-" + topic).ok(201);
     assertThat(eventCount("copy-of-" + topic)).isEqualTo(events);
+  }
+
+  private static void moveControllerDuringRestore(int oldController, boolean regainsLeadership)
+      throws Exception {
+    awaitTrue(ControllerFailoverTest::hasRestoringPartition);
+    int newController = nodes.moveController();
+    awaitTrue(
+        () ->
+            nodes.api(newController).get("/health/ready").status() == 200
+                && !hasRestoringPartition());
+    if (regainsLeadership) {
+      nodes.moveControllerTo(oldController);
+    }
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.ottla.http.api;
 
+import io.ottla.cluster.runtime.Deployment;
 import io.ottla.http.handler.metrics.KafkaStats;
 import io.ottla.platform.disk.MemoryTempDirs;
 import io.ottla.platform.disk.SystemDisk;
@@ -41,6 +42,10 @@ final class SharedDeployment implements BeforeAllCallback, AfterAllCallback {
    */
   Api api() {
     return new Api(this::port);
+  }
+
+  Deployment deployment() {
+    return deployment.deployment();
   }
 
   Services services() {
