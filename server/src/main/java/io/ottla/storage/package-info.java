@@ -1,5 +1,5 @@
 /**
- * Data formats and local files: record batches, segments, partition logs, backup archives and the
+ * Data formats and local files: record batches, segments, partition logs, object stores and the
  * SQL catalog. Independent of replication.
  */
 @NullMarked

@@ -55,7 +55,6 @@ class PackageDependenciesTest {
           allow("storage.segment", "platform.disk storage.record"),
           allow("storage.log", "platform.disk storage.record storage.segment"),
           allow("storage.topic"),
-          allow("storage.archive", "platform.json storage.record storage.topic"),
           allow("storage.catalog"),
           allow("storage.bucket", "platform.disk"),
           allow("replication", "platform.concurrent platform.disk platform.metrics"),
@@ -309,9 +308,9 @@ class PackageDependenciesTest {
     "org.xerial.snappy, storage.record",
     "picocli, server cli demo benchmarks torture",
     "software.amazon.awssdk, storage.bucket",
-    "tools.jackson.core, platform.json security storage.archive state cluster service.webhook"
+    "tools.jackson.core, platform.json security state cluster service.webhook"
         + " platform.yaml content http client cli",
-    "tools.jackson.databind, platform.json security storage.archive replication.rpc state cluster"
+    "tools.jackson.databind, platform.json security replication.rpc state cluster"
         + " http testkit demo benchmarks torture",
     "tools.jackson.dataformat, platform.yaml http testkit"
   })

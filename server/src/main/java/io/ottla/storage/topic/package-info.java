@@ -1,5 +1,5 @@
 /**
- * The history of a topic, which both the cluster metadata and backups store. All types are
+ * The history of a topic, which the cluster metadata stores. All types are
  * immutable, and any thread may use them.
  */
 @NullMarked
