@@ -1,0 +1,419 @@
+package io.ottla.http.api;
+
+import static io.ottla.cluster.runtime.TestDeployment.error;
+import static io.ottla.cluster.runtime.TestDeployment.value;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.ottla.cluster.membership.Build;
+import io.ottla.cluster.restore.BackupCopier;
+import io.ottla.cluster.restore.BackupVerifier;
+import io.ottla.cluster.restore.RestorePointSummary;
+import io.ottla.cluster.restore.RestoreProgress;
+import io.ottla.cluster.runtime.BrokerSettings;
+import io.ottla.cluster.runtime.Cluster;
+import io.ottla.cluster.runtime.Deployment;
+import io.ottla.cluster.runtime.TestDeployment;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.service.Services;
+import io.ottla.service.admin.backup.BackupSelector;
+import io.ottla.service.admin.backup.RestoreBackup;
+import io.ottla.state.metadata.Topic;
+import io.ottla.storage.bucket.BucketSettings;
+import io.ottla.storage.bucket.BucketUrl;
+import io.ottla.storage.bucket.FaultyStore;
+import io.ottla.storage.bucket.FaultyStore.Fault;
+import io.ottla.storage.bucket.MemoryStore;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.JsonNode;
+
+/** Restores clusters and topics from one backup, of which each test gets a copy. */
+class RestoreTest {
+  private static final BackupSelector NEWEST =
+      new BackupSelector(Optional.empty(), Optional.empty(), Optional.empty());
+  private static final String NUMBERED_PUBLISH =
+      "{'topic':'t','producer_id':%s,'sequence':1,'events':[{'value':1},{'value':2},{'value':3}]}";
+
+  private static MemoryStore original;
+  private static JsonNode originalEvents;
+  private static Topic originalTopic;
+  private static UUID originalId;
+  private static long producerId;
+  private static long lostProducerId;
+  private static BackupSelector beforeLastEvent;
+
+  private final MemoryStore store = original.copy();
+  @TempDir Path directory;
+
+  /** Leaves the events 2, 3 and 4. Event 2 is a dead letter, and group g has read up to event 3. */
+  @BeforeAll
+  static void backUp(@TempDir Path data) throws IOException {
+    MemoryStore store = new MemoryStore();
+    try (var server = EmbeddedDeployment.open(data, settings(BucketSettings.of(store)))) {
+      Api api = server.api();
+      post(api, "/cluster", "{'name':'c','num_brokers':1}").ok(201);
+      post(
+              api,
+              "/topic",
+              "{'name':'t','partitions':1,'retention_hours':99,'timestamp_type':'log_append_time'}")
+          .ok(201);
+      post(api, "/topic", "{'name':'empty','partitions':1}").ok(201);
+      post(api, "/queue", "{'name':'q','topics':['t']}").ok(201);
+      post(api, "/webhook", "{'name':'w','topics':['empty'],'url':'http://127.0.0.1:9'}").ok(201);
+      producerId = registerProducer(api);
+      post(api, "/events", NUMBERED_PUBLISH.formatted(producerId)).ok(201);
+      api.delete("/topic/t/events?partition=0&before=1").ok(200);
+      post(api, "/offset", "{'group':'g','topic':'t','to':'latest'}").ok(200);
+      JsonNode taken = post(api, "/queue/q/take", "{'max_events':1,'wait_ms':20000}").ok(200);
+      post(api, "/queue/q/ack", "{'reject':" + taken.get("lease") + "}").ok(200);
+      beforeLastEvent =
+          new BackupSelector(
+              Optional.empty(), Optional.empty(), Optional.of(backUpNow(server.deployment())));
+      publish(api, 4);
+      backUpNow(server.deployment());
+      original = store.copy();
+      originalEvents = events(api, "t");
+      originalTopic = cluster(server.deployment()).view().topic("t").orElseThrow();
+      originalId = cluster(server.deployment()).publicId();
+      lostProducerId = registerProducer(api);
+    }
+  }
+
+  @Test
+  void clusterKeepsItsStateThroughARestoreAndARestart() throws IOException {
+    try (var server = open()) {
+      value(restore(server.services(), NEWEST));
+    }
+
+    try (var server = open()) {
+      Api api = server.api();
+      eventually(() -> api.get("/health/ready").ok(200));
+      post(api, "/events", NUMBERED_PUBLISH.formatted(producerId)).ok(200);
+      publish(api, 4);
+      assertThat(events(api, "t")).isEqualTo(originalEvents);
+      assertThat(committed(api, "t")).containsExactly("3");
+      assertThat(api.get("/queue/q/dead").ok(200).findValuesAsString("value")).containsExactly("2");
+      assertThat(api.get("/webhook/w").ok(200).get("paused").asBoolean()).isFalse();
+      assertThat(registerProducer(api)).isGreaterThan(lostProducerId);
+      assertThat(cluster(server.deployment()).publicId()).isEqualTo(originalId);
+      assertThat(error(restore(server.services(), NEWEST)).code())
+          .isEqualTo(ErrorCode.CLUSTER_EXISTS);
+    }
+  }
+
+  @Test
+  void clusterThatWasRestoredToAnEarlierTimeContinuesItsBackup() throws IOException {
+    try (var server = open()) {
+      value(restore(server.services(), beforeLastEvent));
+      publish(server.api(), 5);
+      backUpNow(server.deployment());
+      value(server.deployment().deleteCluster("c"));
+
+      value(restore(server.services(), NEWEST));
+
+      assertThat(events(server.api(), "t").findValuesAsString("value"))
+          .containsExactly("2", "3", "5");
+    }
+  }
+
+  @Test
+  void drillPausesWebhooksAndNeverWritesToTheBucket() throws IOException {
+    try (var server = open()) {
+      value(
+          server
+              .services()
+              .restoreBackup()
+              .restoreCluster(NEWEST, false, true, RestoreProgress.NONE));
+
+      assertThat(events(server.api(), "t")).isEqualTo(originalEvents);
+      assertThat(server.api().get("/webhook/w").ok(200).get("paused").asBoolean()).isTrue();
+      publish(server.api(), 5);
+      error(cluster(server.deployment()).backup().backUpNow(true));
+      value(server.deployment().deleteCluster("c"));
+    }
+    assertThat(store.list("")).isEqualTo(original.list(""));
+  }
+
+  @Test
+  void interruptedRestoreServesNothingChangesNothingAndCanBeRepeated() throws IOException {
+    Path leftover = Files.createDirectories(directory.resolve(".restore/earlier"));
+    FaultyStore faulty = new FaultyStore(store);
+    try (var server = EmbeddedDeployment.open(directory, settings(BucketSettings.of(faulty)))) {
+      assertThat(leftover).doesNotExist();
+      faulty.inject(Fault.SHORT_BODY, request -> request.key().contains("/wal/"));
+      assertThat(error(restore(server.services(), NEWEST)).code())
+          .isEqualTo(ErrorCode.BUCKET_UNAVAILABLE);
+      faulty.heal();
+      faulty.inject(Fault.CORRUPT_BODY, request -> request.key().contains("/wal/"));
+      assertThat(error(restore(server.services(), NEWEST)).code())
+          .isEqualTo(ErrorCode.DAMAGED_BACKUP);
+      faulty.heal();
+      RestoreProgress cancelAtLastStep =
+          (phase, _, _) -> {
+            post(server.api(), "/cluster", "{'name':'other'}").problem(503, "not_ready");
+            assertThat(error(restore(server.services(), NEWEST)).code())
+                .isEqualTo(ErrorCode.BACKUP_RUNNING);
+            if (phase.equals("starting the cluster")) {
+              throw new CancellationException();
+            }
+          };
+      assertThatThrownBy(
+              () ->
+                  server
+                      .services()
+                      .restoreBackup()
+                      .restoreCluster(NEWEST, true, false, cancelAtLastStep))
+          .isInstanceOf(CancellationException.class);
+
+      assertThat(server.deployment().onlineClusters()).isEmpty();
+      assertThat(store.list("c-")).isEqualTo(original.list("c-"));
+      value(restore(server.services(), NEWEST));
+      assertThat(events(server.api(), "t")).isEqualTo(originalEvents);
+      eventually(() -> assertThat(directory.resolve(".restore")).isEmptyDirectory());
+    }
+  }
+
+  @Test
+  void topicIsRestoredCompletelyOrNotAtAll() throws IOException {
+    var request =
+        new RestoreBackup.RestoreRequest(Optional.of("other"), List.of("t"), Optional.empty());
+    var renamed =
+        new RestoreBackup.RestoreRequest(Optional.of("other"), List.of("t"), Optional.of("copy"));
+    var source = new BackupSelector(Optional.empty(), Optional.of("c"), Optional.empty());
+    try (var server = open()) {
+      Api api = server.api();
+      RestoreBackup restores = server.services().restoreBackup();
+      RestoreProgress cancelWhileCopying =
+          (phase, _, _) -> {
+            if (phase.equals("copying events")) {
+              throw new CancellationException();
+            }
+          };
+      assertThatThrownBy(() -> restores.restoreTopics(source, request, cancelWhileCopying))
+          .isInstanceOf(CancellationException.class);
+      api.get("/topic/t").problem(404, "topic_not_found");
+      eventually(
+          () ->
+              assertThat(
+                      TestDeployment.awaitLeaderReplica(cluster(server.deployment()).dataGroup(1))
+                          .partitions())
+                  .noneMatch(partition -> partition.topicName().equals("t")));
+
+      assertThat(
+              value(restores.restoreTopics(source, request, RestoreProgress.NONE)).missingQueues())
+          .containsExactly("q");
+      assertThat(value(restores.restoreTopics(source, renamed, RestoreProgress.NONE)).groups())
+          .isZero();
+
+      assertThat(error(restores.restoreTopics(source, request, RestoreProgress.NONE)).code())
+          .isEqualTo(ErrorCode.TOPIC_EXISTS);
+      post(api, "/events", NUMBERED_PUBLISH.formatted(producerId)).problem(409, "producer_expired");
+      publish(api, 4);
+      assertThat(events(api, "t")).isEqualTo(originalEvents);
+      assertThat(events(api, "copy").findValues("uid")).isEqualTo(originalEvents.findValues("uid"));
+      assertThat(committed(api, "t")).containsExactly("3");
+      assertThat(cluster(server.deployment()).view().topic("t").orElseThrow().config())
+          .isEqualTo(originalTopic.config());
+      assertThat(registerProducer(api)).isGreaterThan(lostProducerId);
+      assertThat(error(restore(server.services(), source)).detail())
+          .contains("same producer and consumer ids");
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  @Timeout(value = 5, unit = TimeUnit.MINUTES)
+  void offloadedSegmentsAreReadFromTheBucketOrDownloadedFromACopy() throws IOException {
+    MemoryStore bucket = new MemoryStore();
+    var tiered =
+        settings(
+            BucketSettings.of(bucket)
+                .withBackupInterval(Duration.ofMillis(100))
+                .withLocalRetention(Optional.of(Duration.ZERO)));
+    var copy = new BucketUrl.Directory(directory.resolve("copy"));
+    List<JsonNode> uids;
+    try (var server = EmbeddedDeployment.open(directory.resolve("first"), tiered)) {
+      post(server.api(), "/cluster", "{'name':'c','num_brokers':3}").ok(201);
+      post(
+              server.api(),
+              "/topic",
+              "{'name':'t','partitions':1,'segment_bytes':1048576,'compression':'none'}")
+          .ok(201);
+      for (int i = 0; i < 3; i++) {
+        post(server.api(), "/events", "{'topic':'t','value':'" + "x".repeat(600_000) + "'}")
+            .ok(201);
+      }
+      eventually(
+          () ->
+              assertThat(server.api().get("/topic/t").ok(200).findPath("remote_bytes").asLong(0))
+                  .isPositive());
+      uids = events(server.api(), "t").findValues("uid");
+      backUpNow(server.deployment());
+      value(server.deployment().deleteCluster("c"));
+
+      value(restore(server.services(), NEWEST));
+      value(
+          server
+              .services()
+              .restoreBackup()
+              .restoreTopics(
+                  NEWEST,
+                  new RestoreBackup.RestoreRequest(
+                      Optional.empty(), List.of("t"), Optional.of("u")),
+                  RestoreProgress.NONE));
+
+      assertThat(events(server.api(), "t").findValues("uid")).isNotEmpty().isEqualTo(uids);
+      assertThat(events(server.api(), "u").findValues("uid")).isEqualTo(uids);
+    }
+    value(
+        BackupCopier.copy(
+            bucket, copy.open(), Optional.empty(), Optional.empty(), RestoreProgress.NONE));
+    value(
+        BackupVerifier.verify(
+            copy.open(), Optional.empty(), Optional.empty(), directory, RestoreProgress.NONE));
+
+    try (var withoutBucket = EmbeddedDeployment.open(directory.resolve("second"))) {
+      var selector = new BackupSelector(Optional.of(copy), Optional.empty(), Optional.empty());
+      value(
+          withoutBucket
+              .services()
+              .restoreBackup()
+              .restoreCluster(selector, false, false, RestoreProgress.NONE));
+
+      assertThat(events(withoutBucket.api(), "t").findValues("uid")).isEqualTo(uids);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {3, 6})
+  @Tag("slow")
+  @Timeout(value = 5, unit = TimeUnit.MINUTES)
+  void nodesRestoreTheirDeletedClusterAndRebuildWhatARestartDiscards(int brokers) throws Exception {
+    InstantSource clock = InstantSource.system();
+    try (var nodes =
+        EmbeddedNodes.bootstrap(
+            directory,
+            settings(BucketSettings.of(new MemoryStore())),
+            Build.CURRENT,
+            clock,
+            clock,
+            clock)) {
+      nodes.createCluster("c");
+      int controller = nodes.controllerId();
+      int restarted = controller % 3 + 1;
+      Api api = nodes.api(controller);
+      post(api, "/topic", "{'name':'t','partitions':6}").ok(201);
+      post(api, "/events", "{'topic':'t','partition':0,'value':1}").ok(201);
+      backUpNow(nodes.deployment(controller));
+      eventually(
+          () -> api.send("PATCH", "/cluster/c", "{\"num_brokers\":" + brokers + "}").ok(200));
+      eventually(
+          () ->
+              assertThat(cluster(nodes.deployment(controller)).hasFinishedSplit(brokers)).isTrue());
+      eventually(() -> backUpNow(nodes.deployment(controller)));
+      int number = cluster(nodes.deployment(controller)).identity().number();
+      value(nodes.deployment(controller).deleteCluster("c"));
+
+      value(
+          nodes
+              .services(controller)
+              .restoreBackup()
+              .restoreCluster(
+                  NEWEST,
+                  false,
+                  false,
+                  (phase, _, _) -> {
+                    if (phase.equals("starting the cluster")) {
+                      assertThatCode(() -> nodes.stop(restarted)).doesNotThrowAnyException();
+                    }
+                  }));
+      nodes.start(restarted);
+
+      for (int node : nodes.ids()) {
+        eventually(() -> nodes.api(node).get("/health/ready?scope=node").ok(200));
+        eventually(
+            () ->
+                assertThat(events(nodes.api(node), "t").findValuesAsString("value"))
+                    .containsExactly("1"));
+        assertThat(cluster(nodes.deployment(node)).identity().number()).isEqualTo(number);
+      }
+      eventually(
+          () ->
+              assertThat(
+                      value(cluster(nodes.deployment(controller)).backup().backUpNow(false))
+                          .groups())
+                  .hasSize(brokers + 1));
+    }
+  }
+
+  private EmbeddedDeployment open() throws IOException {
+    return EmbeddedDeployment.open(directory, settings(BucketSettings.of(store)));
+  }
+
+  private static BrokerSettings settings(BucketSettings bucket) {
+    Duration interval = Duration.ofMillis(50);
+    return new BrokerSettings(ReplicationSettings.production(), 100, 50, interval, interval)
+        .withBucket(bucket);
+  }
+
+  private static ServiceResult<RestorePointSummary> restore(
+      Services services, BackupSelector selector) {
+    return services.restoreBackup().restoreCluster(selector, true, false, RestoreProgress.NONE);
+  }
+
+  private static Cluster cluster(Deployment deployment) {
+    return deployment.onlineClusters().getFirst();
+  }
+
+  private static Instant backUpNow(Deployment deployment) {
+    return Instant.ofEpochMilli(value(cluster(deployment).backup().backUpNow(false)).timeMs());
+  }
+
+  private static long registerProducer(Api api) {
+    return post(api, "/producer", "{'name':'p'}").ok(201).get("producer_id").asLong();
+  }
+
+  /** Publishes an event with an id, so that a repetition is deduplicated. */
+  private static void publish(Api api, int value) {
+    Api.Response response =
+        post(api, "/events", "{'topic':'t','id':'e%s','value':%s}".formatted(value, value));
+    assertThat(response.status()).as(response.text()).isIn(200, 201);
+  }
+
+  private static JsonNode events(Api api, String topic) {
+    return api.get("/events?partition=0&topic=" + topic).ok(200).get("events");
+  }
+
+  private static List<String> committed(Api api, String topic) {
+    return api.get("/offset?group=g&topic=" + topic).ok(200).findValuesAsString("committed");
+  }
+
+  private static Api.Response post(Api api, String path, String json) {
+    return api.post(path, json.replace('\'', '"'));
+  }
+
+  private static void eventually(Runnable assertion) {
+    await().atMost(Duration.ofSeconds(50)).pollDelay(Duration.ZERO).untilAsserted(assertion::run);
+  }
+}
