@@ -1,0 +1,83 @@
+package io.ottla.content.schema;
+
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * A valid schema with its references resolved. Thread-safe.
+ *
+ * <p>A <em>payload</em> is a value without its {@link WireFormat} header. No method changes a
+ * buffer's position. The methods for payloads do not block, and their cost is at most proportional
+ * to the size of their input. Callers limit how many of them run at once.
+ */
+public interface ParsedSchema {
+  /** The maximum size of a converted value. */
+  int MAX_JSON_BYTES = 8 << 20;
+
+  /**
+   * Parses a schema. Blocks while too many other threads parse or compare schemas.
+   *
+   * @throws InvalidSchemaException if it is malformed, lacks a reference or exceeds a limit
+   */
+  static ParsedSchema parse(SchemaSource source) throws InvalidSchemaException {
+    source.checkLimits();
+    throw new InvalidSchemaException("unsupported format: " + source.format());
+  }
+
+  /** Returns the schema's language. */
+  SchemaFormat format();
+
+  /**
+   * Returns a text that identifies this schema regardless of its layout. It does not include the
+   * references. Schema ids derive from it, so it must not change between releases.
+   */
+  String normalForm();
+
+  /** Returns the submitted text, or a .proto file if a Protobuf descriptor was submitted. */
+  String text();
+
+  /** Returns the descriptor in base64 for Protobuf, and {@link #text} for other formats. */
+  default String serialized() {
+    return text();
+  }
+
+  /** Returns an estimate of the heap that this object retains. */
+  int weightBytes();
+
+  /**
+   * Returns reasons why a reader with this schema might not accept what {@code writer} allows. The
+   * list is empty only if compatibility was shown. Blocks like {@link #parse}.
+   */
+  List<String> incompatibilities(ParsedSchema writer);
+
+  /**
+   * Returns why this schema cannot validate values, if so. {@link #validate} and {@link #fromJson}
+   * then reject every value.
+   */
+  default Optional<String> validationObstacle() {
+    return Optional.empty();
+  }
+
+  /**
+   * Checks a payload.
+   *
+   * @throws SchemaViolationException if it does not match this schema, or exceeds a limit
+   */
+  void validate(ByteBuffer payload) throws SchemaViolationException;
+
+  /**
+   * Converts a payload to one line of JSON in UTF-8. JSON Schema requires only well-formed JSON.
+   *
+   * @throws SchemaViolationException if it cannot be decoded, or exceeds a limit
+   */
+  byte[] toJson(ByteBuffer payload) throws SchemaViolationException;
+
+  /**
+   * Converts JSON in UTF-8 to a payload that {@link #validate} accepts. JSON Schema returns the
+   * same bytes, and Protobuf encodes the first message of the file.
+   *
+   * @throws SchemaViolationException if it does not match this schema, or exceeds a limit
+   */
+  byte[] fromJson(ByteBuffer json) throws SchemaViolationException;
+}
