@@ -126,6 +126,16 @@ public record Topic(
     return partition >= 0 && partition < partitions();
   }
 
+  /** Returns the subject that holds the schemas of this topic's values. */
+  public String valueSubject() {
+    return valueSubject(name);
+  }
+
+  /** Returns the subject for a topic's values, as Confluent's {@code TopicNameStrategy} does. */
+  public static String valueSubject(String topicName) {
+    return topicName + "-value";
+  }
+
   /** Returns whether this is an internal topic, which only the server writes to. */
   public boolean internal() {
     return Names.isInternal(name);

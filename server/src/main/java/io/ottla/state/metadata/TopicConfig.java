@@ -10,6 +10,7 @@ import java.time.InstantSource;
 import java.util.Collections;
 import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -495,6 +496,24 @@ public record TopicConfig(
                 ? setting
                 : TopicSetting.MESSAGE_TIMESTAMP_DIFFERENCE_MAX_MS);
     return limit == null ? Long.MAX_VALUE : Long.parseLong(limit);
+  }
+
+  /** Returns how published values are validated. */
+  public SchemaValidation schemaValidation() {
+    String mode = overrides.get(TopicSetting.SCHEMA_VALIDATION);
+    return mode == null
+        ? SchemaValidation.OFF
+        : SchemaValidation.valueOf(mode.toUpperCase(Locale.ROOT));
+  }
+
+  /** Returns a copy with the given validation mode. */
+  public TopicConfig withSchemaValidation(SchemaValidation mode) {
+    if (mode == schemaValidation()) {
+      return this;
+    }
+    return mode == SchemaValidation.OFF
+        ? withDeclaration(overridesWithout(TopicSetting.SCHEMA_VALIDATION), declaredReplicas)
+        : with(TopicSetting.SCHEMA_VALIDATION, mode.text());
   }
 
   /** Returns whether producer timestamps are overwritten with the log append time. */

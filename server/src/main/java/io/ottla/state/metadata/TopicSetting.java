@@ -87,7 +87,10 @@ public enum TopicSetting {
   MESSAGE_TIMESTAMP_DIFFERENCE_MAX_MS(
       "message.timestamp.difference.max.ms", APPLIED, LONG, Long.MAX_VALUE, 0),
   MESSAGE_DOWNCONVERSION_ENABLE("message.downconversion.enable", NOT_APPLICABLE, BOOLEAN, false),
-  MESSAGE_FORMAT_VERSION("message.format.version", NOT_APPLICABLE, STRING, "3.0-IV1");
+  MESSAGE_FORMAT_VERSION("message.format.version", NOT_APPLICABLE, STRING, "3.0-IV1"),
+
+  // Not a Kafka setting.
+  SCHEMA_VALIDATION("schema.validation", APPLIED, STRING, "off");
 
   /** What a setting does in Ottla. */
   public enum Effect {
@@ -209,6 +212,7 @@ public enum TopicSetting {
       case COMPRESSION_TYPE ->
           requireOneOf(value, "producer", "uncompressed", "gzip", "lz4", "snappy", "zstd");
       case MESSAGE_TIMESTAMP_TYPE -> requireOneOf(value, "CreateTime", "LogAppendTime");
+      case SCHEMA_VALIDATION -> requireOneOf(value, "off", "framed", "plain");
       case COMPRESSION_GZIP_LEVEL -> require(Integer.parseInt(value) != 0, "must not be 0");
       case LEADER_REPLICATION_THROTTLED_REPLICAS, FOLLOWER_REPLICATION_THROTTLED_REPLICAS ->
           require(

@@ -28,7 +28,8 @@ record SettingValue(TopicSetting setting, String value, String defaultValue, byt
   private static final int KAFKA_MIN_SEGMENT_BYTES = 1 << 20;
 
   /**
-   * Returns the values of all configs of a topic. Obsolete ones are included only if they are set.
+   * Returns the values of all configs of a topic. Those that Kafka 4 lacks are included only if
+   * they are set.
    */
   static List<SettingValue> of(TopicConfig config, ClusterDescription cluster) {
     TopicConfig defaults = defaultConfig(cluster);
@@ -42,7 +43,7 @@ record SettingValue(TopicSetting setting, String value, String defaultValue, byt
       // The typed fields of the HTTP API change a value without storing an override.
       if (config.overrides().containsKey(setting) || !value.equals(defaults.value(setting))) {
         values.add(new SettingValue(setting, value, defaultValue, DYNAMIC_TOPIC_CONFIG));
-      } else if (!setting.isObsolete()) {
+      } else if (!setting.isObsolete() && setting != TopicSetting.SCHEMA_VALIDATION) {
         byte source =
             value.equals(setting.defaultValue()) ? DEFAULT_CONFIG : DYNAMIC_DEFAULT_BROKER_CONFIG;
         values.add(new SettingValue(setting, defaultValue, defaultValue, source));

@@ -1,0 +1,18 @@
+package io.ottla.state.metadata;
+
+import java.util.Locale;
+
+/** How a topic validates values against the schemas of its {@link Topic#valueSubject}. */
+public enum SchemaValidation {
+  /** Any value is accepted. */
+  OFF,
+  /** A value is stored with a schema id in Confluent's wire format, and must match that schema. */
+  FRAMED,
+  /** A value is stored as plain JSON, and must match the latest version, a JSON Schema. */
+  PLAIN;
+
+  /** Returns the name used by both protocols and on disk. */
+  public String text() {
+    return name().toLowerCase(Locale.ROOT);
+  }
+}
