@@ -63,9 +63,10 @@ class PackageDependenciesTest {
           allow("state.limit", "platform.result"),
           allow("state.group", "security.authorization state.limit"),
           allow("state.queue", "state.limit storage.record"),
+          allow("state.schema", "security.authorization"),
           allow(
               "state.metadata",
-              "state.limit storage.topic",
+              "state.limit state.schema storage.topic",
               "platform.json security.authorization storage.record replication.api state.queue"),
           allow(
               "http",
@@ -96,7 +97,7 @@ class PackageDependenciesTest {
           "state",
               List.of(
                   "limit",
-                  "group queue",
+                  "group queue schema",
                   "metadata webhook",
                   "producer",
                   "transaction",
@@ -288,7 +289,7 @@ class PackageDependenciesTest {
   @CsvSource({
     "ch.qos.logback, server",
     "com.github.benmanes, security state.partition state.producer state.transaction content"
-        + " cluster.scan service",
+        + " cluster.api cluster.scan service",
     "com.github.luben, storage.record http",
     "com.google.re2j, service",
     "com.nimbusds, security",
@@ -300,7 +301,7 @@ class PackageDependenciesTest {
     "net.logstash, server",
     "org.apache.kafka, kafka benchmarks torture",
     "org.apache.ratis, replication",
-    "org.pcollections, state.metadata",
+    "org.pcollections, state.metadata state.schema",
     "org.slf4j, platform.concurrent platform.time security storage.catalog storage.log"
         + " storage.record storage.segment replication state.partition cluster service http"
         + " kafka server",

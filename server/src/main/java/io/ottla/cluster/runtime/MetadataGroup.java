@@ -7,6 +7,7 @@ import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataCodec;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataResult;
+import io.ottla.state.schema.SchemaChange;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -163,6 +164,9 @@ final class MetadataGroup {
           MetadataCommand.ReplaceIncomingWebhook _,
           MetadataCommand.ReplaceQueue _ ->
           true;
+      // The retry of a successful deletion would be reported as a deletion of nothing.
+      case MetadataCommand.ChangeSchemas schemas ->
+          !(schemas.change() instanceof SchemaChange.DeleteVersions);
       case MetadataCommand.AlterTopic _,
           MetadataCommand.SetPhase _,
           MetadataCommand.RegisterConsumer _,

@@ -265,6 +265,7 @@ final class MultiNodeCluster implements ClusterMode {
     if (command instanceof MetadataCommand.AlterTopic
         || command instanceof MetadataCommand.DeleteTopic
         || command instanceof MetadataCommand.ReplaceQueue
+        || command instanceof MetadataCommand.ChangeSchemas
         || command instanceof MetadataCommand.ReplaceIncomingWebhook) {
       nodes.peers().queryAll(new ClusterReconciler.RefreshView(cluster.id()));
     }

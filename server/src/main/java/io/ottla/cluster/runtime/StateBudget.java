@@ -93,6 +93,7 @@ final class StateBudget {
             case QUEUE_PARTITIONS -> queuePartitions;
             case INCOMING_WEBHOOKS ->
                 Math.min(budget.incomingWebhooks() / clusterCount, IncomingWebhook.MAX_PER_CLUSTER);
+            case SCHEMAS -> budget.schemaBytes() / clusterCount;
             // With the outbox, the percentages add up to 100.
             case HTTP_PRODUCER_STATE -> 17 * percentBytes;
             case KAFKA_PRODUCER_STATE -> 8 * percentBytes;

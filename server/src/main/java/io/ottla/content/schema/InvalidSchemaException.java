@@ -4,7 +4,7 @@ package io.ottla.content.schema;
 public final class InvalidSchemaException extends Exception {
   private static final long serialVersionUID = 1;
 
-  InvalidSchemaException(String message) {
+  public InvalidSchemaException(String message) {
     super(Messages.abbreviate(message));
   }
 

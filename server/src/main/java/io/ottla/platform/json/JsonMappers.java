@@ -28,6 +28,7 @@ public final class JsonMappers {
             new InjectableValues.Std()
                 // A record can use each id only once.
                 .addValue("empty_optional", Optional.empty())
+                .addValue("absent", Optional.empty())
                 .addValue("empty_list", List.of())
                 .addValue("false", false)
                 .addValue("empty_map", Map.of())

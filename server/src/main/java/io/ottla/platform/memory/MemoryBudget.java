@@ -168,6 +168,14 @@ public record MemoryBudget(
     return maxItems(requestBytes / 10, INCOMING_WEBHOOK_BYTES);
   }
 
+  /**
+   * Returns the memory for the contents of schema registries. It is part of the headroom, and a
+   * sixth of the memory for requests, which is less than 2% of the heap.
+   */
+  public long schemaBytes() {
+    return requestBytes / 6;
+  }
+
   /** Returns a copy with the given broker limit. */
   public MemoryBudget withBrokers(int limit) {
     return new MemoryBudget(

@@ -70,6 +70,20 @@ public enum ErrorCode {
   INCOMING_WEBHOOK_NOT_FOUND(Category.NOT_FOUND, false),
   INCOMING_WEBHOOK_EXISTS(Category.CONFLICT, false),
   TOO_MANY_INCOMING_WEBHOOKS(Category.LIMIT_REACHED, false),
+  SUBJECT_NOT_FOUND(Category.NOT_FOUND, false),
+  SCHEMA_VERSION_NOT_FOUND(Category.NOT_FOUND, false),
+  SCHEMA_NOT_FOUND(Category.NOT_FOUND, false),
+  /** A soft deletion is repeated. Like the next code, it is a 404 in Confluent's API. */
+  SCHEMA_SOFT_DELETED(Category.NOT_FOUND, false),
+  /** A permanent deletion was not preceded by a soft one. */
+  SCHEMA_NOT_SOFT_DELETED(Category.NOT_FOUND, false),
+  INVALID_SCHEMA(Category.UNPROCESSABLE, false),
+  INCOMPATIBLE_SCHEMA(Category.CONFLICT, false),
+  /** Another schema or a validating topic depends on the version that is to be deleted. */
+  SCHEMA_IN_USE(Category.UNPROCESSABLE, false),
+  /** The subject's mode forbids the change, or an import would overwrite another schema. */
+  SCHEMA_CHANGE_NOT_ALLOWED(Category.UNPROCESSABLE, false),
+  TOO_MANY_SCHEMAS(Category.LIMIT_REACHED, false),
   TOO_MANY_DELAYED(Category.LIMIT_REACHED, true),
   TOO_MANY_TRANSACTIONS(Category.LIMIT_REACHED, true),
   NOT_ASSIGNED(Category.CONFLICT, false),

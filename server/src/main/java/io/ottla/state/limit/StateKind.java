@@ -65,6 +65,15 @@ public enum StateKind {
       ErrorCode.TOO_MANY_INCOMING_WEBHOOKS,
       "delete unused incoming webhooks"),
 
+  /** The versions and settings in the schema registry, including soft-deleted versions. */
+  SCHEMAS(
+      "schemas",
+      Scope.METADATA_GROUP,
+      Unit.BYTES,
+      HolderType.OWNER,
+      ErrorCode.TOO_MANY_SCHEMAS,
+      "permanently delete unused schema versions"),
+
   /** The sequence numbers of HTTP producers. */
   HTTP_PRODUCER_STATE(
       "http_producer_state",
@@ -276,7 +285,7 @@ public enum StateKind {
 
   /** Returns the lowest feature level at which this kind may be named on disk or to other nodes. */
   public int featureLevel() {
-    return this == WEBHOOK_ATTEMPTS || this == INCOMING_WEBHOOKS ? 2 : 1;
+    return this == WEBHOOK_ATTEMPTS || this == INCOMING_WEBHOOKS || this == SCHEMAS ? 2 : 1;
   }
 
   /** Returns how to free space, as an imperative clause. */

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.OptBoolean;
 import io.ottla.state.limit.StateLimits;
+import io.ottla.state.schema.SchemaRegistry;
 import java.util.List;
 import java.util.Optional;
 
@@ -27,6 +28,7 @@ import java.util.Optional;
  * @param phase empty for a permanent cluster
  * @param incomingWebhooks sorted by name, and omitted from the JSON if empty
  * @param backupWriters empty if the cluster has never had a bucket
+ * @param schemas empty until the schema registry is first changed
  */
 record ClusterState(
     @JsonProperty("applied_index") long appliedIndex,
@@ -57,6 +59,10 @@ record ClusterState(
         @JsonInclude(JsonInclude.Include.NON_EMPTY)
         List<IncomingWebhook> incomingWebhooks,
     @JsonProperty("backup_writers")
-        @JacksonInject(value = "no_backup", useInput = OptBoolean.TRUE)
+        @JacksonInject(value = "absent", useInput = OptBoolean.TRUE)
         @JsonInclude(JsonInclude.Include.NON_ABSENT)
-        Optional<BackupWriters> backupWriters) {}
+        Optional<BackupWriters> backupWriters,
+    @JsonProperty("schemas")
+        @JacksonInject(value = "absent", useInput = OptBoolean.TRUE)
+        @JsonInclude(JsonInclude.Include.NON_ABSENT)
+        Optional<SchemaRegistry.Snapshot> schemas) {}

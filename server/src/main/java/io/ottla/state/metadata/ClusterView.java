@@ -1,6 +1,7 @@
 package io.ottla.state.metadata;
 
 import io.ottla.state.limit.StateLimits;
+import io.ottla.state.schema.SchemaRegistry;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
@@ -27,7 +28,8 @@ public final class ClusterView {
               ClusterPhase.PERMANENT,
               TreePMap.empty(),
               TreePMap.empty(),
-              BackupWriters.NONE),
+              BackupWriters.NONE,
+              SchemaRegistry.EMPTY),
           new Counters(0, 0, 0),
           new TopicIndex(
               TreePMap.empty(),
@@ -71,7 +73,8 @@ public final class ClusterView {
       ClusterPhase phase,
       TreePMap<String, RejectedTopic> rejected,
       TreePMap<String, IncomingWebhook> incomingWebhooks,
-      BackupWriters backupWriters) {}
+      BackupWriters backupWriters,
+      SchemaRegistry schemas) {}
 
   /** The id allocation and partition placement counters; see {@link ClusterState}. */
   record Counters(long consumersRegistered, long producersRegistered, long partitionsPlaced) {
@@ -175,13 +178,14 @@ public final class ClusterView {
 
   /**
    * Returns whether there is a user topic, a queue, a webhook, or a registered producer or
-   * consumer.
+   * consumer, or whether the schema registry has been used.
    */
   boolean hasUserObjects() {
     return !topics().stream().allMatch(Topic::internal)
         || !restoringTopics().isEmpty()
         || !queues().isEmpty()
         || !incomingWebhooks().isEmpty()
+        || schemas().revision() > 0
         || !producers().isEmpty()
         || !consumers().isEmpty();
   }
@@ -370,7 +374,25 @@ public final class ClusterView {
             ? settings.incomingWebhooks.plus(name, webhook.get())
             : settings.incomingWebhooks.minus(name);
     return with(
-        new Settings(identity(), limits(), phase(), settings.rejected, updated, backupWriters()));
+        new Settings(
+            identity(), limits(), phase(), settings.rejected, updated, backupWriters(), schemas()));
+  }
+
+  /** Returns the schema registry. */
+  public SchemaRegistry schemas() {
+    return settings.schemas;
+  }
+
+  /** Returns the topic that a subject belongs to, if it is named TOPIC-key or TOPIC-value. */
+  public Optional<Topic> topicOfSubject(String subject) {
+    return Names.topicOfSubject(subject).flatMap(this::topic);
+  }
+
+  /** Returns how {@link #topicOfSubject} validates its events; off if there is no such topic. */
+  public SchemaValidation validationOfSubject(String subject) {
+    return topicOfSubject(subject)
+        .map(topic -> topic.config().schemaValidation())
+        .orElse(SchemaValidation.OFF);
   }
 
   Counters counters() {
@@ -394,7 +416,8 @@ public final class ClusterView {
             phase(),
             settings.rejected,
             settings.incomingWebhooks,
-            backupWriters()));
+            backupWriters(),
+            schemas()));
   }
 
   ClusterView with(StateLimits newLimits) {
@@ -405,7 +428,8 @@ public final class ClusterView {
             phase(),
             settings.rejected,
             settings.incomingWebhooks,
-            backupWriters()));
+            backupWriters(),
+            schemas()));
   }
 
   ClusterView with(ClusterPhase newPhase) {
@@ -416,13 +440,32 @@ public final class ClusterView {
             newPhase,
             settings.rejected,
             settings.incomingWebhooks,
-            backupWriters()));
+            backupWriters(),
+            schemas()));
+  }
+
+  ClusterView with(SchemaRegistry newSchemas) {
+    return with(
+        new Settings(
+            identity(),
+            limits(),
+            phase(),
+            settings.rejected,
+            settings.incomingWebhooks,
+            backupWriters(),
+            newSchemas));
   }
 
   ClusterView with(BackupWriters writers) {
     return with(
         new Settings(
-            identity(), limits(), phase(), settings.rejected, settings.incomingWebhooks, writers));
+            identity(),
+            limits(),
+            phase(),
+            settings.rejected,
+            settings.incomingWebhooks,
+            writers,
+            schemas()));
   }
 
   ClusterView with(RejectedTopic topic) {
@@ -443,7 +486,13 @@ public final class ClusterView {
   private ClusterView withRejected(TreePMap<String, RejectedTopic> rejected) {
     return with(
         new Settings(
-            identity(), limits(), phase(), rejected, settings.incomingWebhooks, backupWriters()));
+            identity(),
+            limits(),
+            phase(),
+            rejected,
+            settings.incomingWebhooks,
+            backupWriters(),
+            schemas()));
   }
 
   ClusterView with(Counters newCounters) {
@@ -536,7 +585,8 @@ public final class ClusterView {
         List.copyOf(settings.rejected.values()),
         Optional.of(phase()).filter(phase -> phase != ClusterPhase.PERMANENT),
         List.copyOf(incomingWebhooks()),
-        Optional.of(backupWriters()).filter(writers -> !writers.equals(BackupWriters.NONE)));
+        Optional.of(backupWriters()).filter(writers -> !writers.equals(BackupWriters.NONE)),
+        schemas().snapshot());
   }
 
   static ClusterView of(ClusterState state) {
@@ -545,6 +595,7 @@ public final class ClusterView {
             .withAppliedIndex(state.appliedIndex())
             .with(state.limits())
             .with(state.backupWriters().orElse(BackupWriters.NONE))
+            .with(state.schemas().map(SchemaRegistry::of).orElse(SchemaRegistry.EMPTY))
             .with(state.phase().orElse(ClusterPhase.PERMANENT))
             .withRestoring(state.restoringTopics())
             .with(

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.security.authorization.Owner;
 import io.ottla.state.limit.StateLimits;
+import io.ottla.state.schema.SchemaChange;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -278,6 +279,26 @@ public sealed interface MetadataCommand {
       @JsonProperty("expected") Optional<IncomingWebhook> expected,
       @JsonProperty("replacement") Optional<IncomingWebhook> replacement)
       implements MetadataCommand {}
+
+  /**
+   * Changes the schema registry, unless the state that the caller has validated the change against
+   * is outdated. Requires feature level 2.
+   *
+   * @param baseRevision the revision of the registry that the caller saw
+   * @param validation the {@link ClusterView#validationOfSubject} that the caller saw
+   */
+  @JsonTypeName("change_schemas")
+  record ChangeSchemas(
+      @JsonProperty("base_revision") long baseRevision,
+      @JsonProperty("validation") SchemaValidation validation,
+      @JsonProperty("change") SchemaChange change)
+      implements MetadataCommand {
+    /** Returns the command for a change that was validated against the given view. */
+    public static ChangeSchemas basedOn(ClusterView view, SchemaChange change) {
+      return new ChangeSchemas(
+          view.schemas().revision(), view.validationOfSubject(change.subject()), change);
+    }
+  }
 
   /**
    * Applies the next cell split: sets the new identity, and distributes each data group's

@@ -17,6 +17,7 @@ import io.ottla.state.metadata.MetadataCommand.SkipIds;
 import io.ottla.state.metadata.MetadataCommand.UnregisterConsumer;
 import io.ottla.state.metadata.MetadataResult.CompactionConflict;
 import io.ottla.state.metadata.Queue.QueueSource;
+import io.ottla.state.schema.SchemaRegistry;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -190,6 +191,7 @@ public final class MetadataStateMachine implements ReplicatedState {
       case MetadataCommand.PutTopics put -> putTopics(view, put.topics());
       case MetadataCommand.ReplaceQueue replace -> replaceQueue(view, replace);
       case MetadataCommand.ReplaceIncomingWebhook replace -> replaceIncomingWebhook(view, replace);
+      case MetadataCommand.ChangeSchemas change -> changeSchemas(view, change);
       case SkipIds skip ->
           new Transition(
               view.with(view.counters().atLeast(skip.consumers(), skip.producers())),
@@ -361,6 +363,16 @@ public final class MetadataStateMachine implements ReplicatedState {
     return new Transition(
         matches ? view.withIncomingWebhook(command.name(), command.replacement()) : view,
         new MetadataResult.IncomingWebhookReplaced(matches));
+  }
+
+  private static Transition changeSchemas(ClusterView view, MetadataCommand.ChangeSchemas command) {
+    Optional<SchemaRegistry> changed =
+        view.validationOfSubject(command.change().subject()) == command.validation()
+            ? view.schemas().apply(command.baseRevision(), command.change())
+            : Optional.empty();
+    return new Transition(
+        changed.map(view::with).orElse(view),
+        new MetadataResult.SchemasChanged(changed.isPresent()));
   }
 
   private static Transition replaceQueue(ClusterView view, MetadataCommand.ReplaceQueue command) {

@@ -47,6 +47,7 @@ public final class MetadataUsage {
               StateKind.CONSUMERS, before, register.owner(), before.consumers().size());
       case MetadataCommand.ReplaceIncomingWebhook _ ->
           checkGrowth(StateKind.INCOMING_WEBHOOKS, before, after);
+      case MetadataCommand.ChangeSchemas _ -> checkGrowth(StateKind.SCHEMAS, before, after);
       case MetadataCommand.PutTopics _, MetadataCommand.UnregisterConsumer _ -> Optional.empty();
       default ->
           checkPartitions(before, after)
@@ -103,6 +104,7 @@ public final class MetadataUsage {
       case QUEUES -> new TreeMap<>(view.queueIndex().usageByOwner());
       case QUEUE_PARTITIONS -> queuePartitionsByOwner(view);
       case INCOMING_WEBHOOKS -> new TreeMap<>(Map.of("", (long) view.incomingWebhooks().size()));
+      case SCHEMAS -> new TreeMap<>(view.schemas().usageByHolder());
       default -> throw new IllegalArgumentException("not stored in the metadata: " + kind);
     };
   }

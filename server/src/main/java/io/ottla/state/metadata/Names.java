@@ -1,5 +1,6 @@
 package io.ottla.state.metadata;
 
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 
@@ -61,6 +62,13 @@ public final class Names {
     return !name.isEmpty()
         && name.length() <= MAX_LABEL_LENGTH
         && name.codePoints().noneMatch(Names::isUnprintable);
+  }
+
+  /** Returns TOPIC for a subject named TOPIC-key or TOPIC-value, as serializers name them. */
+  public static Optional<String> topicOfSubject(String subject) {
+    return subject.endsWith("-key") || subject.endsWith("-value")
+        ? Optional.of(subject.substring(0, subject.lastIndexOf('-'))).filter(Names::isTopicName)
+        : Optional.empty();
   }
 
   private static boolean isUnprintable(int codePoint) {

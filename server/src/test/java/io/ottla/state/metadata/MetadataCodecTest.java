@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.ottla.security.authorization.Owner;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateLimits;
+import io.ottla.state.schema.SchemaChange;
 import io.ottla.storage.record.Compression;
 import io.ottla.testkit.Golden;
 import java.io.IOException;
@@ -58,6 +59,8 @@ class MetadataCodecTest {
         new MetadataCommand.BeginRestore(List.of()),
         new MetadataCommand.FinishRestore(List.of(ID), Map.of("liked", List.of(7L))),
         new MetadataCommand.AbandonRestore(ID),
+        MetadataCommand.ChangeSchemas.basedOn(
+            ClusterView.empty(), new SchemaChange.DeleteVersions("s", List.of(1), true)),
         new MetadataCommand.ReplaceQueue("q", Optional.empty(), Optional.empty()),
         new MetadataCommand.SplitCells(Fixtures.identity(7, 3).split(2, 200)));
   }

@@ -130,6 +130,7 @@ final class Attacker implements AutoCloseable {
               .rejectedWith("too_many_queues")
               .freedBy(() -> delete(queuePath(0)));
       case INCOMING_WEBHOOKS -> attackOnIncomingWebhooks();
+      case SCHEMAS -> attackOnSchemas();
       case HTTP_PRODUCER_STATE ->
           new Attack(this::publishWithSequence, 16)
               .rejectedWith("too_many_producers")
@@ -169,6 +170,16 @@ final class Attacker implements AutoCloseable {
         .freedBy(() -> delete("/incoming-webhook/" + padded("incoming-0", "x")));
   }
 
+  private Attack attackOnSchemas() {
+    return new Attack(this::registerSchema, 256)
+        .rejectedWith("too_many_schemas")
+        .freedBy(
+            () -> {
+              delete(subjectPath(0));
+              delete(subjectPath(0) + "?permanent=true");
+            });
+  }
+
   private Attack attackOnOpenTransactions() {
     return new Attack(kafka(Attacker::beginTransaction), 32)
         .rejectedWith("COORDINATOR_LOAD_IN_PROGRESS")
@@ -205,6 +216,17 @@ final class Attacker implements AutoCloseable {
     ArrayNode headers = request.putArray("keep_headers");
     IntStream.range(0, 20).forEach(i -> headers.add(i + "x".repeat(98)));
     check(admin.post("/incoming-webhook", request));
+  }
+
+  /** The schemas are small and of equal size, so that their overhead dominates. */
+  private void registerSchema(int number) throws Exception {
+    ObjectNode schema =
+        Api.object().put("type", "fixed").put("name", padded("f" + number, "x")).put("size", 1);
+    post(subjectPath(number) + "/versions", Api.object().put("schema", schema.toString()));
+  }
+
+  private static String subjectPath(int number) {
+    return "/registry/c1/subjects/" + padded("attacker-" + number, "x") + "-value";
   }
 
   private long registerProducer(int number) throws Exception {

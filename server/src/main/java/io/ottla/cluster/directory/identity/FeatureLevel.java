@@ -51,6 +51,9 @@ public final class FeatureLevel {
   /** Offloaded segments. */
   public static final int TIERED_STORAGE = 2;
 
+  /** The schema registry in the metadata, and register grants in the token file. */
+  public static final int SCHEMAS = 2;
+
   /** Incoming webhooks in the metadata. */
   public static final int INCOMING_WEBHOOKS = 2;
 

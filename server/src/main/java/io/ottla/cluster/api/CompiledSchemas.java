@@ -1,0 +1,113 @@
+package io.ottla.cluster.api;
+
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import io.ottla.content.schema.InvalidSchemaException;
+import io.ottla.content.schema.ParsedSchema;
+import io.ottla.content.schema.SchemaFormat;
+import io.ottla.content.schema.SchemaSource;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.state.schema.RegisteredSchema;
+import io.ottla.state.schema.SchemaDefinition;
+import io.ottla.state.schema.SchemaRegistry;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/**
+ * Parses schemas together with their references, and caches the results for all clusters of the
+ * process. A cache miss blocks while the schema is parsed. Thread-safe.
+ */
+public final class CompiledSchemas {
+  private static final long MAX_CACHED_BYTES = 16L << 20;
+
+  /** Keyed by content, because an id can have another meaning after a permanent deletion. */
+  private static final Cache<CacheKey, ParsedSchema> CACHE =
+      Caffeine.newBuilder()
+          .executor(Runnable::run)
+          .maximumWeight(MAX_CACHED_BYTES)
+          .<CacheKey, ParsedSchema>weigher(
+              (key, parsed) -> key.text().length() + parsed.weightBytes())
+          .build();
+
+  /** Includes the text, because schemas with one fingerprint can differ in layout and comments. */
+  private record CacheKey(String fingerprint, String text) {}
+
+  private CompiledSchemas() {}
+
+  /**
+   * Returns a schema of the registry in its parsed form. Fails with {@code INVALID_SCHEMA} only if
+   * this build rejects a schema that another one has accepted.
+   */
+  public static ServiceResult<ParsedSchema> get(SchemaRegistry registry, RegisteredSchema schema) {
+    var key = new CacheKey(schema.fingerprint(), schema.text());
+    ParsedSchema cached = CACHE.getIfPresent(key);
+    if (cached != null) {
+      return ServiceResult.ok(cached);
+    }
+    ServiceResult<ParsedSchema> result = parse(registry, schema.definition());
+    result.toOptional().ifPresent(parsed -> CACHE.put(key, parsed));
+    return result;
+  }
+
+  /** Parses a schema without caching it. Fails with {@code INVALID_SCHEMA}. */
+  public static ServiceResult<ParsedSchema> parse(
+      SchemaRegistry registry, SchemaDefinition definition) {
+    try {
+      Map<String, String> texts = new LinkedHashMap<>();
+      collectReferences(registry, definition, new HashMap<>(), texts);
+      SchemaFormat format = SchemaFormat.valueOf(definition.type());
+      return ServiceResult.ok(
+          ParsedSchema.parse(new SchemaSource(format, definition.text(), texts)));
+    } catch (InvalidSchemaException e) {
+      return ServiceResult.rejected(ErrorCode.INVALID_SCHEMA, "Invalid schema: " + e.getMessage());
+    }
+  }
+
+  /**
+   * Collects the direct and indirect references, each after its own dependencies.
+   *
+   * @param visited the fingerprint for each name seen so far
+   */
+  private static void collectReferences(
+      SchemaRegistry registry,
+      SchemaDefinition definition,
+      Map<String, String> visited,
+      Map<String, String> texts)
+      throws InvalidSchemaException {
+    for (SchemaDefinition.Reference reference : definition.references()) {
+      RegisteredSchema target =
+          registry
+              .resolve(reference)
+              .orElseThrow(() -> invalid(reference, "does not exist"))
+              .schema();
+      if (!target.type().equals(definition.type())) {
+        throw invalid(reference, "has the type " + target.type());
+      }
+      String earlier = visited.putIfAbsent(reference.name(), target.fingerprint());
+      if (visited.size() > SchemaSource.MAX_REFERENCES) {
+        throw invalid(
+            reference, "exceeds the limit of " + SchemaSource.MAX_REFERENCES + " references");
+      }
+      if (earlier == null) {
+        collectReferences(registry, target.definition(), visited, texts);
+        texts.put(reference.name(), target.text());
+      } else if (!earlier.equals(target.fingerprint())) {
+        throw invalid(reference, "conflicts with another reference of that name");
+      }
+    }
+  }
+
+  private static InvalidSchemaException invalid(
+      SchemaDefinition.Reference reference, String reason) {
+    return new InvalidSchemaException(
+        "reference %s (version %s of subject %s) %s"
+            .formatted(
+                ServiceError.abbreviate(reference.name()),
+                reference.version(),
+                ServiceError.abbreviate(reference.subject()),
+                reason));
+  }
+}
