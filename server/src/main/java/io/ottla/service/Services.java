@@ -31,6 +31,7 @@ import io.ottla.service.admin.TrimTopic;
 import io.ottla.service.admin.backup.Backups;
 import io.ottla.service.admin.backup.RestoreBackup;
 import io.ottla.service.admin.manifest.Manifests;
+import io.ottla.service.admin.schema.Schemas;
 import io.ottla.service.admin.verification.CheckCluster;
 import io.ottla.service.consumer.Consumers;
 import io.ottla.service.consumer.DeleteGroup;
@@ -438,10 +439,14 @@ public final class Services implements AutoCloseable {
     return new Queues(directoryFor(permissions, action));
   }
 
+  public Schemas schemas(Permissions permissions) {
+    return new Schemas(deployment, permissions);
+  }
+
   /** Returns the manifest service. The protocol handler must require the operator role. */
   public Manifests manifests(Permissions permissions) {
     return new Manifests(
-        deployment, topics, queues(permissions, OPERATE), webhooks, incomingWebhooks);
+        deployment, topics, queues(permissions, OPERATE), webhooks, incomingWebhooks, permissions);
   }
 
   public TakeEvents takeEvents() {

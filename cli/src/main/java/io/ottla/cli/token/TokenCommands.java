@@ -53,6 +53,7 @@ public final class TokenCommands {
           "A name may end with *, such as consume:orders-*.",
           "read:TOPIC?FILTER allows only the events that match a filter named in the server's"
               + " configuration.",
+          "register:SUBJECT adds schema versions.",
           "webhook:TOPIC@NAME manages webhooks, if consume is granted too."
         })
     private List<String> grants = List.of();

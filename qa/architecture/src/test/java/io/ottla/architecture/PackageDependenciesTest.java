@@ -145,6 +145,7 @@ class PackageDependenciesTest {
                   "handler.event handler.upload",
                   "handler",
                   "handler.queue handler.backup handler.page handler.console handler.incoming",
+                  "handler.registry",
                   "handler.manifest",
                   "handler.audit",
                   "security",

@@ -39,7 +39,7 @@ final class MetadataFeed extends LeaderService {
   /** The size of the entry cache. A node that needs an uncached entry receives a full snapshot. */
   private static final int MAX_CACHED_ENTRIES = 256;
 
-  private static final int MAX_CACHED_ENTRY_BYTES = 4096;
+  private static final int MAX_CACHED_BYTES = 1 << 20;
 
   private final Supplier<ClusterView> view;
   private final Consumer<ClusterView> viewPublisher;
@@ -80,13 +80,20 @@ final class MetadataFeed extends LeaderService {
   /** Caches an entry. Called by the apply thread before it publishes the resulting view. */
   void onEntry(ClusterView previousView, Entry entry) {
     ByteBuffer payload = entry.payload();
-    if (payload.remaining() <= MAX_CACHED_ENTRY_BYTES) {
+    if (payload.remaining() <= MAX_CACHED_BYTES) {
       ByteBuffer copy = ByteBuffer.allocate(payload.remaining()).put(payload.duplicate()).flip();
       entries.put(
           previousView.appliedIndex(),
           new Entry(entry.index(), entry.term(), entry.appendTimeMs(), copy));
     }
     entries.headMap(entry.index() - MAX_CACHED_ENTRIES).clear();
+    long cachedBytes = 0;
+    for (Map.Entry<Long, Entry> cached : entries.descendingMap().entrySet()) {
+      cachedBytes += cached.getValue().payload().remaining();
+      if (cachedBytes > MAX_CACHED_BYTES) {
+        entries.remove(cached.getKey());
+      }
+    }
   }
 
   /** Wakes pending long polls. Called after each view or leadership change. */

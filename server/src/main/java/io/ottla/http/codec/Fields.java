@@ -344,7 +344,7 @@ public final class Fields {
     return objects(name, KnownFields.of(knownFields));
   }
 
-  List<Fields> objects(String name, KnownFields knownFields) throws InvalidJsonException {
+  public List<Fields> objects(String name, KnownFields knownFields) throws InvalidJsonException {
     Object value = values.get(name);
     if (value == null) {
       return List.of();

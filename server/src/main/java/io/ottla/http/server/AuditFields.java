@@ -24,9 +24,12 @@ final class AuditFields {
           .enable(JsonWriteFeature.ESCAPE_NON_ASCII)
           .build();
 
-  /** The resources to which clients may send a webhook's URL, secret or headers. */
+  /**
+   * The resources to which clients may send a webhook's URL, secret or headers, or a schema's
+   * metadata.
+   */
   private static final Set<String> CONFIDENTIAL_RESOURCES =
-      Set.of("webhook", "incoming-webhook", "queue", "manifest");
+      Set.of("webhook", "incoming-webhook", "queue", "manifest", "registry");
 
   /** Their only fields whose text is logged, so that a misspelled field is hidden too. */
   private static final Set<String> PUBLIC_FIELDS =
@@ -46,12 +49,20 @@ final class AuditFields {
           "verification",
           "id_from",
           "key_from",
-          "keep_headers");
+          "keep_headers",
+          "schemaType",
+          "compatibility",
+          "compatibilityLevel",
+          "mode");
 
   private AuditFields() {}
 
   /** Returns an empty string if the body is streamed, or is not a JSON object. */
   static String of(Route route, Request request) {
+    boolean isRegistry = route.segments().getFirst().equals("registry");
+    if (isRegistry && route.method().equals("DELETE")) {
+      return Boolean.parseBoolean(request.query().get("permanent")) ? "{\"permanent\":true}" : "";
+    }
     boolean isConfidential = CONFIDENTIAL_RESOURCES.contains(route.segments().getFirst());
     StringWriter text = new StringWriter();
     try (JsonParser in =

@@ -7,6 +7,7 @@ import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.routing.Route.Permission;
 import io.ottla.http.wire.head.RequestHead;
+import io.ottla.http.wire.response.Reply;
 import io.ottla.http.wire.response.SlowClientMonitor.MonitoredClient;
 import io.ottla.security.authentication.Principal;
 import io.ottla.security.authorization.Action;
@@ -19,7 +20,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Logs every mutating request that manages a queue or requires operator or administrator
- * permissions, and every request that fails authentication or authorization.
+ * permissions, every change of a schema registry, and every request that fails authentication or
+ * authorization.
  *
  * <p>Bodies are logged only for such mutations, and without secrets; see {@link AuditFields}. Other
  * bodies, which may contain events, and response bodies are never logged. Recent entries are also
@@ -50,7 +52,6 @@ public final class AuditLog {
    * @param route null if no route matched
    * @param principal null if the request was not authenticated
    * @param request null if the request was rejected before it reached its handler
-   * @param status the response status
    */
   void write(
       RequestHead head,
@@ -58,13 +59,14 @@ public final class AuditLog {
       @Nullable Route route,
       @Nullable Principal principal,
       @Nullable Request request,
-      int status) {
+      Reply reply) {
     if (head.target().path().startsWith("/ingest/") && (route == null || route.isAnonymous())) {
       // These paths are public, so anyone could flood the log. Webhooks count their own rejections.
       return;
     }
-    boolean isDenied = DENIED_STATUSES.contains(status);
-    if (isDenied || isChange(route)) {
+    boolean isDenied = DENIED_STATUSES.contains(reply.status());
+    boolean isChange = isChange(route) || reply.headers().containsKey(Reply.CHANGED_HEADER);
+    if (isDenied || isChange) {
       AuditEntry entry =
           new AuditEntry(
               Instant.now().truncatedTo(ChronoUnit.MILLIS),
@@ -74,10 +76,8 @@ public final class AuditLog {
               AccessLog.remoteAddress(client),
               AccessLog.sanitize(head.method()),
               AccessLog.sanitize(head.target().path()),
-              request != null && route != null && isChange(route)
-                  ? AuditFields.of(route, request)
-                  : "",
-              status);
+              request != null && route != null && isChange ? AuditFields.of(route, request) : "",
+              reply.status());
       entries.add(entry);
       log(entry);
     }

@@ -5,6 +5,7 @@ import io.helidon.http.Headers;
 import io.helidon.webserver.CloseConnectionException;
 import io.ottla.http.handler.audit.AuditEntries;
 import io.ottla.http.handler.metrics.ServerCounts;
+import io.ottla.http.handler.registry.RegistryErrors;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
@@ -220,11 +221,10 @@ final class Dispatcher {
       } catch (ProblemException e) {
         reply = NodeRouter.errorReply(e.problem(), client);
       }
-      reply = withRequestId(reply, request);
+      reply = withRequestId(RegistryErrors.adapt(request.target().path(), reply), request);
       markReceived(client);
       counts.recordResponse(exchange.route, reply);
-      audit.write(
-          request, client, exchange.route, exchange.principal, exchange.request, reply.status());
+      audit.write(request, client, exchange.route, exchange.principal, exchange.request, reply);
       if (exchange.route != null && exchange.route.isAnonymous()) {
         anonymousBodies.beginTransfer(
             client, reader); // the body is held until the response is sent

@@ -32,6 +32,7 @@ import io.ottla.http.handler.queue.QueueEventRoutes;
 import io.ottla.http.handler.queue.QueueKeyRoutes;
 import io.ottla.http.handler.queue.QueueRoutes;
 import io.ottla.http.handler.queue.WebhookRoutes;
+import io.ottla.http.handler.registry.RegistryRoutes;
 import io.ottla.http.routing.Route;
 import io.ottla.http.routing.Route.Permission;
 import io.ottla.security.token.Tokens;
@@ -96,6 +97,7 @@ final class Routes {
     routes.addAll(new JobRoutes(services).routes());
     routes.addAll(new WebhookRoutes(services).routes());
     routes.addAll(new IncomingWebhookRoutes(services).routes());
+    routes.addAll(new RegistryRoutes(services).routes());
     routes.addAll(new ManifestRoutes(services).routes());
     routes.addAll(new HistoryRoutes(services).routes());
     routes.addAll(new PageRoutes(services).routes());

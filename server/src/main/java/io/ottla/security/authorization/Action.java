@@ -10,7 +10,7 @@ public enum Action {
   DESCRIBE,
   /**
    * Searching and reading a topic's events over HTTP without a consumer. Its grant may restrict the
-   * events by a filter. Unlike all other actions, it does not imply {@link #DESCRIBE}.
+   * events by a filter. It does not imply {@link #DESCRIBE}.
    */
   READ,
   /** Reading a topic's events, with or without a consumer group, and committing offsets. */
@@ -20,6 +20,8 @@ public enum Action {
    * {@link #CONSUME} on each of a webhook's topics.
    */
   MANAGE_WEBHOOK,
+  /** Adding versions to a subject of the schema registry. It implies only {@link #READ_SCHEMAS}. */
+  REGISTER,
   /** Appending events to a topic. */
   PRODUCE,
   /**
@@ -27,6 +29,11 @@ public enum Action {
    * queue service also checks ownership.
    */
   MANAGE_QUEUE,
+  /**
+   * Reading all schemas of a cluster, because references cross topics. Every action except {@link
+   * #READ} implies it.
+   */
+  READ_SCHEMAS,
   /** Creating, changing and deleting clusters, topics and consumer groups; controlling brokers. */
   OPERATE,
   /** Managing tokens. */
@@ -42,6 +49,9 @@ public enum Action {
     if (this == READ || other == READ) {
       return this == other || this == CONSUME;
     }
+    if (this == REGISTER || other == READ_SCHEMAS) {
+      return this == other || other == READ_SCHEMAS;
+    }
     return this == other || other == DESCRIBE || (this == CONSUME && other == MANAGE_QUEUE);
   }
 
@@ -49,6 +59,7 @@ public enum Action {
   public String text() {
     return switch (this) {
       case MANAGE_QUEUE -> CONSUME.text();
+      case READ_SCHEMAS -> DESCRIBE.text();
       case MANAGE_WEBHOOK -> "webhook";
       default -> name().toLowerCase(Locale.ROOT);
     };

@@ -11,7 +11,8 @@ import java.util.regex.Pattern;
  *
  * <p>The syntax is {@code ACTION:[CLUSTER/]TOPIC[@GROUP]}, for example {@code consume:orders-*} or
  * {@code consume:c1/orders@billing-*}. An omitted part matches all names. A read grant has no
- * group, but may name a filter: {@code read:orders?mine}.
+ * group, but may name a filter: {@code read:orders?mine}. A register grant names subjects in place
+ * of topics.
  *
  * @param group the groups in which a consumer may read and commit. Consuming without a group is
  *     always included, because it affects no other consumer. For {@code produce}, this pattern
@@ -40,8 +41,8 @@ public record Grant(
       throw new IllegalArgumentException(
           "\"" + action.text() + "\" cannot be granted; it requires a role");
     }
-    if (action == Action.READ && !group.equals(NamePattern.ANY)) {
-      throw new IllegalArgumentException("a read grant cannot name a group");
+    if ((action == Action.READ || action == Action.REGISTER) && !group.equals(NamePattern.ANY)) {
+      throw new IllegalArgumentException("a " + action.text() + " grant cannot name a group");
     }
     if (filter.isPresent() && action != Action.READ) {
       throw new IllegalArgumentException(
@@ -109,7 +110,8 @@ public record Grant(
         .orElseThrow(
             () ->
                 new IllegalArgumentException(
-                    "a grant must start with describe, read, consume, produce or webhook, not \""
+                    "a grant must start with describe, read, consume, produce, register or webhook,"
+                        + " not \""
                         + name
                         + "\""));
   }
@@ -151,7 +153,7 @@ public record Grant(
   public String toString() {
     return action.text()
         + ":"
-        + (cluster.equals(NamePattern.ANY) ? "" : cluster + "/")
+        + (cluster.equals(NamePattern.ANY) && !topic.text().contains("/") ? "" : cluster + "/")
         + topic
         + (group.equals(NamePattern.ANY) ? "" : "@" + group)
         + filter.map(name -> "?" + name).orElse("");

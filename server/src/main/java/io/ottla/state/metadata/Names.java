@@ -18,6 +18,7 @@ public final class Names {
   /** The regular expression that a topic name must match. In addition, "." and ".." are invalid. */
   public static final String TOPIC_REGEX = "[A-Za-z0-9._-]{1,249}";
 
+  private static final int MAX_SUBJECT_LENGTH = 255;
   private static final Set<String> RESERVED_TOPICS =
       Set.of(CONSUMER_OFFSETS, "__transaction_state", "__share_group_state", "__cluster_metadata");
   private static final Pattern CLUSTER_PATTERN = Pattern.compile(CLUSTER_REGEX);
@@ -61,6 +62,16 @@ public final class Names {
   public static boolean isLabel(String name) {
     return !name.isEmpty()
         && name.length() <= MAX_LABEL_LENGTH
+        && name.codePoints().noneMatch(Names::isUnprintable);
+  }
+
+  /**
+   * Returns whether this is a valid subject name. It is like a label, but long enough for the
+   * subjects of any topic. "." and ".." are invalid, because HTTP clients remove them from a path.
+   */
+  public static boolean isSubjectName(String name) {
+    return !Set.of("", ".", "..").contains(name)
+        && name.length() <= MAX_SUBJECT_LENGTH
         && name.codePoints().noneMatch(Names::isUnprintable);
   }
 

@@ -11,7 +11,7 @@ import java.util.List;
 public sealed interface SchemaChange {
   String subject();
 
-  /** Adds a version with an unused number. */
+  /** Adds a version with an unused number, or restores a soft-deleted one with the same id. */
   @JsonTypeName("add_version")
   record AddVersion(
       @JsonProperty("subject") String subject,

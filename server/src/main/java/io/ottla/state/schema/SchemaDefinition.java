@@ -41,7 +41,8 @@ public record SchemaDefinition(
     }
   }
 
-  long sizeBytes() {
+  /** Returns an upper bound on its bytes in the heap and as JSON, without a constant overhead. */
+  public long sizeBytes() {
     long sizeBytes = sizeOf(text) + sizeOf(metadata.orElse(""));
     for (Reference reference : references) {
       sizeBytes += REFERENCE_BYTES + sizeOf(reference.name()) + sizeOf(reference.subject());

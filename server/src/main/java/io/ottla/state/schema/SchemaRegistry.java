@@ -201,8 +201,10 @@ public final class SchemaRegistry {
     var version =
         new SubjectVersion(
             addition.subject(), addition.number(), schema, addition.owner(), revision + 1, false);
+    VersionIndex others =
+        subject(addition.subject()).version(addition.number()).map(index::without).orElse(index);
     return Optional.of(
-        new SchemaRegistry(revision + 1, minBaseRevision, index.with(version), settings));
+        new SchemaRegistry(revision + 1, minBaseRevision, others.with(version), settings));
   }
 
   private Optional<SchemaRegistry> delete(DeleteVersions deletion) {

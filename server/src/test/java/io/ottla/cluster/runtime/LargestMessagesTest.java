@@ -106,8 +106,9 @@ class LargestMessagesTest {
         "backup_inspect backup_hold backup_release backup_announce backup_upload_snapshot");
     // Each group's full journal in objects of 4 MiB, few of which span two groups.
     add(MessageShape.of(128L * ClusterIdentity.MAX_BROKERS, 2), "backup_upload_wal backup_now");
-    // The pools for metadata are a ninth of the heap. A cached entry has at most 4 KiB.
-    add(MessageShape.of(256).withText(4096).withBuffers(HEAP_BYTES / 9), "metadata_changes");
+    // The pools for metadata are a ninth of the heap. The cached entries have 1 MiB in all.
+    long metadataBytes = HEAP_BYTES / 9 + LIMITS.of(StateKind.SCHEMAS);
+    add(MessageShape.of(256).withText(4096).withBuffers(metadataBytes), "metadata_changes");
 
     // A member takes at least 512 bytes of heap, and an open transaction 400.
     long groupBytes = LIMITS.of(StateKind.CONSUMER_GROUPS);

@@ -226,7 +226,7 @@ final class Attacker implements AutoCloseable {
   }
 
   private static String subjectPath(int number) {
-    return "/registry/c1/subjects/" + padded("attacker-" + number, "x") + "-value";
+    return "/registry/main/subjects/" + padded("attacker-" + number, "x") + "-value";
   }
 
   private long registerProducer(int number) throws Exception {

@@ -64,6 +64,9 @@ public final class FeatureLevel {
 
   /** Returns the lowest level at which a token with these permissions may be stored. */
   public static int requiredBy(Permissions permissions) {
+    if (permissions.hasGrant(Action.REGISTER)) {
+      return SCHEMAS;
+    }
     if (permissions.hasGrant(Action.MANAGE_WEBHOOK)) {
       return WEBHOOK_MANAGEMENT;
     }

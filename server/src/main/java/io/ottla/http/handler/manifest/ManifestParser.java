@@ -5,6 +5,7 @@ import io.ottla.http.handler.TopicRoutes;
 import io.ottla.http.handler.incoming.IncomingWebhookFields;
 import io.ottla.http.handler.queue.QueueRoutes;
 import io.ottla.http.handler.queue.WebhookRoutes;
+import io.ottla.http.handler.registry.SchemaFields;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.KnownFields;
 import io.ottla.platform.result.ServiceError;
@@ -13,6 +14,7 @@ import io.ottla.service.admin.manifest.Manifest;
 import io.ottla.service.admin.manifest.Manifest.Location;
 import io.ottla.service.admin.manifest.Manifest.QueueEntry;
 import io.ottla.service.admin.manifest.Manifest.TopicEntry;
+import io.ottla.state.schema.Compatibility;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -29,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ManifestParser {
   private static final KnownFields LISTS =
-      KnownFields.of(Set.of("topics", "queues", "webhooks", "incoming_webhooks"));
+      KnownFields.of(Set.of("schemas", "topics", "queues", "webhooks", "incoming_webhooks"));
   private static final KnownFields TOPIC_FIELDS = TopicRoutes.SETTING_FIELDS.and(Set.of("name"));
   private static final KnownFields DELIVERY_FIELDS =
       KnownFields.of(
@@ -38,6 +40,19 @@ final class ManifestParser {
       DELIVERY_FIELDS.and(Set.of("lease_ms", "time_limit_ms", "owner"));
   private static final KnownFields WEBHOOK_FIELDS =
       DELIVERY_FIELDS.and(WebhookRoutes.ENDPOINT_FIELDS);
+
+  private static final String REFERENCES = "references";
+  private static final KnownFields SCHEMA_FIELDS =
+      KnownFields.of(
+          Set.of(
+              "subject",
+              "type",
+              "schema",
+              REFERENCES,
+              "metadata",
+              "compatibility",
+              "id",
+              "version"));
 
   private interface EntryParser<T> {
     T parse(Fields fields, Location location) throws InvalidJsonException;
@@ -79,7 +94,10 @@ final class ManifestParser {
             new HashMap<>(),
             ManifestParser::parseIncomingWebhook);
     return new Manifest(
-        topics, Stream.concat(queues.stream(), webhooks.stream()).toList(), incomingWebhooks);
+        parseSchemas(lists.get("schemas")),
+        topics,
+        Stream.concat(queues.stream(), webhooks.stream()).toList(),
+        incomingWebhooks);
   }
 
   /**
@@ -93,22 +111,12 @@ final class ManifestParser {
       Map<String, Integer> linesByName,
       EntryParser<T> parser)
       throws InvalidJsonException {
-    if (list == null || list.value() instanceof YamlNode.Empty) {
-      return List.of();
-    }
-    if (!(list.value() instanceof YamlNode.Sequence sequence)) {
-      throw invalid(
-          list.line(), list.name() + " must be a list of entries such as \"- name: orders\"");
-    }
     List<T> entries = new ArrayList<>();
-    for (YamlNode item : sequence.items()) {
+    for (YamlNode item : itemsOf(list, "name: orders")) {
       Map<String, YamlNode.Field> members =
           members(item, "expected an entry such as \"name: orders\"");
       Location location = locationOf(item, members);
-      Map<String, Object> values = new LinkedHashMap<>();
-      for (YamlNode.Field member : members.values()) {
-        values.put(member.name(), valueOf(member));
-      }
+      Map<String, Object> values = valuesOf(members);
       try {
         Fields fields = Fields.ofUntyped(values, knownFields);
         Integer earlierLine = linesByName.putIfAbsent(fields.requiredText("name"), item.line());
@@ -121,6 +129,72 @@ final class ManifestParser {
       }
     }
     return entries;
+  }
+
+  private static List<YamlNode> itemsOf(YamlNode.@Nullable Field list, String example)
+      throws InvalidJsonException {
+    if (list == null || list.value() instanceof YamlNode.Empty) {
+      return List.of();
+    }
+    if (!(list.value() instanceof YamlNode.Sequence sequence)) {
+      throw invalid(
+          list.line(), list.name() + " must be a list of entries such as \"- " + example + "\"");
+    }
+    return sequence.items();
+  }
+
+  private static Map<String, Object> valuesOf(Map<String, YamlNode.Field> members)
+      throws InvalidJsonException {
+    Map<String, Object> values = new LinkedHashMap<>();
+    for (YamlNode.Field member : members.values()) {
+      values.put(member.name(), valueOf(member));
+    }
+    return values;
+  }
+
+  private static List<Manifest.SchemaEntry> parseSchemas(YamlNode.@Nullable Field list)
+      throws InvalidJsonException {
+    List<Manifest.SchemaEntry> entries = new ArrayList<>();
+    Map<String, Compatibility> levels = new HashMap<>();
+    for (YamlNode item : itemsOf(list, "subject: orders-value")) {
+      Manifest.SchemaEntry entry = parseSchema(item);
+      Compatibility level = entry.compatibility().orElse(null);
+      if (level != null
+          && levels.computeIfAbsent(entry.registration().subject(), _ -> level) != level) {
+        throw invalid(item.line(), "an earlier entry gives this subject another compatibility");
+      }
+      entries.add(entry);
+    }
+    return entries;
+  }
+
+  private static Manifest.SchemaEntry parseSchema(YamlNode item) throws InvalidJsonException {
+    Map<String, YamlNode.Field> members =
+        members(item, "expected an entry such as \"subject: orders-value\"");
+    Location location = locationOf(item, members);
+    YamlNode.Field text = members.get("schema");
+    if (text != null && !(text.value() instanceof YamlNode.Scalar)) {
+      throw invalid(text.line(), "\"schema\" must be a string: quote it, or write \"schema: |\"");
+    }
+    List<Map<String, Object>> references = new ArrayList<>();
+    for (YamlNode reference : itemsOf(members.remove(REFERENCES), "name: money.proto")) {
+      references.add(valuesOf(members(reference, "expected a name, a subject and a version")));
+    }
+    Map<String, Object> values = valuesOf(members);
+    try {
+      Fields fields = Fields.ofUntyped(values, SCHEMA_FIELDS);
+      Optional<Compatibility> level =
+          fields
+              .text("compatibility")
+              .flatMap(name -> SchemaFields.constantNamed(Compatibility.class, name));
+      if (fields.has("compatibility") && level.isEmpty()) {
+        throw fields.invalid("compatibility", "must be one of " + List.of(Compatibility.values()));
+      }
+      return new Manifest.SchemaEntry(
+          SchemaFields.parseManifestEntry(fields, references), level, location);
+    } catch (InvalidJsonException e) {
+      throw new InvalidJsonException(location.locate(e.error()));
+    }
   }
 
   private static TopicEntry parseTopic(Fields fields, Location location)

@@ -23,6 +23,8 @@ import io.ottla.service.queue.ServedQueue;
 import io.ottla.service.webhook.Webhooks;
 import io.ottla.state.metadata.IncomingWebhook;
 import io.ottla.state.partition.LeaderReplica;
+import io.ottla.state.schema.SchemaRegistry;
+import io.ottla.state.schema.SubjectVersion;
 import io.ottla.state.transaction.TransactionalId;
 import io.prometheus.metrics.config.EscapingScheme;
 import io.prometheus.metrics.expositionformats.ExpositionFormatWriter;
@@ -122,6 +124,7 @@ public final class GetMetrics implements RequestHandler {
       addQueues(scrape);
     }
     for (ServingCluster cluster : services.servedClusters()) {
+      addSchemaVersions(scrape, cluster);
       addTransactions(scrape, cluster);
       addIncomingWebhooks(scrape, cluster);
     }
@@ -213,6 +216,14 @@ public final class GetMetrics implements RequestHandler {
       scrape.add(metric, requests.repeated(), cluster.name(), webhook.name(), "repeated");
       scrape.add(metric, requests.rejected(), cluster.name(), webhook.name(), "rejected");
     }
+  }
+
+  private static void addSchemaVersions(Scrape scrape, ServingCluster cluster) {
+    SchemaRegistry registry = cluster.view().schemas();
+    long deleted = registry.versions().filter(SubjectVersion::deleted).count();
+    long live = registry.versions().count() - deleted;
+    scrape.add(Metric.SCHEMA_VERSIONS, live, cluster.name(), "live");
+    scrape.add(Metric.SCHEMA_VERSIONS, deleted, cluster.name(), "deleted");
   }
 
   private static void addWebhookSenders(Scrape scrape, Webhooks.SenderStatistics senders) {

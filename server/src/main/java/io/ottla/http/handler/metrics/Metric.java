@@ -47,6 +47,12 @@ enum Metric {
       "cluster",
       "queue",
       "state"),
+  SCHEMA_VERSIONS(
+      GAUGE,
+      "ottla_schema_versions",
+      "Versions in the schema registry, by state: live or deleted.",
+      "cluster",
+      "state"),
   INCOMING_WEBHOOK_REQUESTS(
       COUNTER,
       "ottla_incoming_webhook_requests_total",

@@ -3,31 +3,41 @@ package io.ottla.service.admin.manifest;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.security.authorization.Owner;
 import io.ottla.service.admin.Topics;
+import io.ottla.service.admin.schema.Registration;
 import io.ottla.service.incoming.IncomingWebhookUpdate;
 import io.ottla.service.webhook.WebhookUpdate;
 import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Queue.QueueSettings;
+import io.ottla.state.schema.Compatibility;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 
 /**
- * A declaration of topics, queues and webhooks. Names are unique within each list. Immutable.
+ * A declaration of schemas, topics, queues and webhooks. Names are unique within each list, but a
+ * subject may have several schemas. Immutable.
  *
  * @param queues the queues and webhooks, which share one namespace
  */
 public record Manifest(
-    List<TopicEntry> topics, List<QueueEntry> queues, List<IncomingWebhookEntry> incomingWebhooks) {
+    List<SchemaEntry> schemas,
+    List<TopicEntry> topics,
+    List<QueueEntry> queues,
+    List<IncomingWebhookEntry> incomingWebhooks) {
 
   /** Returns the number of declared resources. */
   public int size() {
-    return topics.size() + queues.size() + incomingWebhooks.size();
+    return schemas.size() + topics.size() + queues.size() + incomingWebhooks.size();
   }
 
   /** A declared incoming webhook. */
   public record IncomingWebhookEntry(
       String name, IncomingWebhookUpdate update, Location location) {}
+
+  /** A declared version of a subject. An empty level keeps the present one. */
+  public record SchemaEntry(
+      Registration registration, Optional<Compatibility> compatibility, Location location) {}
 
   /** A declared topic. */
   public record TopicEntry(Topics.TopicRequest request, Location location) {}

@@ -6,8 +6,10 @@ import io.ottla.cluster.runtime.Deployment;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.authorization.Permissions;
 import io.ottla.service.admin.Topics;
 import io.ottla.service.admin.manifest.ManifestPlanner.Step;
+import io.ottla.service.admin.schema.Schemas;
 import io.ottla.service.incoming.IncomingWebhooks;
 import io.ottla.service.queue.Queues;
 import io.ottla.service.webhook.Webhooks;
@@ -20,6 +22,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,18 +40,21 @@ public final class Manifests {
   private final Queues queues;
   private final Webhooks webhooks;
   private final IncomingWebhooks incomingWebhooks;
+  private final Permissions permissions;
 
   public Manifests(
       Deployment deployment,
       Topics topics,
       Queues queues,
       Webhooks webhooks,
-      IncomingWebhooks incomingWebhooks) {
+      IncomingWebhooks incomingWebhooks,
+      Permissions permissions) {
     this.deployment = deployment;
     this.topics = topics;
     this.queues = queues;
     this.webhooks = webhooks;
     this.incomingWebhooks = incomingWebhooks;
+    this.permissions = permissions;
   }
 
   /** Returns the changes that {@link #apply} would make if data loss were allowed. */
@@ -89,14 +95,26 @@ public final class Manifests {
     return deployment
         .defaultCluster()
         .preview(name)
-        .map(view -> planner(Optional.empty(), view).plan(manifest))
+        .map(view -> planAgainst(Optional.empty(), view, manifest))
         .orElseGet(() -> planForExistingCluster(name, manifest));
   }
 
   private ServiceResult<List<Step>> planForExistingCluster(
       Optional<String> name, Manifest manifest) {
     return currentCluster(name)
-        .then(cluster -> planner(Optional.of(cluster), cluster.view()).plan(manifest));
+        .then(cluster -> planAgainst(Optional.of(cluster), cluster.view(), manifest));
+  }
+
+  private ServiceResult<List<Step>> planAgainst(
+      Optional<ServingCluster> cluster, ClusterView view, Manifest manifest) {
+    var schemas = new SchemaSteps(new Schemas(deployment, permissions), permissions, view);
+    return schemas
+        .plan(manifest.schemas())
+        .then(
+            first ->
+                planner(cluster, schemas.view())
+                    .plan(manifest)
+                    .map(rest -> Stream.concat(first.stream(), rest.stream()).toList()));
   }
 
   private ManifestPlanner planner(Optional<ServingCluster> cluster, ClusterView view) {
@@ -167,8 +185,9 @@ public final class Manifests {
     return steps.stream().map(Step::change).toList();
   }
 
-  /** The fields of each resource of a cluster, sorted by name. */
+  /** The fields of each resource of a cluster. All but the schemas are sorted by name. */
   public record Export(
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Map<String, Object>> schemas,
       List<Map<String, Object>> topics,
       List<Map<String, Object>> queues,
       List<Map<String, Object>> webhooks,
@@ -192,7 +211,12 @@ public final class Manifests {
 
   private static Export export(ClusterView view, boolean withUrls, boolean withSecrets) {
     var export =
-        new Export(new ArrayList<>(), new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
+        new Export(
+            SchemaSteps.export(view.schemas()),
+            new ArrayList<>(),
+            new ArrayList<>(),
+            new ArrayList<>(),
+            new ArrayList<>());
     for (Topic topic : view.topics()) {
       if (!topic.internal()) {
         export

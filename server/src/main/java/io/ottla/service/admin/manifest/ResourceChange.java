@@ -18,7 +18,8 @@ import java.util.stream.Stream;
  * The difference between a declared resource and its present state. Contains no secrets, so it may
  * be shown and logged. Immutable.
  *
- * @param kind {@code topic}, {@code queue}, {@code webhook} or {@code incoming_webhook}
+ * @param kind {@code schema}, {@code topic}, {@code queue}, {@code webhook} or {@code
+ *     incoming_webhook}
  * @param fields the fields that differ; empty if the resource is unchanged
  */
 public record ResourceChange(
@@ -91,7 +92,7 @@ public record ResourceChange(
     return after >= 0 && (before < 0 || after < before);
   }
 
-  private static List<FieldChange> compare(
+  static List<FieldChange> compare(
       Map<String, Object> before, Map<String, Object> after, Set<String> losingData) {
     Map<String, String> oldValues = flatten(before);
     Map<String, String> newValues = flatten(after);

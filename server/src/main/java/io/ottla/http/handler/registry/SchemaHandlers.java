@@ -1,0 +1,100 @@
+package io.ottla.http.handler.registry;
+
+import static io.ottla.http.handler.registry.RegistryJson.reply;
+import static io.ottla.http.routing.RequestHandler.orProblem;
+
+import io.ottla.http.json.InvalidJsonException;
+import io.ottla.http.problem.Problem;
+import io.ottla.http.problem.ProblemException;
+import io.ottla.http.wire.response.Reply;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.service.admin.schema.SchemaQueries;
+import io.ottla.state.schema.RegisteredSchema;
+import io.ottla.state.schema.SchemaRegistry;
+import io.ottla.state.schema.SubjectVersion;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/** Handles the requests under {@code /schemas}. Stateless. */
+final class SchemaHandlers {
+  private SchemaHandlers() {}
+
+  static Reply list(RegistryRequest request) throws InvalidJsonException, ProblemException {
+    SchemaRegistry registry = request.currentRegistry();
+    Predicate<SubjectVersion> filter = request.versionFilter();
+    boolean latestOnly = request.flag("latestOnly");
+    List<SubjectVersion> matches = new ArrayList<>();
+    for (String name : registry.subjectNames()) {
+      List<SubjectVersion> versions =
+          registry.subject(name).versions().stream().filter(filter).toList();
+      if (name.startsWith(request.subjectPrefix()) && !versions.isEmpty()) {
+        matches.addAll(latestOnly ? List.of(versions.getLast()) : versions);
+      }
+    }
+    List<Object> documents = new ArrayList<>();
+    for (SubjectVersion version : request.page(matches.stream())) {
+      String text = orProblem(SchemaQueries.text(registry, version.schema(), false));
+      documents.add(RegistryJson.version(version, text));
+    }
+    return reply(documents);
+  }
+
+  static Reply describe(RegistryRequest request)
+      throws InvalidJsonException, ProblemException, InterruptedException {
+    SchemaRegistry registry = resolve(request);
+    RegisteredSchema schema = find(request, registry);
+    Map<String, Object> document =
+        RegistryJson.schema(schema.definition(), textOf(request, registry, schema));
+    if (request.flag("fetchMaxId")) {
+      document.put(
+          "maxId", registry.versions().mapToInt(SubjectVersion::schemaId).max().orElseThrow());
+    }
+    return reply(document);
+  }
+
+  static Reply text(RegistryRequest request) throws ProblemException, InterruptedException {
+    SchemaRegistry registry = resolve(request);
+    return Reply.text(textOf(request, registry, find(request, registry)));
+  }
+
+  static Reply subjects(RegistryRequest request) throws InvalidJsonException, ProblemException {
+    return reply(request.page(versionsWithId(request).map(SubjectVersion::subject).distinct()));
+  }
+
+  static Reply versions(RegistryRequest request) throws InvalidJsonException, ProblemException {
+    return reply(request.page(versionsWithId(request).map(RegistryJson::subjectAndNumber)));
+  }
+
+  /** Returns a schema's text in the requested format, and reserves memory for the response. */
+  static String textOf(RegistryRequest request, SchemaRegistry registry, RegisteredSchema schema)
+      throws ProblemException, InterruptedException {
+    String format = request.text("format");
+    if (format.equals("resolved") && !schema.definition().references().isEmpty()) {
+      throw new ProblemException(
+          Problem.of(ServiceError.invalid("format", "the format \"resolved\" is not supported")));
+    }
+    request.reserveResponse(schema);
+    return orProblem(SchemaQueries.text(registry, schema, format.equals("serialized")));
+  }
+
+  private static Stream<SubjectVersion> versionsWithId(RegistryRequest request)
+      throws InvalidJsonException, ProblemException {
+    SchemaRegistry registry = request.currentRegistry();
+    return registry.versionsOf(find(request, registry).id()).stream()
+        .filter(request.versionFilter());
+  }
+
+  private static SchemaRegistry resolve(RegistryRequest request) throws ProblemException {
+    int id = request.schemaId();
+    return orProblem(
+        request.schemas().resolve(request.cluster(), registry -> registry.schema(id).isPresent()));
+  }
+
+  private static RegisteredSchema find(RegistryRequest request, SchemaRegistry registry)
+      throws ProblemException {
+    return orProblem(SchemaQueries.schema(registry, request.schemaId()));
+  }
+}

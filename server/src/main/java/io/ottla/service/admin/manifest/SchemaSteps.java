@@ -1,0 +1,152 @@
+package io.ottla.service.admin.manifest;
+
+import io.ottla.platform.result.Done;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.authorization.Permissions;
+import io.ottla.service.admin.manifest.Manifest.SchemaEntry;
+import io.ottla.service.admin.manifest.ManifestPlanner.Step;
+import io.ottla.service.admin.schema.Registration;
+import io.ottla.service.admin.schema.SchemaPlanner;
+import io.ottla.service.admin.schema.SchemaPlanner.Plan;
+import io.ottla.service.admin.schema.SchemaPlanner.Registered;
+import io.ottla.service.admin.schema.Schemas;
+import io.ottla.state.limit.LimitExceeded;
+import io.ottla.state.metadata.ClusterView;
+import io.ottla.state.metadata.MetadataCommand;
+import io.ottla.state.metadata.MetadataResult;
+import io.ottla.state.metadata.MetadataStateMachine;
+import io.ottla.state.schema.Compatibility;
+import io.ottla.state.schema.SchemaDefinition;
+import io.ottla.state.schema.SchemaRegistry;
+import io.ottla.state.schema.SubjectSettings;
+import io.ottla.state.schema.SubjectVersion;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * Plans the schemas of a manifest, with the invariants of {@link ManifestPlanner}. They precede all
+ * other steps, because a validating topic needs its subject. Not thread-safe.
+ */
+final class SchemaSteps {
+  private static final String COMPATIBILITY = "compatibility";
+
+  private final Schemas schemas;
+  private final Permissions permissions;
+  private final String cluster;
+  private final List<Step> steps = new ArrayList<>();
+  private ClusterView view;
+
+  SchemaSteps(Schemas schemas, Permissions permissions, ClusterView view) {
+    this.schemas = schemas;
+    this.permissions = permissions;
+    this.cluster = view.identity().orElseThrow().name();
+    this.view = view;
+  }
+
+  /** Returns the metadata as it will be after the planned steps. */
+  ClusterView view() {
+    return view;
+  }
+
+  /** Returns a step for each entry that differs, or the first error with its line. */
+  ServiceResult<List<Step>> plan(List<SchemaEntry> entries) {
+    for (SchemaEntry entry : entries) {
+      if (planEntry(entry) instanceof ServiceResult.Rejected<?>(ServiceError error)) {
+        return ServiceResult.rejected(entry.location().locate(error));
+      }
+    }
+    return ServiceResult.ok(List.copyOf(steps));
+  }
+
+  private ServiceResult<Done> planEntry(SchemaEntry entry) {
+    SchemaRegistry before = view.schemas();
+    Registration registration = entry.registration();
+    String subject = registration.subject();
+    Optional<Compatibility> newLevel =
+        entry.compatibility().filter(level -> level != before.compatibility(subject));
+    Function<SchemaPlanner, ServiceResult<Plan<SubjectSettings>>> configure =
+        planner -> planner.configure(subject, own -> newLevel.map(own::with).orElse(own));
+    Function<SchemaPlanner, ServiceResult<Plan<Registered>>> register =
+        planner -> planner.register(registration, registration.id().isPresent());
+    Supplier<ServiceResult<?>> action =
+        () -> schemas.change(cluster, configure).then(_ -> schemas.change(cluster, register));
+    return simulate(configure)
+        .then(_ -> simulate(register))
+        .map(
+            plan -> {
+              ResourceChange change = describe(before, subject, plan);
+              if (!change.fields().isEmpty()) {
+                steps.add(new Step(change, entry.location(), action));
+              }
+              return Done.DONE;
+            });
+  }
+
+  private <T> ServiceResult<Plan<T>> simulate(
+      Function<SchemaPlanner, ServiceResult<Plan<T>>> planning) {
+    return planning.apply(new SchemaPlanner(view, permissions)).then(this::applyToView);
+  }
+
+  private <T> ServiceResult<Plan<T>> applyToView(Plan<T> plan) {
+    if (plan.change().isEmpty()) {
+      return ServiceResult.ok(plan);
+    }
+    MetadataStateMachine.Transition transition =
+        MetadataStateMachine.simulate(
+            view, MetadataCommand.ChangeSchemas.basedOn(view, plan.change().get()));
+    if (transition.result() instanceof MetadataResult.OverLimit(LimitExceeded exceeded)) {
+      return ServiceResult.rejected(exceeded.toError());
+    }
+    view = transition.view();
+    return schemas.requireFeatureLevel().map(_ -> plan);
+  }
+
+  private ResourceChange describe(SchemaRegistry before, String subject, Plan<Registered> plan) {
+    Map<String, Object> fields = new LinkedHashMap<>();
+    fields.put(COMPATIBILITY, view.schemas().compatibility(subject));
+    if (plan.change().isPresent()) {
+      fields.put("version", plan.result().version());
+      fields.put("id", plan.result().id());
+    }
+    Map<String, Object> oldFields = Map.of(COMPATIBILITY, before.compatibility(subject));
+    boolean isCreation = before.subject(subject).latest().isEmpty();
+    return new ResourceChange(
+        "schema", subject, isCreation, ResourceChange.compare(oldFields, fields, Set.of()));
+  }
+
+  /** Returns the live versions in the order of registration, so that references resolve. */
+  static List<Map<String, Object>> export(SchemaRegistry registry) {
+    return registry
+        .versions()
+        .filter(version -> !version.deleted())
+        .sorted(Comparator.comparingLong(SubjectVersion::revision))
+        .map(version -> fieldsOf(registry, version))
+        .toList();
+  }
+
+  private static Map<String, Object> fieldsOf(SchemaRegistry registry, SubjectVersion version) {
+    SchemaDefinition definition = version.schema().definition();
+    Map<String, Object> fields = new LinkedHashMap<>();
+    fields.put("subject", version.subject());
+    fields.put("version", version.number());
+    fields.put("id", version.schemaId());
+    fields.put("type", definition.type());
+    if (registry.subject(version.subject()).latest().orElseThrow().number() == version.number()) {
+      fields.put(COMPATIBILITY, registry.compatibility(version.subject()));
+    }
+    if (!definition.references().isEmpty()) {
+      fields.put("references", definition.references());
+    }
+    definition.metadata().ifPresent(json -> fields.put("metadata", json));
+    fields.put("schema", definition.text());
+    return fields;
+  }
+}

@@ -1,0 +1,174 @@
+package io.ottla.service.admin.schema;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.ottla.cluster.api.CompiledSchemas;
+import io.ottla.content.schema.ParsedSchema;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.state.schema.Compatibility;
+import io.ottla.state.schema.RegisteredSchema;
+import io.ottla.state.schema.SchemaDefinition;
+import io.ottla.state.schema.SchemaRegistry;
+import io.ottla.state.schema.SubjectVersion;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/** A submitted schema that is valid, for comparison with those of a registry. Immutable. */
+final class Candidate {
+  /** Ids start high, to leave the sequential ids of other registries free for imports. */
+  private static final int MIN_ID = 1 << 24;
+
+  private static final int ID_COUNT = (1 << 30) - MIN_ID;
+  private static final int MAX_REPORTED_REASONS = 10;
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
+
+  /** Bounds the memory of candidates. Through references, a small request can need megabytes. */
+  private static final Semaphore PERMITS = new Semaphore(2, true);
+
+  private final SchemaRegistry registry;
+  private final SchemaDefinition definition;
+  private final ParsedSchema parsed;
+
+  /** The hash of the content, followed by that of the metadata if there is any. */
+  private final String fingerprint;
+
+  private Candidate(SchemaRegistry registry, SchemaDefinition definition, ParsedSchema parsed) {
+    this.registry = registry;
+    this.definition = definition;
+    this.parsed = parsed;
+    List<String> content = new ArrayList<>(List.of(definition.type(), parsed.normalForm()));
+    // Version numbers differ between clusters, so a reference counts by its content.
+    definition.references().stream()
+        .map(
+            reference ->
+                reference.name()
+                    + "="
+                    + registry.resolve(reference).orElseThrow().schema().fingerprint())
+        .sorted()
+        .forEach(content::add);
+    this.fingerprint =
+        hash(content) + definition.metadata().map(json -> hash(List.of(json))).orElse("");
+  }
+
+  /**
+   * Parses a schema and passes it to a function, which must neither retain it nor perform I/O.
+   * Blocks for a permit.
+   */
+  static <T> ServiceResult<T> use(
+      SchemaRegistry registry,
+      SchemaDefinition definition,
+      Function<Candidate, ServiceResult<T>> function) {
+    try {
+      if (!PERMITS.tryAcquire(TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)) {
+        return ServiceResult.rejected(ErrorCode.OVERLOADED, "too many schemas are being checked");
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return ServiceResult.rejected(ErrorCode.NOT_READY, "the server is stopping");
+    }
+    try {
+      return CompiledSchemas.parse(registry, definition)
+          .then(parsed -> function.apply(new Candidate(registry, definition, parsed)));
+    } finally {
+      PERMITS.release();
+    }
+  }
+
+  ParsedSchema parsed() {
+    return parsed;
+  }
+
+  /**
+   * Returns the last version that has this schema. Serializers send no metadata, so a candidate
+   * without any matches regardless of it.
+   */
+  Optional<SubjectVersion> findIn(List<SubjectVersion> versions) {
+    return versions.reversed().stream()
+        .filter(version -> version.schema().fingerprint().startsWith(fingerprint))
+        .findFirst();
+  }
+
+  RegisteredSchema withId(int id) {
+    return new RegisteredSchema(id, fingerprint, definition);
+  }
+
+  /** Returns the id that this schema has in another subject, or else derives a free one. */
+  int chooseId() {
+    return registry
+        .versions()
+        .filter(version -> version.schema().fingerprint().equals(fingerprint))
+        .mapToInt(SubjectVersion::schemaId)
+        .min()
+        .orElseGet(this::deriveId);
+  }
+
+  private int deriveId() {
+    int slot = Math.floorMod(hash(List.of(fingerprint)).hashCode(), ID_COUNT);
+    while (registry.schema(MIN_ID + slot).isPresent()) {
+      slot = (slot + 1) % ID_COUNT;
+    }
+    return MIN_ID + slot;
+  }
+
+  /**
+   * Returns why this schema cannot follow the given versions, or an empty list if it can. Stops at
+   * the latest version that conflicts.
+   */
+  ServiceResult<List<String>> incompatibilities(
+      List<SubjectVersion> versions, Compatibility level) {
+    if (versions.isEmpty() || level == Compatibility.NONE) {
+      return ServiceResult.ok(List.of());
+    }
+    long startNanos = System.nanoTime();
+    List<SubjectVersion> relevant = level.isTransitive() ? versions : List.of(versions.getLast());
+    for (SubjectVersion version : relevant.reversed()) {
+      if (System.nanoTime() - startNanos > TIMEOUT.toNanos()) {
+        return ServiceResult.rejected(
+            ErrorCode.OVERLOADED,
+            "the compatibility check timed out; delete old versions, or use a level that is not"
+                + " transitive");
+      }
+      ServiceResult<List<String>> reasons =
+          CompiledSchemas.get(registry, version.schema())
+              .map(earlier -> compare(earlier, version.number(), level));
+      if (reasons.toOptional().filter(List::isEmpty).isEmpty()) {
+        return reasons;
+      }
+    }
+    return ServiceResult.ok(List.of());
+  }
+
+  private List<String> compare(ParsedSchema earlier, int number, Compatibility level) {
+    List<String> reasons = new ArrayList<>();
+    if (level.isBackward()) {
+      for (String reason : parsed.incompatibilities(earlier)) {
+        reasons.add("the new schema cannot read data of version " + number + ": " + reason);
+      }
+    }
+    if (level.isForward()) {
+      for (String reason : earlier.incompatibilities(parsed)) {
+        reasons.add("version " + number + " cannot read data of the new schema: " + reason);
+      }
+    }
+    return reasons.stream().limit(MAX_REPORTED_REASONS).toList();
+  }
+
+  private static String hash(List<String> parts) {
+    try {
+      MessageDigest digest = MessageDigest.getInstance("SHA-256");
+      parts.forEach(part -> digest.update((part.length() + ":" + part).getBytes(UTF_8)));
+      return Base64.getUrlEncoder().withoutPadding().encodeToString(digest.digest());
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every Java platform provides SHA-256", e);
+    }
+  }
+}

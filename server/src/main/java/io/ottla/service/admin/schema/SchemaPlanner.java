@@ -1,0 +1,372 @@
+package io.ottla.service.admin.schema;
+
+import io.ottla.cluster.api.AuthorizationContext;
+import io.ottla.cluster.api.CompiledSchemas;
+import io.ottla.content.schema.ParsedSchema;
+import io.ottla.content.schema.SchemaFormat;
+import io.ottla.platform.result.Done;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.authorization.Action;
+import io.ottla.security.authorization.Permissions;
+import io.ottla.state.metadata.ClusterView;
+import io.ottla.state.metadata.Names;
+import io.ottla.state.metadata.SchemaValidation;
+import io.ottla.state.schema.Compatibility;
+import io.ottla.state.schema.RegisteredSchema;
+import io.ottla.state.schema.RegistryMode;
+import io.ottla.state.schema.SchemaChange;
+import io.ottla.state.schema.SchemaChange.AddVersion;
+import io.ottla.state.schema.SchemaChange.DeleteVersions;
+import io.ottla.state.schema.SchemaDefinition;
+import io.ottla.state.schema.SchemaRegistry;
+import io.ottla.state.schema.SubjectSettings;
+import io.ottla.state.schema.SubjectVersion;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.function.UnaryOperator;
+
+/**
+ * Authorizes and validates changes against one view of the metadata. It changes nothing, but blocks
+ * while schemas are parsed and compared. Immutable.
+ *
+ * <h2>Invariants</h2>
+ *
+ * <ul>
+ *   <li>Unless it is imported, a new version satisfies its subject's compatibility level.
+ *   <li>No change leaves a validating topic without a schema that can validate its events.
+ *   <li>A produce grant never changes what a topic accepts.
+ *   <li>A request that changes nothing needs only permission to read.
+ * </ul>
+ */
+public final class SchemaPlanner {
+  private static final int MAX_VERSIONS_PER_SUBJECT = 1000;
+
+  private final ClusterView view;
+  private final SchemaRegistry registry;
+  private final Permissions permissions;
+
+  /**
+   * A validated change, and its result for the client.
+   *
+   * @param change empty if the registry is already as requested
+   */
+  public record Plan<T>(Optional<SchemaChange> change, T result) {}
+
+  /** The id and version number of a registered schema. */
+  public record Registered(int id, int version) {}
+
+  /** Creates a planner for the view of an initialized cluster. */
+  public SchemaPlanner(ClusterView view, Permissions permissions) {
+    this.view = view;
+    this.registry = view.schemas();
+    this.permissions = permissions;
+  }
+
+  /** Plans a registration. A new version must have an id exactly if the mode is {@code IMPORT}. */
+  public ServiceResult<Plan<Registered>> register(Registration request) {
+    return register(request, registry.mode(request.subject()) == RegistryMode.IMPORT);
+  }
+
+  /** Plans a registration, where the caller decides whether it is an import. */
+  public ServiceResult<Plan<Registered>> register(Registration request, boolean isImport) {
+    List<SubjectVersion> acceptable =
+        registry.subject(request.subject()).liveVersions().stream()
+            .filter(request::accepts)
+            .toList();
+    Optional<SubjectVersion> identical =
+        SchemaQueries.findIdentical(acceptable, request.definition());
+    if (identical.isPresent()) {
+      return alreadyRegistered(identical.get());
+    }
+    return Candidate.use(
+        registry,
+        request.definition(),
+        candidate ->
+            candidate
+                .findIn(acceptable)
+                .map(SchemaPlanner::alreadyRegistered)
+                .orElseGet(() -> addVersion(request, candidate, isImport)));
+  }
+
+  private static ServiceResult<Plan<Registered>> alreadyRegistered(SubjectVersion version) {
+    return unchanged(new Registered(version.schemaId(), version.number()));
+  }
+
+  private ServiceResult<Plan<Registered>> addVersion(
+      Registration request, Candidate candidate, boolean isImport) {
+    String subject = request.subject();
+    List<SubjectVersion> versions = registry.subject(subject).versions();
+    int nextNumber = versions.isEmpty() ? 1 : versions.getLast().number() + 1;
+    int id = request.id().orElseGet(candidate::chooseId);
+    var addition =
+        new AddVersion(
+            subject,
+            request.version().orElse(nextNumber),
+            candidate.withId(id),
+            permissions.owner());
+    return checkName(subject)
+        .then(_ -> isImport ? requireOperator("import schemas") : authorizeRegistration(subject))
+        .then(_ -> checkWritable(subject))
+        .then(_ -> isImport ? checkImport(request, addition) : checkNotImport(request, nextNumber))
+        .then(_ -> checkVersionCount(subject, versions.size()))
+        .then(_ -> checkReferences(request.definition()))
+        .then(_ -> checkUsableByTopic(subject, candidate.parsed(), ErrorCode.INVALID_SCHEMA))
+        .then(_ -> isImport ? valid() : checkCompatibility(subject, candidate))
+        .map(_ -> new Plan<>(Optional.of(addition), new Registered(id, addition.number())));
+  }
+
+  private ServiceResult<Done> authorizeRegistration(String subject) {
+    boolean isProducer =
+        Names.topicOfSubject(subject).filter(topic -> allows(Action.PRODUCE, topic)).isPresent();
+    if (allows(Action.REGISTER, subject)
+        || (isProducer && view.validationOfSubject(subject) == SchemaValidation.OFF)) {
+      return valid();
+    }
+    String hint = isProducer ? "; produce does not include it while the topic validates" : "";
+    return ServiceResult.rejected(
+        ErrorCode.FORBIDDEN, "missing permission: register subject " + subject + hint);
+  }
+
+  private boolean allows(Action action, String name) {
+    return new AuthorizationContext(permissions, action)
+        .allowsTopic(view.identity().orElseThrow().name(), name);
+  }
+
+  private ServiceResult<Done> requireOperator(String purpose) {
+    return permissions.allows(Action.OPERATE)
+        ? valid()
+        : ServiceResult.rejected(ErrorCode.FORBIDDEN, "only an operator may " + purpose);
+  }
+
+  private static ServiceResult<Done> checkName(String subject) {
+    if (subject.startsWith(":.")) {
+      return ServiceResult.rejected(
+          ServiceError.invalid("subject", "schema contexts are not supported"));
+    }
+    return Names.isSubjectName(subject)
+        ? valid()
+        : ServiceResult.rejected(
+            ServiceError.invalid(
+                "subject",
+                "a subject must have 1 to 255 printable characters, and not be . or .."));
+  }
+
+  private ServiceResult<Done> checkWritable(String subject) {
+    return registry.mode(subject) == RegistryMode.READONLY
+        ? notAllowed("the mode is READONLY")
+        : valid();
+  }
+
+  private ServiceResult<Done> checkImport(Registration request, AddVersion addition) {
+    RegisteredSchema schema = addition.schema();
+    if (request.id().isEmpty()) {
+      return notAllowed("the mode is IMPORT, so a new version needs an id");
+    }
+    if (!registry.schema(schema.id()).orElse(schema).fingerprint().equals(schema.fingerprint())) {
+      return notAllowed("id " + schema.id() + " belongs to another schema");
+    }
+    Optional<SubjectVersion> existing =
+        registry.subject(addition.subject()).version(addition.number());
+    return existing.isPresent() && existing.get().schemaId() != schema.id()
+        ? notAllowed("version " + addition.number() + " has the id " + existing.get().schemaId())
+        : valid();
+  }
+
+  private static ServiceResult<Done> checkNotImport(Registration request, int nextNumber) {
+    if (request.id().isPresent()) {
+      return notAllowed("an id can be chosen only in the mode IMPORT");
+    }
+    return request.version().orElse(nextNumber) == nextNumber
+        ? valid()
+        : notAllowed(
+            "the next version is " + nextNumber + ", and only an import can choose another");
+  }
+
+  private static ServiceResult<Done> checkVersionCount(String subject, int count) {
+    return count < MAX_VERSIONS_PER_SUBJECT
+        ? valid()
+        : ServiceResult.rejected(
+            ErrorCode.TOO_MANY_SCHEMAS,
+            "subject %s has the maximum of %s versions; permanently delete unused ones"
+                .formatted(subject, count));
+  }
+
+  private ServiceResult<Done> checkReferences(SchemaDefinition definition) {
+    for (SchemaDefinition.Reference reference : definition.references()) {
+      if (registry.resolve(reference).orElseThrow().deleted()) {
+        return ServiceResult.rejected(
+            ErrorCode.INVALID_SCHEMA,
+            "Invalid schema: it refers to version %s of subject %s, which is deleted"
+                .formatted(reference.version(), reference.subject()));
+      }
+    }
+    return valid();
+  }
+
+  /** Keys are never validated. */
+  private SchemaValidation validationBy(String subject) {
+    return view.topicOfSubject(subject)
+        .filter(topic -> topic.valueSubject().equals(subject))
+        .map(topic -> topic.config().schemaValidation())
+        .orElse(SchemaValidation.OFF);
+  }
+
+  private ServiceResult<Done> checkUsableByTopic(
+      String subject, ParsedSchema schema, ErrorCode code) {
+    SchemaValidation validation = validationBy(subject);
+    if (validation == SchemaValidation.OFF) {
+      return valid();
+    }
+    Optional<String> obstacle =
+        validation == SchemaValidation.PLAIN && schema.format() != SchemaFormat.JSON
+            ? Optional.of("plain validation requires a JSON Schema")
+            : schema.validationObstacle();
+    return obstacle.isEmpty()
+        ? valid()
+        : ServiceResult.rejected(
+            code,
+            "after this change, the topic of subject %s could not validate its events: %s"
+                .formatted(subject, obstacle.get()));
+  }
+
+  private ServiceResult<Done> checkCompatibility(String subject, Candidate candidate) {
+    Compatibility level = registry.compatibility(subject);
+    String summary =
+        "Schema being registered is incompatible with an earlier schema of subject %s (%s): "
+            .formatted(subject, level);
+    return candidate
+        .incompatibilities(registry.subject(subject).liveVersions(), level)
+        .then(
+            reasons ->
+                reasons.isEmpty()
+                    ? valid()
+                    : ServiceResult.rejected(
+                        ErrorCode.INCOMPATIBLE_SCHEMA, summary + String.join("; ", reasons)));
+  }
+
+  /** Plans the deletion of all versions. The result has their numbers. */
+  public ServiceResult<Plan<List<Integer>>> deleteSubject(String subject, boolean permanent) {
+    return SchemaQueries.versions(registry, subject, true)
+        .then(versions -> delete(subject, versions, permanent));
+  }
+
+  /** Plans the deletion of one version, or of the latest live one if the number is empty. */
+  public ServiceResult<Plan<List<Integer>>> deleteVersion(
+      String subject, OptionalInt number, boolean permanent) {
+    return SchemaQueries.version(registry, subject, number, number.isPresent())
+        .then(version -> delete(subject, List.of(version), permanent));
+  }
+
+  private ServiceResult<Plan<List<Integer>>> delete(
+      String subject, List<SubjectVersion> versions, boolean permanent) {
+    List<Integer> numbers =
+        versions.stream()
+            .filter(version -> version.deleted() == permanent)
+            .map(SubjectVersion::number)
+            .toList();
+    if (permanent && numbers.size() < versions.size()) {
+      return ServiceResult.rejected(
+          ErrorCode.SCHEMA_NOT_SOFT_DELETED, "a permanent deletion must follow a soft one");
+    }
+    if (numbers.isEmpty()) {
+      return ServiceResult.rejected(
+          ErrorCode.SCHEMA_SOFT_DELETED,
+          "already soft-deleted; set permanent=true to free the space");
+    }
+    var deletion = new DeleteVersions(subject, numbers, permanent);
+    return requireOperator("delete schemas")
+        .then(_ -> checkWritable(subject))
+        .then(_ -> checkUnreferenced(deletion))
+        .then(_ -> checkRemainingVersions(deletion))
+        .map(_ -> new Plan<>(Optional.of(deletion), numbers));
+  }
+
+  private ServiceResult<Done> checkUnreferenced(DeleteVersions deletion) {
+    SubjectVersion referrer = registry.findBlockingReferrer(deletion).orElse(null);
+    return referrer == null
+        ? valid()
+        : ServiceResult.rejected(
+            ErrorCode.SCHEMA_IN_USE,
+            "version %s of subject %s refers to this schema; delete it %s"
+                .formatted(
+                    referrer.number(),
+                    referrer.subject(),
+                    deletion.permanent() ? "permanently first" : "first"));
+  }
+
+  private ServiceResult<Done> checkRemainingVersions(DeleteVersions deletion) {
+    String subject = deletion.subject();
+    if (deletion.permanent() || validationBy(subject) == SchemaValidation.OFF) {
+      return valid();
+    }
+    List<SubjectVersion> remaining =
+        registry.subject(subject).liveVersions().stream()
+            .filter(version -> !deletion.numbers().contains(version.number()))
+            .toList();
+    if (remaining.isEmpty()) {
+      return ServiceResult.rejected(
+          ErrorCode.SCHEMA_IN_USE,
+          "a topic validates its events with subject "
+              + subject
+              + "; set its schema_validation to off first");
+    }
+    return CompiledSchemas.get(registry, remaining.getLast().schema())
+        .then(latest -> checkUsableByTopic(subject, latest, ErrorCode.SCHEMA_IN_USE));
+  }
+
+  /**
+   * Plans a change of a subject's own settings, or of {@link SchemaRegistry#DEFAULTS}. The result
+   * has the settings that were in force before.
+   */
+  public ServiceResult<Plan<SubjectSettings>> configure(
+      String subject, UnaryOperator<SubjectSettings> update) {
+    SubjectSettings own = registry.ownSettings(subject);
+    SubjectSettings effective = registry.effectiveSettings(subject);
+    SubjectSettings updated = update.apply(own);
+    // Some serializers set the default level when they first register a subject.
+    boolean isConfirmation =
+        !permissions.allows(Action.OPERATE) && update.apply(effective).equals(effective);
+    if (updated.equals(own) || isConfirmation) {
+      return unchanged(effective);
+    }
+    return requireOperator("change the settings of the schema registry")
+        .then(_ -> subject.equals(SchemaRegistry.DEFAULTS) ? valid() : checkName(subject))
+        .then(_ -> updated.mode().equals(own.mode()) ? checkWritable(subject) : valid())
+        .map(
+            _ ->
+                new Plan<>(
+                    Optional.of(new SchemaChange.ReplaceSettings(subject, updated)), effective));
+  }
+
+  /**
+   * Like {@link #configure}, for the mode.
+   *
+   * @param force whether an import may begin although there are live versions
+   */
+  public ServiceResult<Plan<SubjectSettings>> setMode(
+      String subject, RegistryMode mode, boolean force) {
+    boolean hasVersions =
+        subject.equals(SchemaRegistry.DEFAULTS)
+            ? !registry.versions().allMatch(SubjectVersion::deleted)
+            : registry.subject(subject).latest().isPresent();
+    if (mode == RegistryMode.IMPORT && registry.mode(subject) != mode && hasVersions && !force) {
+      return notAllowed("schemas exist already; set force=true to import in addition to them");
+    }
+    return configure(subject, settings -> settings.withMode(Optional.of(mode)));
+  }
+
+  private static <T> ServiceResult<Plan<T>> unchanged(T result) {
+    return ServiceResult.ok(new Plan<>(Optional.empty(), result));
+  }
+
+  private static ServiceResult<Done> valid() {
+    return ServiceResult.ok(Done.DONE);
+  }
+
+  private static <T> ServiceResult<T> notAllowed(String detail) {
+    return ServiceResult.rejected(ErrorCode.SCHEMA_CHANGE_NOT_ALLOWED, detail);
+  }
+}

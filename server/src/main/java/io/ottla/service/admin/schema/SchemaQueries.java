@@ -1,0 +1,115 @@
+package io.ottla.service.admin.schema;
+
+import io.ottla.cluster.api.CompiledSchemas;
+import io.ottla.content.schema.SchemaFormat;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.state.schema.RegisteredSchema;
+import io.ottla.state.schema.SchemaDefinition;
+import io.ottla.state.schema.SchemaRegistry;
+import io.ottla.state.schema.Subject;
+import io.ottla.state.schema.SubjectVersion;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+
+/**
+ * Lookups in one revision of a registry. The messages follow Confluent's, because clients match
+ * them. A version number that is empty stands for the latest. Stateless.
+ */
+public final class SchemaQueries {
+  private SchemaQueries() {}
+
+  /** Returns the schema with this id, or {@code SCHEMA_NOT_FOUND}. */
+  public static ServiceResult<RegisteredSchema> schema(SchemaRegistry registry, int id) {
+    return require(registry.schema(id), ErrorCode.SCHEMA_NOT_FOUND, "Schema " + id);
+  }
+
+  /** Returns at least one version, in ascending order, or {@code SUBJECT_NOT_FOUND}. */
+  public static ServiceResult<List<SubjectVersion>> versions(
+      SchemaRegistry registry, String name, boolean includeDeleted) {
+    Subject subject = registry.subject(name);
+    List<SubjectVersion> versions = includeDeleted ? subject.versions() : subject.liveVersions();
+    return require(
+        versions.isEmpty() ? Optional.empty() : Optional.of(versions),
+        ErrorCode.SUBJECT_NOT_FOUND,
+        "Subject '" + ServiceError.abbreviate(name) + "'");
+  }
+
+  /** Returns a version, {@code SUBJECT_NOT_FOUND} or {@code SCHEMA_VERSION_NOT_FOUND}. */
+  public static ServiceResult<SubjectVersion> version(
+      SchemaRegistry registry, String subject, OptionalInt number, boolean includeDeleted) {
+    return versions(registry, subject, includeDeleted)
+        .then(
+            versions -> {
+              int wanted = number.orElse(versions.getLast().number());
+              return require(
+                  versions.stream().filter(version -> version.number() == wanted).findAny(),
+                  ErrorCode.SCHEMA_VERSION_NOT_FOUND,
+                  "Version " + wanted);
+            });
+  }
+
+  /** Returns the latest version with the same text or else the same normal form. May block. */
+  public static ServiceResult<SubjectVersion> lookUp(
+      SchemaRegistry registry,
+      String subject,
+      SchemaDefinition definition,
+      boolean includeDeleted) {
+    return versions(registry, subject, includeDeleted)
+        .then(versions -> lookUp(registry, versions, definition));
+  }
+
+  private static ServiceResult<SubjectVersion> lookUp(
+      SchemaRegistry registry, List<SubjectVersion> versions, SchemaDefinition definition) {
+    Optional<SubjectVersion> identical = findIdentical(versions, definition);
+    return identical.isPresent()
+        ? ServiceResult.ok(identical.get())
+        : Candidate.use(
+            registry,
+            definition,
+            candidate -> require(candidate.findIn(versions), ErrorCode.SCHEMA_NOT_FOUND, "Schema"));
+  }
+
+  /** Needs no parser, so a producer that restarts does not wait for other clients' checks. */
+  static Optional<SubjectVersion> findIdentical(
+      List<SubjectVersion> versions, SchemaDefinition definition) {
+    return versions.reversed().stream()
+        .filter(version -> version.schema().definition().equals(definition))
+        .findFirst();
+  }
+
+  /** Returns why a schema cannot follow the given versions, or an empty list if it can. Blocks. */
+  public static ServiceResult<List<String>> incompatibilities(
+      SchemaRegistry registry,
+      String subject,
+      SchemaDefinition definition,
+      List<SubjectVersion> versions) {
+    return Candidate.use(
+        registry,
+        definition,
+        candidate -> candidate.incompatibilities(versions, registry.compatibility(subject)));
+  }
+
+  /**
+   * Returns the text for a client. Protobuf may have to be converted, which blocks.
+   *
+   * @param serialized whether Protobuf is wanted as a descriptor in base64
+   */
+  public static ServiceResult<String> text(
+      SchemaRegistry registry, RegisteredSchema schema, boolean serialized) {
+    boolean mayBeDescriptor = !schema.text().contains(";");
+    if (schema.type().equals(SchemaFormat.PROTOBUF.name()) && (serialized || mayBeDescriptor)) {
+      return CompiledSchemas.get(registry, schema)
+          .map(parsed -> serialized ? parsed.serialized() : parsed.text());
+    }
+    return ServiceResult.ok(schema.text());
+  }
+
+  private static <T> ServiceResult<T> require(Optional<T> value, ErrorCode code, String name) {
+    return value
+        .map(ServiceResult::ok)
+        .orElseGet(() -> ServiceResult.rejected(code, name + " not found."));
+  }
+}

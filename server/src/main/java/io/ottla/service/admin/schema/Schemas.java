@@ -1,0 +1,179 @@
+package io.ottla.service.admin.schema;
+
+import io.ottla.cluster.api.AuthorizationContext;
+import io.ottla.cluster.api.AuthorizedTopicResolver;
+import io.ottla.cluster.api.LeaderRetry;
+import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.directory.identity.FeatureLevel;
+import io.ottla.cluster.runtime.Deployment;
+import io.ottla.platform.result.Done;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.authorization.Action;
+import io.ottla.security.authorization.Permissions;
+import io.ottla.service.admin.schema.SchemaPlanner.Plan;
+import io.ottla.service.admin.schema.SchemaPlanner.Registered;
+import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.state.metadata.ClusterView;
+import io.ottla.state.metadata.MetadataCommand;
+import io.ottla.state.metadata.MetadataResult;
+import io.ottla.state.schema.SchemaChange;
+import io.ottla.state.schema.SchemaRegistry;
+import io.ottla.state.schema.SubjectVersion;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/**
+ * Gives one principal access to the schema registries. In a deployment without clusters, the
+ * default cluster's registry is empty, and the first change creates that cluster. Calls block.
+ * Thread-safe.
+ *
+ * <p>Invariant: something is reported as missing, and a change is validated, only after a read
+ * barrier. A schema that one node has registered is therefore found on every other.
+ */
+public final class Schemas {
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
+  private static final int MAX_ATTEMPTS = 100;
+
+  private final Deployment deployment;
+  private final Permissions permissions;
+
+  public Schemas(Deployment deployment, Permissions permissions) {
+    this.deployment = deployment;
+    this.permissions = permissions;
+  }
+
+  /** Returns a registry with every change that was acknowledged before this call. */
+  public ServiceResult<SchemaRegistry> current(String cluster) {
+    return resolve(cluster, _ -> false);
+  }
+
+  /**
+   * Returns a registry that can answer a lookup. There is no read barrier if the cached one has the
+   * item, so serializers keep working while the metadata group has no leader.
+   */
+  public ServiceResult<SchemaRegistry> resolve(
+      String cluster, Predicate<SchemaRegistry> isPresent) {
+    return view(cluster, isPresent).map(ClusterView::schemas);
+  }
+
+  /** Returns a registry that can tell whether a subject has a live version with this schema. */
+  public ServiceResult<SchemaRegistry> resolve(String cluster, Registration request) {
+    return resolve(cluster, registry -> findIdentical(registry, request).isPresent());
+  }
+
+  private static Optional<SubjectVersion> findIdentical(
+      SchemaRegistry registry, Registration request) {
+    return SchemaQueries.findIdentical(
+            registry.subject(request.subject()).liveVersions(), request.definition())
+        .filter(request::accepts);
+  }
+
+  /** Registers a schema; see {@link SchemaPlanner#register(Registration)}. */
+  public ServiceResult<Plan<Registered>> register(String cluster, Registration request) {
+    return change(
+        cluster,
+        registry -> findIdentical(registry, request).isPresent(),
+        planner -> planner.register(request));
+  }
+
+  /**
+   * Plans a change and replicates it. After a conflict with another change, it is planned again.
+   *
+   * @return the plan that took effect. After a retriable error, the change may still take effect
+   */
+  public <T> ServiceResult<Plan<T>> change(
+      String cluster, Function<SchemaPlanner, ServiceResult<Plan<T>>> planning) {
+    return change(cluster, _ -> false, planning);
+  }
+
+  private <T> ServiceResult<Plan<T>> change(
+      String cluster,
+      Predicate<SchemaRegistry> isDone,
+      Function<SchemaPlanner, ServiceResult<Plan<T>>> planning) {
+    for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+      ServiceResult<Optional<Plan<T>>> outcome =
+          view(cluster, isDone)
+              .then(
+                  view ->
+                      planning
+                          .apply(new SchemaPlanner(view, permissions))
+                          .then(plan -> execute(view, plan)));
+      boolean isConflict = outcome.toOptional().filter(Optional::isEmpty).isPresent();
+      if (!isConflict) {
+        return outcome.map(Optional::orElseThrow);
+      }
+    }
+    return ServiceResult.rejected(
+        ErrorCode.OVERLOADED, "the schema registry has too many concurrent changes");
+  }
+
+  /** Rejects changes while the feature level does not allow them. */
+  public ServiceResult<Done> requireFeatureLevel() {
+    int level = deployment.featureLevel();
+    if (level == FeatureLevel.UNSET) {
+      return ServiceResult.rejected(
+          ErrorCode.NOT_READY, "the new deployment has not yet chosen its feature level");
+    }
+    return level >= FeatureLevel.SCHEMAS
+        ? ServiceResult.ok(Done.DONE)
+        : ServiceResult.rejected(
+            ErrorCode.INVALID_REQUEST,
+            "schemas require feature level 2: run 'ottla feature upgrade'");
+  }
+
+  /** Returns the plan if it took effect, or empty if its view was outdated. */
+  private <T> ServiceResult<Optional<Plan<T>>> execute(ClusterView view, Plan<T> plan) {
+    if (plan.change().isEmpty()) {
+      return ServiceResult.ok(Optional.of(plan));
+    }
+    return requireFeatureLevel()
+        .then(_ -> submit(view, plan.change().get()))
+        .map(succeeded -> succeeded ? Optional.of(plan) : Optional.empty());
+  }
+
+  private ServiceResult<Boolean> submit(ClusterView view, SchemaChange change) {
+    ClusterIdentity identity = view.identity().orElseThrow();
+    Optional<String> name = Optional.of(identity.name());
+    if (deployment.defaultCluster().preview(name).isPresent()) {
+      return deployment.defaultCluster().requestProvisional().map(_ -> false);
+    }
+    var command = MetadataCommand.ChangeSchemas.basedOn(view, change);
+    var success = new MetadataResult.SchemasChanged(true);
+    // The revisions of a recreated cluster are unrelated to those of the view.
+    return deployment
+        .cluster(name)
+        .then(
+            cluster ->
+                cluster.id().equals(identity.clusterId())
+                    ? cluster.submit(command, TIMEOUT).map(success::equals)
+                    : ServiceResult.ok(false));
+  }
+
+  private ServiceResult<ClusterView> view(String name, Predicate<SchemaRegistry> isPresent) {
+    var authorization = new AuthorizationContext(permissions, Action.READ_SCHEMAS);
+    ServiceResult<ServingCluster> found =
+        new AuthorizedTopicResolver(deployment, authorization).cluster(Optional.of(name));
+    if (found instanceof ServiceResult.Rejected<?>(ServiceError error)
+        && error.code() == ErrorCode.CLUSTER_NOT_FOUND) {
+      Optional<ClusterView> initial = deployment.defaultCluster().preview(Optional.of(name));
+      if (initial.isPresent()) {
+        return ServiceResult.ok(initial.get());
+      }
+      // Another request may have just created the default cluster.
+      found = deployment.cluster(Optional.of(name));
+    }
+    return found.then(cluster -> LeaderRetry.call(cluster, () -> viewOf(cluster, isPresent)));
+  }
+
+  private static ServiceResult<ClusterView> viewOf(
+      ServingCluster cluster, Predicate<SchemaRegistry> isPresent) {
+    return cluster.canResolve(view -> isPresent.test(view.schemas()))
+            && cluster.view().identity().isPresent()
+        ? ServiceResult.ok(cluster.view())
+        : ServiceResult.rejected(ErrorCode.NO_LEADER, cluster.staleViewError().detail());
+  }
+}
