@@ -25,6 +25,9 @@
   <logger name="org.apache.ratis.server.raftlog" additivity="false">
     <appender-ref ref="STDERR_WITHOUT_TRACES"/>
   </logger>
+  <!-- These libraries log the mistakes in submitted schemas and values, so a client could flood the log. -->
+  <logger name="com.networknt" level="OFF"/>
+  <logger name="org.apache.avro" level="OFF"/>
   <!-- The access log, enabled by the setting log.access. -->
   <logger name="access" level="OFF"/>
   <logger name="io.ottla" level="${ottla.log.level:-INFO}"/>

@@ -60,6 +60,7 @@ class PackageDependenciesTest {
           allow("replication", "platform.concurrent platform.disk platform.metrics"),
           allow("replication.rpc", "platform.json security"),
           allow("content", "platform.result storage.record"),
+          allow("content.schema"),
           allow("state.limit", "platform.result"),
           allow("state.group", "security.authorization state.limit"),
           allow("state.queue", "state.limit storage.record"),
@@ -292,14 +293,18 @@ class PackageDependenciesTest {
     "com.github.benmanes, security state.partition state.producer state.transaction content"
         + " cluster.api cluster.scan service",
     "com.github.luben, storage.record http",
-    "com.google.re2j, service",
+    "com.google.protobuf, content.schema",
+    "com.google.re2j, content.schema service",
+    "com.networknt, content.schema",
     "com.nimbusds, security",
+    "com.squareup, content.schema",
     "dev.cel, content",
     "io.github.bucket4j, security",
     "io.helidon, http",
     "io.prometheus, http",
     "net.jpountz, storage.record",
     "net.logstash, server",
+    "org.apache.avro, content.schema",
     "org.apache.kafka, kafka benchmarks torture",
     "org.apache.ratis, replication",
     "org.pcollections, state.metadata state.schema",
@@ -313,7 +318,7 @@ class PackageDependenciesTest {
     "tools.jackson.core, platform.json security state cluster service.webhook"
         + " platform.yaml content http client cli",
     "tools.jackson.databind, platform.json security replication.rpc state cluster"
-        + " http testkit demo benchmarks torture",
+        + " content.schema http testkit demo benchmarks torture",
     "tools.jackson.dataformat, platform.yaml http testkit"
   })
   void libraryIsUsedByExactlyTheListedPackages(String library, String users) {

@@ -21,8 +21,7 @@ public interface ParsedSchema {
    * @throws InvalidSchemaException if it is malformed, lacks a reference or exceeds a limit
    */
   static ParsedSchema parse(SchemaSource source) throws InvalidSchemaException {
-    source.checkLimits();
-    throw new InvalidSchemaException("unsupported format: " + source.format());
+    return AbstractSchema.parse(source);
   }
 
   /** Returns the schema's language. */

@@ -1,0 +1,157 @@
+package io.ottla.content.schema;
+
+import com.google.common.base.Throwables;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+
+/** What the formats share: permits for expensive operations, and the translation of errors. */
+abstract sealed class AbstractSchema implements ParsedSchema
+    permits AvroSchema, JsonSchema, ProtobufSchema {
+  /** The number of incompatibilities after which a comparison reports no more. */
+  static final int MAX_INCOMPATIBILITIES = 10;
+
+  private static final int MAX_COMPARISON_STEPS = 500_000;
+  private static final int MAX_COMPARISON_DEPTH = 300;
+  private static final int BASE_WEIGHT_BYTES = 4096;
+  private static final int WEIGHT_PER_TEXT_BYTE = 4;
+  private static final int WEIGHT_PER_ELEMENT_BYTES = 160;
+
+  /** Virtual threads are not preempted, and one operation can need tens of megabytes. */
+  private static final Semaphore PERMITS =
+      new Semaphore(Math.clamp(Runtime.getRuntime().availableProcessors() / 2, 1, 2), true);
+
+  private final SchemaSource source;
+  private final String normalForm;
+  private final int weightBytes;
+
+  /** Creates a schema whose parsed form consists of about {@code elements} small objects. */
+  AbstractSchema(SchemaSource source, String normalForm, long elements) {
+    this.source = source;
+    this.normalForm = normalForm;
+    this.weightBytes =
+        Math.toIntExact(BASE_WEIGHT_BYTES + normalForm.length()
+            + WEIGHT_PER_TEXT_BYTE * source.totalBytes() + WEIGHT_PER_ELEMENT_BYTES * elements);
+  }
+
+  static ParsedSchema parse(SchemaSource source) throws InvalidSchemaException {
+    source.checkLimits();
+    PERMITS.acquireUninterruptibly();
+    try {
+      return switch (source.format()) {
+        case AVRO -> AvroSchema.of(source);
+        case JSON -> JsonSchema.of(source);
+        case PROTOBUF -> ProtobufSchema.of(source);
+      };
+    } catch (RuntimeException e) {
+      // The libraries report malformed schemas with many kinds of unchecked exceptions.
+      Throwable cause = Throwables.getRootCause(e);
+      boolean isExplained = cause.getMessage() != null && !(cause instanceof NullPointerException);
+      throw new InvalidSchemaException(isExplained ? cause.getMessage() : "the schema is malformed", e);
+    } catch (StackOverflowError e) {
+      // Brackets are counted beforehand, but a library can also recurse along a chain of names.
+      throw new InvalidSchemaException("the schema is nested too deeply", e);
+    } finally {
+      PERMITS.release();
+    }
+  }
+
+  @Override
+  public final SchemaFormat format() {
+    return source.format();
+  }
+
+  @Override
+  public final String normalForm() {
+    return normalForm;
+  }
+
+  @Override
+  public String text() {
+    return source.text();
+  }
+
+  @Override
+  public final int weightBytes() {
+    return weightBytes;
+  }
+
+  @Override
+  public final List<String> incompatibilities(ParsedSchema writer) {
+    if (!(writer instanceof AbstractSchema other) || writer.format() != format()) {
+      return List.of("the reader's format is " + format() + ", but the writer's is " + writer.format());
+    }
+    if (normalForm.equals(other.normalForm) && source.references().equals(other.source.references())) {
+      return List.of();
+    }
+    PERMITS.acquireUninterruptibly();
+    try {
+      var budget = new Budget("the comparison", MAX_COMPARISON_STEPS, MAX_COMPARISON_DEPTH);
+      return compare(other, budget).stream().map(Messages::abbreviate).toList();
+    } catch (LimitExceededException e) {
+      return List.of("compatibility cannot be shown, because " + e.getMessage());
+    } finally {
+      PERMITS.release();
+    }
+  }
+
+  @Override
+  public final void validate(ByteBuffer payload) throws SchemaViolationException {
+    requireNoObstacle();
+    try {
+      check(copy(payload));
+    } catch (LimitExceededException e) {
+      throw new SchemaViolationException(e.getMessage());
+    }
+  }
+
+  @Override
+  public final byte[] toJson(ByteBuffer payload) throws SchemaViolationException {
+    try {
+      byte[] json = decode(copy(payload));
+      BoundedOutput.checkSize(json.length);
+      return json;
+    } catch (LimitExceededException e) {
+      throw new SchemaViolationException(e.getMessage());
+    }
+  }
+
+  @Override
+  public final byte[] fromJson(ByteBuffer json) throws SchemaViolationException {
+    requireNoObstacle();
+    try {
+      byte[] payload = encode(copy(json));
+      // The payload is usually smaller than the JSON, so its readers have a smaller budget.
+      check(payload);
+      return payload;
+    } catch (LimitExceededException e) {
+      throw new SchemaViolationException(e.getMessage());
+    }
+  }
+
+  /** Implements {@link #incompatibilities} for a writer of the same class. */
+  abstract List<String> compare(AbstractSchema writer, Budget budget);
+
+  /** Implements {@link #validate}. */
+  abstract void check(byte[] payload) throws SchemaViolationException;
+
+  /** Implements {@link #toJson}. */
+  abstract byte[] decode(byte[] payload) throws SchemaViolationException;
+
+  /** Implements {@link #fromJson}, except for the conditions that {@link #check} tests. */
+  abstract byte[] encode(byte[] json) throws SchemaViolationException;
+
+  final void requireNoObstacle() throws SchemaViolationException {
+    Optional<String> obstacle = validationObstacle();
+    if (obstacle.isPresent()) {
+      throw new SchemaViolationException(obstacle.get());
+    }
+  }
+
+  private static byte[] copy(ByteBuffer buffer) {
+    byte[] bytes = new byte[buffer.remaining()];
+    buffer.get(buffer.position(), bytes);
+    return bytes;
+  }
+}

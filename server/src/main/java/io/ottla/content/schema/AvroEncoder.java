@@ -1,0 +1,253 @@
+package io.ottla.content.schema;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import java.math.BigDecimal;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.apache.avro.LogicalTypes;
+import org.apache.avro.Schema;
+import org.apache.avro.io.BinaryData;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * Converts plain JSON to Avro's binary encoding. Fills in defaults, and rejects unknown fields. A
+ * union takes the first branch that accepts the value, or else Avro's tagged form, such as {@code
+ * {"string":"a"}}. Each instance encodes one value.
+ */
+final class AvroEncoder {
+  private static final int MAX_VARINT_BYTES = 10;
+
+  /** The cost of creating or extending a violation, after which another branch may be tried. */
+  private static final int VIOLATION_STEPS = 8;
+
+  private final AvroDeclarations declarations;
+  private final Budget budget;
+  private final BoundedOutput out;
+  private final byte[] scratch = new byte[MAX_VARINT_BYTES];
+
+  /** Whether a default value is being written. Its bytes are ISO 8859-1 instead of base64. */
+  private boolean inDefault;
+
+  AvroEncoder(AvroDeclarations declarations, Budget budget) {
+    this.declarations = declarations;
+    this.budget = budget;
+    this.out = new BoundedOutput(budget);
+  }
+
+  byte[] encode(Schema schema, JsonNode value) throws SchemaViolationException {
+    write(schema, value);
+    return out.toByteArray();
+  }
+
+  /** Writes a field's default value. Returns false if it has none that matches its type. */
+  boolean writeDefault(Schema record, Schema.Field field) {
+    JsonNode value = declarations.defaultValue(record, field);
+    if (value == null) {
+      return false;
+    }
+    boolean wasInDefault = inDefault;
+    inDefault = true;
+    try {
+      writeMember(field.schema(), value, field.name());
+      return true;
+    } catch (SchemaViolationException e) {
+      return false;
+    } finally {
+      inDefault = wasInDefault;
+    }
+  }
+
+  private void write(Schema schema, JsonNode value) throws SchemaViolationException {
+    budget.charge(1);
+    if (!hasJsonType(schema, value)) {
+      throw JsonTrees.wrongType(describe(schema), value);
+    }
+    if (value.isString()) {
+      budget.chargeBytes(value.stringValue().length());
+    } else if (value.isBigDecimal() || value.isBigInteger()) {
+      budget.charge(value.decimalValue().precision());
+    }
+    switch (schema.getType()) {
+      case NULL -> {}
+      case BOOLEAN -> out.write(value.booleanValue() ? 1 : 0);
+      case INT, LONG -> {
+        requireInRange(schema, schema.getType() == Schema.Type.INT ? value.canConvertToInt() : value.canConvertToLong());
+        writeLong(value.longValue());
+      }
+      case FLOAT -> {
+        float number = Float.parseFloat(value.asString());
+        requireInRange(schema, value.isString() || Float.isFinite(number));
+        out.write(scratch, 0, BinaryData.encodeFloat(number, scratch, 0));
+      }
+      case DOUBLE -> {
+        double number = Double.parseDouble(value.asString());
+        requireInRange(schema, value.isString() || Double.isFinite(number));
+        out.write(scratch, 0, BinaryData.encodeDouble(number, scratch, 0));
+      }
+      case STRING -> writeWithLength(JsonTrees.toUtf8(value.stringValue()));
+      case BYTES -> writeWithLength(toBytes(schema, value));
+      case FIXED -> writeFixed(schema, toBytes(schema, value));
+      case ENUM -> writeEnum(schema, value.stringValue());
+      case UNION -> writeUnion(schema.getTypes(), value);
+      case RECORD -> writeRecord(schema, value);
+      case ARRAY, MAP -> writeCollection(schema, value);
+    }
+  }
+
+  private boolean hasJsonType(Schema schema, JsonNode value) {
+    return switch (schema.getType()) {
+      case NULL -> value.isNull();
+      case BOOLEAN -> value.isBoolean();
+      case INT, LONG -> value.isIntegralNumber();
+      case FLOAT, DOUBLE -> value.isNumber() || JsonTrees.isNonFinite(value);
+      case STRING, ENUM -> value.isString();
+      case BYTES, FIXED -> inDefault || AvroDecoder.decimalType(schema) == null ? value.isString() : value.isNumber();
+      case RECORD, MAP -> value.isObject();
+      case ARRAY -> value.isArray();
+      case UNION -> true;
+    };
+  }
+
+  private void writeUnion(List<Schema> branches, JsonNode value) throws SchemaViolationException {
+    SchemaViolationException deepest = null;
+    int start = out.size();
+    for (int i = 0; i < branches.size(); i++) {
+      budget.charge(1);
+      if (hasJsonType(branches.get(i), value)) {
+        try {
+          writeLong(i);
+          write(branches.get(i), value);
+          return;
+        } catch (SchemaViolationException e) {
+          budget.charge(VIOLATION_STEPS);
+          out.truncateTo(start);
+          deepest = deepest == null || depth(e) > depth(deepest) ? e : deepest;
+        }
+      }
+    }
+    if (!inDefault && value.size() == 1) {
+      for (int i = 0; i < branches.size(); i++) {
+        String tag = branches.get(i).getFullName();
+        if (value.has(tag)) {
+          writeLong(i);
+          writeMember(branches.get(i), value.get(tag), tag);
+          return;
+        }
+      }
+    }
+    if (deepest != null) {
+      throw deepest;
+    }
+    throw JsonTrees.wrongType(branches.stream().map(AvroEncoder::describe).collect(Collectors.joining(" or ")), value);
+  }
+
+  private static long depth(SchemaViolationException violation) {
+    return violation.pointer().chars().filter(c -> c == '/').count();
+  }
+
+  private void writeRecord(Schema schema, JsonNode value) throws SchemaViolationException {
+    for (String name : value.propertyNames()) {
+      budget.charge(1);
+      if (!inDefault && schema.getField(name) == null) {
+        throw new SchemaViolationException(schema.getFullName() + " has no such field").within(name);
+      }
+    }
+    for (Schema.Field field : schema.getFields()) {
+      JsonNode member = value.get(field.name());
+      if (member != null) {
+        writeMember(field.schema(), member, field.name());
+      } else if (!writeDefault(schema, field)) {
+        String reason = field.hasDefaultValue()
+            ? "the field is required, because its default does not match its type" : "the field is required";
+        throw new SchemaViolationException(reason).within(field.name());
+      }
+    }
+  }
+
+  private void writeCollection(Schema schema, JsonNode value) throws SchemaViolationException {
+    if (!value.isEmpty()) {
+      writeLong(value.size());
+    }
+    if (value.isArray()) {
+      for (int i = 0; i < value.size(); i++) {
+        writeMember(schema.getElementType(), value.get(i), i);
+      }
+    } else {
+      for (var entry : value.properties()) {
+        writeWithLength(JsonTrees.toUtf8(entry.getKey()));
+        writeMember(schema.getValueType(), entry.getValue(), entry.getKey());
+      }
+    }
+    writeLong(0);
+  }
+
+  private void writeMember(Schema schema, JsonNode value, Object nameOrIndex) throws SchemaViolationException {
+    budget.enter();
+    try {
+      write(schema, value);
+    } catch (SchemaViolationException e) {
+      budget.charge(VIOLATION_STEPS);
+      throw e.within(nameOrIndex);
+    } finally {
+      budget.exit();
+    }
+  }
+
+  private void writeEnum(Schema schema, String symbol) throws SchemaViolationException {
+    if (!schema.hasEnumSymbol(symbol)) {
+      throw new SchemaViolationException("expected a symbol of the enum " + schema.getFullName());
+    }
+    writeLong(schema.getEnumOrdinal(symbol));
+  }
+
+  private void writeFixed(Schema schema, byte[] bytes) throws SchemaViolationException {
+    if (bytes.length != schema.getFixedSize()) {
+      throw new SchemaViolationException("expected exactly " + schema.getFixedSize() + " bytes");
+    }
+    out.write(bytes, 0, bytes.length);
+  }
+
+  private byte[] toBytes(Schema schema, JsonNode value) throws SchemaViolationException {
+    if (inDefault) {
+      return value.stringValue().getBytes(ISO_8859_1);
+    }
+    LogicalTypes.Decimal decimal = AvroDecoder.decimalType(schema);
+    if (decimal == null) {
+      return JsonTrees.fromBase64(value.stringValue());
+    }
+    BigDecimal unscaled = value.decimalValue().movePointRight(decimal.getScale());
+    requireInRange(schema, unscaled.scale() == 0 && unscaled.precision() <= decimal.getPrecision());
+    byte[] bytes = unscaled.toBigInteger().toByteArray();
+    if (schema.getType() == Schema.Type.BYTES || bytes.length >= schema.getFixedSize()) {
+      return bytes;
+    }
+    byte[] signExtended = new byte[schema.getFixedSize()];
+    Arrays.fill(signExtended, (byte) (unscaled.signum() < 0 ? -1 : 0));
+    System.arraycopy(bytes, 0, signExtended, signExtended.length - bytes.length, bytes.length);
+    return signExtended;
+  }
+
+  private void writeWithLength(byte[] bytes) {
+    writeLong(bytes.length);
+    out.write(bytes, 0, bytes.length);
+  }
+
+  private void writeLong(long value) {
+    out.write(scratch, 0, BinaryData.encodeLong(value, scratch, 0));
+  }
+
+  private static void requireInRange(Schema schema, boolean isInRange) throws SchemaViolationException {
+    if (!isInRange) {
+      throw new SchemaViolationException("the number does not fit into " + describe(schema));
+    }
+  }
+
+  /** Returns the name of a type that is not a union. */
+  static String describe(Schema schema) {
+    return schema.getLogicalType() instanceof LogicalTypes.Decimal decimal
+        ? "decimal(" + decimal.getPrecision() + ", " + decimal.getScale() + ")"
+        : schema.getFullName();
+  }
+}

@@ -1,0 +1,60 @@
+package io.ottla.content.schema;
+
+import java.util.List;
+import org.apache.avro.Schema;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.core.json.JsonReadFeature;
+import tools.jackson.databind.JsonNode;
+
+/** An Avro schema, parsed by Apache Avro. Immutable. */
+final class AvroSchema extends AbstractSchema {
+  /** Avro's parser allows comments. */
+  private static final JsonFactory FACTORY =
+      JsonTrees.FACTORY.rebuild().enable(JsonReadFeature.ALLOW_JAVA_COMMENTS).build();
+
+  private final Schema schema;
+  private final AvroDeclarations declarations;
+
+  private AvroSchema(SchemaSource source, String normalForm, long elements, Schema schema, AvroDeclarations declarations) {
+    super(source, normalForm, elements);
+    this.schema = schema;
+    this.declarations = declarations;
+  }
+
+  static AvroSchema of(SchemaSource source) throws InvalidSchemaException {
+    Budget nodes = JsonTrees.schemaBudget();
+    var declarations = new AvroDeclarations();
+    // Avro's check of defaults can take exponential time, and schemas from other registries often
+    // fail it. AvroEncoder checks a default when a value or a comparison depends on it.
+    Schema.Parser parser = new Schema.Parser().setValidateDefaults(false);
+    for (String reference : source.references().values()) {
+      declarations.add(JsonTrees.parseSchema(FACTORY, reference, nodes));
+      // Unlike parse, this does not copy all types that were parsed before.
+      parser.parseInternal(reference);
+    }
+    JsonNode normalized = declarations.add(JsonTrees.parseSchema(FACTORY, source.text(), nodes));
+    declarations.checkNamesAreDefined();
+    Schema schema = parser.parse(source.text());
+    return new AvroSchema(source, JsonTrees.canonical(normalized), nodes.steps(), schema, declarations);
+  }
+
+  @Override
+  List<String> compare(AbstractSchema writer, Budget budget) {
+    return new AvroCompatibility(declarations, budget).check(schema, ((AvroSchema) writer).schema);
+  }
+
+  @Override
+  void check(byte[] payload) throws SchemaViolationException {
+    decode(payload);
+  }
+
+  @Override
+  byte[] decode(byte[] payload) throws SchemaViolationException {
+    return AvroDecoder.toJson(schema, payload);
+  }
+
+  @Override
+  byte[] encode(byte[] json) throws SchemaViolationException {
+    return new AvroEncoder(declarations, Budget.forValue(json.length)).encode(schema, JsonTrees.parseValue(json));
+  }
+}

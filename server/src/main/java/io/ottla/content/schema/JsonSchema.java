@@ -1,0 +1,53 @@
+package io.ottla.content.schema;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.networknt.schema.Schema;
+import java.util.List;
+import java.util.Optional;
+
+/** A JSON Schema of draft 4, 6, 7, 2019-09 or 2020-12, validated by networknt. Thread-safe. */
+final class JsonSchema extends AbstractSchema {
+  private final Schema validator;
+private final Subschema root;
+  private final Optional<String> obstacle;
+
+  private JsonSchema(SchemaSource source, Schema validator, JsonSchemaCompiler compiler) {
+    super(source, JsonTrees.canonical(validator.getSchemaNode()), compiler.elements());
+    this.validator = validator;
+this.root = compiler.subschema(validator.getSchemaNode());
+    this.obstacle = compiler.obstacle();
+  }
+
+  static JsonSchema of(SchemaSource source) throws InvalidSchemaException {
+    var compiler = new JsonSchemaCompiler(source.references());
+    return new JsonSchema(source, compiler.compile(source.text()), compiler);
+  }
+
+  @Override
+  public Optional<String> validationObstacle() {
+    return obstacle;
+  }
+
+  @Override
+  List<String> compare(AbstractSchema writer, Budget budget) {
+    return new JsonSchemaCompatibility(budget).check(root, ((JsonSchema) writer).root);
+  }
+
+  @Override
+  void check(byte[] payload) throws SchemaViolationException {
+    new JsonEvaluation("the value", payload.length).validate(validator, JsonTrees.parseValue(payload));
+  }
+
+  @Override
+  byte[] decode(byte[] payload) throws SchemaViolationException {
+    JsonTrees.checkSyntax(payload);
+    // In well-formed JSON, line breaks occur only between tokens.
+    return new String(payload, UTF_8).strip().replace('\n', ' ').replace('\r', ' ').getBytes(UTF_8);
+  }
+
+  @Override
+  byte[] encode(byte[] json) {
+    return json;
+  }
+}

@@ -1,0 +1,13 @@
+package io.ottla.content.schema;
+
+/**
+ * Ends an operation that has reached a limit. It is unchecked so that it passes through libraries,
+ * and is translated before it leaves this package.
+ */
+final class LimitExceededException extends RuntimeException {
+  private static final long serialVersionUID = 1;
+
+  LimitExceededException(String message) {
+    super(message, null, false, false);
+  }
+}

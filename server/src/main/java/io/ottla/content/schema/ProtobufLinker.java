@@ -1,0 +1,232 @@
+package io.ottla.content.schema;
+
+import com.google.protobuf.DescriptorProtos.DescriptorProto;
+import com.google.protobuf.DescriptorProtos.EnumDescriptorProto;
+import com.google.protobuf.DescriptorProtos.FieldDescriptorProto;
+import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
+import com.google.protobuf.DescriptorProtos.ServiceDescriptorProto;
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Descriptors.DescriptorValidationException;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Descriptors.FileDescriptor;
+import com.google.protobuf.Descriptors.MethodDescriptor;
+import com.google.protobuf.Descriptors.ServiceDescriptor;
+import com.google.protobuf.InvalidProtocolBufferException;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
+
+/**
+ * Builds the descriptors of one Protobuf schema and its imports. protobuf-java resolves the names
+ * and checks most rules; this class adds the limits, and the rules that it leaves to protoc. Not
+ * thread-safe.
+ */
+final class ProtobufLinker {
+  /** The file name that Confluent's clients give a schema. */
+  private static final String ROOT_NAME = "default";
+
+  private static final int MAX_DECLARATIONS = 30_000;
+  private static final int ELEMENTS_PER_DECLARATION = 3;
+  private static final int MAX_NAME_CHARS = 255;
+  private static final int MAX_NAME_PARTS = 32;
+  private static final Pattern BASE64 = Pattern.compile("[A-Za-z0-9+/]++={0,2}");
+  private static final Pattern IDENTIFIER = Pattern.compile("[A-Za-z_]\\w*");
+
+  private final Map<String, String> references;
+  private final Budget budget = new Budget("the schema", MAX_DECLARATIONS, SchemaSource.MAX_DEPTH);
+  private final Map<String, FileDescriptor> files = new HashMap<>();
+  private final Set<String> started = new HashSet<>();
+  private final Map<String, Descriptor> messages = new HashMap<>();
+  private boolean redefinesWellKnownTypes;
+
+  ProtobufLinker(Map<String, String> references) {
+    this.references = references;
+  }
+
+  /** A .proto file with any declaration has a character that base64 lacks. */
+  static boolean isDescriptor(String text) {
+    return BASE64.matcher(text.strip()).matches();
+  }
+
+  /** Returns the schema's own file, with its types fully qualified and its options interpreted. */
+  FileDescriptor linkRoot(String text) throws InvalidSchemaException {
+    FileDescriptor draft = link(ROOT_NAME, text);
+    // Custom options can be interpreted only after their declarations are linked.
+    FileDescriptorProto.Builder proto =
+        isDescriptor(text) ? draft.toProto().toBuilder() : ProtobufParser.parse(text, ProtobufOptions.visibleIn(draft)).setName(ROOT_NAME);
+    draft.getMessageTypes().forEach(type -> qualify(type, proto.getMessageTypeBuilder(type.getIndex())));
+    draft.getExtensions().forEach(field -> qualify(field, proto.getExtensionBuilder(field.getIndex())));
+    for (ServiceDescriptor service : draft.getServices()) {
+      for (MethodDescriptor method : service.getMethods()) {
+        proto.getServiceBuilder(service.getIndex()).getMethodBuilder(method.getIndex())
+            .setInputType("." + method.getInputType().getFullName())
+            .setOutputType("." + method.getOutputType().getFullName());
+      }
+    }
+    FileDescriptor file = build(proto.build(), draft.getDependencies());
+    ProtobufRules.check(file);
+    index(file.getMessageTypes());
+    return file;
+  }
+
+  /** Returns the messages of all files by full name. */
+  Map<String, Descriptor> messages() {
+    return messages;
+  }
+
+  boolean redefinesWellKnownTypes() {
+    return redefinesWellKnownTypes;
+  }
+
+  long elements() {
+    return ELEMENTS_PER_DECLARATION * budget.steps();
+  }
+
+  private FileDescriptor link(String name, String text) throws InvalidSchemaException {
+    FileDescriptorProto.Builder builder = isDescriptor(text) ? decode(text) : ProtobufParser.parse(text, ProtobufOptions.STANDARD_ONLY);
+    FileDescriptorProto proto = builder.setName(name).clearSourceCodeInfo().build();
+    checkNames(proto);
+    List<FileDescriptor> imports = new ArrayList<>();
+    for (String path : proto.getDependencyList()) {
+      FileDescriptor imported = load(path);
+      if (imports.contains(imported)) {
+        throw new InvalidSchemaException(path + " is imported twice");
+      }
+      imports.add(imported);
+    }
+    return build(proto, imports);
+  }
+
+  private FileDescriptor load(String path) throws InvalidSchemaException {
+    FileDescriptor file = files.get(path);
+    if (file != null) {
+      return file;
+    }
+    if (path.equals(ROOT_NAME) || !started.add(path)) {
+      throw new InvalidSchemaException(path + " imports itself");
+    }
+    // Some clients register copies of the well-known types, whose JSON forms need the originals.
+    file = references.containsKey(path) && !path.startsWith("google/protobuf/") ? null : ProtobufBuiltIns.descriptor(path);
+    if (file == null) {
+      String text = references.containsKey(path) ? references.get(path) : ProtobufBuiltIns.text(path);
+      if (text == null) {
+        throw new InvalidSchemaException("the import " + path + " is not among the schema's references");
+      }
+      file = link(path, text);
+      ProtobufRules.check(file);
+    } else {
+      for (FileDescriptor dependency : file.getDependencies()) {
+        load(dependency.getName());
+      }
+    }
+    files.put(path, file);
+    index(file.getMessageTypes());
+    return file;
+  }
+
+  private static FileDescriptorProto.Builder decode(String text) throws InvalidSchemaException {
+    try {
+      return FileDescriptorProto.parseFrom(Base64.getDecoder().decode(text.strip())).toBuilder();
+    } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
+      throw new InvalidSchemaException("the schema is neither a .proto file nor a valid descriptor in base64: " + e.getMessage(), e);
+    }
+  }
+
+  private static FileDescriptor build(FileDescriptorProto proto, List<FileDescriptor> imports) throws InvalidSchemaException {
+    try {
+      return FileDescriptor.buildFrom(proto, imports.toArray(FileDescriptor[]::new));
+    } catch (DescriptorValidationException e) {
+      throw new InvalidSchemaException(e.getMessage(), e);
+    }
+  }
+
+  private void index(List<Descriptor> types) throws InvalidSchemaException {
+    for (Descriptor type : types) {
+      if (messages.put(type.getFullName(), type) != null) {
+        throw new InvalidSchemaException(type.getFullName() + " is declared in several files");
+      }
+      index(type.getNestedTypes());
+    }
+  }
+
+  /** Runs before linking, which gives each declaration a copy of the names that enclose it. */
+  private void checkNames(FileDescriptorProto file) throws InvalidSchemaException {
+    if (!List.of("", "proto2", "proto3").contains(file.getSyntax())) {
+      throw new InvalidSchemaException("the syntax must be proto2 or proto3; editions are not supported");
+    }
+    String scope = "";
+    if (!file.getPackage().isEmpty()) {
+      for (String part : file.getPackage().split("\\.", -1)) {
+        scope = declare(scope, part);
+      }
+    }
+    checkNames(scope, file.getMessageTypeList(), file.getEnumTypeList(), file.getExtensionList());
+    for (ServiceDescriptorProto service : file.getServiceList()) {
+      String name = declare(scope, service.getName());
+      for (var method : service.getMethodList()) {
+        declare(name, method.getName());
+      }
+    }
+  }
+
+  private void checkNames(String scope, List<DescriptorProto> types, List<EnumDescriptorProto> enums, List<FieldDescriptorProto> extensions)
+      throws InvalidSchemaException {
+    for (DescriptorProto type : types) {
+      redefinesWellKnownTypes |= scope.equals("google.protobuf");
+      String name = declare(scope, type.getName());
+      for (var field : type.getFieldList()) {
+        declare(name, field.getName());
+      }
+      for (var oneof : type.getOneofDeclList()) {
+        declare(name, oneof.getName());
+      }
+      budget.charge((long) type.getReservedRangeCount() + type.getExtensionRangeCount());
+      checkNames(name, type.getNestedTypeList(), type.getEnumTypeList(), type.getExtensionList());
+    }
+    for (EnumDescriptorProto type : enums) {
+      String name = declare(scope, type.getName());
+      budget.charge(type.getReservedRangeCount());
+      for (var value : type.getValueList()) {
+        declare(name, value.getName());
+      }
+    }
+    for (FieldDescriptorProto extension : extensions) {
+      declare(scope, extension.getName());
+    }
+  }
+
+  private String declare(String scope, String name) throws InvalidSchemaException {
+    budget.charge(1);
+    String fullName = scope.isEmpty() ? name : scope + "." + name;
+    if (!IDENTIFIER.matcher(name).matches()) {
+      throw new InvalidSchemaException("\"" + name + "\" is not a valid name");
+    }
+    if (fullName.length() > MAX_NAME_CHARS || fullName.chars().filter(c -> c == '.').count() >= MAX_NAME_PARTS) {
+      throw new InvalidSchemaException("a name exceeds " + MAX_NAME_CHARS + " characters or " + MAX_NAME_PARTS + " parts: " + fullName);
+    }
+    return fullName;
+  }
+
+  private static void qualify(Descriptor type, DescriptorProto.Builder proto) {
+    type.getFields().forEach(field -> qualify(field, proto.getFieldBuilder(field.getIndex())));
+    type.getExtensions().forEach(field -> qualify(field, proto.getExtensionBuilder(field.getIndex())));
+    type.getNestedTypes().forEach(nested -> qualify(nested, proto.getNestedTypeBuilder(nested.getIndex())));
+  }
+
+  private static void qualify(FieldDescriptor field, FieldDescriptorProto.Builder proto) {
+    proto.setType(field.getType().toProto()).setJsonName(field.getJsonName());
+    switch (field.getJavaType()) {
+      case MESSAGE -> proto.setTypeName("." + field.getMessageType().getFullName());
+      case ENUM -> proto.setTypeName("." + field.getEnumType().getFullName());
+      default -> {}
+    }
+    if (field.isExtension()) {
+      proto.setExtendee("." + field.getContainingType().getFullName());
+    }
+  }
+}

@@ -1,0 +1,182 @@
+package io.ottla.content.schema;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Descriptors.FileDescriptor;
+import com.google.protobuf.DynamicMessage;
+import com.google.protobuf.util.JsonFormat;
+import java.io.IOException;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A Protobuf file in proto2 or proto3 syntax. Immutable.
+ *
+ * <p>A payload starts with the message indexes, which select one of the file's messages: their
+ * count, and then the position at each level of nesting, all as zigzag varints. A count of zero
+ * selects the first message. The registry client of KafkaJS omits the indexes. Its payloads are
+ * decoded, but are not valid, because Confluent's deserializers cannot read them.
+ */
+final class ProtobufSchema extends AbstractSchema {
+  /** The tag of field 1 with wire type 0. No message starts with a smaller byte. */
+  private static final int SMALLEST_TAG = 8;
+
+  private final FileDescriptor file;
+  private final Map<String, Descriptor> messages;
+  private final Optional<String> obstacle;
+  private final JsonFormat.Printer printer;
+  private final boolean isFromDescriptor;
+
+  /** The type of a payload's message, and the position at which the message starts. */
+  private record Selection(Descriptor type, int start) {}
+
+  private ProtobufSchema(SchemaSource source, FileDescriptor file, ProtobufLinker linker) throws InvalidSchemaException {
+    super(source, ProtobufPrinter.print(file), linker.elements());
+    this.file = file;
+    this.messages = linker.messages();
+    this.isFromDescriptor = ProtobufLinker.isDescriptor(source.text());
+    this.printer =
+        JsonFormat.printer()
+            .usingTypeRegistry(JsonFormat.TypeRegistry.newBuilder().add(file.getMessageTypes()).build())
+            .preservingProtoFieldNames()
+            .alwaysPrintFieldsWithNoPresence()
+            .omittingInsignificantWhitespace();
+    if (file.getMessageTypes().isEmpty()) {
+      obstacle = Optional.of("the schema declares no message");
+    } else if (linker.redefinesWellKnownTypes()) {
+      // JsonFormat recognizes these types by name, and relies on their standard definitions.
+      obstacle = Optional.of("the schema declares its own messages in the package google.protobuf");
+    } else {
+      obstacle = Optional.empty();
+    }
+  }
+
+  static ProtobufSchema of(SchemaSource source) throws InvalidSchemaException {
+    var linker = new ProtobufLinker(source.references());
+    return new ProtobufSchema(source, linker.linkRoot(source.text()), linker);
+  }
+
+  @Override
+  public String text() {
+    return isFromDescriptor ? normalForm() : super.text();
+  }
+
+  @Override
+  public String serialized() {
+    return Base64.getEncoder().encodeToString(file.toProto().toByteArray());
+  }
+
+  @Override
+  public Optional<String> validationObstacle() {
+    return obstacle;
+  }
+
+  @Override
+  List<String> compare(AbstractSchema writer, Budget budget) {
+    return new ProtobufCompatibility(messages, budget).check(((ProtobufSchema) writer).file);
+  }
+
+  @Override
+  void check(byte[] payload) throws SchemaViolationException {
+    checkAndSelect(payload, /* requiresIndexes= */ true);
+  }
+
+  @Override
+  byte[] decode(byte[] payload) throws SchemaViolationException {
+    requireNoObstacle();
+    Selection selection = checkAndSelect(payload, /* requiresIndexes= */ false);
+    try {
+      var in = CodedInputStream.newInstance(payload, selection.start(), payload.length - selection.start());
+      var json = new BoundedText(Budget.forValue(payload.length));
+      printer.appendTo(DynamicMessage.parseFrom(selection.type(), in), json);
+      return json.text.toString().getBytes(UTF_8);
+    } catch (IOException | IllegalArgumentException | IllegalStateException e) {
+      // The library's message can quote the value.
+      throw new SchemaViolationException(
+          "the message has no JSON form: it has an Any whose type is not imported, or a well-known type that is out of range");
+    }
+  }
+
+  @Override
+  byte[] encode(byte[] json) throws SchemaViolationException {
+    var encoder = new ProtobufEncoder(messages, Budget.forValue(json.length));
+    ByteString message = encoder.toMessage(file.getMessageTypes().getFirst(), JsonTrees.parseValue(json)).toByteString();
+    // The leading zero selects the first message.
+    byte[] payload = new byte[1 + message.size()];
+    message.copyTo(payload, 1);
+    return payload;
+  }
+
+  private Selection checkAndSelect(byte[] payload, boolean requiresIndexes) throws SchemaViolationException {
+    Budget budget = Budget.forValue(payload.length);
+    Selection selection = readIndexes(payload, budget);
+    if (selection == null) {
+      if (requiresIndexes || (payload.length > 0 && Byte.toUnsignedInt(payload[0]) < SMALLEST_TAG)) {
+        throw new SchemaViolationException("the message indexes are missing, or do not select a message of the schema");
+      }
+      selection = new Selection(file.getMessageTypes().getFirst(), 0);
+    }
+    var in = CodedInputStream.newInstance(payload, selection.start(), payload.length - selection.start());
+    new ProtobufValidator(messages, budget).checkMessage(selection.type(), in);
+    return selection;
+  }
+
+  private @Nullable Selection readIndexes(byte[] payload, Budget budget) {
+    var in = CodedInputStream.newInstance(payload);
+    try {
+      int count = in.readSInt32();
+      List<Descriptor> candidates = file.getMessageTypes();
+      Descriptor type = candidates.getFirst();
+      for (int level = 0; level < count; level++) {
+        int index = in.readSInt32();
+        if (index >= 0 && index < candidates.size() && candidates.get(index).getOptions().getMapEntry()) {
+          // Some clients do not count the entry types that protoc generates for map fields.
+          budget.charge(candidates.size());
+          candidates = candidates.stream().filter(nested -> !nested.getOptions().getMapEntry()).toList();
+        }
+        if (index < 0 || index >= candidates.size()) {
+          return null;
+        }
+        type = candidates.get(index);
+        candidates = type.getNestedTypes();
+      }
+      return count < 0 ? null : new Selection(type, in.getTotalBytesRead());
+    } catch (IOException e) {
+      return null;
+    }
+  }
+
+  /** Collects JSON within the same limits as {@link BoundedOutput}. */
+  private static final class BoundedText implements Appendable {
+    private final StringBuilder text = new StringBuilder();
+    private final Budget budget;
+
+    BoundedText(Budget budget) {
+      this.budget = budget;
+    }
+
+    @Override
+    public Appendable append(CharSequence part) {
+      budget.chargeBytes(part.length());
+      BoundedOutput.checkSize((long) text.length() + part.length());
+      text.append(part);
+      return this;
+    }
+
+    @Override
+    public Appendable append(CharSequence part, int start, int end) {
+      return append(part.subSequence(start, end));
+    }
+
+    @Override
+    public Appendable append(char c) {
+      return append(String.valueOf(c));
+    }
+  }
+}

@@ -1,0 +1,57 @@
+package io.ottla.content.schema;
+
+import static io.ottla.content.schema.TestSchemas.isValid;
+import static io.ottla.content.schema.TestSchemas.json;
+import static java.util.Objects.requireNonNull;
+
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+
+/**
+ * Prints the CPU time of validating and converting {@link SampleOrder}: the median of the rounds
+ * after a warm-up. The operations alternate, so that shared code is compiled for all formats.
+ */
+final class SchemaFormatsBenchmark {
+  private static final int WARM_UP_ROUNDS = 30;
+  private static final int MEASURED_ROUNDS = 15;
+  private static final int EVENTS_PER_ROUND = 10_000;
+
+  private SchemaFormatsBenchmark() {}
+
+  public static void main(String[] args) throws Exception {
+    Map<String, Callable<Object>> operations = new LinkedHashMap<>();
+    ByteBuffer value = json(SampleOrder.VALUE);
+    for (SchemaFormat format : SchemaFormat.values()) {
+      ParsedSchema schema = SampleOrder.schema(format);
+      ByteBuffer payload = ByteBuffer.wrap(schema.fromJson(value));
+      operations.put(format + " validate", () -> isValid(schema, payload));
+      operations.put(format + " to JSON", () -> schema.toJson(payload));
+      operations.put(format + " from JSON", () -> schema.fromJson(value));
+    }
+    Map<String, List<Long>> nanos = new LinkedHashMap<>();
+    for (int round = 0; round < WARM_UP_ROUNDS + MEASURED_ROUNDS; round++) {
+      for (var operation : operations.entrySet()) {
+        nanos.computeIfAbsent(operation.getKey(), _ -> new ArrayList<>()).add(nanosPerEvent(operation.getValue()));
+      }
+    }
+    nanos.forEach((name, rounds) -> {
+      long median = rounds.stream().skip(WARM_UP_ROUNDS).sorted().toList().get(MEASURED_ROUNDS / 2);
+      System.out.printf("%-20s %6s ns%n", name, median);
+    });
+  }
+
+  private static long nanosPerEvent(Callable<Object> operation) throws Exception {
+    ThreadMXBean threads = ManagementFactory.getThreadMXBean();
+    long startNanos = threads.getCurrentThreadCpuTime();
+    for (int i = 0; i < EVENTS_PER_ROUND; i++) {
+      requireNonNull(operation.call());
+    }
+    return (threads.getCurrentThreadCpuTime() - startNanos) / EVENTS_PER_ROUND;
+  }
+}
