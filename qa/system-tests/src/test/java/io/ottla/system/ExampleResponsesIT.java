@@ -55,6 +55,8 @@ class ExampleResponsesIT {
           "deleteQueue",
           "deleteWebhook",
           "deleteIncomingWebhook",
+          "deleteSchemaVersion",
+          "deleteSubject",
           "deleteConsumer",
           "deleteGroup",
           "deleteEvents",

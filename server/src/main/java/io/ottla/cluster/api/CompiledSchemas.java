@@ -1,6 +1,6 @@
 package io.ottla.cluster.api;
 
-import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.AsyncCache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.ottla.content.schema.InvalidSchemaException;
 import io.ottla.content.schema.ParsedSchema;
@@ -15,6 +15,7 @@ import io.ottla.state.schema.SchemaRegistry;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Parses schemas together with their references, and caches the results for all clusters of the
@@ -24,13 +25,12 @@ public final class CompiledSchemas {
   private static final long MAX_CACHED_BYTES = 16L << 20;
 
   /** Keyed by content, because an id can have another meaning after a permanent deletion. */
-  private static final Cache<CacheKey, ParsedSchema> CACHE =
+  private static final AsyncCache<CacheKey, ServiceResult<ParsedSchema>> CACHE =
       Caffeine.newBuilder()
           .executor(Runnable::run)
           .maximumWeight(MAX_CACHED_BYTES)
-          .<CacheKey, ParsedSchema>weigher(
-              (key, parsed) -> key.text().length() + parsed.weightBytes())
-          .build();
+          .weigher(CompiledSchemas::weightOf)
+          .buildAsync();
 
   /** Includes the text, because schemas with one fingerprint can differ in layout and comments. */
   private record CacheKey(String fingerprint, String text) {}
@@ -43,13 +43,19 @@ public final class CompiledSchemas {
    */
   public static ServiceResult<ParsedSchema> get(SchemaRegistry registry, RegisteredSchema schema) {
     var key = new CacheKey(schema.fingerprint(), schema.text());
-    ParsedSchema cached = CACHE.getIfPresent(key);
-    if (cached != null) {
-      return ServiceResult.ok(cached);
+    var pending = new CompletableFuture<ServiceResult<ParsedSchema>>();
+    var cached = CACHE.get(key, (_, _) -> pending);
+    if (cached.equals(pending)) {
+      // Parses on this thread and outside the cache's lock. Concurrent callers wait for the result.
+      return pending
+          .completeAsync(() -> parse(registry, schema.definition()), Runnable::run)
+          .join();
     }
-    ServiceResult<ParsedSchema> result = parse(registry, schema.definition());
-    result.toOptional().ifPresent(parsed -> CACHE.put(key, parsed));
-    return result;
+    return cached.join();
+  }
+
+  private static int weightOf(CacheKey key, ServiceResult<ParsedSchema> result) {
+    return key.text().length() + result.toOptional().map(ParsedSchema::weightBytes).orElse(0);
   }
 
   /** Parses a schema without caching it. Fails with {@code INVALID_SCHEMA}. */

@@ -344,6 +344,7 @@ public final class Fields {
     return objects(name, KnownFields.of(knownFields));
   }
 
+  /** Like {@link #objects(String, Set)}, with hints for unknown fields. */
   public List<Fields> objects(String name, KnownFields knownFields) throws InvalidJsonException {
     Object value = values.get(name);
     if (value == null) {

@@ -121,6 +121,26 @@ class AnyNodeTest {
   }
 
   @Test
+  void schemaRegisteredOnOneNodeIsUsableOnEveryOther() {
+    for (int node : nodes.ids()) {
+      String schema = "syntax = \\'proto3\\'; message M { int32 f%s = %<s; }".formatted(node);
+      int id =
+          send(
+                  "POST",
+                  "/registry/c1/subjects/$-value/versions",
+                  "{'schemaType':'PROTOBUF','schema':'" + schema + "'}")
+              .ok(200)
+              .required("id")
+              .asInt();
+
+      for (int _ : nodes.ids()) {
+        assertThat(get("/registry/c1/schemas/ids/" + id).required("schema").asString())
+            .contains("f" + node);
+      }
+    }
+  }
+
+  @Test
   void everyNodeAppliesAndExportsManifests() {
     for (int node : nodes.ids()) {
       String lease = "lease_ms: " + (7000 + node);

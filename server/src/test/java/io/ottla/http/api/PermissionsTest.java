@@ -141,6 +141,11 @@ class PermissionsTest {
       PATCH /incoming-webhook/none | o
       DELETE /incoming-webhook/none | o
       POST /ingest/none | odrwsn
+      GET /registry/c1/subjects | odrws
+      GET /registry/c1/schemas/ids/1 | odrws
+      DELETE /registry/c1/subjects/orders-value | o
+      PUT /registry/c1/config {} | o
+      PUT /registry/c1/mode {} | o
       POST /token {} |
       GET /token |
       DELETE /token/none |

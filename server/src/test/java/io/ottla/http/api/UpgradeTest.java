@@ -204,6 +204,22 @@ class UpgradeTest {
     assertThat(nodes.api(1).get("/limits").text()).doesNotContain("incoming_webhooks");
   }
 
+  @Test
+  @Order(1)
+  void schemasAreRejectedBeforeTheUpgrade() {
+    awaitLevel(OLD_LEVEL);
+    String manifest =
+        "{\"dry_run\":true,\"yaml\":\"schemas: [{subject: s, type: JSON, schema: '{}'}]\"}";
+
+    assertThat(
+            post("/registry/c1/subjects/s/versions", "{\"schemaType\":\"JSON\",\"schema\":\"{}\"}")
+                .text())
+        .contains("feature upgrade");
+    assertThat(post("/manifest", manifest).text()).contains("feature upgrade");
+    assertThat(nodes.api(1).get("/limits").text()).doesNotContain("schemas");
+    assertThat(FeatureLevel.requiredBy(Permissions.parse("register:s"))).isGreaterThan(OLD_LEVEL);
+  }
+
   private static RaftBroker raftBroker(int node) {
     return nodes
         .deployment(node)

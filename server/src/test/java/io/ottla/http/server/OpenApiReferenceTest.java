@@ -84,6 +84,9 @@ class OpenApiReferenceTest {
         if (route.handlers().containsKey(MediaType.ANY)) {
           continue; // its handler parses fields only after it has verified a signature
         }
+        if (route.segments().getFirst().equals("registry")) {
+          continue; // Confluent's API allows unknown query parameters
+        }
         for (BodyHandler handling : route.handlers().values()) {
           for (String field : allowedFields(handling)) {
             checked.add(field);

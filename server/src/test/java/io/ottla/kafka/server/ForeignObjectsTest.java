@@ -135,6 +135,16 @@ class ForeignObjectsTest {
       POST /incoming-webhook {'name':'mine','topic':'mine','verification':'github'}
       PATCH /incoming-webhook/victim-incoming {'topic':'mine'}
       DELETE /incoming-webhook/victim-incoming
+      POST /registry/c1/subjects/victim-topic-value/versions {'schemaType':'JSON','schema':'{}'}
+      DELETE /registry/c1/subjects/victim-topic-value/versions/1
+      DELETE /registry/c1/subjects/victim-topic-value
+      PUT /registry/c1/config {'compatibility':'NONE'}
+      DELETE /registry/c1/config
+      PUT /registry/c1/config/victim-topic-value {'compatibility':'NONE'}
+      DELETE /registry/c1/config/victim-topic-value
+      PUT /registry/c1/mode {'mode':'READONLY'}
+      PUT /registry/c1/mode/victim-topic-value {'mode':'READONLY'}
+      DELETE /registry/c1/mode/victim-topic-value
       POST /token {'name':'victim','role':'admin'}
       GET /token
       DELETE /token/victim
@@ -170,6 +180,27 @@ class ForeignObjectsTest {
       GET /incoming-webhook
       GET /incoming-webhook/victim-incoming
       POST /ingest/victim-incoming {}
+      GET /registry/c1/subjects/victim-topic-value/versions
+      GET /registry/c1/subjects/victim-topic-value/versions/1
+      GET /registry/c1/subjects/victim-topic-value/versions/1/schema
+      GET /registry/c1/subjects/victim-topic-value/versions/1/referencedby
+      POST /registry/c1/subjects/victim-topic-value {'schemaType':'JSON','schema':'{}'}
+      GET /registry/c1/subjects
+      POST /registry/c1/compatibility/subjects/victim-topic-value/versions {'schemaType':'JSON','schema':'{}'}
+      POST /registry/c1/compatibility/subjects/victim-topic-value/versions/1 {'schemaType':'JSON','schema':'{}'}
+      GET /registry/c1/schemas
+      GET /registry/c1/schemas/types
+      GET /registry/c1/schemas/ids/1
+      GET /registry/c1/schemas/ids/1/schema
+      GET /registry/c1/schemas/ids/1/subjects
+      GET /registry/c1/schemas/ids/1/versions
+      GET /registry/c1/config
+      GET /registry/c1/config/victim-topic-value
+      GET /registry/c1/mode
+      GET /registry/c1/mode/victim-topic-value
+      GET /registry/c1
+      GET /registry/c1/contexts
+      GET /registry/c1/associations/resources/-/mine
       GET /node
       GET /
       GET /caller

@@ -58,6 +58,10 @@ final class Bystander implements AutoCloseable {
     String scanned = name + "-scanned";
     api.post("/queue", queue.put("name", scanned).put("ordered", "key")).expect(201);
 
+    api.post(
+            "/registry/main/subjects/" + name + "-value/versions",
+            Api.object().put("schema", "\"int\""))
+        .expect(200);
     publishOverHttp(name);
     publishOverKafka(name);
 

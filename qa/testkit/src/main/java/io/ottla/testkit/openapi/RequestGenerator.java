@@ -165,9 +165,12 @@ public final class RequestGenerator {
 
   private static List<Mutation> unknownFieldMutations(ApiRequest request) {
     List<Mutation> mutations = new ArrayList<>();
-    mutations.add(
-        new Mutation(
-            Kind.UNKNOWN, UNKNOWN_FIELD, request.withAdded(Location.QUERY, UNKNOWN_FIELD, "1")));
+    // Confluent's API allows unknown query parameters.
+    if (!request.operation().path().startsWith("/registry/")) {
+      mutations.add(
+          new Mutation(
+              Kind.UNKNOWN, UNKNOWN_FIELD, request.withAdded(Location.QUERY, UNKNOWN_FIELD, "1")));
+    }
     if (request.mediaType().equals(ApiRequest.JSON) && request.rawBody().isEmpty()) {
       mutations.add(
           new Mutation(

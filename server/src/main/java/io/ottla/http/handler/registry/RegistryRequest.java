@@ -122,18 +122,17 @@ record RegistryRequest(Request http, Schemas schemas) {
   }
 
   /** Parses a body that has a schema, after reserving memory for its text and its command. */
-  Registration registration() throws InvalidJsonException, ProblemException, InterruptedException {
+  Registration registration() throws InvalidJsonException, ProblemException {
     reserve(http.memory().request(), 4L * http.bodyLengthBytes());
     return SchemaFields.parseBody(subject(), http);
   }
 
   /** Reserves memory for a response with one schema, before it is built. */
-  void reserveResponse(RegisteredSchema schema) throws ProblemException, InterruptedException {
+  void reserveResponse(RegisteredSchema schema) throws ProblemException {
     reserve(http.memory().response(), schema.definition().sizeBytes());
   }
 
-  private static void reserve(MemoryReservation memory, long bytes)
-      throws ProblemException, InterruptedException {
+  private static void reserve(MemoryReservation memory, long bytes) throws ProblemException {
     if (!memory.reserve(bytes, SlowClientMonitor.RESPONSE_MEMORY_TIMEOUT)) {
       throw ProblemException.overloaded();
     }

@@ -27,8 +27,7 @@ public final class RegistryRoutes {
   private final Services services;
 
   private interface Handler {
-    Reply handle(RegistryRequest request)
-        throws InvalidJsonException, ProblemException, InterruptedException;
+    Reply handle(RegistryRequest request) throws InvalidJsonException, ProblemException;
   }
 
   public RegistryRoutes(Services services) {

@@ -42,8 +42,7 @@ final class SchemaHandlers {
     return reply(documents);
   }
 
-  static Reply describe(RegistryRequest request)
-      throws InvalidJsonException, ProblemException, InterruptedException {
+  static Reply describe(RegistryRequest request) throws InvalidJsonException, ProblemException {
     SchemaRegistry registry = resolve(request);
     RegisteredSchema schema = find(request, registry);
     Map<String, Object> document =
@@ -55,7 +54,7 @@ final class SchemaHandlers {
     return reply(document);
   }
 
-  static Reply text(RegistryRequest request) throws ProblemException, InterruptedException {
+  static Reply text(RegistryRequest request) throws ProblemException {
     SchemaRegistry registry = resolve(request);
     return Reply.text(textOf(request, registry, find(request, registry)));
   }
@@ -70,7 +69,7 @@ final class SchemaHandlers {
 
   /** Returns a schema's text in the requested format, and reserves memory for the response. */
   static String textOf(RegistryRequest request, SchemaRegistry registry, RegisteredSchema schema)
-      throws ProblemException, InterruptedException {
+      throws ProblemException {
     String format = request.text("format");
     if (format.equals("resolved") && !schema.definition().references().isEmpty()) {
       throw new ProblemException(

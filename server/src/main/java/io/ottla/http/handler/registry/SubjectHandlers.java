@@ -48,13 +48,12 @@ final class SubjectHandlers {
   }
 
   static Reply describeVersion(RegistryRequest request)
-      throws InvalidJsonException, ProblemException, InterruptedException {
+      throws InvalidJsonException, ProblemException {
     SchemaRegistry registry = resolveVersion(request);
     return describe(request, registry, findVersion(request, registry, request.flag("deleted")));
   }
 
-  static Reply text(RegistryRequest request)
-      throws InvalidJsonException, ProblemException, InterruptedException {
+  static Reply text(RegistryRequest request) throws InvalidJsonException, ProblemException {
     SchemaRegistry registry = resolveVersion(request);
     SubjectVersion version = findVersion(request, registry, request.flag("deleted"));
     return Reply.text(SchemaHandlers.textOf(request, registry, version.schema()));
@@ -70,15 +69,13 @@ final class SubjectHandlers {
     return reply(request.page(referrers.map(SubjectVersion::schemaId).distinct()));
   }
 
-  static Reply register(RegistryRequest request)
-      throws InvalidJsonException, ProblemException, InterruptedException {
+  static Reply register(RegistryRequest request) throws InvalidJsonException, ProblemException {
     Registration registration = request.registration();
     var plan = orProblem(request.schemas().register(request.cluster(), registration));
     return reply(plan, RegistryJson.registered(plan.result(), registration.definition()));
   }
 
-  static Reply lookUp(RegistryRequest request)
-      throws InvalidJsonException, ProblemException, InterruptedException {
+  static Reply lookUp(RegistryRequest request) throws InvalidJsonException, ProblemException {
     Registration wanted = request.registration();
     SchemaRegistry registry = orProblem(request.schemas().resolve(request.cluster(), wanted));
     SubjectVersion version =
@@ -89,7 +86,7 @@ final class SubjectHandlers {
   }
 
   static Reply checkAgainstSubject(RegistryRequest request)
-      throws InvalidJsonException, ProblemException, InterruptedException {
+      throws InvalidJsonException, ProblemException {
     Registration candidate = request.registration();
     SchemaRegistry registry = request.currentRegistry();
     return check(registry, candidate, registry.subject(request.subject()).liveVersions());
@@ -97,7 +94,7 @@ final class SubjectHandlers {
 
   /** Any valid schema is compatible with the latest version of an unknown subject. */
   static Reply checkAgainstVersion(RegistryRequest request)
-      throws InvalidJsonException, ProblemException, InterruptedException {
+      throws InvalidJsonException, ProblemException {
     Registration candidate = request.registration();
     SchemaRegistry registry = request.currentRegistry();
     List<SubjectVersion> versions =
@@ -145,7 +142,7 @@ final class SubjectHandlers {
 
   private static Reply describe(
       RegistryRequest request, SchemaRegistry registry, SubjectVersion version)
-      throws ProblemException, InterruptedException {
+      throws ProblemException {
     return reply(
         RegistryJson.version(version, SchemaHandlers.textOf(request, registry, version.schema())));
   }

@@ -53,6 +53,10 @@ tags:
       A webhook is a queue whose events the server posts to an HTTP endpoint. Its dead letters are managed through the queue routes.
   - name: Incoming webhooks
     description: A provider such as GitHub or Stripe publishes to a topic, with a signature in place of a token.
+  - name: Schema registry
+    description: |
+      The REST API of Confluent's Schema Registry. Unlike elsewhere, unknown query parameters are ignored, and each field has one location.
+      Errors also have `error_code` and `message`. Deletions and settings require the operator role.
   - name: Tokens
     description: A server started with a token file requires a token with every request. Only administrators can manage tokens.
   - name: Operating
@@ -2193,7 +2197,7 @@ paths:
     post:
       operationId: applyManifest
       tags: [Operating]
-      summary: Create or update topics, queues and webhooks from YAML
+      summary: Create or update schemas, topics, queues and webhooks from YAML
       description: |
         Resources and fields that the manifest omits stay unchanged. The entire manifest is validated first, so an invalid one changes
         nothing. An error about it has a `line`. The changes are then made one at a time; if that is interrupted, repeat the request.
@@ -2211,6 +2215,8 @@ paths:
                   description: |
                     A YAML document with the lists `topics`, `queues` and `webhooks`. Their entries have the fields of `POST /topic`,
                     `POST /queue` and `POST /webhook`, except for `cluster`. Queues and webhooks may also have `paused`, and queues `owner`.
+                    Each entry of `schemas` declares one version, with `subject`, `schema`, and optionally `type`, `references`,
+                    `compatibility`, `metadata`, `id` and `version`.
                   type: string
                 cluster: {description: Required if there are several clusters, type: string}
                 dry_run: {description: 'Only validate, and return the changes, including those that can delete data', type: boolean, default: false}
@@ -2232,7 +2238,7 @@ paths:
                       required: [action, kind, name, fields]
                       properties:
                         action: {enum: [create, update]}
-                        kind: {enum: [topic, queue, webhook, incoming_webhook]}
+                        kind: {enum: [schema, topic, queue, webhook, incoming_webhook]}
                         name: {type: string}
                         fields:
                           type: array
@@ -2259,13 +2265,14 @@ paths:
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [data_loss_not_allowed, topic_exists, queue_exists, incoming_webhook_exists, group_protocol]
+              x-codes: [data_loss_not_allowed, topic_exists, queue_exists, incoming_webhook_exists, group_protocol, incompatible_schema]
         '422':
           description: A topic or queue cannot have the declared settings
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [partitions_cannot_shrink, compression_unavailable, topic_compacted, delay_exceeds_retention, invalid_filter]
+              x-codes: [partitions_cannot_shrink, compression_unavailable, topic_compacted, delay_exceeds_retention, invalid_filter,
+                invalid_schema, schema_change_not_allowed]
         '429':
           description: The declared resources exceed a limit
           headers:
@@ -2273,7 +2280,7 @@ paths:
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [too_many_groups, too_many_incoming_webhooks, too_many_partitions, too_many_queues]
+              x-codes: [too_many_groups, too_many_incoming_webhooks, too_many_partitions, too_many_queues, too_many_schemas]
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         '507': {$ref: '#/components/responses/DiskFull'}
@@ -3311,6 +3318,709 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
 
+  /registry/{cluster}/subjects/{subject}/versions:
+    parameters:
+      - $ref: '#/components/parameters/RegistryCluster'
+      - $ref: '#/components/parameters/RegistrySubject'
+    post:
+      operationId: registerSchema
+      tags: [Schema registry]
+      summary: Add a schema to a subject
+      description: |
+        A new version requires `register:SUBJECT`. `produce:TOPIC` includes that for `TOPIC-key` and `TOPIC-value` while the topic does not
+        validate. Repeating a registration changes nothing, and requires only permission to read.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/SchemaSubmission'}
+            example: {schema: '"string"'}
+      responses:
+        '200':
+          description: The id and number of the new or existing version
+          headers: {Ottla-Changed: {$ref: '#/components/headers/Ottla-Changed'}}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/SchemaVersion'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/RegistryNotFound'}
+        '409': {$ref: '#/components/responses/IncompatibleSchema'}
+        '422': {$ref: '#/components/responses/RegistryUnprocessable'}
+        '429': {$ref: '#/components/responses/TooManySchemas'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+    get:
+      operationId: listSchemaVersions
+      tags: [Schema registry]
+      summary: List the versions of a subject
+      parameters:
+        - $ref: '#/components/parameters/RegistryDeleted'
+        - $ref: '#/components/parameters/RegistryDeletedOnly'
+        - $ref: '#/components/parameters/RegistryOffset'
+        - $ref: '#/components/parameters/RegistryLimit'
+      responses:
+        '200':
+          description: The version numbers
+          content:
+            application/json:
+              schema: {type: array, items: {type: integer}}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/RegistryNotFound'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
+  /registry/{cluster}/subjects/{subject}/versions/{version}:
+    parameters:
+      - $ref: '#/components/parameters/RegistryCluster'
+      - $ref: '#/components/parameters/RegistrySubject'
+      - $ref: '#/components/parameters/RegistryVersion'
+    get:
+      operationId: getSchemaVersion
+      tags: [Schema registry]
+      summary: Describe a version
+      parameters:
+        - $ref: '#/components/parameters/RegistryDeleted'
+        - $ref: '#/components/parameters/RegistryFormat'
+      responses:
+        '200':
+          description: The version
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/SchemaVersion'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/RegistryNotFound'}
+        '422': {$ref: '#/components/responses/RegistryUnprocessable'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+    delete:
+      operationId: deleteSchemaVersion
+      tags: [Schema registry]
+      summary: Delete a version
+      parameters:
+        - $ref: '#/components/parameters/RegistryPermanent'
+      responses:
+        '200':
+          description: The version number
+          content:
+            application/json:
+              schema: {type: integer}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/RegistryNotFound'}
+        '422': {$ref: '#/components/responses/RegistryUnprocessable'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
+  /registry/{cluster}/subjects/{subject}/versions/{version}/schema:
+    parameters:
+      - $ref: '#/components/parameters/RegistryCluster'
+      - $ref: '#/components/parameters/RegistrySubject'
+      - $ref: '#/components/parameters/RegistryVersion'
+    get:
+      operationId: getSchemaVersionText
+      tags: [Schema registry]
+      summary: Get the text of a version
+      parameters:
+        - $ref: '#/components/parameters/RegistryDeleted'
+        - $ref: '#/components/parameters/RegistryFormat'
+      responses:
+        '200':
+          description: The schema
+          content:
+            text/plain:
+              schema: {type: string}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/RegistryNotFound'}
+        '422': {$ref: '#/components/responses/RegistryUnprocessable'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
+  /registry/{cluster}/subjects/{subject}/versions/{version}/referencedby:
+    parameters:
+      - $ref: '#/components/parameters/RegistryCluster'
+      - $ref: '#/components/parameters/RegistrySubject'
+      - $ref: '#/components/parameters/RegistryVersion'
+    get:
+      operationId: listSchemaReferrers
+      tags: [Schema registry]
+      summary: List the schemas that refer to a version
+      parameters:
+        - $ref: '#/components/parameters/RegistryDeleted'
+        - $ref: '#/components/parameters/RegistryDeletedOnly'
+        - $ref: '#/components/parameters/RegistryOffset'
+        - $ref: '#/components/parameters/RegistryLimit'
+      responses:
+        '200':
+          description: The schema ids
+          content:
+            application/json:
+              schema: {type: array, items: {type: integer}}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/RegistryNotFound'}
+        '422': {$ref: '#/components/responses/RegistryUnprocessable'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
+  /registry/{cluster}/subjects/{subject}:
+    parameters:
+      - $ref: '#/components/parameters/RegistryCluster'
+      - $ref: '#/components/parameters/RegistrySubject'
+    post:
+      operationId: lookUpSchema
+      tags: [Schema registry]
+      summary: Find the version that has a schema
+      parameters:
+        - $ref: '#/components/parameters/RegistryDeleted'
+        - $ref: '#/components/parameters/RegistryFormat'
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/SchemaSubmission'}
+            example: {schema: '"string"'}
+      responses:
+        '200':
+          description: The version
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/SchemaVersion'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/RegistryNotFound'}
+        '422': {$ref: '#/components/responses/RegistryUnprocessable'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+    delete:
+      operationId: deleteSubject
+      tags: [Schema registry]
+      summary: Delete all versions of a subject
+      parameters:
+        - $ref: '#/components/parameters/RegistryPermanent'
+      responses:
+        '200':
+          description: The version numbers
+          content:
+            application/json:
+              schema: {type: array, items: {type: integer}}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/RegistryNotFound'}
+        '422': {$ref: '#/components/responses/RegistryUnprocessable'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
+  /registry/{cluster}/subjects:
+    parameters:
+      - $ref: '#/components/parameters/RegistryCluster'
+    get:
+      operationId: listSubjects
+      tags: [Schema registry]
+      summary: List subjects
+      parameters:
+        - $ref: '#/components/parameters/RegistryPrefix'
+        - $ref: '#/components/parameters/RegistryDeleted'
+        - $ref: '#/components/parameters/RegistryDeletedOnly'
+        - $ref: '#/components/parameters/RegistryOffset'
+        - $ref: '#/components/parameters/RegistryLimit'
+      responses:
+        '200':
+          description: The names
+          content:
+            application/json:
+              schema: {type: array, items: {type: string}}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/RegistryNotFound'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
+  /registry/{cluster}/compatibility/subjects/{subject}/versions:
+    parameters:
+      - $ref: '#/components/parameters/RegistryCluster'
+      - $ref: '#/components/parameters/RegistrySubject'
+    post:
+      operationId: checkSchema
+      tags: [Schema registry]
+      summary: Check compatibility as a registration would
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/SchemaSubmission'}
+            example: {schema: '"string"'}
+      responses:
+        '200':
+          description: The verdict
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/CompatibilityVerdict'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/RegistryNotFound'}
+        '422': {$ref: '#/components/responses/RegistryUnprocessable'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
+  /registry/{cluster}/compatibility/subjects/{subject}/versions/{version}:
+    parameters:
+      - $ref: '#/components/parameters/RegistryCluster'
+      - $ref: '#/components/parameters/RegistrySubject'
+      - $ref: '#/components/parameters/RegistryVersion'
+    post:
+      operationId: checkSchemaAgainstVersion
+      tags: [Schema registry]
+      summary: Check compatibility with one version
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/SchemaSubmission'}
+            example: {schema: '"string"'}
+      responses:
+        '200':
+          description: The verdict
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/CompatibilityVerdict'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/RegistryNotFound'}
+        '422': {$ref: '#/components/responses/RegistryUnprocessable'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
+  /registry/{cluster}/schemas:
+    parameters:
+      - $ref: '#/components/parameters/RegistryCluster'
+    get:
+      operationId: listSchemas
+      tags: [Schema registry]
+      summary: List the versions of all subjects
+      parameters:
+        - $ref: '#/components/parameters/RegistryPrefix'
+        - $ref: '#/components/parameters/RegistryLatestOnly'
+        - $ref: '#/components/parameters/RegistryDeleted'
+        - $ref: '#/components/parameters/RegistryDeletedOnly'
+        - $ref: '#/components/parameters/RegistryOffset'
+        - $ref: '#/components/parameters/RegistryLimit'
+      responses:
+        '200':
+          description: The versions
+          content:
+            application/json:
+              schema: {type: array, items: {$ref: '#/components/schemas/SchemaVersion'}}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/RegistryNotFound'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
+  /registry/{cluster}/schemas/types:
+    parameters:
+      - $ref: '#/components/parameters/RegistryCluster'
+    get:
+      operationId: listSchemaTypes
+      tags: [Schema registry]
+      summary: List the supported formats
+      responses:
+        '200':
+          description: The formats
+          content:
+            application/json:
+              schema: {type: array, items: {type: string}}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/RegistryNotFound'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
+  /registry/{cluster}/schemas/ids/{id}:
+    parameters:
+      - $ref: '#/components/parameters/RegistryCluster'
+      - $ref: '#/components/parameters/RegistryId'
+    get:
+      operationId: getSchema
+      tags: [Schema registry]
+      summary: Get a schema by its id
+      parameters:
+        - $ref: '#/components/parameters/RegistryFormat'
+        - $ref: '#/components/parameters/RegistryFetchMaxId'
+      responses:
+        '200':
+          description: The schema, even if it is soft-deleted
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/SchemaVersion'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/RegistryNotFound'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
+  /registry/{cluster}/schemas/ids/{id}/schema:
+    parameters:
+      - $ref: '#/components/parameters/RegistryCluster'
+      - $ref: '#/components/parameters/RegistryId'
+    get:
+      operationId: getSchemaText
+      tags: [Schema registry]
+      summary: Get the text of a schema
+      parameters:
+        - $ref: '#/components/parameters/RegistryFormat'
+      responses:
+        '200':
+          description: The schema
+          content:
+            text/plain:
+              schema: {type: string}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/RegistryNotFound'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
+  /registry/{cluster}/schemas/ids/{id}/subjects:
+    parameters:
+      - $ref: '#/components/parameters/RegistryCluster'
+      - $ref: '#/components/parameters/RegistryId'
+    get:
+      operationId: listSubjectsOfSchema
+      tags: [Schema registry]
+      summary: List the subjects that have a schema
+      parameters:
+        - $ref: '#/components/parameters/RegistryDeleted'
+        - $ref: '#/components/parameters/RegistryDeletedOnly'
+        - $ref: '#/components/parameters/RegistryOffset'
+        - $ref: '#/components/parameters/RegistryLimit'
+      responses:
+        '200':
+          description: The names
+          content:
+            application/json:
+              schema: {type: array, items: {type: string}}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/RegistryNotFound'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
+  /registry/{cluster}/schemas/ids/{id}/versions:
+    parameters:
+      - $ref: '#/components/parameters/RegistryCluster'
+      - $ref: '#/components/parameters/RegistryId'
+    get:
+      operationId: listVersionsOfSchema
+      tags: [Schema registry]
+      summary: List the versions that have a schema
+      parameters:
+        - $ref: '#/components/parameters/RegistryDeleted'
+        - $ref: '#/components/parameters/RegistryDeletedOnly'
+        - $ref: '#/components/parameters/RegistryOffset'
+        - $ref: '#/components/parameters/RegistryLimit'
+      responses:
+        '200':
+          description: The subjects and version numbers
+          content:
+            application/json:
+              schema: {type: array, items: {$ref: '#/components/schemas/SchemaVersion'}}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/RegistryNotFound'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
+  /registry/{cluster}/config:
+    parameters:
+      - $ref: '#/components/parameters/RegistryCluster'
+    put:
+      operationId: setRegistryConfig
+      tags: [Schema registry]
+      summary: Set the default compatibility level
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/RegistryConfigChange'}
+            example: {compatibility: BACKWARD}
+      responses:
+        '200':
+          description: The given settings
+          headers: {Ottla-Changed: {$ref: '#/components/headers/Ottla-Changed'}}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/RegistryConfigChange'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/RegistryNotFound'}
+        '422': {$ref: '#/components/responses/RegistryUnprocessable'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+    get:
+      operationId: getRegistryConfig
+      tags: [Schema registry]
+      summary: Get the default compatibility level
+      responses:
+        '200':
+          description: The settings
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/RegistryConfig'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/RegistryNotFound'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+    delete:
+      operationId: resetRegistryConfig
+      tags: [Schema registry]
+      summary: Reset the default compatibility level
+      responses:
+        '200':
+          description: The previous settings
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/RegistryConfig'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/RegistryNotFound'}
+        '422': {$ref: '#/components/responses/RegistryUnprocessable'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
+  /registry/{cluster}/config/{subject}:
+    parameters:
+      - $ref: '#/components/parameters/RegistryCluster'
+      - $ref: '#/components/parameters/RegistrySubject'
+    put:
+      operationId: setSubjectConfig
+      tags: [Schema registry]
+      summary: Set the compatibility level of a subject
+      description: |
+        Requires the operator role. Others may only name the level that is in force, which stores nothing.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/RegistryConfigChange'}
+            example: {compatibility: BACKWARD}
+      responses:
+        '200':
+          description: The given settings
+          headers: {Ottla-Changed: {$ref: '#/components/headers/Ottla-Changed'}}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/RegistryConfigChange'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/RegistryNotFound'}
+        '422': {$ref: '#/components/responses/RegistryUnprocessable'}
+        '429': {$ref: '#/components/responses/TooManySchemas'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+    get:
+      operationId: getSubjectConfig
+      tags: [Schema registry]
+      summary: Get the compatibility level of a subject
+      parameters:
+        - $ref: '#/components/parameters/RegistryDefaultToGlobal'
+      responses:
+        '200':
+          description: The settings
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/RegistryConfig'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/RegistryNotFound'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+    delete:
+      operationId: resetSubjectConfig
+      tags: [Schema registry]
+      summary: Let a subject inherit its compatibility level
+      responses:
+        '200':
+          description: The previous settings
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/RegistryConfig'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/RegistryNotFound'}
+        '422': {$ref: '#/components/responses/RegistryUnprocessable'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
+  /registry/{cluster}/mode:
+    parameters:
+      - $ref: '#/components/parameters/RegistryCluster'
+    put:
+      operationId: setRegistryMode
+      tags: [Schema registry]
+      summary: Set the default mode
+      parameters:
+        - $ref: '#/components/parameters/RegistryForce'
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/RegistryMode'}
+            example: {mode: READWRITE}
+      responses:
+        '200':
+          description: The mode
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/RegistryMode'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/RegistryNotFound'}
+        '422': {$ref: '#/components/responses/RegistryUnprocessable'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+    get:
+      operationId: getRegistryMode
+      tags: [Schema registry]
+      summary: Get the default mode
+      responses:
+        '200':
+          description: The mode
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/RegistryMode'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/RegistryNotFound'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
+  /registry/{cluster}/mode/{subject}:
+    parameters:
+      - $ref: '#/components/parameters/RegistryCluster'
+      - $ref: '#/components/parameters/RegistrySubject'
+    put:
+      operationId: setSubjectMode
+      tags: [Schema registry]
+      summary: Set the mode of a subject
+      parameters:
+        - $ref: '#/components/parameters/RegistryForce'
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/RegistryMode'}
+            example: {mode: READWRITE}
+      responses:
+        '200':
+          description: The mode
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/RegistryMode'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/RegistryNotFound'}
+        '422': {$ref: '#/components/responses/RegistryUnprocessable'}
+        '429': {$ref: '#/components/responses/TooManySchemas'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+    get:
+      operationId: getSubjectMode
+      tags: [Schema registry]
+      summary: Get the mode of a subject
+      parameters:
+        - $ref: '#/components/parameters/RegistryDefaultToGlobal'
+      responses:
+        '200':
+          description: The mode
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/RegistryMode'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/RegistryNotFound'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+    delete:
+      operationId: resetSubjectMode
+      tags: [Schema registry]
+      summary: Let a subject inherit its mode
+      responses:
+        '200':
+          description: The previous mode
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/RegistryMode'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/RegistryNotFound'}
+        '422': {$ref: '#/components/responses/RegistryUnprocessable'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
+  /registry/{cluster}:
+    parameters:
+      - $ref: '#/components/parameters/RegistryCluster'
+    get:
+      operationId: pingRegistry
+      tags: [Schema registry]
+      summary: Check that the registry exists
+      responses:
+        '200':
+          description: An empty object
+          content:
+            application/json:
+              schema: {type: object}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/RegistryNotFound'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
+  /registry/{cluster}/contexts:
+    parameters:
+      - $ref: '#/components/parameters/RegistryCluster'
+    get:
+      operationId: listSchemaContexts
+      tags: [Schema registry]
+      summary: List schema contexts
+      responses:
+        '200':
+          description: Only the default context
+          content:
+            application/json:
+              schema: {type: array, items: {type: string}}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/RegistryNotFound'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
+  /registry/{cluster}/associations/resources/{namespace}/{name}:
+    parameters:
+      - $ref: '#/components/parameters/RegistryCluster'
+      - $ref: '#/components/parameters/RegistryNamespace'
+      - $ref: '#/components/parameters/RegistryName'
+    get:
+      operationId: listSchemaAssociations
+      tags: [Schema registry]
+      summary: List the associations of a topic
+      responses:
+        '200':
+          description: An empty list, so that serializers name subjects after topics
+          content:
+            application/json:
+              schema: {type: array, items: {type: object}}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/RegistryNotFound'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
   /token:
     post:
       operationId: createToken
@@ -4049,6 +4759,103 @@ components:
       description: The name of the queue
       schema: {type: string}
       example: senders
+    RegistryCluster:
+      name: cluster
+      in: path
+      required: true
+      description: The name of the cluster
+      schema: {type: string}
+      example: c1
+    RegistrySubject:
+      name: subject
+      in: path
+      required: true
+      description: The name of the subject, percent-encoded
+      schema: {type: string}
+      example: greetings-value
+    RegistryVersion:
+      name: version
+      in: path
+      required: true
+      description: A version number, or `latest`
+      schema: {type: string}
+      example: '1'
+    RegistryId:
+      name: id
+      in: path
+      required: true
+      description: The id of the schema
+      schema: {type: integer}
+      example: 763723984
+    RegistryNamespace:
+      name: namespace
+      in: path
+      required: true
+      description: The namespace of the topic, or `-` for any
+      schema: {type: string}
+      example: '-'
+    RegistryName:
+      name: name
+      in: path
+      required: true
+      description: The name of the topic
+      schema: {type: string}
+      example: greetings
+    RegistryDeleted:
+      name: deleted
+      in: query
+      description: Include soft-deleted versions
+      schema: {type: boolean, default: false}
+    RegistryDeletedOnly:
+      name: deletedOnly
+      in: query
+      description: List only what is soft-deleted
+      schema: {type: boolean, default: false}
+    RegistryLatestOnly:
+      name: latestOnly
+      in: query
+      description: List only the latest version of each subject
+      schema: {type: boolean, default: false}
+    RegistryPermanent:
+      name: permanent
+      in: query
+      description: Free the space of soft-deleted versions. Events with their ids may no longer be decoded
+      schema: {type: boolean, default: false}
+    RegistryForce:
+      name: force
+      in: query
+      description: Begin an import although there are live versions
+      schema: {type: boolean, default: false}
+    RegistryDefaultToGlobal:
+      name: defaultToGlobal
+      in: query
+      description: Return an inherited setting instead of an error
+      schema: {type: boolean, default: false}
+    RegistryFetchMaxId:
+      name: fetchMaxId
+      in: query
+      description: Also return the highest id
+      schema: {type: boolean, default: false}
+    RegistryFormat:
+      name: format
+      in: query
+      description: With `serialized`, Protobuf is returned as a descriptor in base64
+      schema: {type: string}
+    RegistryPrefix:
+      name: subjectPrefix
+      in: query
+      description: List only the subjects with this prefix
+      schema: {type: string}
+    RegistryOffset:
+      name: offset
+      in: query
+      description: The number of elements to skip
+      schema: {type: integer, minimum: 0, maximum: 2147483647}
+    RegistryLimit:
+      name: limit
+      in: query
+      description: The maximum number of elements; -1 and 0 mean all
+      schema: {type: integer, minimum: -1, maximum: 2147483647}
     IncomingWebhookName:
       name: name
       in: path
@@ -4100,6 +4907,9 @@ components:
       description: Seconds to wait before retrying
       schema: {type: integer, minimum: 1}
 
+    Ottla-Changed:
+      description: Present if the request has changed the registry
+      schema: {type: boolean}
   responses:
     InvalidRequest:
       description: The request is invalid; see `field` and `detail`. For `cluster_required`, set `cluster` to one of the `candidates`.
@@ -4164,6 +4974,32 @@ components:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
           x-codes: [cluster_not_found, group_not_found]
+    RegistryNotFound:
+      description: The object does not exist, a setting is inherited, or the soft deletion is repeated or missing
+      content:
+        application/problem+json:
+          schema: {$ref: '#/components/schemas/Problem'}
+          x-codes: [cluster_not_found, subject_not_found, schema_version_not_found, schema_not_found, schema_soft_deleted,
+            schema_not_soft_deleted, setting_inherited, route_not_found]
+    IncompatibleSchema:
+      description: The schema violates the subject's compatibility level
+      content:
+        application/problem+json:
+          schema: {$ref: '#/components/schemas/Problem'}
+          x-codes: [incompatible_schema]
+    RegistryUnprocessable:
+      description: A schema or value is invalid, the version is in use, or the mode forbids the change
+      content:
+        application/problem+json:
+          schema: {$ref: '#/components/schemas/Problem'}
+          x-codes: [invalid_schema, invalid_request, schema_in_use, schema_change_not_allowed]
+    TooManySchemas:
+      description: The registry or the subject is full, or the token's quota is exceeded
+      headers: {Retry-After: {$ref: '#/components/headers/Retry-After'}}
+      content:
+        application/problem+json:
+          schema: {$ref: '#/components/schemas/Problem'}
+          x-codes: [too_many_schemas, rate_limited]
     IncomingWebhookNotFound:
       description: '`incoming_webhook_not_found`, or `topic_not_found`'
       content:
@@ -4419,6 +5255,8 @@ components:
           description: |
             Present for every failed publish. `false`: this request appends nothing. `"unknown"`: events may have been appended.
           enum: [false, unknown]
+        error_code: {description: Confluent's code for an error of the schema registry, type: integer}
+        message: {description: 'A copy of `detail`, for clients of the schema registry', type: string}
         field: {description: The field that caused the error, type: string}
         index: {description: The zero-based index of the element that caused the error, type: integer}
         id: {description: The id of the event that caused the error, type: string}
@@ -5634,6 +6472,66 @@ components:
         lag_ms: {description: The maximum `lag_ms` of all partitions; `null` if any is unknown, type: [integer, 'null'], format: int64}
         offsets_topic: {description: The internal topic that stores the group's committed offsets, type: string}
         offsets_partition: {type: integer}
+
+    SchemaSubmission:
+      type: object
+      additionalProperties: false
+      required: [schema]
+      properties:
+        schema: {description: 'The text, of at most 256 KiB. Protobuf may also be a descriptor in base64', type: string}
+        schemaType: {description: '`AVRO`, `JSON` or `PROTOBUF`', type: string, default: AVRO}
+        references:
+          description: The versions that the schema depends on
+          type: array
+          items:
+            type: object
+            required: [name, subject, version]
+            properties:
+              name: {description: 'The type name, URI or file name that the text uses', type: string}
+              subject: {type: string}
+              version: {type: integer, minimum: 1, maximum: 2147483647}
+        metadata: {description: 'Tags and properties, of at most 16,384 characters', type: object}
+        id: {description: 'The id to keep, in the mode `IMPORT`', type: integer, minimum: -1, maximum: 2147483647}
+        version: {description: The version number. Only an import can skip numbers, type: integer, minimum: -1, maximum: 999999999}
+    SchemaVersion:
+      description: A schema or a version. Each operation returns the members that apply to it.
+      type: object
+      properties:
+        subject: {type: string}
+        version: {type: integer}
+        id: {description: The id in the wire format, type: integer}
+        schemaType: {description: Omitted for Avro, enum: [JSON, PROTOBUF]}
+        references: {$ref: '#/components/schemas/SchemaSubmission/properties/references'}
+        metadata: {$ref: '#/components/schemas/SchemaSubmission/properties/metadata'}
+        schema: {description: The text, type: string}
+        deleted: {description: Present if the version is soft-deleted, type: boolean}
+        maxId: {description: The highest id in the registry, type: integer}
+    CompatibilityVerdict:
+      type: object
+      required: [is_compatible, messages]
+      properties:
+        is_compatible: {type: boolean}
+        messages: {description: Why the schema is not compatible, type: array, items: {type: string}}
+    RegistryConfigChange:
+      type: object
+      additionalProperties: false
+      properties:
+        compatibility:
+          description: '`NONE`; or `BACKWARD`, `FORWARD` or `FULL`, each optionally followed by `_TRANSITIVE`'
+          type: string
+        normalize: {description: Stored for clients that read it. Schemas are always normalized, type: boolean}
+    RegistryConfig:
+      type: object
+      required: [compatibilityLevel]
+      properties:
+        compatibilityLevel: {$ref: '#/components/schemas/RegistryConfigChange/properties/compatibility'}
+        normalize: {$ref: '#/components/schemas/RegistryConfigChange/properties/normalize'}
+    RegistryMode:
+      type: object
+      additionalProperties: false
+      required: [mode]
+      properties:
+        mode: {description: '`READWRITE`, `READONLY` or `IMPORT`', type: string}
 
     NewIncomingWebhook:
       type: object
