@@ -44,8 +44,8 @@ public final class CompiledSchemas {
   public static ServiceResult<ParsedSchema> get(SchemaRegistry registry, RegisteredSchema schema) {
     var key = new CacheKey(schema.fingerprint(), schema.text());
     var pending = new CompletableFuture<ServiceResult<ParsedSchema>>();
-    var cached = CACHE.get(key, (_, _) -> pending);
-    if (cached.equals(pending)) {
+    var cached = CACHE.asMap().putIfAbsent(key, pending);
+ if (cached == null) {
       // Parses on this thread and outside the cache's lock. Concurrent callers wait for the result.
       return pending
           .completeAsync(() -> parse(registry, schema.definition()), Runnable::run)
