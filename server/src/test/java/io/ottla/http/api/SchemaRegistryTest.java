@@ -88,6 +88,10 @@ class SchemaRegistryTest {
         root POST subjects/first/versions {'schema':'`null`'} => 200 'version':1
         root GET /cluster => 200 'main'
         """);
+
+    // With one broker, no election can interrupt the tests.
+    assertThat(send("root", "DELETE", "/cluster/main", "").statusCode()).isEqualTo(204);
+    call("POST", "/cluster", "{\"name\":\"main\",\"num_brokers\":1}");
   }
 
   @Test
