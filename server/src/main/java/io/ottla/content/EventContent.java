@@ -2,6 +2,7 @@ package io.ottla.content;
 
 import io.ottla.storage.record.Header;
 import io.ottla.storage.record.StoredRecord;
+import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -39,7 +40,8 @@ public final class EventContent {
   }
 
   private int valueBytes() {
-    return record.value() == null ? 0 : record.value().remaining();
+    ByteBuffer value = record.readableValue();
+    return value == null ? 0 : value.remaining();
   }
 
   long keyAndHeaderBytes() {
@@ -102,7 +104,7 @@ public final class EventContent {
 
   /** Parses parts of the value, without caching. Returns empty if they have too many elements. */
   Optional<SizedValue> value(Projection projection) {
-    Object decoded = CelValues.ofBytes(record.value());
+    Object decoded = CelValues.ofBytes(record.readableValue());
     return decoded instanceof String text
         ? ValueParser.parse(text, projection)
         : Optional.of(new SizedValue(decoded, 1, valueBytes()));

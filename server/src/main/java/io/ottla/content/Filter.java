@@ -111,6 +111,11 @@ public final class Filter implements EventPredicate {
     return text;
   }
 
+  /** Returns whether the filter refers to the event's value. */
+  public boolean usesValue() {
+    return analysis.usesValue();
+  }
+
   /** Evaluates this filter. Does not block, but see {@link FilterThrottle}. */
   public Verdict evaluate(EventContent event) {
     Optional<SizedValue> value = affordableValue(event);

@@ -24,13 +24,22 @@ public final class FilterThrottle {
   /** Added to the size of each event, so that at most 32 evaluations need no permit. */
   private static final int EVALUATION_OVERHEAD_BYTES = 512;
 
+  /** About two milliseconds of decoding or validation. */
+  private static final int CONVERSION_SLICE_BYTES = 512 * 1024;
+
   private long evaluatedBytes;
+  private long convertedBytes;
   private boolean hasPermit;
   private long acquiredNanos;
 
   /** Blocks until the caller may evaluate a filter on the event. */
   public void beforeEvaluating(EventContent event) {
-    evaluatedBytes += EVALUATION_OVERHEAD_BYTES + event.sizeBytes();
+    beforeEvaluating(event.sizeBytes());
+  }
+
+  /** Blocks until the caller may evaluate a filter on an event of the given size. */
+  public void beforeEvaluating(long eventBytes) {
+    evaluatedBytes += EVALUATION_OVERHEAD_BYTES + eventBytes;
     if (hasPermit && System.nanoTime() - acquiredNanos > TIME_SLICE_NANOS) {
       release();
       yieldIfVirtual();
@@ -39,6 +48,23 @@ public final class FilterThrottle {
       PERMITS.acquireUninterruptibly();
       hasPermit = true;
       acquiredNanos = System.nanoTime();
+    }
+  }
+
+  /**
+   * Blocks until the caller may decode or validate a value with a schema. Small values need no
+   * permit, so that ordinary reads and publishes do not wait behind scans. Their caller only yields
+   * regularly.
+   */
+  public void beforeConverting(int valueBytes) {
+    convertedBytes += EVALUATION_OVERHEAD_BYTES + valueBytes;
+    if (convertedBytes > CONVERSION_SLICE_BYTES) {
+      convertedBytes = 0;
+      release();
+      yieldIfVirtual();
+    }
+    if (valueBytes > UNTHROTTLED_BYTES) {
+      beforeEvaluating(valueBytes);
     }
   }
 

@@ -5,7 +5,7 @@ import io.ottla.platform.result.ServiceError;
 import java.io.IOException;
 import java.util.Objects;
 
-/** A request to a remote leader failed. The message names the node and the cause. */
+/** A request to a leader failed. The message names the cause, and the node if it is remote. */
 public final class LeaderCallException extends IOException {
   private static final long serialVersionUID = 1L;
 
@@ -21,6 +21,12 @@ public final class LeaderCallException extends IOException {
   public LeaderCallException(ErrorCode code, int node, IOException cause) {
     super("a request to the leader on node %s failed: %s".formatted(node, describe(cause)), cause);
     this.code = code;
+  }
+
+  /** Wraps the retriable error of a failed read barrier. */
+  LeaderCallException(ServiceError error) {
+    super(error.detail());
+    this.code = error.code();
   }
 
   /** Returns the message of a transport failure. An unexpected end of stream has none. */

@@ -11,6 +11,7 @@ import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataResult;
 import io.ottla.state.metadata.Topic;
+import io.ottla.state.schema.SchemaRegistry;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -18,7 +19,7 @@ import java.util.UUID;
 import java.util.function.Predicate;
 
 /** A running cluster, as used by the produce and consume services. Thread-safe. */
-public interface ServingCluster {
+public interface ServingCluster extends ValueDecoder.SchemaProvider {
   /** Returns the cluster id. A cluster that is recreated under the same name gets a new id. */
   UUID id();
 
@@ -80,6 +81,19 @@ public interface ServingCluster {
    * @return false if the barrier does not complete within a few seconds
    */
   boolean awaitCurrentView();
+
+  @Override
+  default SchemaRegistry schemas() {
+    return view().schemas();
+  }
+
+  @Override
+  default void awaitCurrentSchemas() throws LeaderCallException {
+    if (!awaitCurrentView()) {
+      throw new LeaderCallException(
+          staleViewError().withContext("cannot look up the schema of a value"));
+    }
+  }
 
   /** Returns why the latest {@link #awaitCurrentView} failed, if that is known. Never blocks. */
   default Optional<ServiceError> readBarrierError() {

@@ -148,7 +148,8 @@ final class DataGroupScanner {
       PartitionScanner.Result result =
           scanners
               .computeIfAbsent(
-                  partition, _ -> new PartitionScanner(topic.name(), partition, System::nanoTime))
+                  partition,
+                  _ -> new PartitionScanner(topic.name(), cluster, partition, System::nanoTime))
               .scan(leader.queues().scans(), leader.reader(), recordsProgress);
       failing.remove(partition);
       if (result.hasUnreplicatedProgress()) {

@@ -1,5 +1,6 @@
 package io.ottla.cluster.scan;
 
+import io.ottla.cluster.api.ValueDecoder.SchemaProvider;
 import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionReader;
@@ -24,6 +25,7 @@ import java.util.function.LongSupplier;
  */
 final class PartitionScanner {
   private final String topic;
+  private final SchemaProvider schemas;
   private final PartitionId partition;
   private final QueueKey partitionKey;
   private final LongSupplier nanoClock;
@@ -42,9 +44,11 @@ final class PartitionScanner {
    */
   record Result(List<Scan> commands, boolean hasMore, boolean hasUnreplicatedProgress) {}
 
-  PartitionScanner(String topic, PartitionId partition, LongSupplier nanoClock) {
+  PartitionScanner(
+      String topic, SchemaProvider schemas, PartitionId partition, LongSupplier nanoClock) {
     this.nanoClock = nanoClock;
     this.topic = topic;
+    this.schemas = schemas;
     this.partition = partition;
     this.partitionKey = new QueueKey(partition.topicId(), partition.partition(), 0);
   }
@@ -104,7 +108,8 @@ final class PartitionScanner {
 
   private Scan rescan(Plan plan, Request request, PartitionReader reader) throws IOException {
     ScanPass pass =
-        new ScanPass(topic, filters, List.of(request), Long.MAX_VALUE, _ -> false, newQuota());
+        new ScanPass(
+            topic, schemas, filters, List.of(request), Long.MAX_VALUE, _ -> false, newQuota());
     long reached = pass.run(reader, decoder, partition, request.fromOffset(), request.endOffset());
     return new Scan(plan.revision(), Scope.RESCAN, request.fromOffset(), reached, pass.matches());
   }
@@ -122,6 +127,7 @@ final class PartitionScanner {
     ScanPass pass =
         new ScanPass(
             topic,
+            schemas,
             filters,
             detached.stream().filter(request -> request.fromOffset() >= fromOffset).toList(),
             attachedFrom,

@@ -1,5 +1,7 @@
 package io.ottla.cluster.scan;
 
+import io.ottla.cluster.api.ValueDecoder;
+import io.ottla.cluster.api.ValueDecoder.SchemaProvider;
 import io.ottla.cluster.scan.QueueFilters.CompiledRules;
 import io.ottla.content.EventContent;
 import io.ottla.content.Filter;
@@ -12,6 +14,7 @@ import io.ottla.state.queue.Scan.Match;
 import io.ottla.state.queue.Scan.QueueMatches;
 import io.ottla.state.queue.ScanTable.Request;
 import io.ottla.storage.record.CorruptBatchException;
+import io.ottla.storage.record.DecodedValue;
 import io.ottla.storage.record.DueTime;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
@@ -44,6 +47,7 @@ final class ScanPass {
   private final long attachedFrom;
   private final LongPredicate isAttached;
   private final FilterThrottle throttle = new FilterThrottle();
+  private final ValueDecoder valueDecoder;
   private final PassQuota quota;
 
   /** The requests that have not left the pass, by source id. */
@@ -70,12 +74,14 @@ final class ScanPass {
    */
   ScanPass(
       String topic,
+      SchemaProvider schemas,
       QueueFilters filters,
       List<Request> requests,
       long attachedFrom,
       LongPredicate isAttached,
       PassQuota quota) {
     this.topic = topic;
+    this.valueDecoder = new ValueDecoder(schemas, throttle);
     this.filters = filters;
     this.requests = requests;
     this.attachedFrom = attachedFrom;
@@ -127,7 +133,8 @@ final class ScanPass {
     for (RecordBatch batch : RecordBatches.iterate(batches.bytes())) {
       for (StoredRecord record : decoder.recordsOf(batch)) {
         if (record.offset() >= nextOffset && record.offset() < endOffset) {
-          examine(record.offset(), record);
+          throttle.beforeEvaluating(new EventContent(topic, record));
+          examine(record.offset(), valueDecoder.decode(record));
           if (isDone()) {
             return;
           }
@@ -140,21 +147,27 @@ final class ScanPass {
     }
   }
 
-  /** A corrupt event, whose record is null, might have matched any queue. */
+  /**
+   * A corrupt event, whose record is null, might have matched any queue. So might an undecodable
+   * one.
+   */
   private void examine(long offset, @Nullable StoredRecord record) {
     EventContent event = record == null ? null : new EventContent(topic, record);
-    if (event != null) {
-      throttle.beforeEvaluating(event);
-    }
+    boolean isUndecodable = record != null && record.decoded() instanceof DecodedValue.Failed;
     int openBefore = openRequests.size();
-    for (CompiledRules queue : filters.candidates(event)) {
+    for (CompiledRules queue : filters.candidates(isUndecodable ? null : event)) {
       if (!takesPart(queue.sourceId(), offset)) {
         continue;
       }
       if (quota.isExceeded(queue.owner())) {
         leave(queue.sourceId(), offset);
-      } else if (isMatch(queue, event)) {
+        continue;
+      }
+      Filter.Verdict verdict = evaluate(queue, event);
+      if (verdict == Filter.Verdict.MATCH) {
         add(queue.sourceId(), toMatch(offset, record, queue.rules().orderedByKey()));
+      } else if (verdict == Filter.Verdict.ERROR && isUndecodable && usesValue(queue)) {
+        add(queue.sourceId(), new Match(offset, Scan.NO_KEY, Scan.UNDECODABLE));
       }
     }
     quota.countEvent();
@@ -187,16 +200,21 @@ final class ScanPass {
         : offset >= attachedFrom && attached.computeIfAbsent(sourceId, isAttached::test);
   }
 
-  private boolean isMatch(CompiledRules queue, @Nullable EventContent event) {
+  private static boolean usesValue(CompiledRules queue) {
+    Filter filter = queue.filter();
+    return filter != null && filter.usesValue();
+  }
+
+  private Filter.Verdict evaluate(CompiledRules queue, @Nullable EventContent event) {
     Filter filter = queue.filter();
     if (filter == null || event == null) {
-      return true;
+      return Filter.Verdict.MATCH;
     }
     throttle.beforeEvaluating(event);
     long startNanos = quota.nowNanos();
     Filter.Verdict verdict = filter.evaluate(event);
     quota.charge(queue.owner(), startNanos);
-    return verdict == Filter.Verdict.MATCH;
+    return verdict;
   }
 
   private static Match toMatch(long offset, @Nullable StoredRecord record, boolean needsKey) {

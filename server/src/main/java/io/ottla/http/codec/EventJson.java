@@ -11,6 +11,7 @@ import io.ottla.service.fetch.reader.EventUids;
 import io.ottla.service.produce.ProduceEvents.ProduceResult;
 import io.ottla.service.produce.ProduceEvents.ProduceResult.EventResult;
 import io.ottla.state.metadata.Topic;
+import io.ottla.storage.record.DecodedValue;
 import io.ottla.storage.record.DueTime;
 import io.ottla.storage.record.Header;
 import io.ottla.storage.record.StoredRecord;
@@ -27,10 +28,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Writes records and produce results in the JSON format of the HTTP API.
  *
- * <p>A stored value that is exactly one JSON value is written verbatim. Any other value is written
- * as {@code value_base64} or, on request, as {@code value_text}. That includes the stored text
- * {@code null}, because {@code "value":null} means that there is no value. Values are copied into
- * the response buffer and validated there, so that the source is read only once.
+ * <p>A stored or decoded value that is exactly one JSON value is written verbatim. Any other value
+ * is written as {@code value_base64} or, on request, as {@code value_text}. That includes the
+ * stored text {@code null}, because {@code "value":null} means that there is no value. Values are
+ * copied into the response buffer and validated there, so that the source is read only once.
  */
 public final class EventJson {
   private static final byte[] TIMESTAMP = ",\"timestamp\":".getBytes(StandardCharsets.US_ASCII);
@@ -80,7 +81,7 @@ public final class EventJson {
       out.raw(",\"due_at_ms\":").number(dueMs);
     }
     writeKey(out, event.key());
-    writeValue(out, event.value(), oneLine, allowText);
+    writeValue(out, event, oneLine, allowText);
     writeHeaders(out, event.headers());
     out.raw(",\"uid\":\"").raw(source.uids.of(event)).raw('"');
     out.raw('}');
@@ -154,11 +155,24 @@ public final class EventJson {
   }
 
   private static void writeValue(
-      JsonBuffer out, @Nullable ByteBuffer value, boolean oneLine, boolean allowText) {
+      JsonBuffer out, StoredRecord event, boolean oneLine, boolean allowText) {
+    ByteBuffer value = event.value();
     if (value == null) {
       out.raw(",\"value\":null");
-      return;
+    } else if (event.decoded() instanceof DecodedValue.AsJson(int schemaId, ByteBuffer json)) {
+      if (writeIfJson(out, json, oneLine)) {
+        out.raw(",\"schema_id\":").number(schemaId);
+      } else {
+        writeUndecoded(out, value, "the value decodes to null, or has an unpaired surrogate");
+      }
+    } else if (event.decoded() instanceof DecodedValue.Failed(String reason)) {
+      writeUndecoded(out, value, reason);
+    } else if (!writeIfJson(out, value, oneLine)) {
+      writeNonJsonValue(out, value, allowText);
     }
+  }
+
+  private static boolean writeIfJson(JsonBuffer out, ByteBuffer value, boolean oneLine) {
     int mark = out.lengthBytes();
     out.raw(",\"value\":");
     int from = out.lengthBytes();
@@ -166,7 +180,7 @@ public final class EventJson {
     switch (Json.scanEmbeddable(out.array(), from, out.lengthBytes())) {
       case NOT_JSON, UNPAIRED_SURROGATE -> {
         out.truncateTo(mark);
-        writeNonJsonValue(out, value, allowText);
+        return false;
       }
       case ONE_LINE -> {}
       case MULTI_LINE -> {
@@ -176,6 +190,11 @@ public final class EventJson {
         }
       }
     }
+    return true;
+  }
+
+  private static void writeUndecoded(JsonBuffer out, ByteBuffer value, String reason) {
+    out.raw(",\"value_base64\":").base64(value).raw(",\"decode_error\":").string(reason);
   }
 
   private static void writeNonJsonValue(JsonBuffer out, ByteBuffer value, boolean allowText) {

@@ -44,19 +44,25 @@ public final class SearchRoutes {
 
   /** {@code GET /search}: returns the events of a topic that match the filters, newest first. */
   private Reply search(Request request) throws InvalidJsonException, ProblemException {
-    SearchRequest searchRequest = SearchQuery.parse(request);
+    Fields fields = request.fields(SearchQuery.FIELDS);
+    SearchRequest searchRequest = SearchQuery.parse(request, fields);
+    boolean raw = fields.bool("raw").orElse(false);
     return Reply.json(
-        200, toJson(orProblem(services.searchEvents(request.permissions()).search(searchRequest))));
+        200,
+        toJson(orProblem(services.searchEvents(request.permissions()).search(searchRequest)), raw));
   }
 
-  private static JsonBuffer toJson(SearchResult result) {
+  private static JsonBuffer toJson(SearchResult result, boolean raw) {
     JsonBuffer out = new JsonBuffer(INITIAL_BUFFER_BYTES);
     out.raw("{\"topic\":").string(result.topic().name()).raw(",\"events\":[");
     boolean needsComma = false;
     for (FoundEvent match : result.events()) {
       out.raw(needsComma ? "," : "");
       EventJson.writeEvent(
-          out, new EventJson.Source(result.topic(), match.partition()), match.event(), false);
+          out,
+          new EventJson.Source(result.topic(), match.partition()),
+          raw ? match.event().withDecoded(null) : match.event(),
+          false);
       needsComma = true;
     }
     out.raw("],\"scanned_events\":").number(result.searchedOffsets());
@@ -101,14 +107,15 @@ public final class SearchRoutes {
             "since",
             "until",
             "max_events",
+            "raw",
             "cursor");
     private static final int DEFAULT_MAX_EVENTS = 100;
     private static final int MAX_EVENTS = 1_000;
 
     private SearchQuery() {}
 
-    static SearchRequest parse(Request request) throws InvalidJsonException, ProblemException {
-      Fields fields = request.fields(FIELDS);
+    static SearchRequest parse(Request request, Fields fields)
+        throws InvalidJsonException, ProblemException {
       OptionalLong since = parseTimestamp(fields, "since");
       OptionalLong until = parseTimestamp(fields, "until");
       if (since.isPresent() && until.isPresent() && since.getAsLong() > until.getAsLong()) {

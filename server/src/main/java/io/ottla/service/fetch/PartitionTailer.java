@@ -227,7 +227,7 @@ public final class PartitionTailer implements AutoCloseable {
    * replica is unavailable.
    */
   private Optional<ServiceResult<FetchResult>> read(ReadSource source, long offset) {
-    RecordCollector collector = new RecordCollector(request.limits(), scan);
+    RecordCollector collector = new RecordCollector(cluster, request.limits(), scan);
     untilOffset.ifPresent(collector::stopBefore);
     List<RecordRun> runs = new ArrayList<>();
     long position = offset;
@@ -278,9 +278,8 @@ public final class PartitionTailer implements AutoCloseable {
     try {
       return switch (batchReader.read(
           source.reader(), topic.id(), request.partition(), offset, collector)) {
-        case RecordRead.Records _ when collector.isMemoryExhausted() ->
-            new ReadAttempt.Failed(
-                Optional.of(ServiceResult.rejected(RecordCollector.memoryExhaustedError())));
+        case RecordRead.Records _ when collector.error().isPresent() ->
+            new ReadAttempt.Failed(collector.error().map(ServiceResult::rejected));
         case RecordRead.Records records -> new ReadAttempt.Records(records);
         case RecordRead.OutOfRange range ->
             offset < range.offsets().logStartOffset()

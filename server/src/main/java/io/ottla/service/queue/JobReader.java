@@ -2,12 +2,14 @@ package io.ottla.service.queue;
 
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.QueueQuery;
+import io.ottla.cluster.api.ValueDecoder;
 import io.ottla.content.EventContent;
 import io.ottla.content.Filter;
 import io.ottla.content.FilterThrottle;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.fetch.reader.DecodedBatch;
 import io.ottla.service.fetch.reader.RecentBatches;
+import io.ottla.service.fetch.reader.RecordCollector;
 import io.ottla.state.queue.JobPage;
 import io.ottla.state.queue.JobPage.JobRange;
 import io.ottla.state.queue.JobState;
@@ -24,11 +26,13 @@ final class JobReader {
   final QueuePartition partition;
   private final RecentBatches batchCache;
   private final FilterThrottle throttle = new FilterThrottle();
+  private final ValueDecoder decoder;
   private @Nullable DecodedBatch batch;
 
   JobReader(QueuePartition partition, RecentBatches batchCache) {
     this.partition = partition;
     this.batchCache = batchCache;
+    this.decoder = new ValueDecoder(partition.cluster(), throttle);
   }
 
   /** Fetches the first page of the jobs in {@code [first, end)}, in one state or in all. */
@@ -85,9 +89,9 @@ final class JobReader {
       return true;
     }
     Filter filter = orThrow(Filter.compile(text.get()));
-    EventContent content = new EventContent(partition.topic().name(), record);
-    throttle.beforeEvaluating(content);
+    throttle.beforeEvaluating(RecordCollector.sizeBytes(record));
     try {
+      var content = new EventContent(partition.topic().name(), decoder.decode(record));
       return filter.evaluate(content) == Filter.Verdict.MATCH;
     } finally {
       throttle.release();

@@ -21,6 +21,7 @@ import io.ottla.state.queue.QueueCommand.ChangeJob;
 import io.ottla.state.queue.QueueState;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.DueTime;
+import io.ottla.storage.record.StoredRecord;
 import io.ottla.storage.segment.BucketUnavailableException;
 import java.io.IOException;
 import java.time.Duration;
@@ -71,7 +72,7 @@ public final class Jobs {
   /** Lists the jobs in a tracked state, by partition and offset. Corrupt events are left out. */
   public ServiceResult<Listing> list(
       ServedQueue queue, JobState state, Cursor from, ReadLimits limits) {
-    Lister lister = new Lister(state, limits);
+    Lister lister = new Lister(state, new RecordCollector(queue.cluster(), limits));
     for (int i = from.partitionIndex(); i < queue.partitions().size(); i++) {
       long first = i == from.partitionIndex() ? from.offset() : 0;
       switch (read(queue.partitions().get(i), reader -> lister.addFrom(reader, first))) {
@@ -115,7 +116,11 @@ public final class Jobs {
   private ServiceResult<List<Job>> selectAll(
       ServedQueue queue, Selector selector, ReadLimits limits) {
     List<Job> jobs = new ArrayList<>();
-    var collector = new RecordCollector(MAX_SELECTED, limits.maxBytes(), limits.memory());
+    var collector =
+        new RecordCollector(
+            queue.cluster(),
+            new ReadLimits(MAX_SELECTED, limits.maxBytes(), Duration.ZERO, limits.memory())
+                .withRaw(limits.raw()));
     ServiceResult<List<Job>> result = ServiceResult.ok(jobs);
     for (QueuePartition partition : queue.partitions()) {
       result =
@@ -143,14 +148,24 @@ public final class Jobs {
       Job job = reader.find(offset).orElse(null);
       if (job != null
           && (job.state() != JobState.FINISHED || selector instanceof Selector.ByOffset)) {
-        if (!collector.tryAdd(job.event().record())) {
+        if (!collect(job, collector, jobs)) {
           throw new JobLookupException(
               jobs.isEmpty() ? RecordCollector.memoryExhaustedError() : tooMany);
         }
-        jobs.add(job);
       }
     }
     return jobs;
+  }
+
+  /** Adds a job with its decoded value to a list, and returns false if it does not fit. */
+  private static boolean collect(Job job, RecordCollector collector, List<Job> jobs)
+      throws LeaderCallException {
+    StoredRecord record = collector.decodeAndAdd(job.event().record());
+    if (record == null) {
+      return false;
+    }
+    var event = new QueueEvent(job.event().partition(), record, job.event().range());
+    return jobs.add(new Job(event, job.state(), job.history()));
   }
 
   private static ServiceResult<?> awaitAllStable(ServedQueue queue) {
@@ -335,9 +350,9 @@ public final class Jobs {
     private final JobState state;
     private final RecordCollector collector;
 
-    Lister(JobState state, ReadLimits limits) {
+    Lister(JobState state, RecordCollector collector) {
       this.state = state;
-      this.collector = new RecordCollector(limits.maxEvents(), limits.maxBytes(), limits.memory());
+      this.collector = collector;
     }
 
     /** Returns the offset at which the page became full, or {@link QueueState#NEVER}. */
@@ -362,8 +377,7 @@ public final class Jobs {
         throws IOException {
       try {
         Optional<Job> job = reader.read(page, range, offset);
-        return job.isEmpty()
-            || (collector.tryAdd(job.get().event().record()) && jobs.add(job.get()));
+        return job.isEmpty() || collect(job.get(), collector, jobs);
       } catch (CorruptBatchException e) {
         return true;
       }

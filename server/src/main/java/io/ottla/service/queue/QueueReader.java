@@ -2,6 +2,7 @@ package io.ottla.service.queue;
 
 import io.ottla.cluster.api.LeaderCallException;
 import io.ottla.cluster.api.QueueQuery;
+import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TieredTopics;
 import io.ottla.platform.metrics.TopicTraffic;
 import io.ottla.platform.result.ServiceError;
@@ -44,7 +45,7 @@ public final class QueueReader {
    */
   ServiceResult<List<QueueEvent>> readLeased(
       QueuePartition partition, AckAndTakeResult taken, ReadLimits limits) {
-    RangeReader reader = new RangeReader(limits);
+    RangeReader reader = new RangeReader(partition.cluster(), limits);
     reader.expedited = taken.expedited();
     taken.delivered().forEach(range -> reader.read(partition, range));
     if (!reader.unreadAcks.isEmpty()) {
@@ -64,7 +65,7 @@ public final class QueueReader {
    */
   public ServiceResult<List<QueueEvent>> readDeadLetters(
       ServedQueue queue, int firstPartitionIndex, long offset, ReadLimits limits) {
-    RangeReader reader = new RangeReader(limits);
+    RangeReader reader = new RangeReader(queue.cluster(), limits);
     for (int i = firstPartitionIndex;
         i < queue.partitions().size() && reader.stopReason == null;
         i++) {
@@ -130,8 +131,8 @@ public final class QueueReader {
     /** See {@link AckAndTakeResult#expedited}. */
     List<DeliveryRange> expedited = List.of();
 
-    RangeReader(ReadLimits limits) {
-      collector = new RecordCollector(limits.maxEvents(), limits.maxBytes(), limits.memory());
+    RangeReader(ServingCluster cluster, ReadLimits limits) {
+      collector = new RecordCollector(cluster, limits);
     }
 
     void read(QueuePartition partition, DeliveryRange range) {
@@ -178,17 +179,29 @@ public final class QueueReader {
         if (deferIfNotDue(partition, range, records.get(index))) {
           return offset + 1;
         }
-        if (!collector.tryAdd(records.get(index))) {
-          stopReason = RecordCollector.memoryExhaustedError();
+        if (!tryAdd(partition, range, records.get(index++))) {
           return offset;
         }
-        events.add(new QueueEvent(partition, records.get(index++), range));
         offset++;
       }
       if (offset == firstOffset) {
         unreadAcks.add(new Ack(AckType.SKIP, range.lease(), firstOffset, ++offset));
       }
       return offset;
+    }
+
+    /** Adds an event, or else sets {@link #stopReason}. */
+    private boolean tryAdd(QueuePartition partition, DeliveryRange range, StoredRecord stored) {
+      try {
+        StoredRecord record = collector.decodeAndAdd(stored);
+        if (record != null) {
+          return events.add(new QueueEvent(partition, record, range));
+        }
+        stopReason = RecordCollector.memoryExhaustedError();
+      } catch (LeaderCallException e) {
+        stopReason = e.error();
+      }
+      return false;
     }
 
     private boolean deferIfNotDue(

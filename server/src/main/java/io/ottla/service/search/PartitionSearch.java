@@ -1,5 +1,6 @@
 package io.ottla.service.search;
 
+import io.ottla.cluster.api.ValueDecoder;
 import io.ottla.service.fetch.reader.FilteredScan;
 import io.ottla.service.fetch.reader.RecordCollector;
 import io.ottla.state.partition.LogOffsets;
@@ -15,8 +16,10 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Searches an offset range of one partition backwards, one chunk at a time, and buffers the matches
@@ -39,6 +42,7 @@ final class PartitionSearch {
   private final RecordFilter filter;
   private final EventFilter criteria;
   private final FilteredScan scan;
+  private final ValueDecoder decoder;
 
   /** The matches that have not been consumed yet, newest first. */
   private final Deque<StoredRecord> buffered = new ArrayDeque<>();
@@ -68,6 +72,7 @@ final class PartitionSearch {
       SearchChunk.PartitionSource source,
       EventFilter criteria,
       FilteredScan scan,
+      ValueDecoder decoder,
       long fromOffset,
       long nextOffset,
       boolean isDeferred)
@@ -77,6 +82,7 @@ final class PartitionSearch {
     this.source = source;
     this.criteria = criteria;
     this.scan = scan;
+    this.decoder = decoder;
     this.filter = new RecordFilter(criteria);
     this.startOffset =
         Math.max(offsets.logStartOffset(), Math.min(fromOffset, offsets.lastStableOffset()));
@@ -215,6 +221,8 @@ final class PartitionSearch {
       } catch (CorruptBatchException e) {
         corruptRanges.add(
             new CorruptOffsetRange(partition(), batch.baseOffset(), batch.nextOffset()));
+      } finally {
+        scan.throttle().release();
       }
     }
     long coveredOffsets = nextOffset - chunk.fromOffset();
@@ -266,8 +274,7 @@ final class PartitionSearch {
    * Buffers the batch's matching events. If they exceed the limits, keeps only the newest and
    * raises {@link #scannedFromOffset} past the dropped ones.
    */
-  private void searchBatch(RecordBatch batch, int maxEvents, long maxBytes)
-      throws CorruptBatchException {
+  private void searchBatch(RecordBatch batch, int maxEvents, long maxBytes) throws IOException {
     if (!filter.mayMatch(batch)) {
       return;
     }
@@ -282,14 +289,16 @@ final class PartitionSearch {
     if (selectsAll && !filter.mayMatch(records)) {
       return;
     }
+    boolean mayContainText = !selectsAll || filter.mayContainText(records);
     Deque<StoredRecord> matches = new ArrayDeque<>();
     long matchBytes = 0;
     while (records.next()) {
-      if (records.offset() >= startOffset
-          && records.offset() < nextOffset
-          && (selectsAll || selected.contains(records.offset()))
-          && filter.matches(records)) {
-        StoredRecord event = records.copyRecord();
+      boolean isCandidate =
+          records.offset() >= startOffset
+              && records.offset() < nextOffset
+              && (selectsAll || selected.contains(records.offset()));
+      StoredRecord event = isCandidate ? match(records, mayContainText) : null;
+      if (event != null) {
         matches.addLast(event);
         matchBytes += RecordCollector.sizeBytes(event);
         while (matches.size() + buffered.size() > 1
@@ -308,10 +317,28 @@ final class PartitionSearch {
   }
 
   /**
+   * Returns the current record if it matches the client's criteria, and otherwise null.
+   *
+   * @param mayContainText false if only a value that has to be decoded can match
+   */
+  private @Nullable StoredRecord match(RecordScanner records, boolean mayContainText)
+      throws IOException {
+    boolean isFramed = ValueDecoder.isFramed(records.value());
+    if (!(isFramed || mayContainText) || !filter.matchesAttributes(records)) {
+      return null;
+    }
+    if (!isFramed) {
+      return filter.matchesValue(records) ? records.copyRecord() : null;
+    }
+    StoredRecord event = decoder.decode(records.copyRecord());
+    return filter.matchesValue(Objects.requireNonNull(event.readableValue())) ? event : null;
+  }
+
+  /**
    * Returns the offsets in the batch that the CEL filters select. At the scan limit, raises {@link
    * #scannedFromOffset} past the older records that were not evaluated.
    */
-  private Set<Long> selectOffsets(RecordBatch batch) throws CorruptBatchException {
+  private Set<Long> selectOffsets(RecordBatch batch) throws IOException {
     Set<Long> selected = new HashSet<>();
     scan.resume(source.topicId());
     try {
@@ -319,7 +346,7 @@ final class PartitionSearch {
         if (record.offset() < startOffset || record.offset() >= nextOffset) {
           continue;
         }
-        if (scan.matches(record)) {
+        if (scan.select(record, decoder) != null) {
           selected.add(record.offset());
         }
         if (scan.isLimitReached()) {

@@ -45,12 +45,15 @@ final class RecordFilter {
         && (filter.sinceMs().isEmpty() || batch.maxTimestampMs() >= filter.sinceMs().getAsLong());
   }
 
-  /** Returns false if a required byte pattern occurs nowhere in the batch's records. */
+  /** Returns false if the key or the header occurs nowhere in the batch's records. */
   boolean mayMatch(RecordScanner records) {
-    return occursIn(key, records)
-        && (occursIn(text, records)
-            || needsDecoding(records.array(), records.recordsStart(), records.recordsEnd()))
-        && occursIn(headerPrefix, records);
+    return occursIn(key, records) && occursIn(headerPrefix, records);
+  }
+
+  /** Returns false if the text occurs in none of the batch's values as they are stored. */
+  boolean mayContainText(RecordScanner records) {
+    return occursIn(text, records)
+        || needsDecoding(records.array(), records.recordsStart(), records.recordsEnd());
   }
 
   private static boolean occursIn(Optional<BytePattern> pattern, RecordScanner records) {
@@ -58,8 +61,8 @@ final class RecordFilter {
         || pattern.get().occursIn(records.array(), records.recordsStart(), records.recordsEnd());
   }
 
-  /** Returns whether the scanner's current record matches the filter. */
-  boolean matches(RecordScanner record) throws CorruptBatchException {
+  /** Returns whether the timestamp, key and headers of the scanner's current record match. */
+  boolean matchesAttributes(RecordScanner record) throws CorruptBatchException {
     byte[] bytes = record.array();
     if (filter.sinceMs().isPresent() && record.timestampMs() < filter.sinceMs().getAsLong()) {
       return false;
@@ -72,17 +75,26 @@ final class RecordFilter {
             && key.get().matchesExactly(bytes, record.keyStart(), record.keyEnd()))) {
       return false;
     }
-    if (text.isPresent()
-        && !(record.hasValue()
-            && containsText(text.get(), bytes, record.valueStart(), record.valueEnd()))) {
-      return false;
-    }
-    if (filter.header().isPresent() && !hasHeader(record.recordHeaders(), filter.header().get())) {
-      return false;
-    }
-    return filter.value().isEmpty()
-        || (record.hasValue()
-            && filter.value().get().matches(bytes, record.valueStart(), record.valueEnd()));
+    return filter.header().isEmpty() || hasHeader(record.recordHeaders(), filter.header().get());
+  }
+
+  /** Returns whether the stored value of the scanner's current record matches. */
+  boolean matchesValue(RecordScanner record) {
+    return record.hasValue()
+        ? matchesValue(record.array(), record.valueStart(), record.valueEnd())
+        : text.isEmpty() && filter.value().isEmpty();
+  }
+
+  /** Returns whether a decoded value matches. */
+  boolean matchesValue(ByteBuffer value) {
+    byte[] bytes = new byte[value.remaining()];
+    value.get(value.position(), bytes);
+    return matchesValue(bytes, 0, bytes.length);
+  }
+
+  private boolean matchesValue(byte[] bytes, int from, int to) {
+    return (text.isEmpty() || containsText(text.get(), bytes, from, to))
+        && (filter.value().isEmpty() || filter.value().get().matches(bytes, from, to));
   }
 
   /** Returns whether a value contains the text, either literally or with JSON escape sequences. */

@@ -135,8 +135,9 @@ public final class SearchEvents {
     try {
       SearchPlan plan =
           cursor.isPresent()
-              ? SearchPlan.resume(partitions, request.filter(), scan, cursor.get().offsets())
-              : SearchPlan.create(partitions, request.filter(), scan);
+              ? SearchPlan.resume(
+                  partitions, request.filter(), scan, topicRef.cluster(), cursor.get().offsets())
+              : SearchPlan.create(partitions, request.filter(), scan, topicRef.cluster());
       return ServiceResult.ok(run(topic, request, plan, fromLeaders));
     } catch (LeaderCallException e) {
       return ServiceResult.rejected(e.error());

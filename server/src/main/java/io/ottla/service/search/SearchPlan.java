@@ -1,5 +1,7 @@
 package io.ottla.service.search;
 
+import io.ottla.cluster.api.ValueDecoder;
+import io.ottla.cluster.api.ValueDecoder.SchemaProvider;
 import io.ottla.service.fetch.reader.FilteredScan;
 import io.ottla.state.partition.OffsetLookup;
 import io.ottla.storage.record.CorruptBatchException;
@@ -20,8 +22,10 @@ final class SearchPlan {
   private final boolean hasDeferredRanges;
 
   private final FilteredScan scan;
+  private final ValueDecoder decoder;
 
-  private SearchPlan(boolean hasDeferredRanges, FilteredScan scan) {
+  private SearchPlan(boolean hasDeferredRanges, FilteredScan scan, SchemaProvider schemas) {
+    this.decoder = new ValueDecoder(schemas, scan.throttle());
     this.scan = scan;
     this.hasDeferredRanges = hasDeferredRanges;
   }
@@ -36,15 +40,19 @@ final class SearchPlan {
 
   /** Creates a plan that starts at the current end of each partition. */
   static SearchPlan create(
-      List<SearchChunk.PartitionSource> partitions, EventFilter filter, FilteredScan scan)
+      List<SearchChunk.PartitionSource> partitions,
+      EventFilter filter,
+      FilteredScan scan,
+      SchemaProvider schemas)
       throws IOException {
-    SearchPlan plan = new SearchPlan(filter.untilMs().isPresent(), scan);
+    SearchPlan plan = new SearchPlan(filter.untilMs().isPresent(), scan, schemas);
     for (SearchChunk.PartitionSource partition : partitions) {
       if (plan.hasDeferredRanges) {
         long deferredStart = firstOffsetAfter(partition, filter.untilMs().getAsLong());
         plan.addRanges(partition, filter, deferredStart, deferredStart, Long.MAX_VALUE);
       } else {
-        plan.searches.add(new PartitionSearch(partition, filter, scan, 0, Long.MAX_VALUE, false));
+        plan.searches.add(
+            new PartitionSearch(partition, filter, scan, plan.decoder, 0, Long.MAX_VALUE, false));
       }
     }
     return plan;
@@ -60,9 +68,10 @@ final class SearchPlan {
       List<SearchChunk.PartitionSource> partitions,
       EventFilter filter,
       FilteredScan scan,
+      SchemaProvider schemas,
       List<Long> offsets)
       throws IOException {
-    SearchPlan plan = new SearchPlan(filter.untilMs().isPresent(), scan);
+    SearchPlan plan = new SearchPlan(filter.untilMs().isPresent(), scan, schemas);
     for (int i = 0; i < partitions.size(); i++) {
       if (plan.hasDeferredRanges) {
         plan.addRanges(
@@ -73,7 +82,8 @@ final class SearchPlan {
             offsets.get(3 * i + 2));
       } else {
         plan.searches.add(
-            new PartitionSearch(partitions.get(i), filter, scan, 0, offsets.get(i), false));
+            new PartitionSearch(
+                partitions.get(i), filter, scan, plan.decoder, 0, offsets.get(i), false));
       }
     }
     return plan;
@@ -86,8 +96,9 @@ final class SearchPlan {
       long deferredStart,
       long deferredEnd)
       throws IOException {
-    searches.add(new PartitionSearch(partition, filter, scan, 0, nextOffset, false));
-    searches.add(new PartitionSearch(partition, filter, scan, deferredStart, deferredEnd, true));
+    searches.add(new PartitionSearch(partition, filter, scan, decoder, 0, nextOffset, false));
+    searches.add(
+        new PartitionSearch(partition, filter, scan, decoder, deferredStart, deferredEnd, true));
   }
 
   /**

@@ -4,6 +4,7 @@ import io.ottla.cluster.api.LeaderCallException;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TieredTopics;
+import io.ottla.cluster.api.ValueDecoder;
 import io.ottla.content.EventContent;
 import io.ottla.content.Filter;
 import io.ottla.content.FilterThrottle;
@@ -232,6 +233,7 @@ public final class ResendEvents {
       PartitionReader reader, QueuePartition partition, long fromOffset, long endOffset)
       throws IOException {
     List<Long> offsets = new ArrayList<>();
+    var decoder = new ValueDecoder(partition.cluster(), throttle);
     long position = fromOffset;
     while (position < endOffset) {
       throttle.release();
@@ -245,7 +247,7 @@ public final class ResendEvents {
           if (isExhausted(offsets.size())) {
             return new Matches(offsets, Optional.of(record.offset()));
           }
-          if (matches(partition.topic(), record)) {
+          if (matches(partition.topic(), record, decoder)) {
             offsets.add(record.offset());
           }
         }
@@ -276,12 +278,14 @@ public final class ResendEvents {
         || (scannedBytes > 0 && System.nanoTime() - startNanos > MAX_SCAN_TIME.toNanos());
   }
 
-  private boolean matches(Topic topic, StoredRecord record) {
+  private boolean matches(Topic topic, StoredRecord record, ValueDecoder decoder)
+      throws LeaderCallException {
     scannedBytes += Math.max(1, RecordCollector.sizeBytes(record));
-    EventContent content = new EventContent(topic.name(), record);
-    throttle.beforeEvaluating(content);
+    throttle.beforeEvaluating(RecordCollector.sizeBytes(record));
     return record.timestampMs() >= sinceMs
         && record.timestampMs() < untilMs
-        && (filter.isEmpty() || filter.get().evaluate(content) == Filter.Verdict.MATCH);
+        && (filter.isEmpty()
+            || filter.get().evaluate(new EventContent(topic.name(), decoder.decode(record)))
+                == Filter.Verdict.MATCH);
   }
 }

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.ottla.service.queue.QueueEvent;
 import io.ottla.state.metadata.Webhook;
+import io.ottla.storage.record.DecodedValue;
 import io.ottla.storage.record.Header;
 import io.ottla.storage.record.StoredRecord;
 import java.net.URI;
@@ -48,11 +49,14 @@ record WebhookMessage(String id, Map<String, String> headers, byte[] body) {
       headers.put("ottla-key", percentEncode(toArray(key)));
     }
     eventIdOf(record).ifPresent(eventId -> headers.put("ottla-id", percentEncode(eventId)));
-    ByteBuffer value = record.value();
+    ByteBuffer value = record.readableValue();
     byte[] body = value == null ? new byte[0] : toArray(value);
-    // A detected type would add the attribute datacontenttype to a CloudEvent.
-    if (!headers.containsKey("ce-specversion")
+    if (record.decoded() instanceof DecodedValue.AsJson(int schemaId, _)) {
+      headers.put("ottla-schema-id", Integer.toString(schemaId));
+      headers.put("Content-Type", "application/json");
+    } else if (!headers.containsKey("ce-specversion")
         || ContentTypes.declaredIn(record.headers()).isPresent()) {
+      // A detected type would add the attribute datacontenttype to a CloudEvent.
       headers.put("Content-Type", ContentTypes.of(record.headers(), body));
     }
     return new WebhookMessage("msg_" + event.uid(), headers, body);

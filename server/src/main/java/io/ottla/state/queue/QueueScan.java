@@ -194,6 +194,8 @@ final class QueueScan {
       DeliveryRange event = DeliveryRange.unleased(match.offset(), match.offset() + 1, 0, dueMs);
       if (match.dueMs() == Scan.CORRUPT) {
         state.deadLetter(event, QueueState.CORRUPTION_REASON);
+      } else if (match.dueMs() == Scan.UNDECODABLE) {
+        state.deadLetter(event, "the filter needs the value, which cannot be decoded");
       } else if (keys == null || keys.add(match.offset(), match.keyHash())) {
         event.appendTo(deliverable);
       } else {

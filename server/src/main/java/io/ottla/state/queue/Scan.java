@@ -28,6 +28,9 @@ public record Scan(
   /** The due time of an event that is corrupt on all reachable replicas. */
   public static final long CORRUPT = Long.MIN_VALUE;
 
+  /** The due time of an event whose value the filter needs, but which cannot be decoded. */
+  public static final long UNDECODABLE = Long.MIN_VALUE + 1;
+
   /** The positions that a scan advances. Ordinals are persisted in the journal. */
   public enum Scope {
     /** Those of the listed detached queues. */
@@ -46,7 +49,8 @@ public record Scan(
    * An event that a queue must deliver.
    *
    * @param keyHash the result of {@link #hashKey}, or {@link #NO_KEY} unless ordered by key
-   * @param dueMs the due time in epoch milliseconds, 0 if it has none, or {@link #CORRUPT}
+   * @param dueMs the due time in epoch milliseconds, 0 if it has none, {@link #CORRUPT} or {@link
+   *     #UNDECODABLE}
    */
   public record Match(long offset, long keyHash, long dueMs) {}
 

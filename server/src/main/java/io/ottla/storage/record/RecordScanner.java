@@ -124,6 +124,11 @@ public final class RecordScanner extends RecordFieldReader {
     return valueStart + Math.max(valueBytes, 0);
   }
 
+  /** Returns a view of the current value, which is empty for a tombstone. */
+  public ByteBuffer value() {
+    return ByteBuffer.wrap(bytes, valueStart, valueEnd() - valueStart);
+  }
+
   /** Decodes the headers of the current record. */
   public List<Header> recordHeaders() throws CorruptBatchException {
     int recordEnd = position;

@@ -12,10 +12,32 @@ import org.jspecify.annotations.Nullable;
  * @param timestampMs the record timestamp, in milliseconds since the epoch
  * @param key the key, or null if there is none; an empty key is distinct from null
  * @param value the value, or null for a tombstone
+ * @param decoded null unless a reader has tried to decode the value with a schema
  */
 public record StoredRecord(
     long offset,
     long timestampMs,
     @Nullable ByteBuffer key,
     @Nullable ByteBuffer value,
-    List<Header> headers) {}
+    List<Header> headers,
+    @Nullable DecodedValue decoded) {
+  /** Creates a record as it is stored. */
+  public StoredRecord(
+      long offset,
+      long timestampMs,
+      @Nullable ByteBuffer key,
+      @Nullable ByteBuffer value,
+      List<Header> headers) {
+    this(offset, timestampMs, key, value, headers, null);
+  }
+
+  /** Returns a copy with the given decoded value, or without one. */
+  public StoredRecord withDecoded(@Nullable DecodedValue newDecoded) {
+    return new StoredRecord(offset, timestampMs, key, value, headers, newDecoded);
+  }
+
+  /** Returns the value as JSON if it has been decoded, and otherwise as it is stored. */
+  public @Nullable ByteBuffer readableValue() {
+    return decoded instanceof DecodedValue.AsJson asJson ? asJson.json() : value;
+  }
+}

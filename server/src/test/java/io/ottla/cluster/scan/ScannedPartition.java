@@ -3,6 +3,7 @@ package io.ottla.cluster.scan;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.cluster.api.LaggingSchemas;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateLimits;
 import io.ottla.state.partition.LogOffsets;
@@ -71,7 +72,8 @@ final class ScannedPartition {
   private long clockNanos;
   private QueueTable leader;
   private QueueTable follower;
-  private PartitionScanner scanner = new PartitionScanner("t", ID, this::readClock);
+  private PartitionScanner scanner =
+      new PartitionScanner("t", new LaggingSchemas(), ID, this::readClock);
 
   /** The key may be null, and the due time is 0 if there is none. */
   record Event(String key, long dueMs) {}
@@ -190,7 +192,7 @@ final class ScannedPartition {
     follower = leader;
     leader = new QueueTable(() -> limits, () -> 1);
     leader.load(checkpoint);
-    scanner = new PartitionScanner("t", ID, this::readClock);
+    scanner = new PartitionScanner("t", new LaggingSchemas(), ID, this::readClock);
     assertThat(leader.heapBytes()).isEqualTo(follower.heapBytes());
   }
 

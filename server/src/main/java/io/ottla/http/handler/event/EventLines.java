@@ -5,6 +5,7 @@ import io.ottla.http.json.JsonBuffer;
 import io.ottla.service.consumer.poll.PollEvents.PollResult.PartitionRecords;
 import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
 import io.ottla.storage.record.StoredRecord;
+import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
@@ -46,10 +47,11 @@ final class EventLines {
       List<StoredRecord> records, int firstIndex, PartitionRecords partition, boolean asText) {
     int sizeBytes = 0;
     for (StoredRecord record : records) {
+      ByteBuffer value = record.readableValue();
       sizeBytes +=
           EVENT_OVERHEAD_BYTES
               + (record.key() == null ? 0 : record.key().remaining())
-              + (record.value() == null ? 0 : record.value().remaining());
+              + (value == null ? 0 : value.remaining());
     }
     JsonBuffer out = new JsonBuffer(sizeBytes);
     var source = new EventJson.Source(partition.topic(), partition.partition());

@@ -59,6 +59,7 @@ final class EventsQuery {
           "follow",
           "cursors",
           "text",
+          "raw",
           "filter",
           LAST_EVENT_ID);
   private static final List<String> CONSUMER_FIELDS =
@@ -223,7 +224,8 @@ final class EventsQuery {
         fields.maxWait(),
         request.memory().response(),
         request.memory().request(),
-        request.quota());
+        request.quota(),
+        fields.bool("raw").orElse(false));
   }
 
   FetchRequest fetchRequest() throws InvalidJsonException {

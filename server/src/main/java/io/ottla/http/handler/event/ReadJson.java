@@ -12,6 +12,7 @@ import io.ottla.service.fetch.FetchResult;
 import io.ottla.service.fetch.reader.ScanSummary;
 import io.ottla.state.metadata.Topic;
 import io.ottla.storage.record.StoredRecord;
+import java.nio.ByteBuffer;
 import java.util.List;
 
 /** Encodes fetch and poll results as JSON documents. */
@@ -152,7 +153,8 @@ final class ReadJson {
   private static int estimateSize(List<StoredRecord> records) {
     int size = 0;
     for (StoredRecord event : records) {
-      int valueBytes = event.value() == null ? 0 : event.value().remaining();
+      ByteBuffer value = event.readableValue();
+      int valueBytes = value == null ? 0 : value.remaining();
       int keyBytes = event.key() == null ? 0 : event.key().remaining();
       size += EVENT_OVERHEAD_BYTES + valueBytes + keyBytes;
     }

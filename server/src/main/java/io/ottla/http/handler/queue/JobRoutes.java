@@ -82,7 +82,7 @@ public final class JobRoutes {
       long intervalMs, Instant until, List<Optional<Long>> accepted, List<Optional<Long>> failed) {}
 
   private Reply list(Request request) throws InvalidJsonException, ProblemException {
-    Fields fields = request.fields(Set.of("cluster", "state", "max_events", "cursor"));
+    Fields fields = request.fields(Set.of("cluster", "state", "max_events", "cursor", "raw"));
     JobState state = parseState(fields);
     Jobs.Cursor cursor = QueueEventRoutes.parseCursor(fields);
     ReadLimits limits = QueueEventRoutes.parseLimits(request, fields, DEFAULT_PAGE_SIZE);
@@ -105,7 +105,7 @@ public final class JobRoutes {
   }
 
   private Reply describe(Request request) throws InvalidJsonException, ProblemException {
-    Fields fields = request.fields(SELECTOR_FIELDS);
+    Fields fields = request.fields(SELECTOR_FIELDS.and(Set.of("raw")));
     List<Job> jobs = select(request, fields, parseSelector(fields), CONSUME);
     JsonBuffer out = new JsonBuffer(512).raw('{');
     writeJobs(out, jobs, true);

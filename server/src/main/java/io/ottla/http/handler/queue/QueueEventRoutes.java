@@ -57,7 +57,7 @@ public final class QueueEventRoutes {
       List.of("reject", "release", "postpone", "accept", "return", "renew");
   private static final KnownFields ACK_FIELDS = ackTypesAnd("cluster", "delay_ms", "reason");
   private static final KnownFields TAKE_FIELDS =
-      ackTypesAnd("cluster", "delay_ms", "reason", "id", "max_events", "wait_ms");
+      ackTypesAnd("cluster", "delay_ms", "reason", "id", "max_events", "wait_ms", "raw");
   private static final Pattern CURSOR = Pattern.compile("(\\d{1,9})-(\\d{1,18})");
 
   private final Services services;
@@ -188,7 +188,8 @@ public final class QueueEventRoutes {
   static ReadLimits parseLimits(Request request, Fields fields, int defaultMaxEvents)
       throws InvalidJsonException {
     int maxEvents = fields.integer("max_events", 1, Lease.MAX_EVENTS).orElse(defaultMaxEvents);
-    return new ReadLimits(maxEvents, MAX_BYTES, fields.maxWait(), request.memory().response());
+    return new ReadLimits(maxEvents, MAX_BYTES, fields.maxWait(), request.memory().response())
+        .withRaw(fields.bool("raw").orElse(false));
   }
 
   /**
@@ -261,7 +262,7 @@ public final class QueueEventRoutes {
   }
 
   private Reply listDeadLetters(Request request) throws InvalidJsonException, ProblemException {
-    Fields fields = request.fields(Set.of("cluster", "max_events", "cursor"));
+    Fields fields = request.fields(Set.of("cluster", "max_events", "cursor", "raw"));
     ReadLimits limits = parseLimits(request, fields, 100);
     Jobs.Cursor cursor = parseCursor(fields);
     ServedQueue queue = QueueRoutes.findQueue(services, request, fields, CONSUME);

@@ -226,7 +226,8 @@ final class ShareFetch {
     boolean acquires = subscribed.containsAll(acks.keySet());
     Duration wait = unavailable.isEmpty() ? limits.maxWait() : limits.maxWait().dividedBy(10);
     var readLimits =
-        new ReadLimits(acquires ? limits.maxEvents() : 0, limits.maxBytes(), wait, limits.memory());
+        new ReadLimits(acquires ? limits.maxEvents() : 0, limits.maxBytes(), wait, limits.memory())
+            .withRaw(true);
     TakeResult result =
         call.services()
             .takeEvents()

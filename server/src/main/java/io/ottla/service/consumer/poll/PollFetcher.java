@@ -85,7 +85,7 @@ final class PollFetcher {
     this.unvalidatedEpochs = new HashMap<>(leaderEpochs);
     this.unvalidatedEpochs.values().removeIf(epoch -> epoch == LogBounds.UNKNOWN_EPOCH);
     this.batchReader = batchReader;
-    this.collector = new RecordCollector(limits, scan);
+    this.collector = new RecordCollector(cluster, limits, scan);
     List<TopicPartition> order = new ArrayList<>(positions.keySet());
     Collections.sort(order);
     Collections.rotate(order, rotationDistance(positions));
@@ -132,7 +132,7 @@ final class PollFetcher {
 
   /** Makes one pass over all partitions, and returns whether there is a result to deliver. */
   boolean fetch() {
-    collector.clearMemoryExhausted();
+    collector.clearError();
     // Start all leadership confirmations up front, so that they run concurrently.
     if (cluster.isMultiNode()) {
       positions
@@ -322,14 +322,12 @@ final class PollFetcher {
 
   /**
    * Returns an error if events exist but none can be returned, because of corruption, an
-   * unavailable bucket or a lack of memory.
+   * unavailable bucket, a lack of memory or unavailable schemas.
    */
   Optional<ServiceError> error() {
     if (!collector.isEmpty() || !skipped.isEmpty()) {
       return Optional.empty();
     }
-    return collector.isMemoryExhausted()
-        ? Optional.of(RecordCollector.memoryExhaustedError())
-        : readError;
+    return collector.error().or(() -> readError);
   }
 }

@@ -8,11 +8,11 @@ import io.ottla.content.EventContent;
 import io.ottla.content.FilterIndex;
 import io.ottla.content.FilterThrottle;
 import io.ottla.content.ReadFilter;
-import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.service.fetch.reader.BatchReader;
 import io.ottla.service.fetch.reader.BatchReader.RecordRead;
 import io.ottla.service.fetch.reader.DecodedBatch;
 import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
+import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.service.fetch.reader.RecordCollector;
 import io.ottla.state.group.model.TopicPartition;
 import io.ottla.state.metadata.Topic;
@@ -210,13 +210,14 @@ final class TopicWatcher {
     }
     long offset = nextOffsets[partition];
     var collector =
-        new RecordCollector(Integer.MAX_VALUE, MAX_READ_BYTES, MemoryReservation.unbounded());
+        new RecordCollector(
+            cluster, new ReadLimits(Integer.MAX_VALUE, MAX_READ_BYTES, Duration.ZERO));
     try {
       RecordRead read =
           batchReader.readUncounted(leader.get(), topic.id(), partition, offset, collector);
       if (read instanceof RecordRead.Records records) {
         if (records.nextOffset() == offset) {
-          return MAX_WAIT;
+          return collector.error().isPresent() ? RETRY_BACKOFF : MAX_WAIT;
         }
         lookUp(partition, records).forEach(subscriber -> subscriber.reader.wake());
         return Duration.ZERO;

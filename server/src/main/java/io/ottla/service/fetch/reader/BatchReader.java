@@ -176,14 +176,18 @@ public final class BatchReader {
     }
     boolean isCacheable = offset >= reader.compactableBelow(topicId, partition);
     FilteredScan scan = collector.scan();
-    if (scan == null) {
-      return readThroughCache(reader, progress, isCacheable);
+    if (scan != null) {
+      scan.resume(topicId);
     }
-    scan.resume(topicId);
     try {
-      return readFiltered(reader, progress, isCacheable);
+      return scan == null
+          ? readThroughCache(reader, progress, isCacheable)
+          : readFiltered(reader, progress, isCacheable);
     } finally {
-      scan.pause();
+      collector.endRead();
+      if (scan != null) {
+        scan.pause();
+      }
     }
   }
 

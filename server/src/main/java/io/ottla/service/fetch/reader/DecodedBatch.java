@@ -1,5 +1,7 @@
 package io.ottla.service.fetch.reader;
 
+import io.ottla.cluster.api.LeaderCallException;
+import io.ottla.cluster.api.ValueDecoder;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.RecordBatch;
@@ -12,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The decoded records of one batch, shared by all its readers. Thread-safe, and immutable except
- * for the value cached by {@link #encoded}.
+ * for the results cached by {@link #encoded} and {@link #withDecodedValues}.
  */
 public final class DecodedBatch {
   /** Estimated heap size of an empty batch, including its cache entry. */
@@ -23,11 +25,18 @@ public final class DecodedBatch {
 
   private static final long LARGE_BATCH_BYTES = 1024 * 1024;
 
+  /** The growth of a batch up to which its decoded values are cached. */
+  private static final int MAX_CACHED_GROWTH = 4;
+
   private final long baseOffset;
   private final long nextOffset;
   private final List<StoredRecord> records;
   private final long contentBytes;
+  private final boolean hasFramedValues;
   private volatile @Nullable Object cachedEncoding;
+  private volatile @Nullable CachedValues cachedValues;
+
+  private record CachedValues(long registryRevision, DecodedBatch batch) {}
 
   private DecodedBatch(
       long baseOffset, long nextOffset, List<StoredRecord> records, long contentBytes) {
@@ -35,6 +44,16 @@ public final class DecodedBatch {
     this.nextOffset = nextOffset;
     this.records = records;
     this.contentBytes = contentBytes;
+    this.hasFramedValues = hasFramedValues(records);
+  }
+
+  private static boolean hasFramedValues(List<StoredRecord> records) {
+    for (StoredRecord record : records) {
+      if (ValueDecoder.isFramed(record.value())) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /**
@@ -79,7 +98,8 @@ public final class DecodedBatch {
               record.timestampMs(),
               copy(record.key()),
               copy(record.value()),
-              record.headers()));
+              record.headers(),
+              record.decoded()));
       contentBytes += RecordCollector.sizeBytes(record);
     }
     return new DecodedBatch(
@@ -116,13 +136,55 @@ public final class DecodedBatch {
   }
 
   /**
-   * Returns the estimated heap size of the batch, including the text encoding that may be cached
-   * later.
+   * Returns the estimated heap size of the batch, including the decoded values and the text
+   * encodings that may be cached later.
    */
   long memoryBytes() {
-    return BATCH_OVERHEAD_BYTES
-        + (long) RECORD_OVERHEAD_BYTES * records.size()
-        + (isLarge() ? 1 : 3) * contentBytes;
+    long ownBytes =
+        BATCH_OVERHEAD_BYTES
+            + (long) RECORD_OVERHEAD_BYTES * records.size()
+            + (isLarge() ? 1 : 3) * contentBytes;
+    return hasFramedValues && !isLarge() ? (1 + MAX_CACHED_GROWTH) * ownBytes : ownBytes;
+  }
+
+  /** Returns whether any value starts with what may be a schema id. */
+  boolean hasFramedValues() {
+    return hasFramedValues;
+  }
+
+  /**
+   * Returns the same records with decoded values, and caches them for other readers until the
+   * registry changes. Concurrent callers may each decode them.
+   *
+   * @return this batch if the result would be too large to cache. The caller must then decode the
+   *     records that it needs
+   */
+  DecodedBatch withDecodedValues(ValueDecoder decoder) throws LeaderCallException {
+    if (!hasFramedValues || isLarge()) {
+      return this;
+    }
+    long revision = decoder.revision();
+    CachedValues cached = cachedValues;
+    if (cached == null || cached.registryRevision() != revision) {
+      cached = new CachedValues(revision, decodeValues(decoder));
+      cachedValues = cached;
+    }
+    return cached.batch();
+  }
+
+  private DecodedBatch decodeValues(ValueDecoder decoder) throws LeaderCallException {
+    long maxBytes =
+        MAX_CACHED_GROWTH * contentBytes + (long) RECORD_OVERHEAD_BYTES * records.size();
+    List<StoredRecord> decoded = new ArrayList<>(records.size());
+    long decodedBytes = 0;
+    for (StoredRecord record : records) {
+      decoded.add(decoder.decode(record));
+      decodedBytes += RecordCollector.sizeBytes(decoded.getLast());
+      if (decodedBytes > maxBytes) {
+        return this;
+      }
+    }
+    return new DecodedBatch(baseOffset, nextOffset, decoded, decodedBytes);
   }
 
   /**

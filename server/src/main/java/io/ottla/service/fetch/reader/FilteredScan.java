@@ -1,5 +1,7 @@
 package io.ottla.service.fetch.reader;
 
+import io.ottla.cluster.api.LeaderCallException;
+import io.ottla.cluster.api.ValueDecoder;
 import io.ottla.content.EventContent;
 import io.ottla.content.Filter.Verdict;
 import io.ottla.content.FilterThrottle;
@@ -10,6 +12,7 @@ import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.Semaphore;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Applies a filter to the events that are read for one response, and limits that work. Not
@@ -57,7 +60,7 @@ public final class FilteredScan {
     return new FilteredScan(shared, filter, topicNames, endUserPermit, quota);
   }
 
-  /** Returns whether every event matches, so that {@link #matches} need not be called. */
+  /** Returns whether every event matches, so that {@link #select} need not be called. */
   public boolean selectsAll() {
     return filter.selectsAll();
   }
@@ -72,10 +75,21 @@ public final class FilteredScan {
     resumedNanos = System.nanoTime();
   }
 
-  /** Evaluates the filter. May block until a processor is available. */
-  public boolean matches(StoredRecord record) {
+  /** Returns the throttle, which a decoder that is used during the scan must share. */
+  public FilterThrottle throttle() {
+    return throttle;
+  }
+
+  /**
+   * Decodes a record and evaluates the filter. May block until a processor is available.
+   *
+   * @return the decoded record, or null if it does not match
+   */
+  public @Nullable StoredRecord select(StoredRecord stored, ValueDecoder decoder)
+      throws LeaderCallException {
+    throttle.beforeEvaluating(RecordCollector.sizeBytes(stored));
+    StoredRecord record = decoder.decode(stored);
     var event = new EventContent(topic, record);
-    throttle.beforeEvaluating(event);
     Verdict verdict = evaluate(event);
     shared.record(verdict);
     if (verdict != Verdict.MATCH) {
@@ -84,7 +98,7 @@ public final class FilteredScan {
     }
     limitReached |=
         skippedBytes >= MAX_SKIPPED_BYTES || System.nanoTime() - resumedNanos >= remainingNanos;
-    return verdict == Verdict.MATCH;
+    return verdict == Verdict.MATCH ? record : null;
   }
 
   /** The errors of a grant's filter concern foreign events, so only the metric counts them. */
@@ -98,11 +112,6 @@ public final class FilteredScan {
       errors++;
     }
     return requested;
-  }
-
-  /** Lets other scans use the processor. Must be called before blocking. */
-  void beforeBlocking() {
-    throttle.release();
   }
 
   /** Stops the clock, and charges the quota. */

@@ -18,6 +18,7 @@ import java.time.Duration;
  *     returned
  * @param readerMemory the reservation for what the reader retains while it waits
  * @param quota is charged for the events that a filter skips
+ * @param raw whether values are returned and measured as stored, without decoding them to JSON
  */
 public record ReadLimits(
     int maxEvents,
@@ -25,7 +26,8 @@ public record ReadLimits(
     Duration maxWait,
     MemoryReservation memory,
     MemoryReservation readerMemory,
-    QuotaTracker quota) {
+    QuotaTracker quota,
+    boolean raw) {
   /** A reader of this size counts as part of its connection. */
   private static final long UNRESERVED_READER_BYTES = 6 * 1024;
 
@@ -37,7 +39,8 @@ public record ReadLimits(
         maxWait,
         memory,
         MemoryReservation.unbounded(),
-        QuotaTracker.UNLIMITED);
+        QuotaTracker.UNLIMITED,
+        false);
   }
 
   /**
@@ -45,6 +48,11 @@ public record ReadLimits(
    */
   public ReadLimits(int maxEvents, int maxBytes, Duration maxWait) {
     this(maxEvents, maxBytes, maxWait, MemoryReservation.unbounded());
+  }
+
+  /** Returns a copy for a read that does or does not return the stored bytes. */
+  public ReadLimits withRaw(boolean isRaw) {
+    return new ReadLimits(maxEvents, maxBytes, maxWait, memory, readerMemory, quota, isRaw);
   }
 
   /**

@@ -1,21 +1,27 @@
 package io.ottla.service.fetch.reader;
 
+import io.ottla.cluster.api.LeaderCallException;
+import io.ottla.cluster.api.ValueDecoder;
+import io.ottla.cluster.api.ValueDecoder.SchemaProvider;
+import io.ottla.content.FilterThrottle;
 import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
+import io.ottla.storage.record.DecodedValue;
 import io.ottla.storage.record.Header;
 import io.ottla.storage.record.StoredRecord;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Enforces the limits of a response as records are added, and reserves memory for their JSON
- * encoding. The first record is exempt from the size limit, but still needs memory. Not
- * thread-safe.
+ * Decodes the values of records as they are added to a response, enforces its limits, and reserves
+ * memory for their JSON encoding. The first record is exempt from the size limit, but still needs
+ * memory. Not thread-safe.
  */
 public final class RecordCollector {
   /** Approximate per-record overhead that counts toward the response size limit. */
@@ -33,10 +39,17 @@ public final class RecordCollector {
   /** The size of a filtered read, which is unrelated to that of the response. */
   private static final int SCAN_READ_BYTES = 256 * 1024;
 
+  /** A larger decoded value is not retained while waiting for memory. */
+  private static final int MAX_WAITING_JSON_BYTES = 256 * 1024;
+
   private final MemoryReservation memory;
+  private final SchemaProvider schemas;
+  private final boolean raw;
+  private final FilterThrottle throttle;
+  private ValueDecoder decoder;
 
   /** Null if every record is collected. */
-  private @Nullable FilteredScan scan;
+  private final @Nullable FilteredScan scan;
 
   private int remainingEvents;
   private long collectedEvents;
@@ -48,25 +61,31 @@ public final class RecordCollector {
 
   private long reservationStepBytes = JSON_OVERHEAD_BYTES;
   private boolean empty = true;
-  private boolean memoryExhausted;
+  private Optional<ServiceError> error = Optional.empty();
   private long endOffset = Long.MAX_VALUE;
   private boolean reachedEnd;
 
-  /**
-   * Creates an empty collector.
-   *
-   * @param memory the reservation for the encoded response; the response writer releases it
-   */
-  public RecordCollector(int maxEvents, int maxBytes, MemoryReservation memory) {
-    this.remainingEvents = maxEvents;
-    this.remainingBytes = maxBytes;
-    this.memory = memory;
+  /** Creates an empty collector for all records. */
+  public RecordCollector(SchemaProvider schemas, ReadLimits limits) {
+    this(schemas, limits, null);
   }
 
   /** Creates an empty collector for the records that match the scan's filter. */
-  public RecordCollector(ReadLimits limits, FilteredScan scan) {
-    this(limits.maxEvents(), limits.maxBytes(), limits.memory());
-    this.scan = scan.selectsAll() ? null : scan;
+  public RecordCollector(SchemaProvider schemas, ReadLimits limits, @Nullable FilteredScan scan) {
+    this.remainingEvents = limits.maxEvents();
+    this.remainingBytes = limits.maxBytes();
+    this.memory = limits.memory();
+    this.raw = limits.raw();
+    this.schemas = schemas;
+    this.scan = scan == null || scan.selectsAll() ? null : scan;
+    this.throttle = scan == null ? new FilterThrottle() : scan.throttle();
+    this.decoder = new ValueDecoder(schemas, throttle);
+  }
+
+  /** Called after a read, because the next one may return records with newer schemas. */
+  void endRead() {
+    throttle.release();
+    decoder = new ValueDecoder(schemas, throttle);
   }
 
   @Nullable FilteredScan scan() {
@@ -80,23 +99,32 @@ public final class RecordCollector {
 
   /** Returns whether no more records can be added. */
   public boolean isFull() {
-    return memoryExhausted
+    return error.isPresent()
         || reachedEnd
         || (scan != null && scan.isLimitReached())
         || (!empty && (remainingEvents <= 0 || remainingBytes <= 0));
   }
 
   /**
-   * Returns whether memory could not be reserved even for the first record. Reset by {@link
-   * #clearMemoryExhausted}.
+   * Returns the retriable error that prevented even the first record from being added: memory is
+   * exhausted, or its schema cannot be looked up.
    */
-  public boolean isMemoryExhausted() {
-    return memoryExhausted;
+  public Optional<ServiceError> error() {
+    return error;
   }
 
-  /** Allows another attempt to reserve memory, since some may have been released. */
-  public void clearMemoryExhausted() {
-    memoryExhausted = false;
+  /** Allows another attempt after an {@link #error}. */
+  public void clearError() {
+    error = Optional.empty();
+  }
+
+  /** Ends the response with the records that it has, or else with the error. */
+  private void stop(ServiceError cause) {
+    if (empty) {
+      error = Optional.of(cause);
+    } else {
+      remainingBytes = 0;
+    }
   }
 
   /** Returns whether no record has been collected. */
@@ -125,9 +153,21 @@ public final class RecordCollector {
    * @return the index of the first record that was neither collected nor skipped by the filter
    */
   int collect(DecodedBatch batch, int from, List<RecordRun> runs) {
-    if (scan != null) {
-      return collectMatches(scan, batch.records(), from, runs);
+    if (scan == null && (raw || !batch.hasFramedValues())) {
+      return collectRun(batch, from, runs);
     }
+    try {
+      DecodedBatch decoded = batch.withDecodedValues(decoder);
+      return scan == null && decoded != batch
+          ? collectRun(decoded, from, runs)
+          : collectCopies(decoded.records(), from, runs);
+    } catch (LeaderCallException e) {
+      stop(e.error());
+      return from;
+    }
+  }
+
+  private int collectRun(DecodedBatch batch, int from, List<RecordRun> runs) {
     int to = from;
     while (to < batch.records().size() && tryAdd(batch.records().get(to))) {
       to++;
@@ -138,25 +178,26 @@ public final class RecordCollector {
     return to;
   }
 
-  private int collectMatches(
-      FilteredScan filter, List<StoredRecord> records, int from, List<RecordRun> runs) {
+  /** Decodes and filters one record at a time. */
+  private int collectCopies(List<StoredRecord> records, int from, List<RecordRun> runs) {
     List<StoredRecord> matches = new ArrayList<>();
     int to = from;
-    for (; to < records.size() && !isFull(); to++) {
-      StoredRecord record = records.get(to);
-      if (record.offset() >= endOffset) {
-        reachedEnd = true;
-        break;
-      }
-      if (filter.matches(record)) {
-        if (empty) {
-          filter.beforeBlocking();
-        }
-        if (!tryAdd(record)) {
+    try {
+      for (; to < records.size() && !isFull(); to++) {
+        if (records.get(to).offset() >= endOffset) {
+          reachedEnd = true;
           break;
         }
-        matches.add(record);
+        StoredRecord match = select(records.get(to));
+        if (match != null) {
+          if (!tryAdd(match)) {
+            break;
+          }
+          matches.add(match);
+        }
       }
+    } catch (LeaderCallException e) {
+      stop(e.error());
     }
     if (!matches.isEmpty()) {
       runs.add(new RecordRun(DecodedBatch.copyOf(matches), 0, matches.size()));
@@ -164,11 +205,32 @@ public final class RecordCollector {
     return to;
   }
 
+  /** A filter sees the decoded value even if the response has the stored one. */
+  private @Nullable StoredRecord select(StoredRecord stored) throws LeaderCallException {
+    StoredRecord match = scan == null ? decoder.decode(stored) : scan.select(stored, decoder);
+    return raw && match != null ? match.withDecoded(null) : match;
+  }
+
+  /**
+   * Adds a record that the caller has read itself. May block.
+   *
+   * @return the record as the response must contain it, or null if it does not fit
+   * @throws LeaderCallException if its schema cannot be looked up
+   */
+  public @Nullable StoredRecord decodeAndAdd(StoredRecord stored) throws LeaderCallException {
+    try {
+      StoredRecord record = raw ? stored : decoder.decode(stored);
+      return tryAdd(record) ? record : null;
+    } finally {
+      throttle.release();
+    }
+  }
+
   /**
    * Counts a record toward the response if it fits, and returns whether it did. For the first
    * record, may block for up to five seconds waiting for memory.
    */
-  public boolean tryAdd(StoredRecord record) {
+  private boolean tryAdd(StoredRecord record) {
     if (record.offset() >= endOffset) {
       reachedEnd = true;
       return false;
@@ -180,9 +242,13 @@ public final class RecordCollector {
       remainingBytes = 0;
       return false;
     }
-    if (!reserveMemory(maxJsonBytes(record))) {
-      memoryExhausted = empty;
-      remainingBytes = empty ? remainingBytes : 0;
+    boolean mayBlock =
+        empty && (record.decoded() == null || contentBytes <= MAX_WAITING_JSON_BYTES);
+    if (mayBlock) {
+      throttle.release();
+    }
+    if (!reserveMemory(maxJsonBytes(record), mayBlock)) {
+      stop(memoryExhaustedError());
       return false;
     }
     empty = false;
@@ -194,16 +260,16 @@ public final class RecordCollector {
   }
 
   /**
-   * Reserves memory for a record, growing the reservation in exponentially larger steps. Blocks
-   * only for the first record. Returns whether it succeeded.
+   * Reserves memory for a record, growing the reservation in exponentially larger steps. Returns
+   * whether it succeeded.
    */
-  private boolean reserveMemory(long bytes) {
+  private boolean reserveMemory(long bytes, boolean mayBlock) {
     if (unusedReservedBytes < bytes) {
       long missingBytes = bytes - unusedReservedBytes;
       reservationStepBytes = Math.min(2 * reservationStepBytes, MAX_RESERVATION_STEP_BYTES);
       if (reservationStepBytes > missingBytes && memory.tryReserve(reservationStepBytes)) {
         unusedReservedBytes += reservationStepBytes;
-      } else if (empty
+      } else if (mayBlock
           ? memory.reserve(missingBytes, MEMORY_TIMEOUT)
           : memory.tryReserve(missingBytes)) {
         unusedReservedBytes += missingBytes;
@@ -218,13 +284,24 @@ public final class RecordCollector {
   /** Returns the maximum size of the record as JSON. */
   private static long maxJsonBytes(StoredRecord record) {
     long stringBytes = sizeBytes(record.key()) + headersBytes(record);
-    long valueBytes = sizeBytes(record.value());
+    long valueBytes = valueBytes(record);
     return JSON_OVERHEAD_BYTES + MAX_ESCAPE_BYTES * stringBytes + valueBytes + valueBytes / 2;
   }
 
-  /** Returns the total size of the record's key, value and headers. */
+  /**
+   * Returns the total size of the record's key, value and headers. A decoded value counts in its
+   * larger form.
+   */
   public static long sizeBytes(StoredRecord record) {
-    return sizeBytes(record.key()) + sizeBytes(record.value()) + headersBytes(record);
+    return sizeBytes(record.key()) + valueBytes(record) + headersBytes(record);
+  }
+
+  private static long valueBytes(StoredRecord record) {
+    long storedBytes = sizeBytes(record.value());
+    if (record.decoded() instanceof DecodedValue.Failed(String reason)) {
+      return storedBytes + reason.length();
+    }
+    return Math.max(storedBytes, sizeBytes(record.readableValue()));
   }
 
   private static long headersBytes(StoredRecord record) {

@@ -1,0 +1,103 @@
+package io.ottla.cluster.api;
+
+import io.ottla.content.FilterThrottle;
+import io.ottla.content.schema.ParsedSchema;
+import io.ottla.content.schema.SchemaViolationException;
+import io.ottla.content.schema.WireFormat;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.state.schema.RegisteredSchema;
+import io.ottla.state.schema.SchemaRegistry;
+import io.ottla.storage.record.DecodedValue;
+import io.ottla.storage.record.StoredRecord;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decodes values in Confluent's wire format to JSON, for one read. Not thread-safe.
+ *
+ * <p>Invariant: a value is decoded if its schema was registered before it was committed, however
+ * stale this node's metadata is. An unknown id therefore waits for a read barrier. An instance
+ * waits only once, so it must not be used for records that were committed after its first use.
+ */
+public final class ValueDecoder {
+  private final SchemaProvider provider;
+  private final FilterThrottle throttle;
+  private final SchemaLookup lookup;
+  private boolean isRegistryCurrent;
+
+  /** Provides the schemas of a cluster. Thread-safe. */
+  public interface SchemaProvider {
+    /** Returns the latest locally known registry. Never blocks. */
+    SchemaRegistry schemas();
+
+    /** Blocks until {@link #schemas} has every change that was acknowledged before this call. */
+    void awaitCurrentSchemas() throws LeaderCallException;
+  }
+
+  /**
+   * Creates a decoder.
+   *
+   * @param throttle the caller's only throttle, which it must release after decoding
+   */
+  public ValueDecoder(SchemaProvider provider, FilterThrottle throttle) {
+    this.provider = provider;
+    this.throttle = throttle;
+    this.lookup = new SchemaLookup(throttle);
+  }
+
+  /** Returns whether a value starts with what may be a schema id. */
+  public static boolean isFramed(@Nullable ByteBuffer value) {
+    return value != null && WireFormat.schemaId(value).orElse(0) > 0;
+  }
+
+  /** Returns a number that changes whenever decoding a record again may give another result. */
+  public long revision() {
+    return provider.schemas().revision();
+  }
+
+  /**
+   * Returns the record with its {@link StoredRecord#decoded} value. Returns it unchanged if it is
+   * not framed or already decoded, or if the cluster has no schemas. May block.
+   *
+   * @throws LeaderCallException if the id is unknown and the metadata cannot be confirmed
+   */
+  public StoredRecord decode(StoredRecord record) throws LeaderCallException {
+    ByteBuffer value = record.value();
+    if (value == null || record.decoded() != null || !isFramed(value)) {
+      return record;
+    }
+    int id = WireFormat.schemaId(value).orElseThrow();
+    if (!isRegistryCurrent && provider.schemas().schema(id).isEmpty()) {
+      throttle.release();
+      provider.awaitCurrentSchemas();
+      isRegistryCurrent = true;
+    }
+    SchemaRegistry registry = provider.schemas();
+    return registry.isEmpty() ? record : record.withDecoded(decode(registry, id, value));
+  }
+
+  private DecodedValue decode(SchemaRegistry registry, int id, ByteBuffer value) {
+    Optional<RegisteredSchema> schema = registry.schema(id);
+    if (schema.isEmpty()) {
+      return new DecodedValue.Failed("schema " + id + " is not registered");
+    }
+    return switch (lookup.get(registry, schema.get())) {
+      case ServiceResult.Ok<ParsedSchema>(ParsedSchema parsed) -> toJson(parsed, id, value);
+      case ServiceResult.Rejected<ParsedSchema>(ServiceError error) ->
+          new DecodedValue.Failed(ServiceError.abbreviate(error.detail()));
+    };
+  }
+
+  private DecodedValue toJson(ParsedSchema schema, int id, ByteBuffer value) {
+    throttle.beforeConverting(value.remaining());
+    try {
+      byte[] json = schema.toJson(WireFormat.payload(value));
+      return new DecodedValue.AsJson(id, ByteBuffer.wrap(json).asReadOnlyBuffer());
+    } catch (SchemaViolationException e) {
+      return new DecodedValue.Failed(
+          ServiceError.abbreviate("the value does not match schema " + id + ": " + e.getMessage()));
+    }
+  }
+}

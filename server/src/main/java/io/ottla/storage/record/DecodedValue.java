@@ -1,0 +1,14 @@
+package io.ottla.storage.record;
+
+import java.nio.ByteBuffer;
+
+/**
+ * The result of decoding a record's value with the schema that it names. Never stored. Immutable.
+ */
+public sealed interface DecodedValue {
+  /** The value as UTF-8 JSON, in a read-only buffer whose position must not be changed. */
+  record AsJson(int schemaId, ByteBuffer json) implements DecodedValue {}
+
+  /** The schema is not registered, or the value does not match it. */
+  record Failed(String reason) implements DecodedValue {}
+}
