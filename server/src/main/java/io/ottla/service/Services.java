@@ -14,6 +14,7 @@ import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.membership.Nodes;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.content.Filter;
+import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Action;
@@ -70,6 +71,7 @@ import io.ottla.service.produce.AppendBatches;
 import io.ottla.service.produce.DescribeProducers;
 import io.ottla.service.produce.ProduceEvents;
 import io.ottla.service.produce.RegisterProducer;
+import io.ottla.service.produce.SchemaRejections;
 import io.ottla.service.queue.Jobs;
 import io.ottla.service.queue.QueueReader;
 import io.ottla.service.queue.Queues;
@@ -211,6 +213,7 @@ public final class Services implements AutoCloseable {
     services.webhooks.start();
     services.transactions.start();
     services.incomingWebhooks.statistics().start();
+    services.schemaRejections().start(deployment.peerQueries());
     return services;
   }
 
@@ -304,6 +307,18 @@ public final class Services implements AutoCloseable {
     return new DescribeHistory(directoryFor(permissions, DESCRIBE), activityRecorder.history());
   }
 
+  public SchemaRejections schemaRejections() {
+    return produce.metrics().rejections();
+  }
+
+  /** Blocks for the values of a topic that any reachable node has rejected. */
+  public ServiceResult<SchemaRejections.Summary> describeRejections(
+      Permissions permissions, Optional<String> cluster, String topic) {
+    return directoryFor(permissions, DESCRIBE)
+        .topic(cluster, topic)
+        .map(found -> schemaRejections().onAllNodes(found, deployment.peerQueries()));
+  }
+
   public DescribeProducers describeProducers(Permissions permissions) {
     return new DescribeProducers(directoryFor(permissions, DESCRIBE));
   }
@@ -348,12 +363,13 @@ public final class Services implements AutoCloseable {
     return new RegisterProducer(directoryFor(permissions, PRODUCE));
   }
 
-  public PublishAndCommit publishAndCommit(Permissions permissions) {
+  public PublishAndCommit publishAndCommit(Permissions permissions, MemoryReservation memory) {
     return new PublishAndCommit(
         directoryFor(permissions, PRODUCE),
         produceEvents(permissions),
         commitOffsets(permissions),
-        transactions);
+        transactions,
+        memory);
   }
 
   public KafkaTransactions kafkaTransactions(Permissions permissions) {

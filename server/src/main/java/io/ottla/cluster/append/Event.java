@@ -22,6 +22,8 @@ import org.jspecify.annotations.Nullable;
  *     positive, it overrides a {@link DueTime} in the headers; see {@link #resolveDelay}
  * @param traceHeaderCount how many of the last headers describe the request instead of the event,
  *     and so may differ in a retry
+ * @param schemaId the schema that the producer has chosen for the value, or {@link #NO_SCHEMA}
+ * @param unencodedValue the JSON from which the server encoded the value, or null if it did not
  */
 public record Event(
     @Nullable Integer partition,
@@ -31,7 +33,12 @@ public record Event(
     long timestampMs,
     @Nullable String id,
     long delayMs,
-    int traceHeaderCount) {
+    int traceHeaderCount,
+    int schemaId,
+    @Nullable ByteBuffer unencodedValue) {
+  /** Indicates that the producer did not choose a schema. */
+  public static final int NO_SCHEMA = 0;
+
   /** The maximum delay: 30 days. */
   public static final long MAX_DELAY_MS = 30 * 86_400_000L;
 
@@ -50,6 +57,9 @@ public record Event(
   /** The header in which a record stores its id, in UTF-8. */
   public static final String ID_HEADER = "ottla-id";
 
+  /** The approximate heap size of a copy of the event and of another buffer. */
+  private static final int ENCODING_OVERHEAD_BYTES = 128;
+
   /** Creates an event without headers from its request. */
   public Event(
       @Nullable Integer partition,
@@ -59,7 +69,7 @@ public record Event(
       long timestampMs,
       @Nullable String id,
       long delayMs) {
-    this(partition, key, value, headers, timestampMs, id, delayMs, 0);
+    this(partition, key, value, headers, timestampMs, id, delayMs, 0, NO_SCHEMA, null);
   }
 
   /** Creates an event with no id and no delay. */
@@ -80,7 +90,17 @@ public record Event(
     List<Header> newHeaders = new ArrayList<>(headers);
     newHeaders.removeIf(header -> header.name().equals(ID_HEADER));
     newHeaders.add(new Header(ID_HEADER, newId.getBytes(StandardCharsets.UTF_8)));
-    return new Event(partition, key, value, List.copyOf(newHeaders), timestampMs, newId, delayMs);
+    return new Event(
+        partition,
+        key,
+        value,
+        List.copyOf(newHeaders),
+        timestampMs,
+        newId,
+        delayMs,
+        0,
+        schemaId,
+        unencodedValue);
   }
 
   /**
@@ -98,7 +118,53 @@ public record Event(
         timestampMs,
         id,
         delayMs,
-        traceHeaders.size());
+        traceHeaders.size(),
+        schemaId,
+        unencodedValue);
+  }
+
+  /** Returns this event with the given schema id, which may be {@link #NO_SCHEMA}. */
+  public Event withSchemaId(int newSchemaId) {
+    return newSchemaId == schemaId
+        ? this
+        : new Event(
+            partition,
+            key,
+            value,
+            headers,
+            timestampMs,
+            id,
+            delayMs,
+            traceHeaderCount,
+            newSchemaId,
+            unencodedValue);
+  }
+
+  /** Returns a copy that stores the given encoding of its value. */
+  public Event withEncodedValue(ByteBuffer encoded) {
+    return new Event(
+        partition,
+        key,
+        encoded,
+        headers,
+        timestampMs,
+        id,
+        delayMs,
+        traceHeaderCount,
+        schemaId,
+        value);
+  }
+
+  /** Returns the value that a retry must repeat. A newer schema may encode it differently. */
+  public @Nullable ByteBuffer submittedValue() {
+    return unencodedValue == null ? value : unencodedValue;
+  }
+
+  /** Returns the heap memory that {@link #withEncodedValue} has added, in bytes. */
+  public int encodedHeapBytes() {
+    return unencodedValue == null || value == null
+        ? 0
+        : ENCODING_OVERHEAD_BYTES + value.remaining();
   }
 
   /**

@@ -15,7 +15,7 @@ import tools.jackson.core.JsonParser;
  */
 public final class DumpLine implements LineParser {
   private static final KnownFields FIELDS =
-      EventParser.FIELDS.and(Set.of("topic", "offset", "uid", "cursor", "skipped"));
+      EventParser.FIELDS.and(Set.of("topic", "offset", "uid", "decode_error", "cursor", "skipped"));
 
   private final LineJson json = new LineJson();
   private final Partitioning partitioning;
@@ -54,19 +54,20 @@ public final class DumpLine implements LineParser {
           case ORIGINAL -> event;
           case BY_KEY, FIXED ->
               new Event(
-                  partition,
-                  event.key(),
-                  event.value(),
-                  event.headers(),
-                  event.timestampMs(),
-                  event.id(),
-                  event.delayMs());
+                      partition,
+                      event.key(),
+                      event.value(),
+                      event.headers(),
+                      event.timestampMs(),
+                      event.id(),
+                      event.delayMs())
+                  .withSchemaId(event.schemaId());
         };
   }
 
   private boolean readMetadataField(String name, JsonParser parser) throws InvalidJsonException {
     switch (name) {
-      case "topic", "offset", "uid" -> {}
+      case "topic", "offset", "uid", "decode_error" -> {}
       case "cursor", "skipped" -> isPositionLine = true;
       case "error" ->
           throw InvalidJsonException.field(

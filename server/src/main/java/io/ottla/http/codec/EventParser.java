@@ -40,6 +40,7 @@ final class EventParser {
   private static final int ID = 1 << 9;
   private static final int DELAY = 1 << 10;
   private static final int DUE_AT = 1 << 11;
+  private static final int SCHEMA_ID = 1 << 12;
 
   /** The fields of an event. */
   static final KnownFields FIELDS =
@@ -51,6 +52,7 @@ final class EventParser {
                   "value",
                   "value_base64",
                   "value_text",
+                  "schema_id",
                   "headers",
                   "header_list",
                   "timestamp",
@@ -76,6 +78,7 @@ final class EventParser {
   private @Nullable String id;
   private long delayMs;
   private long dueMs = DueTime.NONE;
+  private int schemaId = Event.NO_SCHEMA;
   private int totalHeaders;
 
   /**
@@ -97,6 +100,7 @@ final class EventParser {
     firstField = null;
     id = null;
     delayMs = 0;
+    schemaId = Event.NO_SCHEMA;
     dueMs = DueTime.NONE;
     partition = null;
     key = null;
@@ -108,7 +112,9 @@ final class EventParser {
   /** Returns an event with the fields read so far. */
   Event build() {
     List<Header> allHeaders = dueMs == DueTime.NONE ? headers : DueTime.set(headers, dueMs);
-    Event event = new Event(partition, key, value, allHeaders, timestampMs, null, delayMs);
+    Event event =
+        new Event(partition, key, value, allHeaders, timestampMs, null, delayMs)
+            .withSchemaId(schemaId);
     return id == null ? event : event.withId(id);
   }
 
@@ -124,6 +130,7 @@ final class EventParser {
   void readField(String name) throws InvalidJsonException {
     switch (name) {
       case "id" -> readId(name);
+      case "schema_id" -> readSchemaId(name);
       case "delay_ms" -> readDelay(name);
       case "due_at_ms" -> readDueTime(name);
       case "key" -> {
@@ -174,6 +181,13 @@ final class EventParser {
                   + "\" must be set on the request, not on an event: there is one sequence per"
                   + " request.");
       default -> throw knownFields.unknownField("", name);
+    }
+  }
+
+  private void readSchemaId(String name) throws InvalidJsonException {
+    markSeen(SCHEMA_ID, 0, name);
+    if (parser.nextToken() != JsonToken.VALUE_NULL) {
+      schemaId = (int) readInteger(parser, name, 1, Integer.MAX_VALUE);
     }
   }
 

@@ -10,8 +10,6 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.service.produce.ProduceStream.NumberedEvent;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /** Parses a JSON body that is either an array of events or a single event. */
 public final class JsonItems {
@@ -28,15 +26,10 @@ public final class JsonItems {
    * without copying them.
    *
    * @param parser converts an element to an event
-   * @param validator returns an error if the topic rejects an event, or null if it accepts it
    * @throws InvalidJsonException if the body is invalid; includes {@code index} if one element
    *     caused the error
    */
-  public static List<NumberedEvent> read(
-      byte[] body,
-      int lengthBytes,
-      LineParser parser,
-      Function<Event, @Nullable ServiceError> validator)
+  public static List<NumberedEvent> read(byte[] body, int lengthBytes, LineParser parser)
       throws InvalidJsonException {
     int from = LineParser.trimStart(body, 0, lengthBytes, true);
     int to = LineParser.trimEnd(body, from, lengthBytes);
@@ -48,7 +41,7 @@ public final class JsonItems {
     }
     List<NumberedEvent> events = new ArrayList<>();
     if (body[from] != '[') {
-      addEvent(events, 0, parser, validator, body, from, to);
+      addEvent(events, 0, parser, body, from, to);
       return events;
     }
     JsonScanner scan = new JsonScanner(body, to, Json.MAX_DEPTH);
@@ -60,7 +53,7 @@ public final class JsonItems {
       if (next >= to || (body[next] != ',' && body[next] != ']')) {
         throw ValueLine.invalidJson("body", body, from, to);
       }
-      addEvent(events, index, parser, validator, body, position, end);
+      addEvent(events, index, parser, body, position, end);
       hasNext = body[next] == ',';
       position = hasNext ? Json.skipWhitespace(body, next + 1, to) : next;
     }
@@ -71,13 +64,7 @@ public final class JsonItems {
   }
 
   private static void addEvent(
-      List<NumberedEvent> events,
-      int index,
-      LineParser parser,
-      Function<Event, @Nullable ServiceError> validator,
-      byte[] body,
-      int from,
-      int to)
+      List<NumberedEvent> events, int index, LineParser parser, byte[] body, int from, int to)
       throws InvalidJsonException {
     if (index == ProduceBody.MAX_EVENTS) {
       throw new InvalidJsonException(
@@ -89,10 +76,6 @@ public final class JsonItems {
     }
     try {
       Event event = parser.parse(body, from, to);
-      ServiceError error = event == null ? null : validator.apply(event);
-      if (error != null) {
-        throw new InvalidJsonException(error);
-      }
       if (event != null) {
         events.add(new NumberedEvent(index, event));
       }

@@ -3,6 +3,9 @@ package io.ottla.http.codec;
 import io.ottla.cluster.append.Event;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.Json;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +23,21 @@ public interface LineParser {
    * @return the event, or null if the line is valid but contains none
    */
   @Nullable Event parse(byte[] bytes, int from, int to) throws InvalidJsonException;
+
+  /** Returns a parser that passes each event through a function, which may replace or reject it. */
+  default LineParser validatedBy(Function<Event, ServiceResult<Event>> function) {
+    return (bytes, from, to) -> {
+      Event parsed = parse(bytes, from, to);
+      if (parsed == null) {
+        return null;
+      }
+      return switch (function.apply(parsed)) {
+        case ServiceResult.Ok<Event>(Event event) -> event;
+        case ServiceResult.Rejected<Event>(ServiceError error) ->
+            throw new InvalidJsonException(error);
+      };
+    };
+  }
 
   /**
    * Returns the position of the first non-whitespace byte in {@code bytes[from, to)}, or {@code to}

@@ -73,10 +73,7 @@ public final class ProduceBody {
     public Parsed mapEvents(UnaryOperator<Event> mapper) {
       List<Event> events = new ArrayList<>(request.events());
       events.replaceAll(mapper);
-      return new Parsed(
-          new ProduceRequest(
-              request.cluster(), request.topic(), events, request.timeout(), request.producer()),
-          resultFormat);
+      return new Parsed(request.withEvents(events), resultFormat);
     }
   }
 

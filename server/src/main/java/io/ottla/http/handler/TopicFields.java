@@ -9,6 +9,7 @@ import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.admin.TopicSettings;
 import io.ottla.service.admin.Topics;
 import io.ottla.state.metadata.CleanupPolicy;
+import io.ottla.state.metadata.SchemaValidation;
 import io.ottla.state.metadata.TimestampType;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.metadata.TopicConfig;
@@ -91,6 +92,8 @@ final class TopicFields {
     Optional<CleanupPolicy> cleanupPolicy = cleanupPolicy(fields);
     OptionalInt maxRecordBytes = maxRecordBytes(fields);
     Optional<TimestampType> timestampType = timestampType(fields);
+    Optional<SchemaValidation> validation =
+        oneOf(fields, "schema_validation", SchemaValidation.values(), SchemaValidation::text);
     OptionalInt replicas = fields.integer("replication_factor", 1, ClusterLayout.MAX_REPLICAS);
     return config ->
         config
@@ -101,6 +104,7 @@ final class TopicFields {
             .withCleanupPolicy(cleanupPolicy.orElse(config.cleanupPolicy()))
             .withMaxRecordBytes(maxRecordBytes.orElse(config.maxRecordBytes()))
             .withTimestampType(timestampType.orElse(config.timestampType()))
+            .withSchemaValidation(validation.orElse(config.schemaValidation()))
             .withDeclaredReplicas(replicas.orElse(config.declaredReplicas()));
   }
 
@@ -123,9 +127,10 @@ final class TopicFields {
   /** Fails if a typed field has replaced an override from the same request. */
   private static ServiceResult<TopicConfig> requireOverrides(
       Map<String, Optional<String>> configs, TopicConfig config) {
-    Set<String> stored = config.overridesByName().keySet();
+    Map<String, String> stored = config.overridesByName();
     for (Map.Entry<String, Optional<String>> entry : configs.entrySet()) {
-      if (entry.getValue().isPresent() && !stored.contains(entry.getKey())) {
+      if (entry.getValue().isPresent()
+          && !entry.getValue().get().strip().equals(stored.get(entry.getKey()))) {
         return TopicSettings.invalid(
             entry.getKey(), "contradicts the field for the same setting: remove one of them");
       }

@@ -26,6 +26,7 @@ record TopicJson(
     String cleanupPolicy,
     int maxRecordBytes,
     String timestampType,
+    String schemaValidation,
     OptionalInt replicationFactor,
     Map<String, String> configs,
     Instant createdAt,
@@ -54,6 +55,7 @@ record TopicJson(
         config.cleanupPolicy().text(),
         config.maxRecordBytes(),
         config.timestampType().text(),
+        config.schemaValidation().text(),
         config.declaredReplicas() == TopicConfig.UNDECLARED
             ? OptionalInt.empty()
             : OptionalInt.of(config.declaredReplicas()),

@@ -15,6 +15,7 @@ import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
 import io.ottla.service.admin.RejectedCreations;
 import io.ottla.service.admin.TopicDescription;
@@ -24,7 +25,9 @@ import io.ottla.service.admin.TrimTopic.TrimmedPartition;
 import io.ottla.service.fetch.Volume;
 import io.ottla.service.fetch.VolumeRequest;
 import io.ottla.service.monitoring.TopicSummary;
+import io.ottla.service.produce.SchemaRejections;
 import io.ottla.state.group.model.StartFrom;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -49,6 +52,7 @@ public final class TopicRoutes {
                   "cleanup_policy",
                   "max_record_bytes",
                   "timestamp_type",
+                  "schema_validation",
                   "replication_factor",
                   "configs"))
           .and(TopicFields.RETENTION);
@@ -68,6 +72,7 @@ public final class TopicRoutes {
         Route.listing("/topic", this::list).requires(DESCRIBE),
         Route.listing("/topic/{name}", this::describe).requires(DESCRIBE),
         Route.listing("/topic/{name}/volume", this::volume).requires(DESCRIBE),
+        Route.listing("/topic/{name}/rejections", this::rejections).requires(DESCRIBE),
         Route.of("PATCH", "/topic/{name}", this::alter).requires(OPERATE),
         Route.of("DELETE", "/topic/{name}/events", this::trim).requires(OPERATE),
         Route.of("DELETE", "/topic/{name}", this::delete).requires(OPERATE));
@@ -152,6 +157,33 @@ public final class TopicRoutes {
             volume.untilMs(),
             volume.bucketMs(),
             volume.counts()));
+  }
+
+  record RejectedValueJson(Instant at, String protocol, Optional<String> principal, String detail) {
+    static RejectedValueJson of(SchemaRejections.Rejection rejection, Permissions reader) {
+      return new RejectedValueJson(
+          Instant.ofEpochMilli(rejection.timeMs()),
+          rejection.protocol(),
+          Optional.of(rejection.principal()).filter(_ -> reader.allows(OPERATE)),
+          rejection.detail());
+    }
+  }
+
+  record RejectedValuesJson(long count, List<RejectedValueJson> rejections) {}
+
+  /** {@code GET /topic/{name}/rejections}: returns the latest failures of schema validation. */
+  private Reply rejections(Request request) throws InvalidJsonException, ProblemException {
+    Optional<String> cluster = request.fields(Set.of("cluster")).text("cluster");
+    SchemaRejections.Summary summary =
+        orProblem(
+            services.describeRejections(request.permissions(), cluster, request.pathParameter(0)));
+    return Reply.json(
+        200,
+        new RejectedValuesJson(
+            summary.count(),
+            summary.recent().stream()
+                .map(rejection -> RejectedValueJson.of(rejection, request.permissions()))
+                .toList()));
   }
 
   /** {@code PATCH /topic/{name}}: changes the configuration or adds partitions. */

@@ -131,7 +131,7 @@ public final class TransactionRoutes {
             key,
             Duration.ofMillis(fields.integer("timeout_ms", 1, 60_000).orElse(10_000)));
     CommittedTransaction result =
-        switch (execute(request.permissions(), fields, transaction)) {
+        switch (execute(request, fields, transaction)) {
           case ServiceResult.Ok<CommittedTransaction>(var committed) -> committed;
           case ServiceResult.Rejected<CommittedTransaction>(ServiceError error) ->
               throw new ProblemException(
@@ -157,9 +157,9 @@ public final class TransactionRoutes {
   }
 
   private ServiceResult<CommittedTransaction> execute(
-      Permissions permissions, Fields fields, TransactionRequest transaction)
-      throws InvalidJsonException {
-    PublishAndCommit service = services.publishAndCommit(permissions);
+      Request request, Fields fields, TransactionRequest transaction) throws InvalidJsonException {
+    Permissions permissions = request.permissions();
+    PublishAndCommit service = services.publishAndCommit(permissions, request.memory().request());
     boolean commitsOffsets =
         fields.has("consumer_id") || fields.has("cursor") || fields.has("offsets");
     if (fields.has("queue") || fields.has("accept")) {

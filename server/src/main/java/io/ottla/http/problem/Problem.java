@@ -81,6 +81,7 @@ public record Problem(
       case ErrorDetail.Index(int index) -> members.put("index", index);
       case ErrorDetail.Line(int line) -> members.put("line", line);
       case ErrorDetail.Column(int column) -> members.put("column", column);
+      case ErrorDetail.Pointer(String pointer) -> members.put("pointer", pointer);
       case ErrorDetail.Id(String id) -> members.put("id", id);
       case ErrorDetail.Candidates(List<String> clusters) -> members.put("candidates", clusters);
       case ErrorDetail.Partition(int partition) -> members.put("partition", partition);

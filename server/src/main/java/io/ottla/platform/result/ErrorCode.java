@@ -31,6 +31,8 @@ public enum ErrorCode {
   DATA_LOSS_NOT_ALLOWED(Category.CONFLICT, false),
   PARTITION_OUT_OF_RANGE(Category.UNPROCESSABLE, false),
   KEY_REQUIRED(Category.UNPROCESSABLE, false),
+  /** A value does not match the schema that its topic requires. */
+  SCHEMA_VIOLATION(Category.UNPROCESSABLE, false),
   /** A filter is malformed, too long or outside the supported subset of CEL. */
   INVALID_FILTER(Category.UNPROCESSABLE, false),
   ID_REUSED(Category.UNPROCESSABLE, false),

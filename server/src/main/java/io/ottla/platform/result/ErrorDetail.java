@@ -19,6 +19,9 @@ public sealed interface ErrorDetail {
   /** The one-based column, in code points, of the expression that caused the error. */
   record Column(int column) implements ErrorDetail {}
 
+  /** The JSON Pointer (RFC 6901) to the offending part of an event's value. */
+  record Pointer(String pointer) implements ErrorDetail {}
+
   /** The id of the offending event. */
   record Id(String id) implements ErrorDetail {}
 

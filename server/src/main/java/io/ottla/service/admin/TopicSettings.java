@@ -1,11 +1,19 @@
 package io.ottla.service.admin;
 
+import io.ottla.cluster.api.CompiledSchemas;
 import io.ottla.cluster.directory.identity.FeatureLevel;
+import io.ottla.content.schema.SchemaFormat;
+import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.CleanupPolicy;
+import io.ottla.state.metadata.ClusterView;
+import io.ottla.state.metadata.SchemaValidation;
+import io.ottla.state.metadata.Topic;
 import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.metadata.TopicSetting;
+import io.ottla.state.schema.RegisteredSchema;
+import io.ottla.state.schema.SchemaRegistry;
 import java.util.Optional;
 
 /**
@@ -61,6 +69,44 @@ public final class TopicSettings {
       }
     }
     return ServiceResult.ok(config.withoutDeclaration());
+  }
+
+  /**
+   * Fails if a configuration switches to a validation mode for which the topic's subject is
+   * unsuitable. May block to parse its latest version.
+   */
+  public static ServiceResult<Done> checkSubject(
+      ClusterView view, String topic, TopicConfig config) {
+    SchemaValidation mode = config.schemaValidation();
+    boolean isUnchanged =
+        view.topic(topic).filter(before -> before.config().schemaValidation() == mode).isPresent();
+    if (mode == SchemaValidation.OFF || isUnchanged) {
+      return ServiceResult.ok(Done.DONE);
+    }
+    String subject = Topic.valueSubject(topic);
+    SchemaRegistry registry = view.schemas();
+    Optional<RegisteredSchema> latest =
+        registry.subject(subject).latest().flatMap(version -> registry.schema(version.schemaId()));
+    if (latest.isEmpty()) {
+      return unsuitable(subject, "it does not exist; register a schema first");
+    }
+    return CompiledSchemas.get(registry, latest.get())
+        .then(
+            schema -> {
+              if (mode == SchemaValidation.PLAIN && schema.format() != SchemaFormat.JSON) {
+                return unsuitable(subject, "plain requires a JSON Schema; use framed");
+              }
+              return schema
+                  .validationObstacle()
+                  .map(obstacle -> unsuitable(subject, obstacle))
+                  .orElse(ServiceResult.ok(Done.DONE));
+            });
+  }
+
+  private static ServiceResult<Done> unsuitable(String subject, String reason) {
+    return ServiceResult.rejected(
+        ServiceError.invalid(
+            "schema_validation", "cannot validate values with subject " + subject + ": " + reason));
   }
 
   static <T> ServiceResult<T> upgradeRequired(String field, String feature) {

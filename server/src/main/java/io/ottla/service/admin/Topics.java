@@ -87,7 +87,10 @@ public final class Topics {
    *     exist; after any other error, this request has not created it
    */
   public ServiceResult<TopicDescription> create(TopicRequest request) {
-    return ensureDefaultCluster(request).then(_ -> planCreation(request)).then(this::create);
+    return ensureDefaultCluster(request)
+        .then(_ -> planCreation(request))
+        .then(Topics::checkNewSubject)
+        .then(this::create);
   }
 
   /**
@@ -109,7 +112,7 @@ public final class Topics {
         : validateCreateIn(identity.get(), request).then(_ -> defaultCluster.createPermanent());
   }
 
-  /** Like {@link #validateCreate}, for a cluster that is yet to be created. */
+  /** Like {@link #previewCreate}, for a cluster that is yet to be created. */
   public ServiceResult<ValidatedTopic> validateCreateIn(
       ClusterIdentity cluster, TopicRequest request) {
     Optional<ServiceError> nameError = TopicRules.validateName(request.name());
@@ -127,6 +130,11 @@ public final class Topics {
    * that the topic would have.
    */
   public ServiceResult<ValidatedTopic> validateCreate(TopicRequest request) {
+    return planCreation(request).then(Topics::checkNewSubject).then(_ -> previewCreate(request));
+  }
+
+  /** Like {@link #validateCreate}, but leaves {@link TopicSettings#checkSubject} to the caller. */
+  public ServiceResult<ValidatedTopic> previewCreate(TopicRequest request) {
     return planCreation(request)
         .then(
             plan ->
@@ -319,6 +327,7 @@ public final class Topics {
       if (pendingChange == null) {
         try {
           return planChange(request)
+              .then(Topics::checkSubject)
               .then(Topics::checkStoredEvents)
               .then(checked -> checkGroups(checked, Map.of()))
               .then(this::submit);
@@ -333,11 +342,15 @@ public final class Topics {
 
   /** Validates a request for {@link #alter} without changing anything. */
   public ServiceResult<Done> validateAlter(TopicRequest request) {
-    return previewAlter(request, Map.of()).map(_ -> Done.DONE);
+    return planChange(request)
+        .then(Topics::checkSubject)
+        .then(_ -> previewAlter(request, Map.of()))
+        .map(_ -> Done.DONE);
   }
 
   /**
-   * Like {@link #validateAlter}, but returns the settings that the topic would have.
+   * Like {@link #validateAlter}, but returns the settings that the topic would have, and leaves
+   * {@link TopicSettings#checkSubject} to the caller.
    *
    * @param addedEarlier the number of partitions that other topics will gain first, by topic name
    */
@@ -347,6 +360,17 @@ public final class Topics {
         .then(Topics::checkStoredEvents)
         .then(change -> checkGroups(change, addedEarlier))
         .map(change -> new ValidatedTopic(change.partitions(), change.config()));
+  }
+
+  private static ServiceResult<PlannedCreation> checkNewSubject(PlannedCreation plan) {
+    return TopicSettings.checkSubject(plan.cluster().view(), plan.name(), plan.config())
+        .map(_ -> plan);
+  }
+
+  private static ServiceResult<PlannedChange> checkSubject(PlannedChange change) {
+    return TopicSettings.checkSubject(
+            change.cluster().view(), change.topic().name(), change.config())
+        .map(_ -> change);
   }
 
   private static ServiceResult<PlannedChange> checkStoredEvents(PlannedChange change) {

@@ -10,12 +10,14 @@ import io.ottla.cluster.append.PartitionAppend;
 import io.ottla.cluster.append.PartitionAppend.Condition;
 import io.ottla.cluster.append.PendingAppend;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.produce.ProduceEvents.ProduceMetrics;
 import io.ottla.state.metadata.OwnedProducerIds;
+import io.ottla.state.metadata.SchemaValidation;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.partition.CommandResult;
@@ -97,11 +99,15 @@ public final class AppendBatches {
 
     /** Returns a view of the bytes for reading the batch header. */
     public RecordBatch header() {
-      try {
-        return RecordBatch.wrap(bytes);
-      } catch (CorruptBatchException e) {
-        throw new IllegalStateException("the batch was not validated", e);
-      }
+      return wrap(bytes);
+    }
+  }
+
+  private static RecordBatch wrap(ByteBuffer bytes) {
+    try {
+      return RecordBatch.wrap(bytes);
+    } catch (CorruptBatchException e) {
+      throw new IllegalStateException("the batch was not validated", e);
     }
   }
 
@@ -201,7 +207,32 @@ public final class AppendBatches {
             BatchValidationResult.Reason.INVALID_DUE_TIME, List.of(latest.first()), error.detail());
       }
     }
-    return result;
+    return result instanceof BatchValidationResult.Valid valid
+            && bytes != null
+            && config.schemaValidation() != SchemaValidation.OFF
+        ? validateValues(new TopicRef(cluster, topic), wrap(bytes), valid)
+        : result;
+  }
+
+  private BatchValidationResult validateValues(
+      TopicRef topicRef, RecordBatch batch, BatchValidationResult.Valid valid) {
+    var validator =
+        new ValueValidator(topicRef, resolver.authorization().owner(), metrics.rejections());
+    if (!(validator.validate(batch) instanceof ServiceResult.Rejected<?>(ServiceError error))) {
+      return valid;
+    }
+    List<Integer> indexes = new ArrayList<>();
+    for (ErrorDetail attribute : error.attributes()) {
+      if (attribute instanceof ErrorDetail.Index(int index)) {
+        indexes.add(index);
+      }
+    }
+    return new BatchValidationResult.Invalid(
+        error.code().retriable()
+            ? BatchValidationResult.Reason.SCHEMAS_UNAVAILABLE
+            : BatchValidationResult.Reason.SCHEMA_VIOLATION,
+        indexes,
+        ServiceError.abbreviate(error.detail()));
   }
 
   /**

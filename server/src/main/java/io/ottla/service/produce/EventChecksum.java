@@ -44,7 +44,7 @@ final class EventChecksum {
     crc32c.reset();
     addLong(line);
     add(event.key());
-    add(event.value());
+    add(event.submittedValue());
     addLong(event.timestampMs());
     List<Header> headers = event.ownHeaders();
     addInt(headers.size());
@@ -71,7 +71,7 @@ final class EventChecksum {
     crc32c.reset();
     add(ByteBuffer.wrap(id));
     add(event.key());
-    add(event.value());
+    add(event.submittedValue());
     long delayOrDueMs = event.delayMs() > 0 ? event.delayMs() : DueTime.of(event.headers());
     if (delayOrDueMs != DueTime.NONE) {
       addLong(delayOrDueMs);

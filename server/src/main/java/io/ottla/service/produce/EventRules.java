@@ -55,14 +55,9 @@ final class EventRules {
           .inField("key")
           .notAppended();
     }
-    long sizeBytes = event.sizeBytes();
-    int limitBytes = Math.min(config.maxRecordBytes(), config.maxDecompressedBytes());
-    if (sizeBytes > limitBytes) {
-      return ServiceError.of(
-              ErrorCode.RECORD_TOO_LARGE,
-              "the event is %d bytes, but topic %s allows at most %d"
-                  .formatted(sizeBytes, topic.name(), limitBytes))
-          .notAppended();
+    ServiceError tooLarge = validateSize(topic, event);
+    if (tooLarge != null) {
+      return tooLarge;
     }
     if (event.timestampMs() >= 0) {
       TimestampRange timestamps = config.acceptedTimestamps(clock.wallClock());
@@ -72,6 +67,21 @@ final class EventRules {
       }
     }
     return validateDueTime(topic, event, clock);
+  }
+
+  /** Returns an error if the event is too large for the topic, and otherwise null. */
+  static @Nullable ServiceError validateSize(Topic topic, Event event) {
+    TopicConfig config = topic.config();
+    long sizeBytes = event.sizeBytes();
+    int limitBytes = Math.min(config.maxRecordBytes(), config.maxDecompressedBytes());
+    if (sizeBytes > limitBytes) {
+      return ServiceError.of(
+              ErrorCode.RECORD_TOO_LARGE,
+              "the event is %d bytes, but topic %s allows at most %d"
+                  .formatted(sizeBytes, topic.name(), limitBytes))
+          .notAppended();
+    }
+    return null;
   }
 
   private static @Nullable ServiceError validateDueTime(

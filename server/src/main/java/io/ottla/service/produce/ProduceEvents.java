@@ -6,12 +6,14 @@ import io.ottla.cluster.api.TopicResolver.TopicRef;
 import io.ottla.cluster.append.Event;
 import io.ottla.cluster.append.PartitionAppend;
 import io.ottla.cluster.append.PartitionAppend.Condition;
+import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.metrics.Histogram;
 import io.ottla.platform.metrics.TopicTraffic;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.produce.ProduceEvents.ProduceResult.EventResult;
 import io.ottla.service.produce.TransactionEvents.TopicEvent;
+import io.ottla.state.metadata.SchemaValidation;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.CommandResult;
 import io.ottla.state.partition.CommandResult.Appended;
@@ -99,6 +101,34 @@ public final class ProduceEvents {
     if (error.isPresent()) {
       return ServiceResult.rejected(error.get());
     }
+    return topic.config().schemaValidation() == SchemaValidation.OFF && !request.hasSchemaIds()
+        ? produceValid(topicRef, request, deadlineNanos)
+        : applySchema(topicRef, request)
+            .then(encoded -> produceValid(topicRef, encoded, deadlineNanos));
+  }
+
+  private ServiceResult<ProduceRequest> applySchema(TopicRef topicRef, ProduceRequest request) {
+    ValueValidator validator = newValidator(topicRef);
+    var budget = new EncodingBudget(request.memory().orElseGet(MemoryReservation::unbounded));
+    List<Event> events = new ArrayList<>(request.events().size());
+    for (Event event : request.events()) {
+      switch (validator.prepare(event).then(budget::reserve)) {
+        case ServiceResult.Ok<Event>(Event prepared) -> events.add(prepared);
+        case ServiceResult.Rejected<Event>(ServiceError error) -> {
+          return ServiceResult.rejected(error.atIndex(events.size()));
+        }
+      }
+    }
+    return ServiceResult.ok(request.withEvents(events));
+  }
+
+  private ValueValidator newValidator(TopicRef topicRef) {
+    return new ValueValidator(topicRef, resolver.authorization().owner(), metrics.rejections());
+  }
+
+  private ServiceResult<ProduceResult> produceValid(
+      TopicRef topicRef, ProduceRequest request, long deadlineNanos) {
+    Topic topic = topicRef.topic();
     if (request.hasIds()) {
       return produceWithIds(topicRef, request, deadlineNanos);
     }
@@ -242,12 +272,13 @@ public final class ProduceEvents {
       ServingCluster cluster,
       List<TopicEvent> events,
       Optional<ProducerSequence> producer,
-      Optional<String> idempotencyKey) {
+      Optional<String> idempotencyKey,
+      MemoryReservation memory) {
     Optional<ServiceError> error = ProducerValidator.validate(resolver, cluster, producer);
     return error.isPresent()
         ? ServiceResult.rejected(error.get())
         : new TransactionEvents(resolver, cluster, metrics, partitioner, producer, idempotencyKey)
-            .prepare(events, clock.millis());
+            .prepare(events, new EncodingBudget(memory), clock.millis());
   }
 
   /**
@@ -270,7 +301,8 @@ public final class ProduceEvents {
         yield error.isPresent()
             ? ServiceResult.rejected(error.get())
             : ServiceResult.ok(
-                new TopicProduceStream(topicRef, request, partitioner, clock, metrics));
+                new TopicProduceStream(
+                    topicRef, request, partitioner, clock, metrics, newValidator(topicRef)));
       }
     };
   }
@@ -294,13 +326,43 @@ public final class ProduceEvents {
    * @param events at least one event, in input order
    * @param producer makes retries idempotent; if empty, a retry duplicates all events that have no
    *     id
+   * @param memory the reservation to which encoded values are added
    */
   public record ProduceRequest(
       Optional<String> cluster,
       String topic,
       List<Event> events,
       Duration timeout,
-      Optional<ProducerSequence> producer) {
+      Optional<ProducerSequence> producer,
+      Optional<MemoryReservation> memory) {
+    /** Creates a request without memory accounting. */
+    public ProduceRequest(
+        Optional<String> cluster,
+        String topic,
+        List<Event> events,
+        Duration timeout,
+        Optional<ProducerSequence> producer) {
+      this(cluster, topic, events, timeout, producer, Optional.empty());
+    }
+
+    public ProduceRequest withEvents(List<Event> newEvents) {
+      return new ProduceRequest(cluster, topic, newEvents, timeout, producer, memory);
+    }
+
+    public ProduceRequest withMemory(MemoryReservation reservation) {
+      return new ProduceRequest(
+          cluster, topic, events, timeout, producer, Optional.of(reservation));
+    }
+
+    private boolean hasSchemaIds() {
+      for (Event event : events) {
+        if (event.schemaId() != Event.NO_SCHEMA) {
+          return true;
+        }
+      }
+      return false;
+    }
+
     /** Returns whether any event has an id. */
     public boolean hasIds() {
       for (int i = 0; i < events.size(); i++) {
@@ -532,10 +594,11 @@ public final class ProduceEvents {
    * @param traffic the appended events by topic, excluding deduplicated retries
    * @param latencyNanos the latency of each request or upload chunk, until its outcome was known
    */
-  public record ProduceMetrics(TopicTraffic traffic, Histogram latencyNanos) {
+  public record ProduceMetrics(
+      TopicTraffic traffic, Histogram latencyNanos, SchemaRejections rejections) {
     /** Creates empty metrics. */
     public ProduceMetrics() {
-      this(new TopicTraffic(), Histogram.ofNanos());
+      this(new TopicTraffic(), Histogram.ofNanos(), new SchemaRejections());
     }
   }
 }

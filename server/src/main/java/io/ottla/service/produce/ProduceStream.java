@@ -2,16 +2,16 @@ package io.ottla.service.produce;
 
 import io.ottla.cluster.append.Event;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Appends the events of one request body in chunks. Each chunk is committed before the next is
- * sent, which preserves the order within each partition. Not thread-safe, except that any thread
- * may call {@link #validate}.
+ * sent, which preserves the order within each partition. Not thread-safe, except that one other
+ * thread may call {@link #prepare}.
  */
 public interface ProduceStream {
   /**
@@ -68,16 +68,16 @@ public interface ProduceStream {
   }
 
   /**
-   * Validates an event against the topic's configuration. Returns the error, or null if the event
-   * is valid. Thread-safe.
+   * Validates an event against the topic's configuration. Returns it as it must be stored, which
+   * for some topics means encoded with a schema. May block.
    */
-  @Nullable ServiceError validate(Event event);
+  ServiceResult<Event> prepare(Event event);
 
   /**
    * Appends the next chunk and blocks until it is committed.
    *
-   * @param events one or more events that have passed {@link #validate}; up to about 1 MiB in
-   *     total, or a single larger event
+   * @param events one or more events from {@link #prepare}; up to about 1 MiB in total, or a single
+   *     larger event
    * @return empty on success, or an error that terminates the stream. Its {@code appended} field
    *     indicates whether any unacknowledged event may have been appended
    */

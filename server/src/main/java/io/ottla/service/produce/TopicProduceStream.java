@@ -5,12 +5,12 @@ import io.ottla.cluster.append.Event;
 import io.ottla.cluster.append.PartitionAppend;
 import io.ottla.cluster.append.PartitionAppend.Condition;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Owner;
 import io.ottla.service.produce.ProduceEvents.ProduceMetrics;
 import io.ottla.service.produce.ProduceEvents.ProduceResult;
 import io.ottla.service.produce.ProduceEvents.ProduceResult.EventResult;
 import io.ottla.service.produce.ProduceEvents.StreamRequest;
-import io.ottla.service.produce.ProduceStream.CommittedRange;
 import io.ottla.state.metadata.Producer;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.CommandResult;
@@ -44,6 +44,7 @@ final class TopicProduceStream implements ProduceStream {
   private final InstantSource clock;
   private final ProduceMetrics metrics;
   private final AppendErrors errors;
+  private final ValueValidator valueValidator;
 
   /**
    * Upload state, indexed by partition. An element is null until the partition gets its first
@@ -60,20 +61,24 @@ final class TopicProduceStream implements ProduceStream {
       StreamRequest request,
       Partitioner partitioner,
       InstantSource clock,
-      ProduceMetrics metrics) {
+      ProduceMetrics metrics,
+      ValueValidator valueValidator) {
     this.topicRef = topicRef;
     this.request = request;
     this.partitioner = partitioner;
     this.clock = clock;
     this.metrics = metrics;
+    this.valueValidator = valueValidator;
     this.errors = new AppendErrors(topicRef.cluster(), topicRef.topic());
     this.partitions = new StreamedPartition[topicRef.topic().partitions()];
   }
 
   @Override
-  public @Nullable ServiceError validate(Event event) {
-    return EventRules.validateEvent(
-        topicRef.topic(), event, request.producer(), topicRef.cluster().clock());
+  public ServiceResult<Event> prepare(Event event) {
+    ServiceError error =
+        EventRules.validateEvent(
+            topicRef.topic(), event, request.producer(), topicRef.cluster().clock());
+    return error == null ? valueValidator.prepare(event) : ServiceResult.rejected(error);
   }
 
   @Override

@@ -4,6 +4,7 @@ import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
+import io.ottla.cluster.api.TopicResolver.TopicRef;
 import io.ottla.cluster.append.Event;
 import io.ottla.cluster.append.PartitionAppend;
 import io.ottla.platform.result.ErrorCode;
@@ -47,6 +48,7 @@ public final class TransactionEvents {
   private final Optional<ProducerSequence> producer;
   private final Optional<String> idempotencyKey;
   private final Map<String, Topic> topics = new HashMap<>();
+  private final Map<UUID, ValueValidator> validators = new HashMap<>();
   private final Map<PartitionId, List<Event>> eventsByPartition = new LinkedHashMap<>();
   private final Map<PartitionId, DataCommand.Append> appends = new LinkedHashMap<>();
   private Mark mark = new Mark(0, 0);
@@ -69,13 +71,19 @@ public final class TransactionEvents {
     this.idempotencyKey = idempotencyKey;
   }
 
-  ServiceResult<TransactionEvents> prepare(List<TopicEvent> events, long nowMs) {
+  ServiceResult<TransactionEvents> prepare(
+      List<TopicEvent> events, EncodingBudget budget, long nowMs) {
     EventChecksum checksum = new EventChecksum();
     for (int i = 0; i < events.size(); i++) {
-      Event event = events.get(i).event();
-      if (validate(events.get(i)) instanceof ServiceResult.Rejected<Topic>(ServiceError error)) {
+      Event submitted = events.get(i).event();
+      ServiceResult<Event> prepared =
+          validate(events.get(i))
+              .then(topic -> validatorOf(topic).prepare(submitted))
+              .then(budget::reserve);
+      if (prepared instanceof ServiceResult.Rejected<Event>(ServiceError error)) {
         return ServiceResult.rejected(error.atIndex(i));
       }
+      Event event = prepared.toOptional().orElseThrow();
       Topic topic = topics.get(events.get(i).topic());
       eventsByPartition
           .computeIfAbsent(
@@ -152,6 +160,16 @@ public final class TransactionEvents {
       }
     }
     return groups;
+  }
+
+  private ValueValidator validatorOf(Topic topic) {
+    return validators.computeIfAbsent(
+        topic.id(),
+        _ ->
+            new ValueValidator(
+                new TopicRef(cluster, topic),
+                resolver.authorization().owner(),
+                metrics.rejections()));
   }
 
   private ServiceResult<Topic> validate(TopicEvent topicEvent) {

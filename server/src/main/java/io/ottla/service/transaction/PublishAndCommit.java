@@ -9,6 +9,7 @@ import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
 import io.ottla.cluster.append.AccumulatorLimits;
+import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
@@ -87,6 +88,9 @@ public final class PublishAndCommit {
   private final CommitOffsets commit;
   private final TransactionCoordinators coordinators;
 
+  /** The reservation to which encoded values are added. */
+  private final MemoryReservation memory;
+
   /**
    * Creates the service for a principal that is authorized to publish to the topics in {@code
    * resolver}.
@@ -95,11 +99,13 @@ public final class PublishAndCommit {
       TopicResolver resolver,
       ProduceEvents produce,
       CommitOffsets commit,
-      TransactionCoordinators coordinators) {
+      TransactionCoordinators coordinators,
+      MemoryReservation memory) {
     this.resolver = resolver;
     this.produce = produce;
     this.commit = commit;
     this.coordinators = coordinators;
+    this.memory = memory;
   }
 
   /**
@@ -318,7 +324,8 @@ public final class PublishAndCommit {
           ServiceError.invalid("cluster", "the consumer belongs to cluster " + cluster.name()));
     }
     return produce
-        .prepareTransaction(cluster, request.events(), request.producer(), request.idempotencyKey())
+        .prepareTransaction(
+            cluster, request.events(), request.producer(), request.idempotencyKey(), memory)
         .map(
             events ->
                 new PreparedTransaction(

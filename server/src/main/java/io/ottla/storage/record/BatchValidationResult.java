@@ -42,6 +42,12 @@ public sealed interface BatchValidationResult {
     /** A record's due time is malformed or too far in the future. */
     INVALID_DUE_TIME,
     /** A record has no key, but keys are required. */
-    KEY_MISSING
+    KEY_MISSING,
+
+    /** A record's value does not match the topic's schema. */
+    SCHEMA_VIOLATION,
+
+    /** The topic's schemas cannot be confirmed at present, so a retry may succeed. */
+    SCHEMAS_UNAVAILABLE
   }
 }

@@ -15,6 +15,7 @@ import io.ottla.replication.rpc.RpcCodec;
 import io.ottla.replication.rpc.RpcDispatcher;
 import io.ottla.replication.rpc.RpcRequest;
 import io.ottla.service.incoming.RequestSummary;
+import io.ottla.service.produce.SchemaRejections;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.GroupTable;
 import io.ottla.state.limit.StateKind;
@@ -87,6 +88,7 @@ class LargestMessagesTest {
     add(
         MessageShape.of(LIMITS.of(StateKind.INCOMING_WEBHOOKS), RequestSummary.MAX_REJECTIONS),
         "incoming_webhook_requests");
+    add(MessageShape.of(SchemaRejections.MAX_RECENT), "schema_rejections");
     add(MessageShape.of(SEGMENTS), "list_segments segment_layout");
     add(MessageShape.of(PARTITIONS), "hold_partitions replica_extents traffic_counters");
     add(MessageShape.of(PARTITIONS), "check_total_added_partitions");

@@ -69,6 +69,7 @@ class PermissionsTest {
       GET /topic/orders | odrw
       GET /topic/none | o
       GET /topic/orders/volume | odrw
+      GET /topic/orders/rejections | odrw
       PATCH /topic/none {"partitions":3} | o
       DELETE /topic/none/events | o
       DELETE /topic/none | o

@@ -8,7 +8,6 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.produce.ProduceEvents.StreamRequest;
 import io.ottla.service.produce.ProduceStream;
-import io.ottla.service.produce.ProduceStream.CommittedRange;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -51,10 +50,11 @@ final class FakeProduceStream implements ProduceStream {
   }
 
   @Override
-  public ServiceError validate(Event event) {
+  public ServiceResult<Event> prepare(Event event) {
     return event.key() != null && text(event.key()).equals(TOO_LARGE_KEY)
-        ? ServiceError.of(ErrorCode.RECORD_TOO_LARGE, "too large").notAppended()
-        : null;
+        ? ServiceResult.rejected(
+            ServiceError.of(ErrorCode.RECORD_TOO_LARGE, "too large").notAppended())
+        : ServiceResult.ok(event);
   }
 
   @Override

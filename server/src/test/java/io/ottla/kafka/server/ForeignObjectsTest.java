@@ -71,6 +71,7 @@ class ForeignObjectsTest {
       POST /topic {'name':'victim-topic'}
       GET /topic/victim-topic
       GET /topic/victim-topic/volume
+      GET /topic/victim-topic/rejections
       GET /search?topic=victim-topic
       PATCH /topic/victim-topic {'partitions':3}
       DELETE /topic/victim-topic/events

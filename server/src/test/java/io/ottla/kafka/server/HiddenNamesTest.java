@@ -62,6 +62,7 @@ class HiddenNamesTest {
         "GET /group/#?cluster=c1",
         "GET /topic/#",
         "GET /topic/#/volume",
+        "GET /topic/#/rejections",
         "GET /history?topic=#",
         "GET /search?topic=#",
         "GET /events?topic=#&wait_ms=0",

@@ -11,6 +11,7 @@ import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.produce.AllocateProducerId;
 import io.ottla.service.produce.ProduceEvents;
@@ -90,7 +91,13 @@ class RepeatedTransactionTest {
       ServingCluster cluster = server.deployment().clusters().getFirst();
 
       var prepared =
-          value(produce.prepareTransaction(cluster, EVENTS, Optional.empty(), Optional.of("key")));
+          value(
+              produce.prepareTransaction(
+                  cluster,
+                  EVENTS,
+                  Optional.empty(),
+                  Optional.of("key"),
+                  MemoryReservation.unbounded()));
 
       assertThat(prepared.groupsOfEarlierAttempt(EVENTS, 0)).containsExactlyInAnyOrder(1, 2, 3);
     }
@@ -132,7 +139,8 @@ class RepeatedTransactionTest {
         deployment,
         new ProduceEvents(deployment, InstantSource.system()),
         null,
-        new TransactionCoordinators(deployment, new AllocateProducerId(deployment)));
+        new TransactionCoordinators(deployment, new AllocateProducerId(deployment)),
+        MemoryReservation.unbounded());
   }
 
   private static List<String> keysOfCoordinator(ServingCluster cluster) {

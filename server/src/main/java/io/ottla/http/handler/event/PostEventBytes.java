@@ -66,7 +66,9 @@ public final class PostEventBytes implements RequestHandler {
             query.timeout(),
             query.producer());
     return ProduceReply.forSingleEvent(
-        RequestHandler.orProblem(publisher.produce(request.permissions(), produceRequest)));
+        RequestHandler.orProblem(
+            publisher.produce(
+                request.permissions(), produceRequest.withMemory(request.memory().request()))));
   }
 
   private static @Nullable ByteBuffer parseKey(Fields fields) throws InvalidJsonException {

@@ -75,7 +75,9 @@ public final class PostEvents implements RequestHandler {
       parsed = parse(request);
     }
     ProduceResult result =
-        RequestHandler.orProblem(publisher.produce(request.permissions(), parsed.request()));
+        RequestHandler.orProblem(
+            publisher.produce(
+                request.permissions(), parsed.request().withMemory(request.memory().request())));
     return switch (parsed.resultFormat()) {
       case SINGLE -> ProduceReply.forSingleEvent(result);
       case EVENTS -> ProduceReply.perEvent(result);

@@ -10,6 +10,7 @@ import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.RequestHandler;
 import io.ottla.http.wire.response.Reply;
+import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
@@ -68,7 +69,9 @@ final class PostIngest implements RequestHandler {
         verify(current.webhook(), provided);
       }
       request.queryFields(QUERY_FIELDS);
-      IngestedJson result = publish(current, provided.toEvents(current.webhook().mapping()));
+      IngestedJson result =
+          publish(
+              current, provided.toEvents(current.webhook().mapping()), request.memory().request());
       webhooks.statistics().recordSuccess(current.webhook(), result.stored() > 0);
       return Reply.json(200, result);
     } catch (InvalidJsonException e) {
@@ -90,7 +93,8 @@ final class PostIngest implements RequestHandler {
     }
   }
 
-  private IngestedJson publish(WebhookRef ref, List<Event> events) throws ProblemException {
+  private IngestedJson publish(WebhookRef ref, List<Event> events, MemoryReservation memory)
+      throws ProblemException {
     var request =
         new ProduceRequest(
             Optional.of(ref.cluster().name()),
@@ -99,7 +103,7 @@ final class PostIngest implements RequestHandler {
             TIMEOUT,
             Optional.empty());
     ServiceResult<ProduceResult> result =
-        services.produceEvents(Permissions.ALL).produceAll(request);
+        services.produceEvents(Permissions.ALL).produceAll(request.withMemory(memory));
     if (result instanceof ServiceResult.Rejected<?>(ServiceError error)
         && error.code() == ErrorCode.ID_REUSED) {
       if (events.size() == 1 && usesStripeEventIds(ref.webhook())) {

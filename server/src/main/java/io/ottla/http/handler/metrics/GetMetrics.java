@@ -22,6 +22,8 @@ import io.ottla.service.monitoring.ClusterStats;
 import io.ottla.service.queue.ServedQueue;
 import io.ottla.service.webhook.Webhooks;
 import io.ottla.state.metadata.IncomingWebhook;
+import io.ottla.state.metadata.SchemaValidation;
+import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.LeaderReplica;
 import io.ottla.state.schema.SchemaRegistry;
 import io.ottla.state.schema.SubjectVersion;
@@ -127,6 +129,7 @@ public final class GetMetrics implements RequestHandler {
       addSchemaVersions(scrape, cluster);
       addTransactions(scrape, cluster);
       addIncomingWebhooks(scrape, cluster);
+      addSchemaViolations(scrape, cluster);
     }
     services
         .transactionCounts()
@@ -206,6 +209,15 @@ public final class GetMetrics implements RequestHandler {
         .forEach((code, count) -> scrape.add(Metric.PROBLEMS, count.sum(), code));
     scrape.add(Metric.CONNECTIONS, counts.connections());
     scrape.add(Metric.STREAMS, counts.streams());
+  }
+
+  private void addSchemaViolations(Scrape scrape, ServingCluster cluster) {
+    for (Topic topic : cluster.view().topics()) {
+      if (topic.config().schemaValidation() != SchemaValidation.OFF) {
+        long count = services.schemaRejections().onThisNode(topic.id()).count();
+        scrape.add(Metric.SCHEMA_VIOLATIONS, count, cluster.name(), topic.name());
+      }
+    }
   }
 
   private void addIncomingWebhooks(Scrape scrape, ServingCluster cluster) {

@@ -53,6 +53,12 @@ enum Metric {
       "Versions in the schema registry, by state: live or deleted.",
       "cluster",
       "state"),
+  SCHEMA_VIOLATIONS(
+      COUNTER,
+      "ottla_schema_violations_total",
+      "Requests and Kafka record batches that a validating topic has rejected.",
+      "cluster",
+      "topic"),
   INCOMING_WEBHOOK_REQUESTS(
       COUNTER,
       "ottla_incoming_webhook_requests_total",

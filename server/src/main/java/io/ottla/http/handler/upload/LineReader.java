@@ -7,13 +7,11 @@ import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.wire.body.StreamingRequestBody;
 import io.ottla.platform.memory.MemoryReservation;
-import io.ottla.platform.result.ServiceError;
 import io.ottla.service.produce.ProduceStream.NumberedEvent;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,7 +49,6 @@ final class LineReader implements Runnable {
 
   private final StreamingRequestBody body;
   private final LineParser parser;
-  private final Function<Event, @Nullable ServiceError> validator;
   private final UploadChunks chunks;
   private final MemoryReservation memory;
 
@@ -75,20 +72,14 @@ final class LineReader implements Runnable {
   private List<NumberedEvent> parsedEvents = new ArrayList<>();
   private int parsedBytes;
 
-  /**
-   * Creates a reader for {@code body}.
-   *
-   * @param validator returns the error if the topic rejects an event, or null if the event is valid
-   */
+  /** The part of {@link #parsedBytes} that is outside the buffer, and reserved already. */
+  private int encodedBytes;
+
+  /** Creates a reader for {@code body}. */
   LineReader(
-      StreamingRequestBody body,
-      LineParser parser,
-      Function<Event, @Nullable ServiceError> validator,
-      UploadChunks chunks,
-      MemoryReservation memory) {
+      StreamingRequestBody body, LineParser parser, UploadChunks chunks, MemoryReservation memory) {
     this.body = body;
     this.parser = parser;
-    this.validator = validator;
     this.chunks = chunks;
     this.memory = memory;
   }
@@ -179,18 +170,19 @@ final class LineReader implements Runnable {
     if (event == null) {
       return;
     }
-    ServiceError error = validator.apply(event);
-    if (error != null) {
-      throw new InvalidJsonException(error);
+    if (event.encodedHeapBytes() > 0 && !memory.tryReserve(event.encodedHeapBytes())) {
+      throw ProblemException.overloaded();
     }
+    int sizeBytes = to - from + event.encodedHeapBytes();
     boolean isFull =
         parsedEvents.size() == MAX_EVENTS_PER_FLUSH
-            || parsedBytes + to - from > MAX_BYTES_PER_FLUSH;
+            || parsedBytes + sizeBytes > MAX_BYTES_PER_FLUSH;
     if (isFull) {
       flushEvents();
     }
     parsedEvents.add(new NumberedEvent(lineIndex, event));
-    parsedBytes += to - from;
+    parsedBytes += sizeBytes;
+    encodedBytes += event.encodedHeapBytes();
   }
 
   private ProblemException lineTooLong() {
@@ -213,9 +205,10 @@ final class LineReader implements Runnable {
       chunks.awaitIdle();
       reservedBytes = 0;
     }
-    chunks.put(parsedEvents, parsedBytes, reservedBytes);
+    chunks.put(parsedEvents, parsedBytes, reservedBytes + encodedBytes);
     parsedEvents = new ArrayList<>();
     parsedBytes = 0;
+    encodedBytes = 0;
   }
 
   /** Compacts or replaces a full buffer, preserving the incomplete last line. */

@@ -1,6 +1,7 @@
 package io.ottla.http.handler.upload;
 
 import io.ottla.http.codec.JsonItems;
+import io.ottla.http.codec.LineParser;
 import io.ottla.http.codec.ProduceBody;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.problem.Problem;
@@ -9,6 +10,7 @@ import io.ottla.http.routing.Request;
 import io.ottla.http.routing.RequestHandler;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.service.produce.EncodingBudget;
 import io.ottla.service.produce.ProduceStream;
 import io.ottla.service.produce.ProduceStream.NumberedEvent;
 import java.util.ArrayList;
@@ -55,8 +57,10 @@ public final class PostEventItems implements RequestHandler {
     UploadQuery query = UploadQuery.ofItems(request);
     ProduceStream stream =
         RequestHandler.orProblem(opener.open(request.permissions(), query.streamRequest()));
-    List<NumberedEvent> events =
-        JsonItems.read(request.body(), request.bodyLengthBytes(), query.parser(), stream::validate);
+    var budget = new EncodingBudget(request.memory().request());
+    LineParser parser =
+        query.parser().validatedBy(event -> stream.prepare(event).then(budget::reserve));
+    List<NumberedEvent> events = JsonItems.read(request.body(), request.bodyLengthBytes(), parser);
     long idBytes = ProduceBody.idHeapBytes(NumberedEvent.countWithIds(events));
     if (idBytes > 0 && !request.memory().request().tryReserve(idBytes)) {
       throw ProblemException.overloaded().notAppended();

@@ -47,7 +47,8 @@ public final class PostEventLines implements StreamingRequestHandler {
         RequestHandler.orProblem(opener.open(request.permissions(), query.streamRequest()));
     try (MemoryReservation memory = new MemoryReservation(body.memory())) {
       UploadChunks chunks = new UploadChunks(memory);
-      body.readAsync(new LineReader(body, query.parser(), stream::validate, chunks, memory));
+      body.readAsync(
+          new LineReader(body, query.parser().validatedBy(stream::prepare), chunks, memory));
       return new Upload(query.streamRequest().topic(), stream, chunks, body).commit();
     }
   }

@@ -124,7 +124,11 @@ final class ProduceValidator {
               Reason reason,
               List<Integer> recordIndexes,
               String detail) ->
-          new ProduceValidation.Rejected(errorOf(reason), detail, recordIndexes, Optional.empty());
+          new ProduceValidation.Rejected(
+              errorOf(reason),
+              detail,
+              recordIndexes,
+              Optional.of(dataGroup).filter(_ -> reason == Reason.SCHEMAS_UNAVAILABLE));
     };
   }
 
@@ -185,7 +189,8 @@ final class ProduceValidator {
 
   private static Errors errorOf(Reason reason) {
     return switch (reason) {
-      case MALFORMED, KEY_MISSING, INVALID_DUE_TIME -> Errors.INVALID_RECORD;
+      case MALFORMED, KEY_MISSING, INVALID_DUE_TIME, SCHEMA_VIOLATION -> Errors.INVALID_RECORD;
+      case SCHEMAS_UNAVAILABLE -> Errors.NOT_LEADER_OR_FOLLOWER;
       case CHECKSUM_MISMATCH -> Errors.CORRUPT_MESSAGE;
       case TOO_LARGE -> Errors.MESSAGE_TOO_LARGE;
       case UNSUPPORTED_COMPRESSION -> Errors.UNSUPPORTED_COMPRESSION_TYPE;

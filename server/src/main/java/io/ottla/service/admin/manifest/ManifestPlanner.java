@@ -6,6 +6,7 @@ import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.admin.TopicSettings;
 import io.ottla.service.admin.Topics;
 import io.ottla.service.admin.Topics.TopicRequest;
 import io.ottla.service.admin.manifest.Manifest.QueueEntry;
@@ -128,27 +129,36 @@ final class ManifestPlanner {
   private ServiceResult<Done> planTopicCreation(TopicRequest request, Manifest.Location location) {
     ServiceResult<Topics.ValidatedTopic> validated =
         cluster.isPresent()
-            ? topics.validateCreate(request)
+            ? topics.previewCreate(request)
             : topics.validateCreateIn(view.identity().orElseThrow(), request);
-    return validated.then(
-        topic -> {
-          addedPartitions.put(request.name(), topic.partitions());
-          var change =
-              ResourceChange.creation(
-                  "topic",
-                  request.name(),
-                  ManifestFields.forCreation(topic.partitions(), topic.config()));
-          return add(
-              new Step(change, location, () -> topics.create(request)),
-              new MetadataCommand.CreateTopic(
-                  UUID.randomUUID(), request.name(), topic.partitions(), topic.config()));
-        });
+    return validated
+        .then(topic -> checkSubject(request, topic))
+        .then(
+            topic -> {
+              addedPartitions.put(request.name(), topic.partitions());
+              var change =
+                  ResourceChange.creation(
+                      "topic",
+                      request.name(),
+                      ManifestFields.forCreation(topic.partitions(), topic.config()));
+              return add(
+                  new Step(change, location, () -> topics.create(request)),
+                  new MetadataCommand.CreateTopic(
+                      UUID.randomUUID(), request.name(), topic.partitions(), topic.config()));
+            });
+  }
+
+  /** Uses the planned view, because the manifest may also register the topic's schema. */
+  private ServiceResult<Topics.ValidatedTopic> checkSubject(
+      TopicRequest request, Topics.ValidatedTopic topic) {
+    return TopicSettings.checkSubject(view, request.name(), topic.config()).map(_ -> topic);
   }
 
   private ServiceResult<Done> planTopicUpdate(
       Topic before, TopicRequest request, Manifest.Location location) {
     return topics
         .previewAlter(request, addedPartitions)
+        .then(after -> checkSubject(request, after))
         .then(
             after -> {
               if (after.partitions() > before.partitions()) {

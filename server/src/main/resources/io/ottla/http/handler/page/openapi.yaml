@@ -900,6 +900,52 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
 
+  /topic/{name}/rejections:
+    parameters:
+      - name: name
+        in: path
+        required: true
+        description: The name of the topic
+        schema: {$ref: '#/components/schemas/TopicName'}
+        example: liked
+    get:
+      operationId: listRejections
+      tags: [Topics]
+      summary: List the latest failures of schema validation
+      description: Each node keeps its rejections in memory until it restarts. They name fields, but contain no values.
+      parameters:
+        - $ref: '#/components/parameters/Cluster'
+      responses:
+        '200':
+          description: The rejections of all reachable nodes
+          content:
+            application/json:
+              schema:
+                type: object
+                additionalProperties: false
+                required: [count, rejections]
+                properties:
+                  count: {description: The number of rejected requests and Kafka record batches, type: integer, format: int64}
+                  rejections:
+                    description: The latest ten, newest first
+                    type: array
+                    items:
+                      type: object
+                      additionalProperties: false
+                      required: [at, protocol, principal, detail]
+                      properties:
+                        at: {type: string, format: date-time}
+                        protocol: {type: string, enum: [http, kafka]}
+                        principal: {description: 'The identity of the producer. Only operators see it.', type: [string, 'null']}
+                        detail: {type: string}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/TopicNotFound'}
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
   /producer:
     post:
       operationId: registerProducer
@@ -1228,13 +1274,14 @@ paths:
           description: |
             - `partition_out_of_range`: the topic has no such partition.
             - `key_required`: a compacted topic requires a key.
+            - `schema_violation`: a value does not match its schema; see `index` and `pointer`.
             - `delay_exceeds_retention`: the topic's retention would delete the event before it is due.
             - `id_reused`: this `id` was used for an event with a different key, value or delay. The other events for the same partition
               are also rejected.
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [delay_exceeds_retention, id_reused, key_required, partition_out_of_range]
+              x-codes: [delay_exceeds_retention, id_reused, key_required, partition_out_of_range, schema_violation]
               example:
                 type: urn:ottla:problem:partition_out_of_range
                 title: Partition out of range
@@ -1277,6 +1324,7 @@ paths:
           schema: {type: string}
           example: liked
         - $ref: '#/components/parameters/Cluster'
+        - $ref: '#/components/parameters/Raw'
         - name: max_events
           in: query
           description: Maximum number of events per response, or per chunk of a stream
@@ -1554,6 +1602,7 @@ paths:
           in: query
           description: Latest event timestamp, inclusive
           schema: {$ref: '#/components/schemas/Time'}
+        - $ref: '#/components/parameters/Raw'
         - name: max_events
           in: query
           description: Maximum number of events per response. A response is also limited to about 1 MiB, unless a single event is larger.
@@ -2130,11 +2179,11 @@ paths:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [batch_too_large, body_too_large, record_too_large]
         '422':
-          description: '`delay_exceeds_retention`, `id_reused`, `key_required`, `offset_beyond_end`, `partition_out_of_range`'
+          description: '`delay_exceeds_retention`, `id_reused`, `key_required`, `offset_beyond_end`, `partition_out_of_range`, `schema_violation`'
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [delay_exceeds_retention, id_reused, key_required, offset_beyond_end, partition_out_of_range]
+              x-codes: [delay_exceeds_retention, id_reused, key_required, offset_beyond_end, partition_out_of_range, schema_violation]
         '429':
           description: '`rate_limited`, `too_many_delayed`, `too_many_groups`, `too_many_producers`, `too_many_transactions`'
           content:
@@ -2581,6 +2630,7 @@ paths:
           description: The state of the jobs
           schema: {type: string, enum: [ready, scheduled, in_flight, retrying, blocked, unscanned, dead]}
           example: scheduled
+        - $ref: '#/components/parameters/Raw'
         - name: max_events
           in: query
           description: Maximum number of jobs per response
@@ -2613,6 +2663,7 @@ paths:
       summary: Read a job and its history
       description: An id selects all unfinished, dead and recently cancelled jobs that have it. A position also selects a finished job.
       parameters:
+        - $ref: '#/components/parameters/Raw'
         - name: id
           in: query
           description: The id with which the job was published
@@ -2777,6 +2828,7 @@ paths:
       tags: [Queues]
       summary: Read the dead letters of a queue or webhook
       parameters:
+        - $ref: '#/components/parameters/Raw'
         - name: max_events
           in: query
           description: Maximum number of events per response
@@ -3251,11 +3303,11 @@ paths:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [batch_too_large, body_too_large, record_too_large]
         '422':
-          description: '`id_reused`, or `key_required` for a compacted topic'
+          description: '`id_reused`, `schema_violation`, or `key_required` for a compacted topic'
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [id_reused, key_required]
+              x-codes: [id_reused, key_required, schema_violation]
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         '507': {$ref: '#/components/responses/DiskFull'}
@@ -4740,6 +4792,11 @@ components:
       description: Any user name, with the token as password
 
   parameters:
+    Raw:
+      name: raw
+      in: query
+      description: 'Whether values that start with a schema id are returned as stored, instead of as JSON'
+      schema: {type: boolean, default: false}
     ReadFilter:
       name: filter
       in: query
@@ -5261,6 +5318,7 @@ components:
         index: {description: The zero-based index of the element that caused the error, type: integer}
         id: {description: The id of the event that caused the error, type: string}
         line: {description: The one-based number of the line that caused the error, type: integer}
+        pointer: {description: The JSON Pointer to the part of a value that violates its schema, type: string}
         column: {description: The one-based column of the error in a filter, type: integer}
         partition: {description: The affected partition, type: integer}
         start_offset: {description: The offset of the oldest event of the partition, type: integer, format: int64}
@@ -5678,6 +5736,7 @@ components:
           maximum: 3145728
           default: 1048576
         timestamp_type: {$ref: '#/components/schemas/TimestampType', default: create_time}
+        schema_validation: {$ref: '#/components/schemas/SchemaValidation'}
         replication_factor: {$ref: '#/components/schemas/DeclaredReplicationFactor'}
         configs: {$ref: '#/components/schemas/TopicConfigChanges'}
 
@@ -5719,8 +5778,22 @@ components:
           minimum: 1
           maximum: 3145728
         timestamp_type: {$ref: '#/components/schemas/TimestampType'}
+        schema_validation: {$ref: '#/components/schemas/SchemaValidation'}
         replication_factor: {$ref: '#/components/schemas/DeclaredReplicationFactor'}
         configs: {$ref: '#/components/schemas/TopicConfigChanges'}
+
+    SchemaValidation:
+      description: |
+        How new values are validated against the subject `TOPIC-value`, which must exist. `framed` stores them in Confluent's wire format,
+        and encodes JSON. `plain` requires a JSON Schema, and stores JSON unchanged. A new topic has `off`.
+      type: string
+      enum: ['off', framed, plain]
+
+    EncodingSchemaId:
+      description: 'The registered schema with which the server encodes the JSON value. Default on a `framed` topic: the latest version.'
+      type: integer
+      minimum: 1
+      maximum: 2147483647
 
     Compression: {type: string, enum: [none, gzip, snappy, lz4, zstd]}
 
@@ -5781,6 +5854,7 @@ components:
         cleanup_policy: {type: string, enum: [delete, compact, 'compact,delete', none]}
         max_record_bytes: {type: integer}
         timestamp_type: {$ref: '#/components/schemas/TimestampType'}
+        schema_validation: {$ref: '#/components/schemas/SchemaValidation'}
         replication_factor: {description: 'The factor that was declared for Kafka clients, if any', type: [integer, 'null']}
         configs:
           description: The settings that were given under their Kafka names, as given. The other fields show effective values.
@@ -5891,6 +5965,7 @@ components:
         value: {description: 'Any JSON value, stored verbatim'}
         value_text: {description: 'Alternative to `value`: non-JSON text', type: string}
         value_base64: {description: 'Alternative to `value`: Base64-encoded bytes', type: string, contentEncoding: base64}
+        schema_id: {$ref: '#/components/schemas/EncodingSchemaId'}
         headers: {type: object, additionalProperties: {type: string}}
         header_list:
           description: Alternative to `headers` that supports duplicate names and binary values
@@ -5946,6 +6021,7 @@ components:
         value: {description: 'Any JSON value, stored verbatim'}
         value_text: {description: 'Alternative to `value`: non-JSON text', type: string}
         value_base64: {description: 'Alternative to `value`: Base64-encoded bytes', type: string, contentEncoding: base64}
+        schema_id: {$ref: '#/components/schemas/EncodingSchemaId'}
         headers: {type: object, additionalProperties: {type: string}}
         header_list:
           description: Alternative to `headers` that supports duplicate names and binary values
@@ -6097,6 +6173,8 @@ components:
         value: {description: 'Any JSON; `null` for a tombstone'}
         value_text: {description: 'With `text=true`: replaces `value` if the value is non-JSON text', type: string}
         value_base64: {description: Replaces `value` if the value is not JSON, type: string, contentEncoding: base64}
+        schema_id: {description: The schema with which `value` was decoded, type: integer}
+        decode_error: {description: Why a value that starts with a schema id is returned as `value_base64`, type: string}
         headers: {type: object, additionalProperties: {type: string}}
         header_list:
           description: Alternative to `headers` that supports duplicate names and binary values
@@ -6645,6 +6723,7 @@ components:
         value: {description: 'Any JSON value, stored verbatim'}
         value_text: {description: 'Alternative to `value`: non-JSON text', type: string}
         value_base64: {description: 'Alternative to `value`: Base64-encoded bytes', type: string, contentEncoding: base64}
+        schema_id: {$ref: '#/components/schemas/EncodingSchemaId'}
         headers: {type: object, additionalProperties: {type: string}}
         header_list:
           description: Alternative to `headers` that supports duplicate names and binary values
@@ -6923,6 +7002,7 @@ components:
       additionalProperties: false
       properties:
         max_events: {type: integer, minimum: 1, maximum: 1000, default: 1}
+        raw: {description: 'Whether values that start with a schema id are returned as stored, instead of as JSON', type: boolean, default: false}
         wait_ms: {description: 'Maximum time to wait for an event, in milliseconds', type: integer, minimum: 0, maximum: 60000, default: 0}
         id:
           description: 'A request id, unique across workers. A take that acknowledges nothing needs one to be retried safely.'

@@ -1,0 +1,268 @@
+package io.ottla.service.produce;
+
+import io.ottla.cluster.api.SchemaLookup;
+import io.ottla.cluster.api.TopicResolver.TopicRef;
+import io.ottla.cluster.api.ValueDecoder;
+import io.ottla.cluster.append.Event;
+import io.ottla.content.FilterThrottle;
+import io.ottla.content.schema.ParsedSchema;
+import io.ottla.content.schema.SchemaViolationException;
+import io.ottla.content.schema.WireFormat;
+import io.ottla.platform.result.Done;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ErrorDetail;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.authorization.Owner;
+import io.ottla.state.metadata.ClusterView;
+import io.ottla.state.metadata.SchemaValidation;
+import io.ottla.state.schema.SchemaRegistry;
+import io.ottla.storage.record.Compression;
+import io.ottla.storage.record.CorruptBatchException;
+import io.ottla.storage.record.RecordBatch;
+import io.ottla.storage.record.RecordScanner;
+import java.lang.ref.WeakReference;
+import java.nio.ByteBuffer;
+import java.util.concurrent.Semaphore;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies a topic's {@link SchemaValidation} to the values of one request. A long upload follows
+ * changes to the setting and to the subject. Methods may block. Not thread-safe.
+ *
+ * <p>Invariant: clients do not retry a rejected value, so it is rejected only by metadata that a
+ * read barrier has confirmed. If the barrier fails, the error is retriable.
+ */
+final class ValueValidator {
+  /**
+   * Bounds the memory of decompressed batches. These permits are separate from the buffers of
+   * {@link BatchValidator}, so that a costly schema does not delay topics without validation.
+   */
+  private static final Semaphore DECOMPRESSION_PERMITS =
+      new Semaphore(
+          Math.clamp(
+              Runtime.getRuntime().maxMemory() / 16 / RecordBatch.MAX_UNCOMPRESSED_BYTES,
+              1,
+              Runtime.getRuntime().availableProcessors()),
+          true);
+
+  private final TopicRef ref;
+  private final Owner principal;
+  private final SchemaRejections rejections;
+  private final FilterThrottle throttle = new FilterThrottle();
+  private final SchemaLookup lookup = new SchemaLookup(throttle);
+  private SchemaRegistry registry;
+  private SchemaValidation mode;
+
+  /** The view from which the two fields above were taken. Idle uploads must not retain it. */
+  private WeakReference<ClusterView> view = new WeakReference<>(null);
+
+  /** The schema of the previous value, and the id or {@link Event#NO_SCHEMA} that selected it. */
+  private @Nullable Selected selected;
+
+  private record Selected(int requestedId, int id, ParsedSchema schema) {}
+
+  ValueValidator(TopicRef ref, Owner principal, SchemaRejections rejections) {
+    this.ref = ref;
+    this.principal = principal;
+    this.rejections = rejections;
+    this.registry = ref.cluster().schemas();
+    this.mode = ref.topic().config().schemaValidation();
+  }
+
+  /** Adopts the latest local metadata, and returns whether it may have changed. */
+  private boolean refresh() {
+    ClusterView latest = ref.cluster().view();
+    if (view.refersTo(latest)) {
+      return false;
+    }
+    view = new WeakReference<>(latest);
+    registry = latest.schemas();
+    mode = latest.topic(ref.topic().id()).orElse(ref.topic()).config().schemaValidation();
+    selected = null;
+    return true;
+  }
+
+  /** Validates an event that has passed {@link EventRules}, and returns it as it must be stored. */
+  ServiceResult<Event> prepare(Event event) {
+    refresh();
+    if (mode == SchemaValidation.OFF && event.schemaId() == Event.NO_SCHEMA) {
+      return ServiceResult.ok(event);
+    }
+    return confirmRejection("http", () -> check(event));
+  }
+
+  /**
+   * Validates the values of a well-formed batch. A violation has the index of the first invalid
+   * one.
+   */
+  ServiceResult<Done> validate(RecordBatch batch) {
+    refresh();
+    return confirmRejection("kafka", () -> check(batch));
+  }
+
+  private <T> ServiceResult<T> confirmRejection(String protocol, Supplier<ServiceResult<T>> check) {
+    ServiceResult<T> result = check.get();
+    if (result instanceof ServiceResult.Ok<T>) {
+      return result;
+    }
+    if (!ref.cluster().awaitCurrentView()) {
+      return ServiceResult.rejected(ref.cluster().staleViewError().notAppended());
+    }
+    if (refresh()) {
+      result = check.get();
+    }
+    if (result instanceof ServiceResult.Rejected<T>(ServiceError error)
+        && error.code() == ErrorCode.SCHEMA_VIOLATION) {
+      rejections.record(ref, protocol, principal, error);
+    }
+    return result;
+  }
+
+  private ServiceResult<Event> check(Event event) {
+    ByteBuffer value = event.value();
+    boolean hasSchemaId = event.schemaId() != Event.NO_SCHEMA;
+    boolean mayEncode =
+        mode == SchemaValidation.FRAMED || (mode == SchemaValidation.OFF && hasSchemaId);
+    // JSON never starts with the magic byte.
+    boolean needsEncoding = mayEncode && value != null && WireFormat.schemaId(value).isEmpty();
+    if (hasSchemaId && !needsEncoding) {
+      return ServiceResult.rejected(
+          ServiceError.invalid(
+                  "schema_id",
+                  "schema_id requires a JSON value, and a topic without schema_validation=plain")
+              .notAppended());
+    }
+    if (value == null) {
+      return ServiceResult.ok(event);
+    }
+    return needsEncoding
+        ? select(event.schemaId()).then(schema -> encode(schema, event, value))
+        : checkStored(value).map(_ -> event);
+  }
+
+  private ServiceResult<Done> check(RecordBatch batch) {
+    boolean isCompressed = batch.compression() != Compression.NONE;
+    if (isCompressed) {
+      DECOMPRESSION_PERMITS.acquireUninterruptibly();
+    }
+    try {
+      RecordScanner records = batch.scanner();
+      for (int index = 0; records.next(); index++) {
+        if (records.hasValue()
+            && checkStored(records.value().slice())
+                instanceof ServiceResult.Rejected<Done>(ServiceError error)) {
+          return ServiceResult.rejected(error.atIndex(index));
+        }
+      }
+      return ServiceResult.ok(Done.DONE);
+    } catch (CorruptBatchException e) {
+      return violation("the batch cannot be read: " + e.getMessage(), "");
+    } finally {
+      if (isCompressed) {
+        DECOMPRESSION_PERMITS.release();
+      }
+    }
+  }
+
+  /** Validates a value that is stored as it was sent. */
+  private ServiceResult<Done> checkStored(ByteBuffer value) {
+    boolean isFramed = ValueDecoder.isFramed(value);
+    return switch (mode) {
+      case OFF -> ServiceResult.ok(Done.DONE);
+      case PLAIN ->
+          isFramed
+              ? violation(
+                  "the value starts with a schema id, but the topic requires plain JSON", "")
+              : select(Event.NO_SCHEMA).then(schema -> checkPayload(schema, value));
+      case FRAMED ->
+          isFramed
+              ? select(WireFormat.schemaId(value).orElseThrow())
+                  .then(schema -> checkPayload(schema, WireFormat.payload(value)))
+              : violation(
+                  "the value does not start with a schema id: use a schema registry serializer",
+                  "");
+    };
+  }
+
+  /** Returns the schema with the given id, or the subject's latest for {@link Event#NO_SCHEMA}. */
+  private ServiceResult<Selected> select(int requestedId) {
+    if (selected != null && selected.requestedId() == requestedId) {
+      return ServiceResult.ok(selected);
+    }
+    return resolveId(requestedId).then(id -> load(requestedId, id));
+  }
+
+  private ServiceResult<Integer> resolveId(int requestedId) {
+    if (mode == SchemaValidation.OFF) {
+      return registry.schema(requestedId).isPresent()
+          ? ServiceResult.ok(requestedId)
+          : violation("schema " + requestedId + " is not registered", "");
+    }
+    String name = ref.topic().valueSubject();
+    if (requestedId == Event.NO_SCHEMA) {
+      return registry
+          .subject(name)
+          .latest()
+          .map(version -> ServiceResult.ok(version.schemaId()))
+          .orElseGet(() -> violation("subject " + name + " has no versions", ""));
+    }
+    return registry.subject(name).liveVersionOf(requestedId).isPresent()
+        ? ServiceResult.ok(requestedId)
+        : violation("subject " + name + " has no version with schema " + requestedId, "");
+  }
+
+  private ServiceResult<Selected> load(int requestedId, int id) {
+    return switch (lookup.get(registry, registry.schema(id).orElseThrow())) {
+      case ServiceResult.Rejected<ParsedSchema>(ServiceError error) ->
+          violation(error.detail(), "");
+      case ServiceResult.Ok<ParsedSchema>(ParsedSchema schema) -> {
+        selected = new Selected(requestedId, id, schema);
+        yield ServiceResult.ok(selected);
+      }
+    };
+  }
+
+  private ServiceResult<Done> checkPayload(Selected version, ByteBuffer payload) {
+    throttle.beforeConverting(payload.remaining());
+    try {
+      version.schema().validate(payload);
+      return ServiceResult.ok(Done.DONE);
+    } catch (SchemaViolationException e) {
+      return violation(version, e);
+    } finally {
+      throttle.release();
+    }
+  }
+
+  private ServiceResult<Event> encode(Selected version, Event event, ByteBuffer json) {
+    throttle.beforeConverting(json.remaining());
+    try {
+      byte[] framed = WireFormat.frame(version.id(), version.schema().fromJson(json));
+      Event encoded = event.withEncodedValue(ByteBuffer.wrap(framed));
+      ServiceError tooLarge = EventRules.validateSize(ref.topic(), encoded);
+      return tooLarge == null
+          ? ServiceResult.ok(encoded)
+          : ServiceResult.rejected(tooLarge.withContext("after encoding"));
+    } catch (SchemaViolationException e) {
+      return violation(version, e);
+    } finally {
+      throttle.release();
+    }
+  }
+
+  private static <T> ServiceResult<T> violation(Selected version, SchemaViolationException cause) {
+    return violation(
+        "the value does not match schema " + version.id() + ": " + cause.getMessage(),
+        cause.pointer());
+  }
+
+  private static <T> ServiceResult<T> violation(String detail, String pointer) {
+    return ServiceResult.rejected(
+        ServiceError.of(ErrorCode.SCHEMA_VIOLATION, detail)
+            .inField("value")
+            .with(new ErrorDetail.Pointer(pointer))
+            .notAppended());
+  }
+}
