@@ -88,6 +88,11 @@ class MetricsReferenceTest {
             {"name":"i","topic":"liked","verification":"github","secret":"0123456789abcdef"}
             """)
         .ok(201);
+    api.post(
+            "/registry/c1/subjects/liked-value/versions",
+            "{\"schemaType\":\"JSON\",\"schema\":\"{}\"}")
+        .ok(200);
+    api.send("PATCH", "/topic/liked", "{\"schema_validation\":\"plain\"}").ok(200);
     SERVER.setKafkaStats(
         new KafkaStats(
             1,

@@ -133,7 +133,8 @@ class TopicWatcherTest {
                     FOREVER,
                     MemoryReservation.unbounded(),
                     new MemoryReservation(pool),
-                    QuotaTracker.UNLIMITED));
+                    QuotaTracker.UNLIMITED,
+                    false));
 
     try (var _ = opener.get().toOptional().orElseThrow()) {
       assertThat(opener.get().toString()).contains("OVERLOADED");

@@ -268,7 +268,8 @@ class ResponseJsonTest {
             "internal":false,"num_partitions":1,"retention_policies":-1,"retention_hours":-1,\
             "retention_ms":-1,"retention_bytes":-1,"segment_bytes":1048576,"compression":"zstd",\
             "cleanup_policy":"compact,delete","max_record_bytes":1000,\
-            "timestamp_type":"create_time","replication_factor":null,"configs":{},\
+            "timestamp_type":"create_time","schema_validation":"off",\
+            "replication_factor":null,"configs":{},\
             "created_at":"2025-10-09T08:53:20Z","queues":[],\
             "partitions":[{"partition":0,"leader":null,"replicas":[1,2],"start_offset":3,\
             "end_offset":1099511627776,"last_stable_offset":1099511627776,"replica_details":[{"broker":1,\
@@ -279,7 +280,8 @@ class ResponseJsonTest {
             "retention_hours":2.7777777777777776E-7,"retention_ms":1,"retention_bytes":-1,\
             "segment_bytes":1048576,"compression":"zstd","cleanup_policy":"compact,delete",\
             "max_record_bytes":1000,\
-            "timestamp_type":"create_time","replication_factor":null,"configs":{},\
+            "timestamp_type":"create_time","schema_validation":"off",\
+            "replication_factor":null,"configs":{},\
             "created_at":"2025-10-09T08:53:20Z","queues":[],"partitions":[{"partition":0,\
             "leader":1,"replicas":[1,2],"start_offset":3,"end_offset":1099511627776,"last_stable_offset":1099511627776,\
             "replica_details":[{"broker":1,"directory":"c1/broker-1/topics/liked-0","start_offset":3,\
@@ -293,7 +295,8 @@ class ResponseJsonTest {
             "internal":false,"num_partitions":1,"retention_policies":168,"retention_hours":168,\
             "retention_ms":604800000,"retention_bytes":-1,"segment_bytes":1048576,"compression":"zstd",\
             "cleanup_policy":"compact,delete","max_record_bytes":1000,\
-            "timestamp_type":"create_time","replication_factor":null,"configs":{},\
+            "timestamp_type":"create_time","schema_validation":"off",\
+            "replication_factor":null,"configs":{},\
             "created_at":"2025-10-09T08:53:20Z","queues":[],\
             "partitions":[{"partition":0,"leader":1,"replicas":[1,2],"start_offset":3,\
             "end_offset":1099511627776,"last_stable_offset":1099511627776,"replica_details":[{"broker":1,\

@@ -2,6 +2,7 @@ package io.ottla.service.search;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.cluster.api.LaggingSchemas;
 import io.ottla.storage.log.Compaction;
 import io.ottla.storage.log.LogConfig;
 import io.ottla.storage.log.PartitionLog;
@@ -147,7 +148,8 @@ class RandomSearchTest {
     int maxEvents = 1 + random.nextInt(random.nextBoolean() ? 5 : 500);
     List<FoundEvent> found = new ArrayList<>();
     SearchPlan plan =
-        SearchPlan.create(logs.sources(), criteria.filter(), TopicSearchTest.unfiltered());
+        SearchPlan.create(
+            logs.sources(), criteria.filter(), TopicSearchTest.unfiltered(), new LaggingSchemas());
     List<Long> offsets = List.of();
     boolean hasMore = true;
     while (hasMore) {
@@ -165,7 +167,11 @@ class RandomSearchTest {
       }
       plan =
           SearchPlan.resume(
-              logs.sources(), criteria.filter(), TopicSearchTest.unfiltered(), cursor.offsets());
+              logs.sources(),
+              criteria.filter(),
+              TopicSearchTest.unfiltered(),
+              new LaggingSchemas(),
+              cursor.offsets());
     }
 
     List<String> eventIds =

@@ -2,6 +2,7 @@ package io.ottla.service.search;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.cluster.api.LaggingSchemas;
 import io.ottla.content.ReadFilter;
 import io.ottla.security.authentication.QuotaTracker;
 import io.ottla.security.authorization.Permissions;
@@ -52,7 +53,9 @@ class TopicSearchTest {
 
       TopicSearch search =
           new TopicSearch(
-              SearchPlan.create(logs.sources(), EventFilter.NONE, unfiltered()).searches(),
+              SearchPlan.create(
+                      logs.sources(), EventFilter.NONE, unfiltered(), new LaggingSchemas())
+                  .searches(),
               100,
               Long.MAX_VALUE);
       search.run();
@@ -71,7 +74,8 @@ class TopicSearchTest {
         append(logs, i % 20, i, largeValue);
       }
       List<Long> timestamps = new ArrayList<>();
-      SearchPlan plan = SearchPlan.create(logs.sources(), EventFilter.NONE, unfiltered());
+      SearchPlan plan =
+          SearchPlan.create(logs.sources(), EventFilter.NONE, unfiltered(), new LaggingSchemas());
       while (timestamps.size() < 40) {
         TopicSearch search = new TopicSearch(plan.searches(), 100, Long.MAX_VALUE);
         search.run();
@@ -80,7 +84,13 @@ class TopicSearchTest {
         assertThat(search.events()).hasSize(1);
         assertThat(plan.searches().stream().mapToLong(PartitionSearch::bufferedBytes).sum())
             .isLessThan(9_000_000);
-        plan = SearchPlan.resume(logs.sources(), EventFilter.NONE, unfiltered(), plan.offsets());
+        plan =
+            SearchPlan.resume(
+                logs.sources(),
+                EventFilter.NONE,
+                unfiltered(),
+                new LaggingSchemas(),
+                plan.offsets());
       }
 
       assertThat(timestamps.stream().map(time -> -time)).isSorted();
@@ -94,12 +104,19 @@ class TopicSearchTest {
         append(logs, i, i, new byte[1]);
       }
       List<Long> timestamps = new ArrayList<>();
-      SearchPlan plan = SearchPlan.create(logs.sources(), EventFilter.NONE, unfiltered());
+      SearchPlan plan =
+          SearchPlan.create(logs.sources(), EventFilter.NONE, unfiltered(), new LaggingSchemas());
       for (int i = 0; i < 50; i++) {
         TopicSearch search = new TopicSearch(plan.searches(), 100, 0);
         search.run();
         timestamps.addAll(timestampsOf(search));
-        plan = SearchPlan.resume(logs.sources(), EventFilter.NONE, unfiltered(), plan.offsets());
+        plan =
+            SearchPlan.resume(
+                logs.sources(),
+                EventFilter.NONE,
+                unfiltered(),
+                new LaggingSchemas(),
+                plan.offsets());
       }
 
       assertThat(timestamps).hasSize(50).doesNotHaveDuplicates();
