@@ -23,6 +23,7 @@ import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.token.CertsCommand;
 import io.ottla.cli.token.TokenCommands;
 import io.ottla.cli.topic.IncomingWebhookCommands;
+import io.ottla.cli.topic.SchemaCommands;
 import io.ottla.cli.topic.TopicCommands;
 import io.ottla.cli.transaction.TransactionCommands;
 import java.util.List;
@@ -51,6 +52,7 @@ final class CommandTree {
           "work",
           "webhook",
           "incoming-webhook",
+          "schema",
           "apply",
           "export",
           "broker",
@@ -121,6 +123,7 @@ final class CommandTree {
           commandGroup("Manages outgoing webhooks.", WebhookCommands.subcommands(console));
       case "incoming-webhook" ->
           commandGroup("Manages incoming webhooks.", IncomingWebhookCommands.subcommands(console));
+      case "schema" -> commandGroup("Manages schemas.", SchemaCommands.subcommands(console));
       case "apply" -> new CommandLine(new ApplyCommand(console));
       case "export" -> new CommandLine(new ExportCommand(console));
       case "broker" ->

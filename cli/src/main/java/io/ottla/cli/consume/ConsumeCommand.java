@@ -100,6 +100,11 @@ public final class ConsumeCommand extends ServerCommand {
               + " are committed too.")
   private @Nullable String filter;
 
+  @Option(
+      names = "--raw",
+      description = "Print the stored bytes of values with a schema id, instead of JSON.")
+  private boolean raw;
+
   @Option(names = "--follow", description = "Keep running and print new events as they arrive.")
   private boolean follow;
 
@@ -466,7 +471,8 @@ public final class ConsumeCommand extends ServerCommand {
 
   private ReadRequest request(ReadContext context, int maxBytes) {
     int maxEvents = Math.clamp(count, 1, MAX_FETCH_EVENTS);
-    return new ReadRequest(clusterName(context), topic, maxEvents, maxBytes, POLL_TIMEOUT, filter);
+    return new ReadRequest(
+        clusterName(context), topic, maxEvents, maxBytes, POLL_TIMEOUT, filter, raw);
   }
 
   /**

@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param value null for a tombstone
  * @param partition null if unspecified; may exceed the topic's partition count
  * @param timestamp epoch milliseconds; null if unspecified
+ * @param schemaId the schema with which the server encodes the value; null if unspecified
  */
 @SuppressWarnings("ArrayRecordComponent") // never compared
 record Event(
@@ -20,9 +21,10 @@ record Event(
     byte @Nullable [] value,
     @Nullable Integer partition,
     @Nullable Long timestamp,
-    List<Header> headers) {
+    List<Header> headers,
+    @Nullable Integer schemaId) {
   /** Returns an event that has only a key and a value. */
   static Event of(byte @Nullable [] key, byte @Nullable [] value) {
-    return new Event(null, key, value, null, null, List.of());
+    return new Event(null, key, value, null, null, List.of(), null);
   }
 }

@@ -45,6 +45,7 @@ record EventSender(
                   event.value(),
                   headers(event, lineEnd.header()),
                   id(lineNumber))
+              .withSchemaId(event.schemaId())
               .withDelay(Duration.ofMillis(template.delayMs())),
           tracker);
     } catch (OttlaException e) {

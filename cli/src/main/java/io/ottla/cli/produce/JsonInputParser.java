@@ -56,6 +56,7 @@ final class JsonInputParser implements InputParser {
     private @Nullable Integer partition;
     private @Nullable Long timestamp;
     private @Nullable Long dueAtMs;
+    private @Nullable Integer schemaId;
     private List<Header> headers = List.of();
 
     EventBuilder(byte[] line, JsonParser parser) {
@@ -64,7 +65,7 @@ final class JsonInputParser implements InputParser {
     }
 
     Event build() {
-      return new Event(topic, key, value, partition, timestamp, headersWithDueTime());
+      return new Event(topic, key, value, partition, timestamp, headersWithDueTime(), schemaId);
     }
 
     /** Returns the headers, in which {@code due_at_ms} replaces any other due time. */
@@ -81,7 +82,8 @@ final class JsonInputParser implements InputParser {
     void readField(String name, JsonToken token) throws InvalidLineException {
       switch (name) {
         case "topic" -> topic = readTopic(token);
-        case "offset", "uid" -> parser.skipChildren();
+        case "offset", "uid", "decode_error" -> parser.skipChildren();
+        case "schema_id" -> schemaId = parser.getIntValue();
         case "partition" -> partition = parser.getIntValue();
         case "timestamp" -> timestamp = parser.getLongValue();
         case "due_at_ms" -> dueAtMs = parser.getLongValue();

@@ -101,13 +101,14 @@ public final class TransactionPublish extends ServerCommand {
       throw new InvalidLineException("has no topic");
     }
     return new ProducerRecord(
-        event.topic(),
-        event.partition(),
-        event.timestamp(),
-        event.key(),
-        event.value(),
-        event.headers(),
-        null);
+            event.topic(),
+            event.partition(),
+            event.timestamp(),
+            event.key(),
+            event.value(),
+            event.headers(),
+            null)
+        .withSchemaId(event.schemaId());
   }
 
   private boolean commit(List<ProducerRecord> records) {

@@ -105,6 +105,7 @@ public final class ErrorReporter
       REPLACEMENTS.put("\"cleanup_policy\"", "--cleanup-policy");
       REPLACEMENTS.put("\"max_record_bytes\"", "--max-record-bytes");
       REPLACEMENTS.put("\"timestamp_type\"", "--timestamp-type");
+      REPLACEMENTS.put("\"schema_validation\"", "--schema-validation");
       REPLACEMENTS.put("\"replication_factor\"", "--replication-factor");
       REPLACEMENTS.put("\"log_directory\"", "--log-directory");
       REPLACEMENTS.put("\"kafka_port\"", "--kafka-port");

@@ -96,6 +96,12 @@ public final class TopicCommands {
                 + " server). Default: create_time.")
     private @Nullable String timestampType;
 
+    @Option(
+        names = "--schema-validation",
+        paramLabel = "MODE",
+        description = "Validation against the subject TOPIC-value: off, framed or plain.")
+    private @Nullable String schemaValidation;
+
     @Mixin private KafkaSettingOptions kafkaSettings;
 
     @Mixin private ClusterOption cluster;
@@ -119,7 +125,8 @@ public final class TopicCommands {
                   .with("compression", compression)
                   .with("cleanup_policy", cleanupPolicy)
                   .with("max_record_bytes", maxRecordBytes)
-                  .with("timestamp_type", timestampType));
+                  .with("timestamp_type", timestampType)
+                  .with("schema_validation", schemaValidation));
       if (json()) {
         console().printLine(topic.json());
       } else {
@@ -246,6 +253,12 @@ public final class TopicCommands {
         description = "Timestamp type for new events: create_time or log_append_time.")
     private @Nullable String timestampType;
 
+    @Option(
+        names = "--schema-validation",
+        paramLabel = "MODE",
+        description = "Validation against the subject TOPIC-value: off, framed or plain.")
+    private @Nullable String schemaValidation;
+
     @Mixin private KafkaSettingOptions kafkaSettings;
 
     @Option(
@@ -272,7 +285,8 @@ public final class TopicCommands {
               .with("compression", compression)
               .with("cleanup_policy", cleanupPolicy)
               .with("max_record_bytes", maxRecordBytes)
-              .with("timestamp_type", timestampType);
+              .with("timestamp_type", timestampType)
+              .with("schema_validation", schemaValidation);
       if (changes.isEmpty()) {
         throw CommandFailure.usage("specify at least one setting to change for topic " + name);
       }

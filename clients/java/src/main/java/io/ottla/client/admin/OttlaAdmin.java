@@ -207,6 +207,15 @@ public final class OttlaAdmin implements AutoCloseable {
   }
 
   /**
+   * {@return the operations on a schema registry, which are usable until this client is closed}
+   *
+   * @param cluster the cluster name
+   */
+  public Schemas schemas(String cluster) {
+    return new Schemas(transport, cluster);
+  }
+
+  /**
    * Creates a topic and waits until all its partitions are writable.
    *
    * @param cluster the cluster name; null to use the only cluster, or to create {@code main} if

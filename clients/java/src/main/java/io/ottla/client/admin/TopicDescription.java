@@ -48,6 +48,11 @@ public record TopicDescription(
     List<PartitionDescription> partitions,
     String json) {
 
+  /** {@return how new values are validated: {@code off}, {@code framed} or {@code plain}} */
+  public String schemaValidation() {
+    return configs.getOrDefault("schema.validation", "off");
+  }
+
   static TopicDescription of(Fields fields) {
     return new TopicDescription(
         fields.text("topic_id"),

@@ -11,6 +11,7 @@ public final class ConsumerConfig {
   final @Nullable String group;
   final @Nullable String clientId;
   final @Nullable String filter;
+  final boolean raw;
   final boolean autoCommit;
   final String autoOffsetReset;
   final Duration sessionTimeout;
@@ -23,6 +24,7 @@ public final class ConsumerConfig {
     group = builder.group;
     clientId = builder.clientId;
     filter = builder.filter;
+    raw = builder.raw;
     autoCommit = builder.autoCommit;
     autoOffsetReset = builder.autoOffsetReset;
     sessionTimeout = builder.sessionTimeout;
@@ -67,6 +69,7 @@ public final class ConsumerConfig {
     private @Nullable String group;
     private @Nullable String clientId;
     private @Nullable String filter;
+    private boolean raw;
     private boolean autoCommit = true;
     private String autoOffsetReset = "earliest";
     private Duration sessionTimeout = Duration.ofSeconds(45);
@@ -120,6 +123,17 @@ public final class ConsumerConfig {
      */
     public Builder filter(@Nullable String filter) {
       this.filter = filter;
+      return this;
+    }
+
+    /**
+     * Sets whether values with a schema id are returned as stored, instead of as JSON.
+     *
+     * @param raw false by default
+     * @return this builder
+     */
+    public Builder raw(boolean raw) {
+      this.raw = raw;
       return this;
     }
 

@@ -68,6 +68,7 @@ final class GroupMember {
             .field("cursor", cursor)
             .field("wait_ms", maxWait.toMillis())
             .field("max_events", config.maxPollRecords)
+            .field("raw", config.raw ? true : null)
             .field("auto_commit", config.autoCommit)
             .header("Accept", "application/json")
             .timeout(REQUEST_TIMEOUT.plus(maxWait));

@@ -171,6 +171,7 @@ public final class OttlaReader implements AutoCloseable {
         .query("cluster", request.cluster())
         .query("topic", request.topic())
         .query("filter", request.filter())
+        .query("raw", request.raw() ? true : null)
         .query("max_events", request.maxEvents())
         .query("max_bytes", request.maxBytes())
         .query("wait_ms", request.maxWait().toMillis())

@@ -120,7 +120,9 @@ final class PageParser {
             bytes(event, "key"),
             rawValue == null ? bytes(event, "value") : rawValue,
             headers(event),
-            event.text("uid")),
+            event.text("uid"),
+            event.has("schema_id") ? event.integer("schema_id") : null,
+            event.optionalText("decode_error")),
         Arrays.copyOfRange(body, from, (int) parser.currentLocation().getByteOffset()));
   }
 

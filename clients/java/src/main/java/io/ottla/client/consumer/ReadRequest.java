@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  *     even if it is larger
  * @param maxWait how long to wait if no event is available, up to one minute
  * @param filter a CEL expression, as described in {@code docs/filters.md}; null for all events
+ * @param raw whether values with a schema id are returned as stored, instead of as JSON
  */
 public record ReadRequest(
     @Nullable String cluster,
@@ -20,7 +21,8 @@ public record ReadRequest(
     int maxEvents,
     int maxBytes,
     Duration maxWait,
-    @Nullable String filter) {
+    @Nullable String filter,
+    boolean raw) {
 
   /**
    * Creates a request without a filter.
@@ -33,7 +35,7 @@ public record ReadRequest(
    */
   public ReadRequest(
       @Nullable String cluster, String topic, int maxEvents, int maxBytes, Duration maxWait) {
-    this(cluster, topic, maxEvents, maxBytes, maxWait, null);
+    this(cluster, topic, maxEvents, maxBytes, maxWait, null, false);
   }
 
   /**
@@ -42,7 +44,7 @@ public record ReadRequest(
    * @param newFilter a CEL expression; null for all events
    */
   public ReadRequest withFilter(@Nullable String newFilter) {
-    return new ReadRequest(cluster, topic, maxEvents, maxBytes, maxWait, newFilter);
+    return new ReadRequest(cluster, topic, maxEvents, maxBytes, maxWait, newFilter, raw);
   }
 
   /**
@@ -51,6 +53,15 @@ public record ReadRequest(
    * @param newMaxWait how long to wait if no event is available
    */
   public ReadRequest withMaxWait(Duration newMaxWait) {
-    return new ReadRequest(cluster, topic, maxEvents, maxBytes, newMaxWait, filter);
+    return new ReadRequest(cluster, topic, maxEvents, maxBytes, newMaxWait, filter, raw);
+  }
+
+  /**
+   * {@return a copy of this request that does or does not decode values}
+   *
+   * @param isRaw true for the stored bytes
+   */
+  public ReadRequest withRaw(boolean isRaw) {
+    return new ReadRequest(cluster, topic, maxEvents, maxBytes, maxWait, filter, isRaw);
   }
 }

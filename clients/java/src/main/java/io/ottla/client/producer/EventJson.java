@@ -61,6 +61,9 @@ final class EventJson {
     if (record.id() != null) {
       writeField(out, "id", Json.write(validateId(record.id())));
     }
+    if (record.schemaId() != null) {
+      writeField(out, "schema_id", Json.write(record.schemaId()));
+    }
     if (record.delayMs() != 0) {
       writeField(out, "delay_ms", Json.write(record.delayMs()));
     }

@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param headers the headers; names need not be unique
  * @param id the deduplication id (see {@link #withId}); null for none
  * @param delayMs how long queues delay delivery of the record, in milliseconds
+ * @param schemaId see {@link #withSchemaId}; null for none
  */
 @SuppressWarnings("ArrayRecordComponent")
 public record ProducerRecord(
@@ -34,7 +35,8 @@ public record ProducerRecord(
     byte @Nullable [] value,
     List<Header> headers,
     @Nullable String id,
-    long delayMs) {
+    long delayMs,
+    @Nullable Integer schemaId) {
   /** Rejects a null topic and copies the headers. */
   public ProducerRecord {
     Objects.requireNonNull(topic, "topic");
@@ -60,7 +62,7 @@ public record ProducerRecord(
       byte @Nullable [] value,
       List<Header> headers,
       @Nullable String id) {
-    this(topic, partition, timestamp, key, value, headers, id, 0);
+    this(topic, partition, timestamp, key, value, headers, id, 0, null);
   }
 
   /**
@@ -95,7 +97,8 @@ public record ProducerRecord(
    * @param newPartition the partition number
    */
   public ProducerRecord withPartition(int newPartition) {
-    return new ProducerRecord(topic, newPartition, timestamp, key, value, headers, id, delayMs);
+    return new ProducerRecord(
+        topic, newPartition, timestamp, key, value, headers, id, delayMs, schemaId);
   }
 
   /**
@@ -104,7 +107,8 @@ public record ProducerRecord(
    * @param timestampMs the timestamp, in epoch milliseconds
    */
   public ProducerRecord withTimestamp(long timestampMs) {
-    return new ProducerRecord(topic, partition, timestampMs, key, value, headers, id, delayMs);
+    return new ProducerRecord(
+        topic, partition, timestampMs, key, value, headers, id, delayMs, schemaId);
   }
 
   /**
@@ -115,7 +119,8 @@ public record ProducerRecord(
   public ProducerRecord withHeader(Header header) {
     List<Header> newHeaders = new ArrayList<>(headers);
     newHeaders.add(header);
-    return new ProducerRecord(topic, partition, timestamp, key, value, newHeaders, id, delayMs);
+    return new ProducerRecord(
+        topic, partition, timestamp, key, value, newHeaders, id, delayMs, schemaId);
   }
 
   /**
@@ -128,7 +133,8 @@ public record ProducerRecord(
    * @return the new record
    */
   public ProducerRecord withId(String newId) {
-    return new ProducerRecord(topic, partition, timestamp, key, value, headers, newId, delayMs);
+    return new ProducerRecord(
+        topic, partition, timestamp, key, value, headers, newId, delayMs, schemaId);
   }
 
   /**
@@ -139,7 +145,7 @@ public record ProducerRecord(
    */
   public ProducerRecord withDelay(Duration delay) {
     return new ProducerRecord(
-        topic, partition, timestamp, key, value, headers, id, delay.toMillis());
+        topic, partition, timestamp, key, value, headers, id, delay.toMillis(), schemaId);
   }
 
   /**
@@ -153,7 +159,17 @@ public record ProducerRecord(
     List<Header> newHeaders = new ArrayList<>(headers);
     newHeaders.removeIf(header -> header.name().equals("ottla-due"));
     newHeaders.add(Header.of("ottla-due", Long.toString(dueAt.toEpochMilli())));
-    return new ProducerRecord(topic, partition, timestamp, key, value, newHeaders, id, 0);
+    return new ProducerRecord(topic, partition, timestamp, key, value, newHeaders, id, 0, schemaId);
+  }
+
+  /**
+   * {@return a copy of this record whose JSON value the server encodes with a registered schema}
+   *
+   * @param newSchemaId the schema id; null to use the latest version on a {@code framed} topic
+   */
+  public ProducerRecord withSchemaId(@Nullable Integer newSchemaId) {
+    return new ProducerRecord(
+        topic, partition, timestamp, key, value, headers, id, delayMs, newSchemaId);
   }
 
   /**

@@ -12,6 +12,7 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
 
 /**
  * Typed access to the fields of a JSON object in a response. Accessors throw {@link OttlaException}
@@ -20,6 +21,18 @@ import org.jspecify.annotations.Nullable;
 public record Fields(Map<String, Object> members) {
   public static Fields of(Response response) {
     return new Fields(response.json());
+  }
+
+  /** Parses a response whose body is an array, as an object with one field of the given name. */
+  public static Fields ofArray(String name, Response response) {
+    try {
+      if (Json.read(response.body()) instanceof List<?> elements) {
+        return new Fields(Map.of(name, elements));
+      }
+    } catch (JacksonException e) {
+      throw OttlaException.noResponse("bad_answer", "The response is not valid JSON.", e);
+    }
+    throw OttlaException.noResponse("bad_answer", "The response is not a JSON array.", null);
   }
 
   public String text(String name) {

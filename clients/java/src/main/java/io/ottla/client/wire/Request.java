@@ -42,6 +42,11 @@ public final class Request {
     return new Request("PATCH", segments);
   }
 
+  /** Creates a PUT request for the path with these segments. */
+  public static Request put(String... segments) {
+    return new Request("PUT", segments);
+  }
+
   public static Request delete(String... segments) {
     return new Request("DELETE", segments);
   }

@@ -53,7 +53,9 @@ class RecordsTest {
             new byte[] {(byte) 0xff, 0},
             longValue,
             List.of(Header.of("a", "b")),
-            "uid-17");
+            "uid-17",
+            null,
+            null);
 
     assertThat(record)
         .hasToString(

@@ -1,0 +1,385 @@
+package io.ottla.cli.topic;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.ottla.cli.terminal.AdminCommand;
+import io.ottla.cli.terminal.ClusterOption;
+import io.ottla.cli.terminal.CommandFailure;
+import io.ottla.cli.terminal.Completions;
+import io.ottla.cli.terminal.Confirmation;
+import io.ottla.cli.terminal.Console;
+import io.ottla.cli.terminal.ExitCode;
+import io.ottla.cli.terminal.Table;
+import io.ottla.cli.terminal.Text;
+import io.ottla.client.ServerAddress;
+import io.ottla.client.admin.ClusterDescription;
+import io.ottla.client.admin.OttlaAdmin;
+import io.ottla.client.admin.Schema;
+import io.ottla.client.admin.SchemaVersion;
+import io.ottla.client.admin.Schemas;
+import java.io.IOException;
+import java.net.URI;
+import java.net.URLEncoder;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The subcommands of {@code ./ottla schema}. */
+public final class SchemaCommands {
+  private static final String SUBJECT_HELP =
+      "Subject name. For the values of a topic, it is TOPIC-value.";
+
+  private SchemaCommands() {}
+
+  /** Creates the subcommands, bound to the given console. */
+  public static List<Object> subcommands(Console console) {
+    return List.of(
+        new SchemaRegister(console),
+        new SchemaCheck(console),
+        new SchemaList(console),
+        new SchemaGet(console),
+        new SchemaCompatibility(console),
+        new SchemaDelete(console),
+        new SchemaImport(console),
+        new SchemaRejections(console));
+  }
+
+  private static Table table(List<SchemaVersion> versions) {
+    Table table = new Table("SUBJECT", "VERSION", "ID", "TYPE");
+    for (SchemaVersion version : versions) {
+      table.addRow(version.subject(), version.version(), version.id(), version.schema().type());
+    }
+    return table;
+  }
+
+  /** Base class of the subcommands, which selects the cluster's registry. */
+  abstract static class SchemaSubcommand extends AdminCommand {
+    /** The cluster that a new server creates on first use. */
+    private static final String DEFAULT_CLUSTER = "main";
+
+    @Mixin private ClusterOption cluster;
+
+    SchemaSubcommand(Console console) {
+      super(console);
+    }
+
+    @Override
+    protected final int run(OttlaAdmin admin) {
+      return runOn(
+          admin.schemas(Objects.requireNonNullElseGet(cluster.name(), () -> onlyCluster(admin))));
+    }
+
+    private static String onlyCluster(OttlaAdmin admin) {
+      List<String> names = admin.listClusters().stream().map(ClusterDescription::name).toList();
+      if (names.size() > 1) {
+        throw CommandFailure.usage("specify --cluster: " + String.join(", ", names));
+      }
+      return names.isEmpty() ? DEFAULT_CLUSTER : names.getFirst();
+    }
+
+    abstract int runOn(Schemas schemas);
+
+    /** Prints a line that another user may have written. */
+    void printEscaped(String line) {
+      console().writeEscaped(line.getBytes(UTF_8));
+      console().printLine("");
+    }
+  }
+
+  /** The arguments that name a subject and define a schema. */
+  static final class SchemaFile {
+    private static final Map<String, String> TYPES_BY_EXTENSION =
+        Map.of("avsc", "AVRO", "json", "JSON", "proto", "PROTOBUF");
+    private static final Pattern REFERENCE = Pattern.compile("([^=]+)=(.+):(\\d{1,9})");
+
+    @Parameters(index = "0", paramLabel = "SUBJECT", description = SUBJECT_HELP)
+    private String subject;
+
+    @Parameters(
+        index = "1",
+        paramLabel = "FILE",
+        description = "File with the schema, or - for standard input.")
+    private String path;
+
+    @Option(
+        names = "--type",
+        paramLabel = "TYPE",
+        description = "avro, json or protobuf. Default: by the extension .avsc, .json or .proto.")
+    private @Nullable String type;
+
+    @Option(
+        names = "--reference",
+        paramLabel = "NAME=SUBJECT:VERSION",
+        description = "A registered schema that this one refers to as NAME. Repeatable.")
+    private List<String> references = new ArrayList<>();
+
+    Schema read(Console console) {
+      String schemaType =
+          type != null
+              ? type.toUpperCase(Locale.ROOT)
+              : TYPES_BY_EXTENSION.get(path.substring(path.lastIndexOf('.') + 1));
+      if (schemaType == null || !TYPES_BY_EXTENSION.containsValue(schemaType)) {
+        throw CommandFailure.usage("specify --type as avro, json or protobuf");
+      }
+      try {
+        String text =
+            path.equals("-")
+                ? new String(console.in().readAllBytes(), UTF_8)
+                : Files.readString(Path.of(path));
+        return new Schema(
+            schemaType, text, references.stream().map(SchemaFile::parseReference).toList());
+      } catch (IOException e) {
+        throw CommandFailure.usage(path + " is not a readable UTF-8 file");
+      }
+    }
+
+    private static Schema.Reference parseReference(String text) {
+      Matcher parts = REFERENCE.matcher(text);
+      if (!parts.matches()) {
+        throw CommandFailure.usage("--reference must have the form NAME=SUBJECT:VERSION");
+      }
+      return new Schema.Reference(parts.group(1), parts.group(2), Integer.parseInt(parts.group(3)));
+    }
+  }
+
+  @Command(
+      name = "register",
+      description = "Adds a version to a subject, unless it has the schema.")
+  static final class SchemaRegister extends SchemaSubcommand {
+    @Mixin private SchemaFile file;
+
+    SchemaRegister(Console console) {
+      super(console);
+    }
+
+    @Override
+    int runOn(Schemas schemas) {
+      SchemaVersion version = schemas.register(file.subject, file.read(console()));
+      if (json()) {
+        console().printLine(version.json());
+      } else {
+        table(List.of(version)).print(console());
+      }
+      return ExitCode.OK;
+    }
+  }
+
+  @Command(name = "check", description = "Fails if a schema is incompatible with a subject.")
+  static final class SchemaCheck extends SchemaSubcommand {
+    @Mixin private SchemaFile file;
+
+    SchemaCheck(Console console) {
+      super(console);
+    }
+
+    @Override
+    int runOn(Schemas schemas) {
+      List<String> reasons = schemas.findIncompatibilities(file.subject, file.read(console()));
+      if (json()) {
+        console().printLine(jsonList("messages", reasons, Text::quoteJson));
+      } else {
+        reasons.forEach(this::printEscaped);
+      }
+      console()
+          .printMessage(
+              (reasons.isEmpty() ? "compatible with " : "incompatible with ") + file.subject);
+      return reasons.isEmpty() ? ExitCode.OK : ExitCode.FAILED;
+    }
+  }
+
+  @Command(name = "list", description = "Lists the subjects, or the versions of one subject.")
+  static final class SchemaList extends SchemaSubcommand {
+    @Parameters(arity = "0..1", paramLabel = "SUBJECT", description = SUBJECT_HELP)
+    private @Nullable String subject;
+
+    SchemaList(Console console) {
+      super(console);
+    }
+
+    @Override
+    int runOn(Schemas schemas) {
+      String name = subject;
+      List<SchemaVersion> versions =
+          name == null
+              ? schemas.list()
+              : schemas.versions(name).stream()
+                  .map(number -> schemas.describe(name, number))
+                  .toList();
+      if (json()) {
+        console().printLine(jsonList("schemas", versions, SchemaVersion::json));
+      } else {
+        table(versions).print(console());
+      }
+      return ExitCode.OK;
+    }
+  }
+
+  @Command(name = "get", description = "Prints a schema.")
+  static final class SchemaGet extends SchemaSubcommand {
+    @Parameters(index = "0", paramLabel = "SUBJECT", description = SUBJECT_HELP)
+    private String subject;
+
+    @Parameters(
+        index = "1",
+        arity = "0..1",
+        paramLabel = "VERSION",
+        description = "Version number. Default: the latest.")
+    private @Nullable Integer version;
+
+    SchemaGet(Console console) {
+      super(console);
+    }
+
+    @Override
+    int runOn(Schemas schemas) {
+      SchemaVersion found = schemas.describe(subject, version);
+      if (json()) {
+        console().printLine(found.json());
+      } else {
+        found.schema().text().lines().forEach(this::printEscaped);
+      }
+      return ExitCode.OK;
+    }
+  }
+
+  @Command(name = "compatibility", description = "Shows or sets the compatibility level.")
+  static final class SchemaCompatibility extends SchemaSubcommand {
+    @Parameters(
+        arity = "0..1",
+        paramLabel = "SUBJECT",
+        description = "Subject name. Omit it for the default of all subjects.")
+    private @Nullable String subject;
+
+    @Option(
+        names = "--set",
+        paramLabel = "LEVEL",
+        description = "none, backward, forward or full. Append _transitive to check all versions.")
+    private @Nullable String newLevel;
+
+    SchemaCompatibility(Console console) {
+      super(console);
+    }
+
+    @Override
+    int runOn(Schemas schemas) {
+      if (newLevel != null) {
+        schemas.setCompatibility(subject, newLevel.toUpperCase(Locale.ROOT));
+      }
+      String level = schemas.compatibility(subject);
+      console()
+          .printLine(json() ? "{\"compatibilityLevel\":" + Text.quoteJson(level) + "}" : level);
+      return ExitCode.OK;
+    }
+  }
+
+  @Command(name = "delete", description = "Deletes a subject or one of its versions.")
+  static final class SchemaDelete extends SchemaSubcommand {
+    @Parameters(index = "0", paramLabel = "SUBJECT", description = SUBJECT_HELP)
+    private String subject;
+
+    @Parameters(
+        index = "1",
+        arity = "0..1",
+        paramLabel = "VERSION",
+        description = "Version number. Default: all.")
+    private @Nullable Integer version;
+
+    @Option(
+        names = "--permanent",
+        description = "Remove what was deleted before. Its events can no longer be decoded.")
+    private boolean permanent;
+
+    @Mixin private Confirmation confirmation;
+
+    SchemaDelete(Console console) {
+      super(console);
+    }
+
+    @Override
+    int runOn(Schemas schemas) {
+      String target = (version == null ? "" : "version " + version + " of ") + "subject " + subject;
+      confirm(
+          confirmation,
+          () -> "delete " + target + (permanent ? ", so that its events cannot be decoded?" : "?"));
+      schemas.delete(subject, version, permanent);
+      return reportSuccess("deleted " + target);
+    }
+  }
+
+  @Command(name = "import", description = "Copies another registry, and keeps its schema ids.")
+  static final class SchemaImport extends SchemaSubcommand {
+    @Parameters(
+        paramLabel = "SOURCE",
+        description =
+            "URL of the other registry. For Basic authentication, set OTTLA_SOURCE_USER_INFO to"
+                + " NAME:PASSWORD.")
+    private URI source;
+
+    @Option(
+        names = "--source-cacert",
+        paramLabel = "FILE",
+        description = "CA certificates (PEM) to trust for the other registry.")
+    private @Nullable Path sourceCertificates;
+
+    SchemaImport(Console console) {
+      super(console);
+    }
+
+    @Override
+    int runOn(Schemas schemas) {
+      int count = schemas.importFrom(sourceAddress().withCertificates(sourceCertificates));
+      return reportSuccess("imported %s %s".formatted(count, count == 1 ? "version" : "versions"));
+    }
+
+    private ServerAddress sourceAddress() {
+      String userInfo = console().env("OTTLA_SOURCE_USER_INFO");
+      String prefix =
+          userInfo == null ? "" : URLEncoder.encode(userInfo, UTF_8).replace("+", "%20") + "@";
+      try {
+        return ServerAddress.of(source.toString().replaceFirst("//", "//" + prefix));
+      } catch (IllegalArgumentException e) {
+        throw CommandFailure.usage("SOURCE must be a URL such as http://127.0.0.1:8081");
+      }
+    }
+  }
+
+  @Command(name = "rejections", description = "Shows why a topic has recently rejected values.")
+  static final class SchemaRejections extends SchemaSubcommand {
+    @Parameters(
+        paramLabel = "TOPIC",
+        completionCandidates = Completions.Topics.class,
+        description = "Topic name.")
+    private String topic;
+
+    SchemaRejections(Console console) {
+      super(console);
+    }
+
+    @Override
+    int runOn(Schemas schemas) {
+      List<Schemas.Rejection> rejections = schemas.rejections(topic);
+      if (json()) {
+        console().printLine(jsonList("rejections", rejections, Schemas.Rejection::json));
+        return ExitCode.OK;
+      }
+      Table table = new Table("REJECTED AT", "PROTOCOL", "PRINCIPAL", "REASON");
+      for (Schemas.Rejection rejection : rejections) {
+        table.addRow(
+            rejection.at(), rejection.protocol(), rejection.principal(), rejection.detail());
+      }
+      table.print(console());
+      return ExitCode.OK;
+    }
+  }
+}

@@ -1,0 +1,85 @@
+package io.ottla.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.cli.CliProcess.Result;
+import io.ottla.testkit.ServerProcess;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs the schema commands against one server, whose second cluster is the target of an import. */
+@Tag("slow")
+class SchemaCommandsIT {
+  private static final String MONEY =
+      "{'type':'record','name':'Money','fields':[{'name':'cents','type':'int'}]}";
+  private static final String ORDER =
+      "{'type':'record','name':'Order','fields':[{'name':'total','type':'Money'}]}";
+
+  @TempDir static Path directory;
+  private static ServerProcess server;
+  private static CliProcess cli;
+
+  @BeforeAll
+  static void start() throws IOException, InterruptedException {
+    server = CliProcess.startServer(directory);
+    cli = CliProcess.forServer(server, directory);
+    run("", "cluster create c1 --brokers 1 --partitions 1");
+    run("", "cluster create c2 --brokers 1 --partitions 1");
+  }
+
+  @AfterAll
+  static void stop() throws InterruptedException {
+    server.kill();
+  }
+
+  @Test
+  void validatedTopicIsWrittenAndReadAsJson() throws IOException {
+    run(MONEY, "schema register prices-value - --type avro --cluster c2");
+    run("", "topic create prices --schema-validation framed --cluster c2");
+    run("{'cents':21}\n", "produce prices");
+
+    assertThat(attempt("{'cents':true}\n", "produce prices").err()).contains("/cents");
+    assertThat(run("", "schema rejections prices --cluster c2")).contains("/cents");
+    assertThat(run("", "consume prices")).contains("{\"cents\":21}");
+    assertThat(run("", "consume prices --raw --json")).contains("value_base64");
+    assertThat(attempt("'int'", "schema check prices-value - --type avro --cluster c2").err())
+        .contains("incompatible with");
+    assertThat(attempt("", "schema list").err()).contains("specify --cluster");
+  }
+
+  @Test
+  void importKeepsVersionsReferencesAndDeletionsAndCanBeRepeated() throws IOException {
+    run("'int'", "schema register types/money - --type avro --cluster c1");
+    run("", "schema compatibility types/money --set none --cluster c1");
+    run(MONEY, "schema register types/money - --type avro --cluster c1");
+    run("", "schema delete types/money 1 --cluster c1");
+    run(ORDER, "schema register order - --type avro --reference Money=types/money:2 --cluster c1");
+
+    for (int i = 0; i < 2; i++) {
+      run("", "schema import " + server.url().resolve("/registry/c1") + " --cluster c2");
+    }
+
+    for (String command :
+        List.of("list types/money", "get order --json", "compatibility types/money")) {
+      assertThat(run("", "schema " + command + " --cluster c2"))
+          .isEqualTo(run("", "schema " + command + " --cluster c1"));
+    }
+  }
+
+  private static String run(String input, String command) throws IOException {
+    Result result = attempt(input, command);
+    assertThat(result.exitCode()).as("%s: %s", command, result.err()).isZero();
+    return String.join("\n", result.lines());
+  }
+
+  private static Result attempt(String input, String command) throws IOException {
+    return cli.runWithText(input.replace('\'', '"'), Map.of(), command.split(" "));
+  }
+}
