@@ -65,6 +65,9 @@ class AppearanceIT {
               Map.entry("webhook/c1/alarms/settings", "Delete this webhook"),
               Map.entry("webhooks/incoming", "Rejecting"),
               Map.entry("incoming/c1/sensors", "invalid_signature"),
+              Map.entry("schemas", "quakes-value"),
+              Map.entry("schema/c1/quakes-value", "Delete this subject"),
+              Map.entry("topic/c1/quakes/schema", "No rejected values."),
               Map.entry("access", "Authentication is off."),
               Map.entry("access/consumers", "readers"),
               Map.entry("access/producers", "web-1"),
@@ -94,6 +97,12 @@ class AppearanceIT {
         "{'name':'sensors','topic':'orders','verification':'github','secret':'0123456789abcdef'}",
         201);
     console.post("/ingest/sensors", "{}", 401);
+    for (String schema : List.of("false", "true")) {
+      console.post(
+          "/registry/c1/subjects/quakes-value/versions",
+          "{'schemaType':'JSON','schema':'" + schema + "'}",
+          200);
+    }
   }
 
   private static void openView(String view) {
