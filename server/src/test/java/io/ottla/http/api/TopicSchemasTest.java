@@ -162,12 +162,12 @@ class TopicSchemasTest {
 
   @Test
   void manifestRegistersASchemaAndValidatesWithIt() {
-    String topics = "topics: [{name: $2, partitions: 1, schema_validation: plain}]\n";
-    String schemas = "schemas: [{name: $2-value, type: JSON, versions: [{schema: 'false'}]}]";
+    String topics = "topics: [{name: $2, partitions: 1, schema_validation: plain}]\\n";
+    String schemas = "schemas: [{name: $2-value, type: JSON, versions: [{schema: \\'false\\'}]}]";
 
-    assertThat(postAs("yaml", "/manifest?dry_run=true", topics).text())
+    assertThat(post("/manifest?dry_run=true", "{'yaml':'" + topics + "'}").text())
         .contains("register a schema first");
-    postAs("yaml", "/manifest", topics + schemas).ok(200);
+    post("/manifest", "{'yaml':'" + topics + schemas + "'}").ok(200);
 
     post("/events?topic=$2", "{'value':1}").problem(422, "schema_violation");
   }
