@@ -38,6 +38,11 @@ final class PartitionSearch {
   /** The size at which a read is abandoned and retried with a smaller offset range. */
   private static final int MAX_CHUNK_BYTES = 4 * TARGET_CHUNK_BYTES;
 
+  /** The number of values to decode, and the size of their JSON, after which a chunk ends early. */
+  private static final int MAX_DECODED_VALUES = 4096;
+
+  private static final long MAX_DECODED_BYTES = 16L * MAX_CHUNK_BYTES;
+
   private final SearchChunk.PartitionSource source;
   private final RecordFilter filter;
   private final EventFilter criteria;
@@ -59,6 +64,8 @@ final class PartitionSearch {
   private long newestTimestampMs;
   private long offsetsPerChunk = 1;
   private boolean startOffsetResolved;
+private int decodedValuesInChunk;
+private long decodedBytesInChunk;
 
   /**
    * Creates a search of {@code [fromOffset, nextOffset)}, clamped to the partition's readable
@@ -205,6 +212,8 @@ final class PartitionSearch {
       return List.of();
     }
     SearchChunk chunk = readChunk();
+decodedValuesInChunk = 0;
+decodedBytesInChunk = 0;
     List<CorruptOffsetRange> corruptRanges = new ArrayList<>(chunk.corruptRanges());
     scannedFromOffset = chunk.fromOffset();
     for (int i = chunk.batches().size() - 1;
@@ -290,48 +299,63 @@ final class PartitionSearch {
       return;
     }
     boolean mayContainText = !selectsAll || filter.mayContainText(records);
-    Deque<StoredRecord> matches = new ArrayDeque<>();
-    long matchBytes = 0;
+    Deque<StoredRecord> candidates = new ArrayDeque<>();
+    long candidateBytes = 0;
+    int maxCandidates = maxEvents;
     while (records.next()) {
-      boolean isCandidate =
-          records.offset() >= startOffset
-              && records.offset() < nextOffset
-              && (selectsAll || selected.contains(records.offset()));
-      StoredRecord event = isCandidate ? match(records, mayContainText) : null;
-      if (event != null) {
-        matches.addLast(event);
-        matchBytes += RecordCollector.sizeBytes(event);
-        while (matches.size() + buffered.size() > 1
-            && (matches.size() + buffered.size() > maxEvents
-                || matchBytes + bufferedBytes > maxBytes)) {
-          StoredRecord dropped = matches.removeFirst();
-          matchBytes -= RecordCollector.sizeBytes(dropped);
+      if (records.offset() >= startOffset
+          && records.offset() < nextOffset
+          && (selectsAll || selected.contains(records.offset()))
+          && isCandidate(records, mayContainText)) {
+        StoredRecord event = records.copyRecord();
+        candidates.addLast(event);
+        candidateBytes += RecordCollector.sizeBytes(event);
+        if (ValueDecoder.isFramed(event.value())) {
+          maxCandidates = MAX_DECODED_VALUES;
+        }
+        while (candidates.size() + buffered.size() > 1
+            && (candidates.size() + buffered.size() > maxCandidates || candidateBytes + bufferedBytes > maxBytes)) {
+          StoredRecord dropped = candidates.removeFirst();
+          candidateBytes -= RecordCollector.sizeBytes(dropped);
           scannedFromOffset = dropped.offset() + 1;
         }
       }
     }
-    while (!matches.isEmpty()) {
-      buffered.addLast(matches.removeLast());
-    }
-    bufferedBytes += matchBytes;
+    bufferMatches(candidates, maxEvents, maxBytes);
   }
 
   /**
-   * Returns the current record if it matches the client's criteria, and otherwise null.
+   * Returns whether the current record matches the client's criteria, or may once it is decoded.
    *
    * @param mayContainText false if only a value that has to be decoded can match
    */
-  private @Nullable StoredRecord match(RecordScanner records, boolean mayContainText)
-      throws IOException {
-    boolean isFramed = ValueDecoder.isFramed(records.value());
-    if (!(isFramed || mayContainText) || !filter.matchesAttributes(records)) {
-      return null;
+  private boolean isCandidate(RecordScanner records, boolean mayContainText) throws CorruptBatchException {
+    return ValueDecoder.isFramed(records.value())
+        ? filter.matchesAttributes(records)
+        : mayContainText && filter.matchesAttributes(records) && filter.matchesValue(records);
+  }
+
+  /**
+   * Decodes the candidates, newest first, and buffers those that match. At a limit, raises {@link
+   * #scannedFromOffset} past the remaining ones.
+   */
+  private void bufferMatches(Deque<StoredRecord> candidates, int maxEvents, long maxBytes) throws IOException {
+    for (StoredRecord candidate : candidates.reversed()) {
+      if (buffered.size() >= maxEvents || bufferedBytes >= maxBytes || decodedValuesInChunk >= MAX_DECODED_VALUES || decodedBytesInChunk >= MAX_DECODED_BYTES) {
+        scannedFromOffset = candidate.offset() + 1;
+        return;
+      }
+      StoredRecord event = decoder.decode(candidate);
+      boolean isFramed = ValueDecoder.isFramed(event.value());
+      if (isFramed) {
+        decodedValuesInChunk++;
+        decodedBytesInChunk += RecordCollector.sizeBytes(event);
+      }
+      if (!isFramed || filter.matchesValue(Objects.requireNonNull(event.readableValue()))) {
+        buffered.addLast(event);
+        bufferedBytes += RecordCollector.sizeBytes(event);
+      }
     }
-    if (!isFramed) {
-      return filter.matchesValue(records) ? records.copyRecord() : null;
-    }
-    StoredRecord event = decoder.decode(records.copyRecord());
-    return filter.matchesValue(Objects.requireNonNull(event.readableValue())) ? event : null;
   }
 
   /**

@@ -1,5 +1,7 @@
 package io.ottla.http.api;
 
+import java.util.ArrayList;
+import java.util.stream.IntStream;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -202,6 +204,24 @@ class TopicSchemasTest {
           .as(path)
           .containsExactly(framed(id, (byte) 42));
     }
+  }
+
+  @Test
+  void searchFindsEachMatchOfABatchThatItDecodesInParts() {
+    register("AVRO", AVRO.formatted(""));
+    validate("framed").ok(200);
+    List<String> values = IntStream.range(0, 5000).mapToObj(i -> "{'cents':" + i % 4990 + "}").toList();
+    post("/events?topic=$&items=value", values.toString()).ok(201);
+
+    List<JsonNode> offsets = new ArrayList<>();
+    JsonNode page = null;
+    do {
+      String cursor = page == null ? "" : "&cursor=" + page.get("cursor").asString();
+      page = get("/search?topic=$&pointer=/cents&equals=3&max_events=1" + cursor).ok(200);
+      offsets.addAll(page.findValues("offset"));
+    } while (page.has("cursor"));
+
+    assertThat(offsets).map(JsonNode::asInt).containsExactly(4993, 3);
   }
 
   @Test

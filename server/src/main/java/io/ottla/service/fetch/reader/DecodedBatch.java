@@ -28,6 +28,9 @@ public final class DecodedBatch {
   /** The growth of a batch up to which its decoded values are cached. */
   private static final int MAX_CACHED_GROWTH = 4;
 
+/** Bounds the work for a reader that needs only one record. */
+private static final int MAX_CACHED_VALUES = 4096;
+
   private final long baseOffset;
   private final long nextOffset;
   private final List<StoredRecord> records;
@@ -144,8 +147,12 @@ public final class DecodedBatch {
         BATCH_OVERHEAD_BYTES
             + (long) RECORD_OVERHEAD_BYTES * records.size()
             + (isLarge() ? 1 : 3) * contentBytes;
-    return hasFramedValues && !isLarge() ? (1 + MAX_CACHED_GROWTH) * ownBytes : ownBytes;
+    return mayCacheValues() ? (1 + MAX_CACHED_GROWTH) * ownBytes : ownBytes;
   }
+
+private boolean mayCacheValues() {
+return hasFramedValues && !isLarge() && records.size() <= MAX_CACHED_VALUES;
+}
 
   /** Returns whether any value starts with what may be a schema id. */
   boolean hasFramedValues() {
@@ -160,7 +167,7 @@ public final class DecodedBatch {
    *     records that it needs
    */
   DecodedBatch withDecodedValues(ValueDecoder decoder) throws LeaderCallException {
-    if (!hasFramedValues || isLarge()) {
+    if (!mayCacheValues()) {
       return this;
     }
     long revision = decoder.revision();

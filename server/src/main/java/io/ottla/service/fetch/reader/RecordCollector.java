@@ -39,8 +39,11 @@ public final class RecordCollector {
   /** The size of a filtered read, which is unrelated to that of the response. */
   private static final int SCAN_READ_BYTES = 256 * 1024;
 
-  /** A larger decoded value is not retained while waiting for memory. */
-  private static final int MAX_WAITING_JSON_BYTES = 256 * 1024;
+  
+  private static final int LARGE_JSON_BYTES = 256 * 1024;
+
+  /** A large decoded value is not accounted for yet, so it waits for only one attempt to reclaim. */
+  private static final Duration LARGE_JSON_TIMEOUT = Duration.ofMillis(5);
 
   private final MemoryReservation memory;
   private final SchemaProvider schemas;
@@ -242,12 +245,11 @@ public final class RecordCollector {
       remainingBytes = 0;
       return false;
     }
-    boolean mayBlock =
-        empty && (record.decoded() == null || contentBytes <= MAX_WAITING_JSON_BYTES);
-    if (mayBlock) {
+    if (empty) {
       throttle.release();
     }
-    if (!reserveMemory(maxJsonBytes(record), mayBlock)) {
+    boolean hasLargeJson = record.decoded() != null && contentBytes > LARGE_JSON_BYTES;
+    if (!reserveMemory(maxJsonBytes(record), hasLargeJson ? LARGE_JSON_TIMEOUT : MEMORY_TIMEOUT)) {
       stop(memoryExhaustedError());
       return false;
     }
@@ -260,17 +262,17 @@ public final class RecordCollector {
   }
 
   /**
-   * Reserves memory for a record, growing the reservation in exponentially larger steps. Returns
+   * Reserves memory for a record, growing the reservation in exponentially larger steps. Blocks only for the first record. Returns
    * whether it succeeded.
    */
-  private boolean reserveMemory(long bytes, boolean mayBlock) {
+  private boolean reserveMemory(long bytes, Duration timeout) {
     if (unusedReservedBytes < bytes) {
       long missingBytes = bytes - unusedReservedBytes;
       reservationStepBytes = Math.min(2 * reservationStepBytes, MAX_RESERVATION_STEP_BYTES);
       if (reservationStepBytes > missingBytes && memory.tryReserve(reservationStepBytes)) {
         unusedReservedBytes += reservationStepBytes;
-      } else if (mayBlock
-          ? memory.reserve(missingBytes, MEMORY_TIMEOUT)
+      } else if (empty
+          ? memory.reserve(missingBytes, timeout)
           : memory.tryReserve(missingBytes)) {
         unusedReservedBytes += missingBytes;
       } else {
