@@ -51,7 +51,7 @@ var Partition;
  * @typedef {{topic_id: string, name: string, cluster: string, internal: boolean, num_partitions: number, retention_hours: number,
  *   retention_ms: number, retention_bytes: number, segment_bytes: number, compression: string, cleanup_policy: string,
  *   max_record_bytes: number, timestamp_type: string, replication_factor: ?number, configs: !Object<string, string>,
- *   created_at: string, partitions: !Array<Partition>}}
+ *   schema_validation: string, created_at: string, partitions: !Array<Partition>}}
  */
 var TopicDocument;
 
@@ -70,7 +70,8 @@ var EventHeader;
  * @typedef {{topic: string, partition: number, offset: number, uid: string, timestamp: number,
  *   key: (?string|undefined), key_base64: (string|undefined),
  *   value: (string|undefined), value_text: (string|undefined), value_base64: (string|undefined), headers: (Object<string, string>|undefined),
- *   header_list: (!Array<EventHeader>|undefined), due_at_ms: (number|undefined)}}
+ *   header_list: (!Array<EventHeader>|undefined), due_at_ms: (number|undefined), schema_id: (number|undefined),
+ *   decode_error: (string|undefined)}}
  */
 var EventDocument;
 
@@ -227,6 +228,18 @@ var WebhookPage;
  *   recent_rejections: !Array<{at: string, status: number, code: string, detail: string}>}}
  */
 var IncomingWebhookDocument;
+
+/**
+ * @typedef {{subject: string, version: number, id: number, schemaType: (string|undefined), schema: string,
+ *   references: (!Array<{name: string, subject: string, version: number}>|undefined)}}
+ */
+var SchemaVersion;
+
+/** @typedef {{compatibilityLevel: string}} */
+var SubjectConfig;
+
+/** @typedef {{count: number, rejections: !Array<{at: string, protocol: string, principal: ?string, detail: string}>}} */
+var RejectedValues;
 
 /** @typedef {{incoming_webhooks: !Array<IncomingWebhookDocument>}} */
 var IncomingWebhookList;

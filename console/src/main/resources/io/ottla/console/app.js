@@ -13,6 +13,7 @@ import { Queue } from './queue.js';
 import { Queues } from './queues.js';
 import { Reference } from './reference.js';
 import { link, updateQuery, useRoute } from './route.js';
+import { Schemas, Subject } from './schemas.js';
 import { Topic } from './topic.js';
 import { Topics } from './topics.js';
 import { Checkbox, Field, Form, Icon, Notice, View } from './ui.js';
@@ -25,6 +26,7 @@ const SECTIONS = [
   ['groups', 'Groups'],
   ['queues', 'Queues'],
   ['webhooks', 'Webhooks'],
+  ['schemas', 'Schemas'],
   ['access', 'Access'],
   ['api', 'API'],
 ];
@@ -55,6 +57,10 @@ function viewOf([section = '', ...names]) {
       return h(Webhook, { key, cluster: names[0], name: names[1], tab: names[2] });
     case 'incoming':
       return h(IncomingWebhook, { key, cluster: names[0], name: names[1] });
+    case 'schemas':
+      return h(Schemas, { key });
+    case 'schema':
+      return h(Subject, { key, cluster: names[0], name: names[1] });
     case 'access':
       return h(Access, { key: section, tab: names[0] });
     case 'api':

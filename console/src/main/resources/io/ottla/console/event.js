@@ -76,6 +76,8 @@ function Details({ event, cluster, topic }) {
         ...(event.due_at_ms === undefined ? [] : [['Due', `${time(event.due_at_ms)} (${event.due_at_ms})`]]),
         ['Key', keyText(event) === null ? h('i', null, 'none') : h('code', { dir: 'auto' }, keyText(event))],
         ...headers.map((header) => [`Header ${header.name}`, header.value === null ? h('i', null, 'none') : h('code', { dir: 'auto' }, header.value ?? `bytes ${header.value_base64}`)]),
+        event.schema_id && ['Decoded with schema', h('code', null, event.schema_id)],
+        event.decode_error && ['Not decoded', event.decode_error],
         ...(isTombstone(event) ? [['Value', h(Tombstone)]] : []),
       ],
     }),
@@ -95,7 +97,7 @@ function Details({ event, cluster, topic }) {
 /** Shows the value as a JSON tree, text or a hex dump. */
 export function Value({ event }) {
   const isJson = event.value !== undefined && event.value_base64 === undefined && event.value_text === undefined;
-  const formats = isJson ? ['tree', 'text', 'hex'] : ['text', 'hex'];
+  const formats = [isJson && 'tree', 'text', !event.schema_id && 'hex'].filter(Boolean);
   const [format, setFormat] = useState(formats[0]);
   const content = contentOf(event);
   return h(
@@ -118,7 +120,7 @@ export function Value({ event }) {
   );
 }
 
-/** Returns the stored bytes of an event's value. */
+/** Returns the bytes of an event's value as it is stored, or as JSON if the server has decoded it. */
 function contentOf(event) {
   if (event.value_base64 !== undefined) {
     return Uint8Array.from(atob(event.value_base64), (character) => character.charCodeAt(0));
@@ -168,7 +170,7 @@ function Tree({ name, node, isOpen = false }) {
 /** Returns a curl command that republishes the event. */
 function curlFor(event, cluster, topic) {
   const fields = [`"topic":${JSON.stringify(topic)}`, `"cluster":${JSON.stringify(cluster)}`];
-  for (const name of ['key', 'key_base64', 'value_text', 'value_base64', 'header_list', 'headers']) {
+  for (const name of ['key', 'key_base64', 'value_text', 'value_base64', 'schema_id', 'header_list', 'headers']) {
     if (event[name] !== undefined && event[name] !== null) {
       fields.push(`"${name}":${JSON.stringify(event[name])}`);
     }

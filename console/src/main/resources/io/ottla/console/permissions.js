@@ -62,6 +62,11 @@ export function canCreateWebhook() {
   return canOperate() || (!isReadOnly() && permissions.some((grant) => grant.startsWith('webhook:')));
 }
 
+/** Returns whether the user may add versions to some subject. */
+export function canRegisterSchemas() {
+  return canOperate() || (!isReadOnly() && permissions.some((grant) => grant.startsWith('register:')));
+}
+
 /** Returns whether the user may manage tokens. */
 export function canAdminister() {
   return !isReadOnly() && (isUnrestricted || permissions.includes('admin'));

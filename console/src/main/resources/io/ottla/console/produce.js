@@ -54,6 +54,7 @@ function fieldsOf(event) {
     kind,
     value: event ? (text ?? event.value_base64 ?? (kind === 'none' ? '' : prettyPrint(event.value))) : '{"hello":"world"}',
     headers: headers.map(formatHeader).join('\n'),
+    schemaId: String(event?.schema_id ?? ''),
     partition: '',
     count: '1',
   };
@@ -80,6 +81,9 @@ function eventOf(fields) {
   }
   if (fields.kind === 'json') {
     add('value', fields.value);
+    if (fields.schemaId !== '') {
+      add('schema_id', fields.schemaId);
+    }
   } else if (fields.kind !== 'none') {
     add(`value_${fields.kind}`, JSON.stringify(fields.value));
   }
@@ -120,6 +124,7 @@ export function Produce({ cluster, topic }) {
       'div',
       { class: 'fields' },
       h(Field, { label: 'Partition', hint: 'Leave empty to partition by key.', inputMode: 'numeric', pattern: '[0-9]*', value: fields.partition, onInput: set('partition') }),
+      fields.kind === 'json' && h(Field, { label: 'Schema id', hint: 'Optional. The server encodes the JSON with this schema.', inputMode: 'numeric', pattern: '[0-9]*', value: fields.schemaId, onInput: set('schemaId') }),
       h(Field, { label: 'Number of copies', type: 'number', min: 1, max: 10000, required: true, value: fields.count, onInput: set('count') }),
     ),
     result && h(PublishResult, { result, cluster, topic }),

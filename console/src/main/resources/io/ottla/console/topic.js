@@ -9,6 +9,7 @@ import { h, useState } from './preact.js';
 import { Produce } from './produce.js';
 import { ReaderLosses, Readers } from './readers.js';
 import { link, navigate } from './route.js';
+import { TopicSchema } from './schemas.js';
 import { Table } from './table.js';
 import { Traffic } from './traffic.js';
 import { OpenTransactions } from './transactions.js';
@@ -19,6 +20,7 @@ const TABS = [
   ['readers', 'Readers'],
   ['produce', 'Publish'],
   ['partitions', 'Partitions'],
+  ['schema', 'Schema'],
   ['settings', 'Settings'],
 ];
 
@@ -33,6 +35,7 @@ export function Topic({ cluster, name, tab = '' }) {
     tab === 'readers' && h(Readers, { cluster, topic: name }),
     tab === 'produce' && canProduce(cluster, name) && h(Produce, { cluster, topic: name }),
     tab === 'partitions' && [h(Partitions, { key: 'partitions', cluster, name }), h(Traffic, { key: 'traffic', query: { cluster, topic: name } })],
+    tab === 'schema' && h(TopicSchema, { cluster, name }),
     tab === 'settings' && h(Settings, { cluster, name }),
   );
 }
