@@ -103,7 +103,7 @@ async function* pages<T>(transport: Transport, topic: string, options: ConsumeOp
     for (let failures = 0; !signal?.aborted; ) {
       try {
         id ??= (await transport.request<{ consumer_id: number }>('POST', '/consumer', subscription)).consumer_id;
-        const query = { consumer_id: id, cursor, wait_ms: cursor && POLL_WAIT_MS, max_events: maxEvents };
+        const query = { consumer_id: id, cursor, wait_ms: cursor && POLL_WAIT_MS, max_events: maxEvents, raw: options.raw };
         const page: GroupPage<T> = await transport.request('GET', transport.path(['events'], query), undefined, signal);
         cursor = page.cursor;
         failures = 0;

@@ -10,6 +10,8 @@ export interface NewEvent {
   /** Text to store verbatim, such as a `rawValue`. An alternative to `value`. */
   value_text?: string;
   value_base64?: string;
+  /** The registered schema with which the server encodes `value`, or has decoded it. See docs/schemas.md. */
+  schema_id?: number;
   headers?: Record<string, string>;
   header_list?: { name: string; value?: string | null; value_base64?: string }[];
   partition?: number;
@@ -30,7 +32,9 @@ export interface StoredEvent<T = unknown> extends NewEvent {
   offset: number;
   timestamp: number;
   value: T;
-  /** The JSON text of `value` exactly as stored, without rounded numbers. Undefined for tombstones and non-JSON values. Not enumerable. */
+  /** Why a value that starts with a schema id is in `value_base64`. */
+  decode_error?: string;
+  /** The JSON text of `value` as stored or decoded, without rounded numbers. Undefined for tombstones and non-JSON values. Not enumerable. */
   readonly rawValue: string | undefined;
 }
 

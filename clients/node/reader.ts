@@ -6,6 +6,8 @@ export interface ReadOptions {
   from?: string;
   /** A CEL expression that selects events, such as `key == "ada"`. See docs/filters.md. */
   filter?: string;
+  /** Whether values with a schema id are returned as stored, in `value_base64`, instead of as JSON. Default: false. */
+  raw?: boolean;
   /** The maximum number of events per response. Default: 500. */
   maxEvents?: number;
   /** Stops reading. */
@@ -71,8 +73,8 @@ export async function* stream<T>(transport: Transport, topic: string, options: S
 }
 
 async function fetchPage<T>(transport: Transport, topic: string, options: PageOptions): Promise<Page<T>> {
-  const { from, filter, cursor, maxEvents, waitMs = 0, signal } = options;
-  const query = { topic, partition: 'all', from, filter, cursor, max_events: maxEvents, wait_ms: waitMs };
+  const { from, filter, raw, cursor, maxEvents, waitMs = 0, signal } = options;
+  const query = { topic, partition: 'all', from, filter, raw, cursor, max_events: maxEvents, wait_ms: waitMs };
   const page = await transport.request<Page<T>>('GET', transport.path(['events'], query), undefined, signal);
   page.events.forEach(extractId);
   return page;

@@ -16,6 +16,7 @@ export interface TopicSettings {
   compression?: 'none' | 'gzip' | 'snappy' | 'lz4' | 'zstd';
   cleanup_policy?: 'delete' | 'compact' | 'compact,delete' | 'none';
   timestamp_type?: 'create_time' | 'log_append_time';
+  schema_validation?: 'off' | 'framed' | 'plain';
   /** Settings by their Kafka names. */
   configs?: Record<string, string | null>;
 }
@@ -184,7 +185,7 @@ export interface IncomingWebhook extends Required<IncomingWebhookSettings> {
 export interface ManifestChanges {
   changes: {
     action: 'create' | 'update';
-    kind: 'topic' | 'queue' | 'webhook' | 'incoming_webhook';
+    kind: 'topic' | 'queue' | 'webhook' | 'incoming_webhook' | 'schema';
     name: string;
     fields: { name: string; before: string | null; after: string | null; data_loss: boolean }[];
   }[];

@@ -22,6 +22,7 @@ export interface Problem {
   field?: string;
   line?: number;
   column?: number;
+  pointer?: string;
 }
 
 /**
@@ -45,6 +46,8 @@ export class OttlaError extends Error {
   readonly line: number | undefined;
   /** The column of the error in a filter, starting at 1. */
   readonly column: number | undefined;
+  /** The JSON Pointer to the part of a value that violates its schema. */
+  readonly pointer: string | undefined;
 
   constructor(problem: Problem) {
     super(problem.detail ?? problem.code);
@@ -55,6 +58,7 @@ export class OttlaError extends Error {
     this.field = problem.field;
     this.line = problem.line;
     this.column = problem.column;
+    this.pointer = problem.pointer;
   }
 }
 

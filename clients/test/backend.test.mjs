@@ -31,6 +31,19 @@ test('the Node client in a backend', async (suite) => {
       await body({ t, name, results, proxy, warnings, stop, ottla });
     });
 
+  await it('publishes and reads values with a schema', async ({ ottla, name }) => {
+    await ottla.apply(`schemas: [{name: ${name}-value, versions: [{schema: '"int"'}]}]`);
+    await ottla.topics.alter(name, { schema_validation: 'framed' });
+
+    await assert.rejects(ottla.publish(name, { value: 'text' }), { code: 'schema_violation', pointer: '' });
+    await ottla.publish(name, { value: 21 });
+
+    const [decoded] = (await ottla.read(name)).events;
+    const [raw] = (await ottla.read(name, { raw: true })).events;
+    assert.equal(decoded.value, 21);
+    assert.equal(Buffer.from(raw.value_base64, 'base64').readInt32BE(1), decoded.schema_id);
+  });
+
   await it('manages each kind of resource', async ({ ottla, name, proxy }) => {
     const kinds = [
       [ottla.topics, {}, 'retention_ms', 86_400_000],

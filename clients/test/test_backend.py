@@ -76,6 +76,20 @@ class BackendTest(unittest.IsolatedAsyncioTestCase):
         for name in public_names(server.client) & vars(server.client).keys():
             self.assertEqual(public_names(getattr(self.ottla, name)), public_names(getattr(server.client, name)))
 
+    async def test_values_are_encoded_and_decoded_with_a_schema(self):
+        await self.ottla.apply(json.dumps({"schemas": [{"name": f"{self.name}-value", "versions": [{"schema": '"int"'}]}]}))
+        await self.ottla.topics.alter(self.name, schema_validation="framed")
+
+        with self.assertRaises(OttlaError) as raised:
+            await self.ottla.publish(self.name, "text")
+        await self.ottla.publish(self.name, 21)
+        [decoded] = (await self.ottla.read(self.name)).events
+        await self.ottla.publish(self.results, decoded.value, schema_id=decoded.schema_id)
+
+        [raw] = (await self.ottla.read(self.results, raw=True)).events
+        self.assertEqual((raised.exception.code, raised.exception.pointer), ("schema_violation", ""))
+        self.assertEqual(raw.value, decoded.schema_id.to_bytes(5) + bytes([42]))
+
     async def test_manages_each_kind_of_resource(self):
         for resources, settings, field, value in [
             (self.ottla.topics, {}, "retention_ms", 86_400_000),

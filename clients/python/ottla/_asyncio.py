@@ -60,10 +60,12 @@ class AsyncProducer:
         partition: int | None = None,
         delay: float = 0,
         due_at: datetime | None = None,
+        schema_id: int | None = None,
     ) -> asyncio.Future[Receipt]:
         """Buffers an event, waiting while the buffer is full. Returns a future for its receipt. See `Ottla.publish` for the arguments."""
         send = self._pool.wrap(self._producer.send)
-        return asyncio.wrap_future(await send(value, id=id, key=key, headers=headers, partition=partition, delay=delay, due_at=due_at))
+        future = await send(value, id=id, key=key, headers=headers, partition=partition, delay=delay, due_at=due_at, schema_id=schema_id)
+        return asyncio.wrap_future(future)
 
     async def flush(self) -> None:
         """Sends the buffered events immediately, and waits for their results. Raises the first error since the last flush."""
@@ -226,11 +228,11 @@ class AsyncOttla:
         await tasks.run(lambda: self._client.transform(topic, call_handler, group=group, stop=tasks.stop, **options))
 
     async def stream(
-        self, topic: str, *, start: str = "earliest", filter: str | None = None, cursor: str | None = None
+        self, topic: str, *, start: str = "earliest", filter: str | None = None, raw: bool = False, cursor: str | None = None
     ) -> AsyncGenerator[Event, None]:
         """See `Ottla.stream`. To stop, leave the loop or cancel its task."""
         stop = threading.Event()
-        pages = TopicReader(self._client._transport, topic, start, filter).pages(cursor, stop)
+        pages = TopicReader(self._client._transport, topic, start, filter, raw).pages(cursor, stop)
         with closing(DaemonExecutor("ottla-stream")) as executor:
             try:
                 while page := await asyncio.wrap_future(executor.submit(lambda: next(pages, None))):

@@ -74,6 +74,7 @@ class Ottla:
         partition: int | None = None,
         delay: float = 0,
         due_at: datetime | None = None,
+        schema_id: int | None = None,
     ) -> Receipt:
         """Publishes one event, and blocks until it is committed.
 
@@ -83,11 +84,12 @@ class Ottla:
             key: Events with the same key go to the same partition, unless `partition` is set.
             delay: Seconds before queues deliver the event, up to 30 days. Consumers and streams receive it immediately.
             due_at: The time before which queues do not deliver the event. An alternative to `delay`.
+            schema_id: The registered schema with which the server encodes the value. Default on a `framed` topic: the latest version.
 
         Raises:
             OttlaError: On a non-retriable error, or when `retry_for` has elapsed.
         """
-        content = NewEvent(topic, value, key=key, headers=headers, partition=partition, delay=delay, due_at=due_at)
+        content = NewEvent(topic, value, key=key, headers=headers, partition=partition, delay=delay, due_at=due_at, schema_id=schema_id)
         event = PendingEvent(content, id, self._transport.trace_context())
         Sender(self._transport, topic).deliver([event])
         return event.future.result()
@@ -130,6 +132,7 @@ class Ottla:
         Args:
             start: The start position if there is no committed offset: `earliest`, `latest`, or an ISO 8601 time. Default: `earliest`.
             filter: A CEL expression that selects events. All members of the group must have the same one.
+            raw: Whether values with a schema id are returned as the stored bytes, instead of as JSON.
             max_events: The maximum number of events per response. Default: 500.
             client_id: The name shown in the group's member list.
             session_timeout: Seconds without a heartbeat after which the member's partitions are reassigned, 1 to 3600. Default: 45.
@@ -184,6 +187,7 @@ class Ottla:
         *,
         start: str = "earliest",
         filter: str | None = None,
+        raw: bool = False,
         cursor: str | None = None,
         stop: threading.Event | None = None,
     ) -> Generator[Event, None, None]:
@@ -195,7 +199,7 @@ class Ottla:
             OttlaError: On a non-retriable error.
         """
         stop = stop or threading.Event()
-        for page in TopicReader(self._transport, topic, start, filter).pages(cursor, stop):
+        for page in TopicReader(self._transport, topic, start, filter, raw).pages(cursor, stop):
             for event in page.events:
                 if stop.is_set():
                     return
@@ -207,6 +211,7 @@ class Ottla:
         *,
         start: str = "earliest",
         filter: str | None = None,
+        raw: bool = False,
         cursor: str | None = None,
         max_events: int = 500,
         wait: float = 0,
@@ -216,6 +221,7 @@ class Ottla:
         Args:
             start: The start position if there is no cursor: `earliest`, `latest`, or an ISO 8601 time.
             filter: A CEL expression that selects events, such as `key == "ada"`. See docs/filters.md.
+            raw: Whether values with a schema id are returned as the stored bytes, instead of as JSON.
             cursor: The `cursor` of an earlier page, after which to continue.
             wait: Seconds to wait if no event is available, 0 to 20.
 
@@ -224,7 +230,7 @@ class Ottla:
         """
         if wait > _MAX_WAIT_SECONDS:
             raise ValueError(f"wait must be at most {_MAX_WAIT_SECONDS} seconds.")
-        reader = TopicReader(self._transport, topic, start, filter)
+        reader = TopicReader(self._transport, topic, start, filter, raw)
         return self._transport.retry(lambda: reader.read(cursor, round(wait * 1000), max_events))
 
     def apply(self, yaml: str, *, dry_run: bool = False, allow_data_loss: bool = False) -> ManifestChanges:

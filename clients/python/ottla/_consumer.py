@@ -22,6 +22,7 @@ class GroupOptions(TypedDict, total=False):
 
     start: str
     filter: str | None
+    raw: bool
     max_events: int
     client_id: str | None
     session_timeout: float
@@ -45,6 +46,7 @@ class Consumer:
             **encode("client_id", options.get("client_id")),
         }
         self._max_events = options.get("max_events")
+        self._raw = "true" if options.get("raw") else None
         self._heartbeat_interval = session_timeout / 3
         self._skips = SkipLog()
         self._stop = stop
@@ -143,7 +145,7 @@ class Consumer:
         if self._id is None:
             self._id = self._transport.request("POST", self._transport.path("consumer"), self._subscription)["consumer_id"]
         wait_ms = POLL_WAIT_MS if cursor else None
-        page = fetch_page(self._transport, consumer_id=self._id, cursor=cursor, wait_ms=wait_ms, max_events=self._max_events)
+        page = fetch_page(self._transport, consumer_id=self._id, cursor=cursor, wait_ms=wait_ms, max_events=self._max_events, raw=self._raw)
         self._skips.report(page)
         return page
 

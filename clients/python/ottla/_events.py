@@ -26,8 +26,12 @@ class Event:
     headers: Headers
     #: An opaque identifier that every event has. It is the same on every read and after a restore, so it can be an idempotency key.
     uid: str
-    #: The JSON text of `value` exactly as stored, without rounded numbers. None for tombstones and non-JSON values.
+    #: The JSON text of `value` as stored or decoded, without rounded numbers. None for tombstones and non-JSON values.
     raw_value: str | None = field(default=None, kw_only=True, repr=False)
+    #: The schema with which the server decoded `value`, if it did. See docs/schemas.md.
+    schema_id: int | None = field(default=None, kw_only=True, repr=False)
+    #: Why a value that starts with a schema id is bytes.
+    decode_error: str | None = field(default=None, kw_only=True, repr=False)
 
     @property
     def trace_context(self) -> dict[str, str]:
@@ -53,6 +57,7 @@ class NewEvent:
     partition: int | None = None
     delay: float = 0
     due_at: datetime | None = None
+    schema_id: int | None = None
 
 
 @dataclass(frozen=True)
@@ -82,6 +87,7 @@ def event_fields(event: NewEvent, trace: Mapping[str, str]) -> dict[str, object]
     """Returns the fields of an event, except its topic. It gets the trace context, unless it has its own."""
     fields = encode("key", event.key) | encode("value", event.value) | encode("partition", event.partition)
     fields |= encode("delay_ms", round(event.delay * 1000) or None) | encode("due_at_ms", epoch_ms(event.due_at))
+    fields |= encode("schema_id", event.schema_id)
     headers = dict(event.headers or {})
     if "traceparent" not in headers:
         headers.update(trace)
@@ -118,4 +124,6 @@ def parse_event(fields: Any) -> Event:
         headers=headers,
         uid=fields["uid"],
         raw_value=fields.get("raw_value"),
+        schema_id=fields.get("schema_id"),
+        decode_error=fields.get("decode_error"),
     )

@@ -106,9 +106,12 @@ class Producer:
         partition: int | None = None,
         delay: float = 0,
         due_at: datetime | None = None,
+        schema_id: int | None = None,
     ) -> Future[Receipt]:
         """Buffers an event, blocking while the buffer is full. See `Ottla.publish` for the arguments and the future's errors."""
-        content = NewEvent(self._topic, value, key=key, headers=headers, partition=partition, delay=delay, due_at=due_at)
+        content = NewEvent(
+            self._topic, value, key=key, headers=headers, partition=partition, delay=delay, due_at=due_at, schema_id=schema_id
+        )
         event = PendingEvent(content, id, self._transport.trace_context())
         with self._changed:
             while (buffered := self._queued_bytes - self._done_bytes) and buffered + len(event.json) > self._buffer_bytes:

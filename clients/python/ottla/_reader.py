@@ -59,9 +59,9 @@ class SkipLog:
 class TopicReader:
     """Reads all partitions of a topic. Thread-safe."""
 
-    def __init__(self, transport: Transport, topic: str, start: str, filter: str | None) -> None:
+    def __init__(self, transport: Transport, topic: str, start: str, filter: str | None, raw: bool) -> None:
         self._transport = transport
-        self._query = {"topic": topic, "partition": "all", "from": start, "filter": filter}
+        self._query = {"topic": topic, "partition": "all", "from": start, "filter": filter, "raw": "true" if raw else None}
 
     def read(self, cursor: str | None, wait_ms: int, max_events: int | None = None) -> Page:
         return fetch_page(self._transport, **self._query, cursor=cursor, wait_ms=wait_ms, max_events=max_events)

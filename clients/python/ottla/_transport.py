@@ -45,6 +45,8 @@ class OttlaError(Exception):
         self.line: int | None = problem.get("line")
         #: The column of the error in a filter, starting at 1.
         self.column: int | None = problem.get("column")
+        #: The JSON Pointer to the part of a value that violates its schema.
+        self.pointer: str | None = problem.get("pointer")
 
 
 class Transport:

@@ -30,6 +30,7 @@ class TopicSettings(TypedDict, total=False):
     compression: Literal["none", "gzip", "snappy", "lz4", "zstd"]
     cleanup_policy: Literal["delete", "compact", "compact,delete", "none"]
     timestamp_type: Literal["create_time", "log_append_time"]
+    schema_validation: Literal["off", "framed", "plain"]
     #: Settings by their Kafka names.
     configs: Mapping[str, str | None]
 
@@ -56,6 +57,7 @@ class Topic(TypedDict):
     compression: str
     cleanup_policy: str
     timestamp_type: str
+    schema_validation: str
     configs: dict[str, str]
 
 
@@ -252,7 +254,7 @@ class FieldChange(TypedDict):
 
 class ResourceChange(TypedDict):
     action: Literal["create", "update"]
-    kind: Literal["topic", "queue", "webhook", "incoming_webhook"]
+    kind: Literal["topic", "queue", "webhook", "incoming_webhook", "schema"]
     name: str
     fields: list[FieldChange]
 

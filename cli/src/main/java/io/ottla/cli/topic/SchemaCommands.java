@@ -11,6 +11,7 @@ import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.Table;
 import io.ottla.cli.terminal.Text;
+import io.ottla.client.OttlaException;
 import io.ottla.client.ServerAddress;
 import io.ottla.client.admin.ClusterDescription;
 import io.ottla.client.admin.OttlaAdmin;
@@ -81,11 +82,23 @@ public final class SchemaCommands {
     }
 
     private static String onlyCluster(OttlaAdmin admin) {
-      List<String> names = admin.listClusters().stream().map(ClusterDescription::name).toList();
+      List<String> names = visibleClusters(admin);
       if (names.size() > 1) {
         throw CommandFailure.usage("specify --cluster: " + String.join(", ", names));
       }
       return names.isEmpty() ? DEFAULT_CLUSTER : names.getFirst();
+    }
+
+    /** A token that may only register schemas cannot list clusters. */
+    private static List<String> visibleClusters(OttlaAdmin admin) {
+      try {
+        return admin.listClusters().stream().map(ClusterDescription::name).toList();
+      } catch (OttlaException e) {
+        if (e.code().equals("forbidden")) {
+          return List.of();
+        }
+        throw e;
+      }
     }
 
     abstract int runOn(Schemas schemas);
