@@ -311,6 +311,15 @@ groups:
           summary: Incoming webhook {{ $labels.webhook }} rejects requests.
           description: GET /incoming-webhook/{{ $labels.webhook }} shows why. After the fix, have the provider redeliver them.
 
+      - alert: OttlaSchemaViolations
+        expr: sum by (cluster, topic) (rate(ottla_schema_violations_total[10m])) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: Topic {{ $labels.topic }} keeps rejecting values.
+          description: GET /topic/{{ $labels.topic }}/rejections shows the producers and the reasons.
+
       - alert: OttlaWebhookPoolFull
         expr: ottla_webhooks_waiting > 0
         for: 15m
