@@ -1,6 +1,6 @@
 /**
- * Data formats and local files: record batches, segments, partition logs, object stores and the
- * SQL catalog. Independent of replication.
+ * Data formats and local files: record batches, segments, partition logs, object stores and the SQL
+ * catalog. Independent of replication.
  */
 @NullMarked
 package io.ottla.storage;

@@ -12,7 +12,6 @@ import io.ottla.cluster.restore.RestorePointSummary;
 import io.ottla.cluster.restore.RestoreProgress;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ServiceResult;
-import io.ottla.storage.bucket.Bucket;
 import io.ottla.storage.bucket.BucketUrl;
 import io.ottla.storage.bucket.ObjectStore;
 import java.io.IOException;

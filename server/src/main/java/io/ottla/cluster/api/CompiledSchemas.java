@@ -45,7 +45,7 @@ public final class CompiledSchemas {
     var key = new CacheKey(schema.fingerprint(), schema.text());
     var pending = new CompletableFuture<ServiceResult<ParsedSchema>>();
     var cached = CACHE.asMap().putIfAbsent(key, pending);
- if (cached == null) {
+    if (cached == null) {
       // Parses on this thread and outside the cache's lock. Concurrent callers wait for the result.
       return pending
           .completeAsync(() -> parse(registry, schema.definition()), Runnable::run)

@@ -123,9 +123,9 @@ final class BackupCoordinator {
                 Optional.empty());
       }
       if (takesOver) {
-recollectAtMs = 0; // The other writer may have collected offloaded segments.
-}
-BackupSession current = session;
+        recollectAtMs = 0; // The other writer may have collected offloaded segments.
+      }
+      BackupSession current = session;
       Optional<Manifest> manifest = advance(current, isForced);
       consecutiveFailures = 0;
       report(
@@ -190,7 +190,8 @@ BackupSession current = session;
   private void startCollection(ClusterArchive archive, Manifest newest) {
     recollectAtMs = Long.MAX_VALUE;
     collection = new CompletableFuture<>();
-    PolledTasks.run(executor, collection, new GarbageCollection(archive, newest, () -> isClosed)::run);
+    PolledTasks.run(
+        executor, collection, new GarbageCollection(archive, newest, () -> isClosed)::run);
   }
 
   /** After new damage, takes snapshots and then checks again. */

@@ -1,9 +1,9 @@
 package io.ottla.cluster.backup;
 
-import io.ottla.cluster.archive.SnapshotRef;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.Manifest;
 import io.ottla.cluster.archive.ObjectRef;
+import io.ottla.cluster.archive.SnapshotRef;
 import io.ottla.cluster.backup.BackupRequest.Announce;
 import io.ottla.cluster.backup.BackupRequest.BackUpNow;
 import io.ottla.cluster.backup.BackupRequest.Continuity;
@@ -35,7 +35,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -57,11 +56,11 @@ final class BackupParticipant {
   private final PolledTasks<UploadedWal> walUploads = new PolledTasks<>();
   private final PolledTasks<UploadedSnapshot> snapshotUploads = new PolledTasks<>();
   private final PolledTasks<Manifest> demands = new PolledTasks<>();
-  
+
   private final Histogram barrierDurations = Histogram.ofNanos();
 
-/** By group, when a snapshot was last requested, in epoch milliseconds. */
-private final Map<Integer, Long> wantedSnapshots = new ConcurrentHashMap<>();
+  /** By group, when a snapshot was last requested, in epoch milliseconds. */
+  private final Map<Integer, Long> wantedSnapshots = new ConcurrentHashMap<>();
 
   /** The latest position of each group that is known to be committed, so it is not read again. */
   private final Map<Integer, Position> verified = new ConcurrentHashMap<>();
@@ -229,7 +228,13 @@ private final Map<Integer, Long> wantedSnapshots = new ConcurrentHashMap<>();
   }
 
   void onAnnouncement(Announce content) {
-    wantedSnapshots.entrySet().removeIf(wanted -> snapshotOf(content, wanted.getKey()).filter(snapshot -> snapshot.timeMs() > wanted.getValue()).isPresent());
+    wantedSnapshots
+        .entrySet()
+        .removeIf(
+            wanted ->
+                snapshotOf(content, wanted.getKey())
+                    .filter(snapshot -> snapshot.timeMs() > wanted.getValue())
+                    .isPresent());
     announcement = Optional.of(new Announcement(content, host.clock().millis()));
   }
 
@@ -238,7 +243,9 @@ private final Map<Integer, Long> wantedSnapshots = new ConcurrentHashMap<>();
   }
 
   Optional<ObjectRef> committedSnapshot(int group) {
-    return announcement.flatMap(latest -> snapshotOf(latest.content(), group)).map(SnapshotRef::object);
+    return announcement
+        .flatMap(latest -> snapshotOf(latest.content(), group))
+        .map(SnapshotRef::object);
   }
 
   private static Optional<SnapshotRef> snapshotOf(Announce content, int group) {

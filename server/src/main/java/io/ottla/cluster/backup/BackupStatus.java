@@ -8,7 +8,8 @@ import java.util.Optional;
  *
  * @param restorePoint the number of the cluster's newest manifest, or 0 if none is known
  * @param restorePointTimeMs its time in epoch milliseconds, or 0
- * @param lagMs the time since a round last found everything to be backed up, or since the server started; 0 if the latest round did
+ * @param lagMs the time since a round last found everything to be backed up, or since the server
+ *     started; 0 if the latest round did
  * @param damagedObjects the number of missing or corrupt objects that the latest check found
  * @param error why the latest round failed or, failing that, what the latest check found
  */

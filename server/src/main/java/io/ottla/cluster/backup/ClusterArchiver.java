@@ -1,6 +1,5 @@
 package io.ottla.cluster.backup;
 
-import java.util.concurrent.TimeoutException;
 import io.ottla.cluster.api.PeerQueries;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.Manifest;
@@ -35,14 +34,13 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.Phaser;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -55,7 +53,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class ClusterArchiver implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterArchiver.class);
-  
 
   /** The time between attempts while a caller is waiting. */
   private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
@@ -69,7 +66,7 @@ public final class ClusterArchiver implements AutoCloseable {
   /** How long a shutdown or a deletion waits for a last restore point. */
   private static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(5);
 
-private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
 
   /** A new, empty cluster may still become provisional, and is then not worth a backup. */
   private static final Duration EMPTY_CLUSTER_DELAY = Duration.ofSeconds(10);
@@ -90,10 +87,12 @@ private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
   private final Map<Integer, CachedSnapshot> snapshots = new ConcurrentHashMap<>();
   private final AtomicBoolean isOneOffRunning = new AtomicBoolean();
 
-  /** Has one party for each round, upload or collection in progress, and one until {@link #close}. */
-private final Phaser work = new Phaser(1);
+  /**
+   * Has one party for each round, upload or collection in progress, and one until {@link #close}.
+   */
+  private final Phaser work = new Phaser(1);
 
-private volatile @Nullable BackupCoordinator coordinator;
+  private volatile @Nullable BackupCoordinator coordinator;
   private volatile boolean isRunning;
 
   /** When the archiver was created, or last found that the cluster needs no backup yet. */
@@ -106,7 +105,8 @@ private volatile @Nullable BackupCoordinator coordinator;
     this.host = host;
     this.settings = bucket.filter(_ -> !host.identity().isDrill());
     this.participant =
-        new BackupParticipant(host, settings.map(BucketSettings::bucket), this::execute, this::onDemand);
+        new BackupParticipant(
+            host, settings.map(BucketSettings::bucket), this::execute, this::onDemand);
     this.participants = new Participants(host, participant);
     this.unusedAtMs = host.clock().millis();
   }
@@ -151,11 +151,20 @@ private volatile @Nullable BackupCoordinator coordinator;
   }
 
   private void execute(Runnable task) {
-work.register();
-Thread.ofVirtual().name("backup-task").start(() -> { try { task.run(); } finally { work.arriveAndDeregister(); } });
-}
+    work.register();
+    Thread.ofVirtual()
+        .name("backup-task")
+        .start(
+            () -> {
+              try {
+                task.run();
+              } finally {
+                work.arriveAndDeregister();
+              }
+            });
+  }
 
-private void onDemand(BackupParticipant.Demand demand) {
+  private void onDemand(BackupParticipant.Demand demand) {
     demands.add(demand);
     wakeUp();
     if (!isRunning) {
@@ -170,7 +179,13 @@ private void onDemand(BackupParticipant.Demand demand) {
   private boolean runOnce(BucketSettings bucket) throws InterruptedException {
     long startNanos = System.nanoTime();
     demands.removeIf(demand -> demand.result().isDone());
-    Duration interval; work.register(); try { interval = isRunning ? runRound(bucket, List.copyOf(demands)) : Duration.ZERO; } finally { work.arriveAndDeregister(); }
+    Duration interval;
+    work.register();
+    try {
+      interval = isRunning ? runRound(bucket, List.copyOf(demands)) : Duration.ZERO;
+    } finally {
+      work.arriveAndDeregister();
+    }
     wakeupSignal.await(interval.minusNanos(System.nanoTime() - startNanos));
     return isRunning;
   }
@@ -226,7 +241,8 @@ private void onDemand(BackupParticipant.Demand demand) {
         && isSupported()
         && host.view().identity().isPresent()
         && (isDemanded || !isUnused())) {
-      coordinator = new BackupCoordinator(participants, bucket, term.get(), this::execute, status());
+      coordinator =
+          new BackupCoordinator(participants, bucket, term.get(), this::execute, status());
     }
     return coordinator;
   }
@@ -345,7 +361,9 @@ private void onDemand(BackupParticipant.Demand demand) {
       return ServiceResult.rejected(
           ErrorCode.BACKUP_RUNNING, "a backup of this cluster is already running");
     }
-    try (Bucket store = Bucket.open(BucketUrl.parse(url)); var backup = new OneOffBackup(participants, store, url)) { return retry(backup::advance);
+    try (Bucket store = Bucket.open(BucketUrl.parse(url));
+        var backup = new OneOffBackup(participants, store, url)) {
+      return retry(backup::advance);
     } finally {
       isOneOffRunning.set(false);
     }
@@ -353,7 +371,7 @@ private void onDemand(BackupParticipant.Demand demand) {
 
   private interface Attempt {
     /** Returns the restore point, or empty if it is still in progress. */
-Optional<Manifest> run() throws IOException;
+    Optional<Manifest> run() throws IOException;
   }
 
   private ServiceResult<Manifest> retry(Attempt attempt) {
@@ -361,13 +379,17 @@ Optional<Manifest> run() throws IOException;
       return ServiceResult.rejected(ErrorCode.INVALID_REQUEST, LEVEL_MESSAGE);
     }
     try {
-      int failures = 0; while (isRunning) {
+      int failures = 0;
+      while (isRunning) {
         try {
-          Optional<Manifest> manifest = attempt.run(); if (manifest.isPresent()) { return ServiceResult.ok(manifest.get()); }
+          Optional<Manifest> manifest = attempt.run();
+          if (manifest.isPresent()) {
+            return ServiceResult.ok(manifest.get());
+          }
         } catch (IOException e) {
-          Failure failure = Failure.of(e); failures++;
-          if (failure.cause() != BackupException.Cause.CLUSTER
-              || failures == MAX_ATTEMPTS) {
+          Failure failure = Failure.of(e);
+          failures++;
+          if (failure.cause() != BackupException.Cause.CLUSTER || failures == MAX_ATTEMPTS) {
             return ServiceResult.rejected(failure.toError());
           }
         }
@@ -375,7 +397,8 @@ Optional<Manifest> run() throws IOException;
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      } return ServiceResult.rejected(ErrorCode.NOT_READY, "the cluster is stopping");
+    }
+    return ServiceResult.rejected(ErrorCode.NOT_READY, "the cluster is stopping");
   }
 
   /** Tries for a few seconds to write a last restore point, unless the backup is known to fail. */
@@ -384,7 +407,8 @@ Optional<Manifest> run() throws IOException;
     boolean isHealthy = state == BackupStatus.State.ACTIVE || state == BackupStatus.State.STARTING;
     if (isRunning && isHealthy && !isUnused() && host.metadataLeaderNode().isPresent()) {
       boolean isWritten =
-          CompletableFuture.supplyAsync(() -> backUpNow(false).toOptional().isPresent(), Thread::startVirtualThread)
+          CompletableFuture.supplyAsync(
+                  () -> backUpNow(false).toOptional().isPresent(), Thread::startVirtualThread)
               .completeOnTimeout(false, FLUSH_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
               .exceptionally(_ -> false)
               .join();
@@ -438,8 +462,14 @@ Optional<Manifest> run() throws IOException;
     Optional.ofNullable(coordinator).ifPresent(BackupCoordinator::close);
     fail(demands, BackupException.retriable("the cluster is stopping"));
     wakeUp();
-try { work.awaitAdvanceInterruptibly(work.arriveAndDeregister(), CLOSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-} catch (TimeoutException e) { LOG.debug("closed with a request to the bucket in progress: cluster={}", host.identity().name(), e);
-} catch (InterruptedException e) { Thread.currentThread().interrupt(); }
+    try {
+      work.awaitAdvanceInterruptibly(
+          work.arriveAndDeregister(), CLOSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+    } catch (TimeoutException e) {
+      LOG.debug(
+          "closed with a request to the bucket in progress: cluster={}", host.identity().name(), e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
   }
 }

@@ -68,10 +68,10 @@ final class GarbageCollection {
       damaged.add(e.key());
     }
     if (archive.newest().orElse(newest).lowWaterMark() > newest.lowWaterMark()) {
-// Some of the manifests may have been collected, and their keys reused by fenced writers.
-throw BackupException.retriable("a later garbage collection has begun");
-}
-boolean mayDelete = damaged.isEmpty();
+      // Some of the manifests may have been collected, and their keys reused by fenced writers.
+      throw BackupException.retriable("a later garbage collection has begun");
+    }
+    boolean mayDelete = damaged.isEmpty();
     archive.forEachPage(
         page -> {
           requireNotCancelled();

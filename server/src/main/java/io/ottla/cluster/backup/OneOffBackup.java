@@ -8,9 +8,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
+
 /**
- * Writes a single restore point to a store that is not the server's bucket. Any node can coordinate it,
- * because it registers no writer. Not thread-safe.
+ * Writes a single restore point to a store that is not the server's bucket. Any node can coordinate
+ * it, because it registers no writer. Not thread-safe.
  */
 final class OneOffBackup implements AutoCloseable {
   private static final BackupStatus STATUS = BackupStatus.of(BackupStatus.State.DISABLED);
@@ -28,12 +29,16 @@ final class OneOffBackup implements AutoCloseable {
   }
 
   /**
-   * Returns the restore point, or empty while its snapshots are being uploaded. A call after a failure
-   * keeps the snapshots that are complete.
+   * Returns the restore point, or empty while its snapshots are being uploaded. A call after a
+   * failure keeps the snapshots that are complete.
    */
   Optional<Manifest> advance() throws IOException {
     if (session == null || session.writer().hasEnded()) {
-      session = new BackupSession(participants, ManifestWriter.openOneOff(participants.host(), store), Optional.of(url));
+      session =
+          new BackupSession(
+              participants,
+              ManifestWriter.openOneOff(participants.host(), store),
+              Optional.of(url));
     }
     session.prepare(Duration.ZERO);
     participants.announce(STATUS, session.retainedIndexes(), List.of());

@@ -1,10 +1,8 @@
 package io.ottla.cluster.backup;
 
-import io.ottla.cluster.archive.SnapshotRef;
-import io.ottla.storage.bucket.NoSuchObjectException;
-import java.io.InputStream;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.ObjectRef;
+import io.ottla.cluster.archive.SnapshotRef;
 import io.ottla.cluster.backup.BackupRequest.Announce;
 import io.ottla.cluster.backup.BackupRequest.Inspect;
 import io.ottla.cluster.backup.BackupRequest.LeaderReport;
@@ -12,7 +10,9 @@ import io.ottla.cluster.backup.BackupRequest.LeaderReports;
 import io.ottla.cluster.backup.BackupRequest.Position;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.storage.bucket.NoSuchObjectException;
 import java.io.IOException;
+import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -102,9 +102,15 @@ record Participants(BackupHost host, BackupParticipant local) {
     }
   }
 
-/** Reads at most one byte, which costs less than a listing. */
-private static boolean exists(ClusterArchive archive, ObjectRef object) throws IOException {
-if (object.sizeBytes() == 0) { return archive.contains(object); }
-try (InputStream in = archive.open(object.key(), 0, 1)) { return in.read() >= 0; } catch (NoSuchObjectException e) { return false; }
-}
+  /** Reads at most one byte, which costs less than a listing. */
+  private static boolean exists(ClusterArchive archive, ObjectRef object) throws IOException {
+    if (object.sizeBytes() == 0) {
+      return archive.contains(object);
+    }
+    try (InputStream in = archive.open(object.key(), 0, 1)) {
+      return in.read() >= 0;
+    } catch (NoSuchObjectException e) {
+      return false;
+    }
+  }
 }

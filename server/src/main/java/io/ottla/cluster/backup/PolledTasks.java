@@ -34,8 +34,10 @@ final class PolledTasks<T> {
       throws InterruptedException {
     CompletableFuture<T> created = new CompletableFuture<>();
     Optional<CompletableFuture<T>> known = putIfAbsent(id, created);
-if (known.isEmpty()) { start.accept(created); }
-CompletableFuture<T> task = known.orElse(created);
+    if (known.isEmpty()) {
+      start.accept(created);
+    }
+    CompletableFuture<T> task = known.orElse(created);
     try {
       return new Outcome<>(
           Optional.of(task.get(maxWait.toNanos(), TimeUnit.NANOSECONDS)), Optional.empty());
@@ -47,7 +49,8 @@ CompletableFuture<T> task = known.orElse(created);
     }
   }
 
-  private synchronized Optional<CompletableFuture<T>> putIfAbsent(UUID id, CompletableFuture<T> created) {
+  private synchronized Optional<CompletableFuture<T>> putIfAbsent(
+      UUID id, CompletableFuture<T> created) {
     Iterator<CompletableFuture<T>> oldestFirst = tasks.values().iterator();
     while (tasks.size() > MAX_TASKS && oldestFirst.hasNext()) {
       if (oldestFirst.next().isDone()) {

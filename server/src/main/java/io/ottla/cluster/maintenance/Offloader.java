@@ -1,10 +1,10 @@
 package io.ottla.cluster.maintenance;
 
-import io.ottla.cluster.backup.ClusterArchiver;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.archive.Snapshot;
 import io.ottla.cluster.archive.Snapshot.StoredPartition;
+import io.ottla.cluster.backup.ClusterArchiver;
 import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.directory.space.DiskSpaceMonitor;
 import io.ottla.cluster.maintenance.PartitionSchedule.DuePartitions;

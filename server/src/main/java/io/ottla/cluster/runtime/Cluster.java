@@ -78,7 +78,7 @@ public final class Cluster implements ServingCluster {
   private final CopyContext copies;
   private final BrokerMonitor brokerMonitor;
   private final RecurringTask leaderLogTask;
-private final Optional<RecurringTask> offloadTask;
+  private final Optional<RecurringTask> offloadTask;
 
   private final ClusterMembers members;
   private final ClusterMode mode;
@@ -143,7 +143,7 @@ private final Optional<RecurringTask> offloadTask;
     network.groups().stream().skip(1).map(mode::newDataGroup).forEach(members::addDataGroup);
     this.leaderLogTask = newLeaderLogTask();
     this.archiver = ClusterBackupHost.newArchiver(this, network, context);
-this.offloadTask = ClusterTiering.newOffloadTask(this, context);
+    this.offloadTask = ClusterTiering.newOffloadTask(this, context);
   }
 
   /**
@@ -239,7 +239,7 @@ this.offloadTask = ClusterTiering.newOffloadTask(this, context);
     catalogWriter.start();
     brokerMonitor.start();
     archiver.start();
-offloadTask.ifPresent(task -> task.start(Thread.ofVirtual()));
+    offloadTask.ifPresent(task -> task.start(Thread.ofVirtual()));
     leaderLogTask.start(Thread.ofVirtual());
   }
 
@@ -640,7 +640,7 @@ offloadTask.ifPresent(task -> task.start(Thread.ofVirtual()));
     catalogWriter.close();
     context.stateBudget().remove(this);
     maintenance.close();
-offloadTask.ifPresent(RecurringTask::close);
+    offloadTask.ifPresent(RecurringTask::close);
     dataGroups().forEach(group -> group.accumulator().close());
     try {
       mode.closeBrokers();

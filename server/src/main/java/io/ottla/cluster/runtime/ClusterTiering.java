@@ -54,8 +54,7 @@ final class ClusterTiering {
   }
 
   /** Returns the unstarted task that offloads segments, or empty if tiered storage is off. */
-  static Optional<RecurringTask> newOffloadTask(
-      Cluster cluster, ClusterContext context) {
+  static Optional<RecurringTask> newOffloadTask(Cluster cluster, ClusterContext context) {
     BucketSettings settings = context.settings().bucket().orElse(null);
     if (settings == null || settings.localRetention().isEmpty() || cluster.identity().isDrill()) {
       return Optional.empty();

@@ -31,8 +31,11 @@ abstract sealed class AbstractSchema implements ParsedSchema
     this.source = source;
     this.normalForm = normalForm;
     this.weightBytes =
-        Math.toIntExact(BASE_WEIGHT_BYTES + normalForm.length()
-            + WEIGHT_PER_TEXT_BYTE * source.totalBytes() + WEIGHT_PER_ELEMENT_BYTES * elements);
+        Math.toIntExact(
+            BASE_WEIGHT_BYTES
+                + normalForm.length()
+                + WEIGHT_PER_TEXT_BYTE * source.totalBytes()
+                + WEIGHT_PER_ELEMENT_BYTES * elements);
   }
 
   static ParsedSchema parse(SchemaSource source) throws InvalidSchemaException {
@@ -48,7 +51,8 @@ abstract sealed class AbstractSchema implements ParsedSchema
       // The libraries report malformed schemas with many kinds of unchecked exceptions.
       Throwable cause = Throwables.getRootCause(e);
       boolean isExplained = cause.getMessage() != null && !(cause instanceof NullPointerException);
-      throw new InvalidSchemaException(isExplained ? cause.getMessage() : "the schema is malformed", e);
+      throw new InvalidSchemaException(
+          isExplained ? cause.getMessage() : "the schema is malformed", e);
     } catch (StackOverflowError e) {
       // Brackets are counted beforehand, but a library can also recurse along a chain of names.
       throw new InvalidSchemaException("the schema is nested too deeply", e);
@@ -80,9 +84,11 @@ abstract sealed class AbstractSchema implements ParsedSchema
   @Override
   public final List<String> incompatibilities(ParsedSchema writer) {
     if (!(writer instanceof AbstractSchema other) || writer.format() != format()) {
-      return List.of("the reader's format is " + format() + ", but the writer's is " + writer.format());
+      return List.of(
+          "the reader's format is " + format() + ", but the writer's is " + writer.format());
     }
-    if (normalForm.equals(other.normalForm) && source.references().equals(other.source.references())) {
+    if (normalForm.equals(other.normalForm)
+        && source.references().equals(other.source.references())) {
       return List.of();
     }
     PERMITS.acquireUninterruptibly();

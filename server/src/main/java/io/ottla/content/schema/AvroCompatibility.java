@@ -4,7 +4,6 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashSet;
-
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -18,8 +17,8 @@ import org.apache.avro.Schema.Type;
  * comparison.
  *
  * <p>Avro's {@code SchemaCompatibility} lists an incompatibility once for each path to it, so two
- * schemas of 4 kB can exhaust the heap. This class visits each pair of named types once, and accepts
- * no pair of schemas that Avro's class rejects.
+ * schemas of 4 kB can exhaust the heap. This class visits each pair of named types once, and
+ * accepts no pair of schemas that Avro's class rejects.
  */
 final class AvroCompatibility {
   private final AvroDeclarations readerDeclarations;
@@ -27,8 +26,6 @@ final class AvroCompatibility {
   private final Set<String> visited = new HashSet<>();
   private final Deque<RecordPair> pending = new ArrayDeque<>();
   private final List<String> problems = new ArrayList<>();
-
-  
 
   private record RecordPair(Schema reader, Schema writer) {}
 
@@ -42,7 +39,7 @@ final class AvroCompatibility {
     while (!pending.isEmpty()) {
       RecordPair pair = pending.remove();
       Set<String> matchedNames = new HashSet<>();
-pair.reader().getFields().forEach(field -> compareField(pair, field, matchedNames));
+      pair.reader().getFields().forEach(field -> compareField(pair, field, matchedNames));
     }
     return problems;
   }
@@ -52,11 +49,20 @@ pair.reader().getFields().forEach(field -> compareField(pair, field, matchedName
     if (writer.isUnion()) {
       writer.getTypes().forEach(branch -> compare(reader, branch, location));
     } else if (reader.isUnion()) {
-      selectBranch(reader.getTypes(), writer).ifPresentOrElse(
-          branch -> compare(branch, writer, location),
-          () -> report(location, "the reader's union lacks the writer's " + writer.getFullName()));
-    } else if (!(matches(reader, writer) || isPromotion(reader, writer)) || changesDecimal(reader, writer)) {
-      report(location, "the reader's " + AvroEncoder.describe(reader) + " cannot read the writer's " + AvroEncoder.describe(writer));
+      selectBranch(reader.getTypes(), writer)
+          .ifPresentOrElse(
+              branch -> compare(branch, writer, location),
+              () ->
+                  report(
+                      location, "the reader's union lacks the writer's " + writer.getFullName()));
+    } else if (!(matches(reader, writer) || isPromotion(reader, writer))
+        || changesDecimal(reader, writer)) {
+      report(
+          location,
+          "the reader's "
+              + AvroEncoder.describe(reader)
+              + " cannot read the writer's "
+              + AvroEncoder.describe(writer));
     } else {
       compareContents(reader, writer, location);
     }
@@ -77,7 +83,11 @@ pair.reader().getFields().forEach(field -> compareField(pair, field, matchedName
           writer.getEnumSymbols().stream()
               .filter(symbol -> !reader.hasEnumSymbol(symbol))
               .findFirst()
-              .ifPresent(symbol -> report(location, "the reader's enum has no default, and lacks the symbol " + symbol));
+              .ifPresent(
+                  symbol ->
+                      report(
+                          location,
+                          "the reader's enum has no default, and lacks the symbol " + symbol));
         }
       }
       case RECORD -> {
@@ -103,12 +113,17 @@ pair.reader().getFields().forEach(field -> compareField(pair, field, matchedName
       String name = written.getFirst();
       if (!matchedNames.add(name)) {
         report(location, "several of the reader's fields have the name or alias " + name);
-} else if (!name.equals(field.name()) && !matchesFullName(pair.reader(), pair.writer())) {
-report(location, "the field's alias applies only if its record has the alias " + pair.writer().getFullName());
+      } else if (!name.equals(field.name()) && !matchesFullName(pair.reader(), pair.writer())) {
+        report(
+            location,
+            "the field's alias applies only if its record has the alias "
+                + pair.writer().getFullName());
       }
       compare(field.schema(), pair.writer().getField(name).schema(), location);
     } else if (!new AvroEncoder(readerDeclarations, budget).writeDefault(pair.reader(), field)) {
-      report(location, "the writer lacks this field, so the reader needs a default that matches its type");
+      report(
+          location,
+          "the writer lacks this field, so the reader needs a default that matches its type");
     }
   }
 
@@ -126,11 +141,15 @@ report(location, "the field's alias applies only if its record has the alias " +
   /** An alias renames the writer's type wherever it is used, so it takes precedence over names. */
   private boolean matches(Schema reader, Schema writer) {
     Set<String> renamedTo = readerDeclarations.typesWithAlias(writer.getFullName());
-return reader.getType() == writer.getType() && (renamedTo.isEmpty() ? reader.getName().equals(writer.getName()) : renamedTo.equals(Set.of(reader.getFullName())));
+    return reader.getType() == writer.getType()
+        && (renamedTo.isEmpty()
+            ? reader.getName().equals(writer.getName())
+            : renamedTo.equals(Set.of(reader.getFullName())));
   }
 
   private boolean matchesFullName(Schema reader, Schema writer) {
-    return reader.getFullName().equals(writer.getFullName()) || readerDeclarations.typesWithAlias(writer.getFullName()).contains(reader.getFullName());
+    return reader.getFullName().equals(writer.getFullName())
+        || readerDeclarations.typesWithAlias(writer.getFullName()).contains(reader.getFullName());
   }
 
   private static boolean isPromotion(Schema reader, Schema writer) {

@@ -46,7 +46,8 @@ final class AvroDeclarations {
   void checkNamesAreDefined() throws InvalidSchemaException {
     for (var name : usedNames.entrySet()) {
       if (!defaults.containsKey(name.getKey()) && !defaults.containsKey(name.getValue())) {
-        throw new InvalidSchemaException("the type " + name.getKey() + " is not defined in the schema or its references");
+        throw new InvalidSchemaException(
+            "the type " + name.getKey() + " is not defined in the schema or its references");
       }
     }
   }
@@ -56,10 +57,10 @@ final class AvroDeclarations {
   }
 
   Set<String> typesWithAlias(String fullName) {
-return typesByAlias.getOrDefault(fullName, Set.of());
-}
+    return typesByAlias.getOrDefault(fullName, Set.of());
+  }
 
-private JsonNode normalize(JsonNode type, String namespace) {
+  private JsonNode normalize(JsonNode type, String namespace) {
     if (type.isString() && !PRIMITIVES.contains(type.stringValue())) {
       String name = fullName(type.stringValue(), namespace);
       usedNames.put(name, type.stringValue());
@@ -83,13 +84,14 @@ private JsonNode normalize(JsonNode type, String namespace) {
   }
 
   private void normalizeNamed(ObjectNode type, String enclosingNamespace) {
-    String name = fullName(text(type.path("name"), ""), text(type.path("namespace"), enclosingNamespace));
+    String name =
+        fullName(text(type.path("name"), ""), text(type.path("namespace"), enclosingNamespace));
     String namespace = name.substring(0, Math.max(0, name.lastIndexOf('.')));
     type.put("name", name).remove("namespace");
     normalizeAliases(type, namespace);
-for (JsonNode alias : type.path("aliases")) {
-typesByAlias.computeIfAbsent(alias.stringValue(), _ -> new HashSet<>()).add(name);
-}
+    for (JsonNode alias : type.path("aliases")) {
+      typesByAlias.computeIfAbsent(alias.stringValue(), _ -> new HashSet<>()).add(name);
+    }
     Map<String, JsonNode> fieldDefaults = defaults.computeIfAbsent(name, _ -> new HashMap<>());
     for (JsonNode element : type.path("fields")) {
       if (element instanceof ObjectNode field) {

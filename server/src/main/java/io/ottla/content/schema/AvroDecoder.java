@@ -27,7 +27,8 @@ final class AvroDecoder {
   /** Enough for {@link #MAX_DECIMAL_DIGITS}. */
   private static final int MAX_DECIMAL_BYTES = 128;
 
-  private static final Pattern UUID = Pattern.compile("\\p{XDigit}{8}(-?\\p{XDigit}{4}){4}\\p{XDigit}{8}");
+  private static final Pattern UUID =
+      Pattern.compile("\\p{XDigit}{8}(-?\\p{XDigit}{4}){4}\\p{XDigit}{8}");
 
   private final byte[] bytes;
   private final ByteBuffer in;
@@ -59,7 +60,8 @@ final class AvroDecoder {
     return schema.getLogicalType() instanceof LogicalTypes.Decimal decimal
             && decimal.getPrecision() <= MAX_DECIMAL_DIGITS
             && (schema.getType() == Schema.Type.BYTES || schema.getFixedSize() <= MAX_DECIMAL_BYTES)
-        ? decimal : null;
+        ? decimal
+        : null;
   }
 
   private void read(Schema schema) throws SchemaViolationException {
@@ -138,7 +140,8 @@ final class AvroDecoder {
     if (decimal == null) {
       out.writeBinary(bytes, start, length);
     } else if (length == 0 || length > MAX_DECIMAL_BYTES) {
-      throw new SchemaViolationException("a decimal must have 1 to " + MAX_DECIMAL_BYTES + " bytes");
+      throw new SchemaViolationException(
+          "a decimal must have 1 to " + MAX_DECIMAL_BYTES + " bytes");
     } else {
       out.writeNumber(new BigDecimal(new BigInteger(bytes, start, length), decimal.getScale()));
     }

@@ -73,7 +73,11 @@ final class AvroEncoder {
       case NULL -> {}
       case BOOLEAN -> out.write(value.booleanValue() ? 1 : 0);
       case INT, LONG -> {
-        requireInRange(schema, schema.getType() == Schema.Type.INT ? value.canConvertToInt() : value.canConvertToLong());
+        requireInRange(
+            schema,
+            schema.getType() == Schema.Type.INT
+                ? value.canConvertToInt()
+                : value.canConvertToLong());
         writeLong(value.longValue());
       }
       case FLOAT -> {
@@ -103,7 +107,10 @@ final class AvroEncoder {
       case INT, LONG -> value.isIntegralNumber();
       case FLOAT, DOUBLE -> value.isNumber() || JsonTrees.isNonFinite(value);
       case STRING, ENUM -> value.isString();
-      case BYTES, FIXED -> inDefault || AvroDecoder.decimalType(schema) == null ? value.isString() : value.isNumber();
+      case BYTES, FIXED ->
+          inDefault || AvroDecoder.decimalType(schema) == null
+              ? value.isString()
+              : value.isNumber();
       case RECORD, MAP -> value.isObject();
       case ARRAY -> value.isArray();
       case UNION -> true;
@@ -140,7 +147,8 @@ final class AvroEncoder {
     if (deepest != null) {
       throw deepest;
     }
-    throw JsonTrees.wrongType(branches.stream().map(AvroEncoder::describe).collect(Collectors.joining(" or ")), value);
+    throw JsonTrees.wrongType(
+        branches.stream().map(AvroEncoder::describe).collect(Collectors.joining(" or ")), value);
   }
 
   private static long depth(SchemaViolationException violation) {
@@ -151,7 +159,8 @@ final class AvroEncoder {
     for (String name : value.propertyNames()) {
       budget.charge(1);
       if (!inDefault && schema.getField(name) == null) {
-        throw new SchemaViolationException(schema.getFullName() + " has no such field").within(name);
+        throw new SchemaViolationException(schema.getFullName() + " has no such field")
+            .within(name);
       }
     }
     for (Schema.Field field : schema.getFields()) {
@@ -159,8 +168,10 @@ final class AvroEncoder {
       if (member != null) {
         writeMember(field.schema(), member, field.name());
       } else if (!writeDefault(schema, field)) {
-        String reason = field.hasDefaultValue()
-            ? "the field is required, because its default does not match its type" : "the field is required";
+        String reason =
+            field.hasDefaultValue()
+                ? "the field is required, because its default does not match its type"
+                : "the field is required";
         throw new SchemaViolationException(reason).within(field.name());
       }
     }
@@ -183,7 +194,8 @@ final class AvroEncoder {
     writeLong(0);
   }
 
-  private void writeMember(Schema schema, JsonNode value, Object nameOrIndex) throws SchemaViolationException {
+  private void writeMember(Schema schema, JsonNode value, Object nameOrIndex)
+      throws SchemaViolationException {
     budget.enter();
     try {
       write(schema, value);
@@ -238,7 +250,8 @@ final class AvroEncoder {
     out.write(scratch, 0, BinaryData.encodeLong(value, scratch, 0));
   }
 
-  private static void requireInRange(Schema schema, boolean isInRange) throws SchemaViolationException {
+  private static void requireInRange(Schema schema, boolean isInRange)
+      throws SchemaViolationException {
     if (!isInRange) {
       throw new SchemaViolationException("the number does not fit into " + describe(schema));
     }

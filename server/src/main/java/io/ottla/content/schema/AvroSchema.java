@@ -15,7 +15,12 @@ final class AvroSchema extends AbstractSchema {
   private final Schema schema;
   private final AvroDeclarations declarations;
 
-  private AvroSchema(SchemaSource source, String normalForm, long elements, Schema schema, AvroDeclarations declarations) {
+  private AvroSchema(
+      SchemaSource source,
+      String normalForm,
+      long elements,
+      Schema schema,
+      AvroDeclarations declarations) {
     super(source, normalForm, elements);
     this.schema = schema;
     this.declarations = declarations;
@@ -35,7 +40,8 @@ final class AvroSchema extends AbstractSchema {
     JsonNode normalized = declarations.add(JsonTrees.parseSchema(FACTORY, source.text(), nodes));
     declarations.checkNamesAreDefined();
     Schema schema = parser.parse(source.text());
-    return new AvroSchema(source, JsonTrees.canonical(normalized), nodes.steps(), schema, declarations);
+    return new AvroSchema(
+        source, JsonTrees.canonical(normalized), nodes.steps(), schema, declarations);
   }
 
   @Override
@@ -55,6 +61,7 @@ final class AvroSchema extends AbstractSchema {
 
   @Override
   byte[] encode(byte[] json) throws SchemaViolationException {
-    return new AvroEncoder(declarations, Budget.forValue(json.length)).encode(schema, JsonTrees.parseValue(json));
+    return new AvroEncoder(declarations, Budget.forValue(json.length))
+        .encode(schema, JsonTrees.parseValue(json));
   }
 }

@@ -53,7 +53,8 @@ final class Budget {
   /** Starts a level of recursion, and throws {@link LimitExceededException} if it is too deep. */
   void enter() {
     if (++depth > maxDepth) {
-      throw new LimitExceededException(subject + " is nested more than " + maxDepth + " levels deep");
+      throw new LimitExceededException(
+          subject + " is nested more than " + maxDepth + " levels deep");
     }
   }
 

@@ -33,10 +33,13 @@ final class EcmaPattern {
           + "\\x{202a}-\\x{202e}\\x{2030}-\\x{205e}\\x{2060}-\\x{2fff}\\x{3001}-\\x{fefe}"
           + "\\x{ff00}-\\x{10ffff}";
 
-  private static final java.util.regex.Pattern REPETITION = java.util.regex.Pattern.compile("\\{(?:\\d+,)?(\\d+),?}");
-  private static final java.util.regex.Pattern GROUP = java.util.regex.Pattern.compile("\\((?:\\?:|\\?<\\w+>|(?!\\?))");
+  private static final java.util.regex.Pattern REPETITION =
+      java.util.regex.Pattern.compile("\\{(?:\\d+,)?(\\d+),?}");
+  private static final java.util.regex.Pattern GROUP =
+      java.util.regex.Pattern.compile("\\((?:\\?:|\\?<\\w+>|(?!\\?))");
   private static final java.util.regex.Pattern ESCAPE =
-      java.util.regex.Pattern.compile("\\\\(?:[pPux]\\{\\w+}|u\\p{XDigit}{4}|c[a-zA-Z]|[^1-9QEpPuc])");
+      java.util.regex.Pattern.compile(
+          "\\\\(?:[pPux]\\{\\w+}|u\\p{XDigit}{4}|c[a-zA-Z]|[^1-9QEpPuc])");
 
   private final Pattern pattern;
   private final long size;
@@ -96,7 +99,9 @@ final class EcmaPattern {
       Matcher repetition = next == '{' ? consume(REPETITION) : null;
       if (repetition != null) {
         double operand = size - sizeBeforeOperand;
-        size = sizeBeforeOperand + (operand + 1) * Math.max(1, Double.parseDouble(repetition.group(1)));
+        size =
+            sizeBeforeOperand
+                + (operand + 1) * Math.max(1, Double.parseDouble(repetition.group(1)));
         out.append(repetition.group());
       } else if (next == '(') {
         if (consume(GROUP) == null) {
@@ -114,7 +119,8 @@ final class EcmaPattern {
         translateAtom();
       }
       if (++size > MAX_REGISTERED_SIZE) {
-        throw new LimitExceededException("a pattern is too large when its repetitions are expanded: " + source);
+        throw new LimitExceededException(
+            "a pattern is too large when its repetitions are expanded: " + source);
       }
     }
 
@@ -165,7 +171,8 @@ final class EcmaPattern {
         case 'S' -> inClass ? NOT_SPACE : "[" + NOT_SPACE + "]";
         case 'b' -> inClass ? "\\x08" : escape;
         case 'c' -> "\\x{" + Integer.toHexString(escape.charAt(2) % 32) + "}";
-        case 'u' -> escape.endsWith("}") ? "\\x" + escape.substring(2) : "\\x{" + escape.substring(2) + "}";
+        case 'u' ->
+            escape.endsWith("}") ? "\\x" + escape.substring(2) : "\\x{" + escape.substring(2) + "}";
         case 'p', 'P' -> {
           budget.charge(PROPERTY_ELEMENTS);
           yield escape.replace("{Letter}", "{L}");

@@ -25,7 +25,8 @@ final class JsonEvaluation extends ExecutionContext {
   private static final long PATTERN_STEPS_PER_BYTE = EcmaPattern.MAX_SIZE;
   private static final long MAX_PATTERN_STEPS = 40_000_000;
 
-  private static final ExecutionConfig CONFIG = ExecutionConfig.builder().locale(Locale.ROOT).build();
+  private static final ExecutionConfig CONFIG =
+      ExecutionConfig.builder().locale(Locale.ROOT).build();
 
   /** The library passes no context to regular expressions. */
   private static final ScopedValue<Budget> PATTERN_BUDGET = ScopedValue.newInstance();
@@ -36,7 +37,8 @@ final class JsonEvaluation extends ExecutionContext {
   JsonEvaluation(String subject, int sizeBytes) {
     super(CONFIG);
     budget = new Budget(subject, Budget.stepsFor(sizeBytes), MAX_KEYWORD_DEPTH);
-    long patternSteps = Math.min(MAX_PATTERN_STEPS, BASE_PATTERN_STEPS + PATTERN_STEPS_PER_BYTE * sizeBytes);
+    long patternSteps =
+        Math.min(MAX_PATTERN_STEPS, BASE_PATTERN_STEPS + PATTERN_STEPS_PER_BYTE * sizeBytes);
     patternBudget = new Budget("matching " + subject + " against patterns", patternSteps, 0);
   }
 
@@ -55,13 +57,15 @@ final class JsonEvaluation extends ExecutionContext {
     try {
       ScopedValue.where(PATTERN_BUDGET, patternBudget).run(() -> schema.validate(this, value));
     } catch (SchemaException e) {
-      throw new SchemaViolationException("the schema cannot be applied: " + Throwables.getRootCause(e).getMessage());
+      throw new SchemaViolationException(
+          "the schema cannot be applied: " + Throwables.getRootCause(e).getMessage());
     }
     if (hasFailed()) {
       Error error = getErrors().getFirst();
       String pointer = error.getInstanceLocation().toString();
       String property = error.getProperty();
-      throw new SchemaViolationException(property == null ? pointer : pointer + Messages.pointerTo(property), error.getMessage());
+      throw new SchemaViolationException(
+          property == null ? pointer : pointer + Messages.pointerTo(property), error.getMessage());
     }
   }
 

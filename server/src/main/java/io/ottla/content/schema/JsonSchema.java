@@ -9,13 +9,13 @@ import java.util.Optional;
 /** A JSON Schema of draft 4, 6, 7, 2019-09 or 2020-12, validated by networknt. Thread-safe. */
 final class JsonSchema extends AbstractSchema {
   private final Schema validator;
-private final Subschema root;
+  private final Subschema root;
   private final Optional<String> obstacle;
 
   private JsonSchema(SchemaSource source, Schema validator, JsonSchemaCompiler compiler) {
     super(source, JsonTrees.canonical(validator.getSchemaNode()), compiler.elements());
     this.validator = validator;
-this.root = compiler.subschema(validator.getSchemaNode());
+    this.root = compiler.subschema(validator.getSchemaNode());
     this.obstacle = compiler.obstacle();
   }
 
@@ -36,7 +36,8 @@ this.root = compiler.subschema(validator.getSchemaNode());
 
   @Override
   void check(byte[] payload) throws SchemaViolationException {
-    new JsonEvaluation("the value", payload.length).validate(validator, JsonTrees.parseValue(payload));
+    new JsonEvaluation("the value", payload.length)
+        .validate(validator, JsonTrees.parseValue(payload));
   }
 
   @Override

@@ -6,9 +6,9 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.EnumSet;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.LinkedHashSet;
 import java.util.SequencedSet;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -26,8 +26,8 @@ import tools.jackson.databind.node.BooleanNode;
  * "incompatible", even if the inclusion holds.
  *
  * <p>A pair of schemas is assumed to be compatible while it is being compared. This is an induction
- * over the value's depth, since {@link JsonSchemaCompiler} rejects cycles that stay at one value. If
- * the pair fails, everything that was concluded in the meantime is discarded.
+ * over the value's depth, since {@link JsonSchemaCompiler} rejects cycles that stay at one value.
+ * If the pair fails, everything that was concluded in the meantime is discarded.
  */
 final class JsonSchemaCompatibility {
   private static final List<String> CONDITIONAL = List.of("if", "then", "else");
@@ -54,7 +54,10 @@ final class JsonSchemaCompatibility {
     if (includes(reader, writer)) {
       return List.of();
     }
-    return List.of(mismatch == null ? "#: the reader accepts no value" : mismatch.reader().location() + ": " + mismatch.reason().get());
+    return List.of(
+        mismatch == null
+            ? "#: the reader accepts no value"
+            : mismatch.reader().location() + ": " + mismatch.reason().get());
   }
 
   private boolean includes(Subschema reader, Subschema writer) {
@@ -86,7 +89,10 @@ final class JsonSchemaCompatibility {
   }
 
   private static String describe(String keyword, Subschema reader) {
-    String argument = Subschema.ASSERTIONS.contains(keyword) ? ": " + JsonTrees.canonical(reader.get(keyword)) : "";
+    String argument =
+        Subschema.ASSERTIONS.contains(keyword)
+            ? ": " + JsonTrees.canonical(reader.get(keyword))
+            : "";
     return "the writer may allow values that violate the reader's \"" + keyword + "\"" + argument;
   }
 
@@ -104,7 +110,10 @@ final class JsonSchemaCompatibility {
   }
 
   private boolean followsFromParts(String keyword, Subschema reader, Subschema writer) {
-    budget.charge((long) writer.get("allOf").size() + writer.get("anyOf").size() + writer.get("oneOf").size());
+    budget.charge(
+        (long) writer.get("allOf").size()
+            + writer.get("anyOf").size()
+            + writer.get("oneOf").size());
     Predicate<Subschema> implies = part -> follows(keyword, reader, part);
     return any(writer.conjuncts(), implies)
         || (writer.has("anyOf") && all(writer.children("anyOf"), implies))
@@ -114,12 +123,32 @@ final class JsonSchemaCompatibility {
   /** Returns the kinds of values that can violate a keyword. */
   private static Set<Kind> constrainedKinds(String keyword) {
     return switch (keyword) {
-      case "minimum", "maximum", "exclusiveMinimum", "exclusiveMaximum", "multipleOf" -> EnumSet.of(Kind.INTEGER, Kind.FRACTION);
+      case "minimum", "maximum", "exclusiveMinimum", "exclusiveMaximum", "multipleOf" ->
+          EnumSet.of(Kind.INTEGER, Kind.FRACTION);
       case "minLength", "maxLength", "pattern" -> EnumSet.of(Kind.STRING);
-      case "items", "prefixItems", "additionalItems", "unevaluatedItems", "minItems", "maxItems", "uniqueItems", "contains",
-          "minContains", "maxContains" -> EnumSet.of(Kind.ARRAY);
-      case "properties", "patternProperties", "additionalProperties", "unevaluatedProperties", "propertyNames", "required",
-          "minProperties", "maxProperties", "dependencies", "dependentRequired", "dependentSchemas" -> EnumSet.of(Kind.OBJECT);
+      case "items",
+          "prefixItems",
+          "additionalItems",
+          "unevaluatedItems",
+          "minItems",
+          "maxItems",
+          "uniqueItems",
+          "contains",
+          "minContains",
+          "maxContains" ->
+          EnumSet.of(Kind.ARRAY);
+      case "properties",
+          "patternProperties",
+          "additionalProperties",
+          "unevaluatedProperties",
+          "propertyNames",
+          "required",
+          "minProperties",
+          "maxProperties",
+          "dependencies",
+          "dependentRequired",
+          "dependentSchemas" ->
+          EnumSet.of(Kind.OBJECT);
       default -> EnumSet.allOf(Kind.class);
     };
   }
@@ -134,29 +163,41 @@ final class JsonSchemaCompatibility {
       case "minimum", "exclusiveMinimum" -> isBounded(keyword, reader, writer, Side.LOWER);
       case "maximum", "exclusiveMaximum" -> isBounded(keyword, reader, writer, Side.UPPER);
       case "multipleOf" -> given.isNumber() && MeteredValidator.isMultiple(given, wanted, budget);
-      case "minLength", "minItems", "minProperties" -> wanted.decimalValue().signum() == 0 || (given.isNumber() && compare(given, wanted) >= 0);
-      case "maxLength", "maxItems", "maxProperties" -> given.isNumber() && compare(given, wanted) <= 0;
+      case "minLength", "minItems", "minProperties" ->
+          wanted.decimalValue().signum() == 0 || (given.isNumber() && compare(given, wanted) >= 0);
+      case "maxLength", "maxItems", "maxProperties" ->
+          given.isNumber() && compare(given, wanted) <= 0;
       case "pattern" -> wanted.equals(given);
       case "uniqueItems" -> !wanted.booleanValue() || wanted.equals(given);
       case "required" -> containsAll(given, wanted);
-      case "properties" -> all(wanted.propertyNames(), name -> acceptsProperty(reader, reader.resolve(wanted.get(name)), writer, name));
-      case "patternProperties" -> all(wanted.propertyNames(), pattern -> acceptsPattern(reader, writer, pattern));
+      case "properties" ->
+          all(
+              wanted.propertyNames(),
+              name -> acceptsProperty(reader, reader.resolve(wanted.get(name)), writer, name));
+      case "patternProperties" ->
+          all(wanted.propertyNames(), pattern -> acceptsPattern(reader, writer, pattern));
       case "additionalProperties" -> acceptsAdditionalProperties(reader, writer);
       case "propertyNames" -> includes(reader.child(keyword), writer.child(keyword));
-      case "dependencies", "dependentRequired", "dependentSchemas" -> all(wanted.propertyNames(), name -> hasDependency(keyword, reader, writer, name));
+      case "dependencies", "dependentRequired", "dependentSchemas" ->
+          all(wanted.propertyNames(), name -> hasDependency(keyword, reader, writer, name));
       case "items", "prefixItems", "additionalItems" -> acceptsItems(reader, writer);
       case "$ref", "allOf" -> all(reader.children(keyword), part -> includes(part, writer));
       case "anyOf" -> any(reader.children(keyword), part -> includes(part, writer));
-      case "oneOf" -> relations.agreeIn(List.of(keyword), reader, writer) || matchesOneBranch(reader, writer);
+      case "oneOf" ->
+          relations.agreeIn(List.of(keyword), reader, writer) || matchesOneBranch(reader, writer);
       case "not" -> excludes(reader.child(keyword), writer);
-      case "if", "then", "else" -> !reader.has("if") || relations.agreeIn(CONDITIONAL, reader, writer);
+      case "if", "then", "else" ->
+          !reader.has("if") || relations.agreeIn(CONDITIONAL, reader, writer);
       case "contains", "minContains", "maxContains" -> relations.agreeIn(CONTAINS, reader, writer);
-      default -> reader.keywords().equals(writer.keywords()) && relations.agreeIn(reader.keywords(), reader, writer);
+      default ->
+          reader.keywords().equals(writer.keywords())
+              && relations.agreeIn(reader.keywords(), reader, writer);
     };
   }
 
   private boolean isEnumeratedWithin(Iterable<JsonNode> allowed, Subschema writer) {
-    return JsonSchemaRelations.isEnumerated(writer) && MeteredValidator.distinctItems(allowed, budget).containsAll(relations.values(writer));
+    return JsonSchemaRelations.isEnumerated(writer)
+        && MeteredValidator.distinctItems(allowed, budget).containsAll(relations.values(writer));
   }
 
   /** The keywords for one end of a range of numbers. */
@@ -186,7 +227,9 @@ final class JsonSchemaCompatibility {
       if (writer.get(bound).isNumber()) {
         int order = compare(writer.get(bound), reader.get(keyword));
         boolean isTighter = side == Side.LOWER ? order > 0 : order < 0;
-        if (isTighter || (order == 0 && (side.isExclusive(writer, bound) || !side.isExclusive(reader, keyword)))) {
+        if (isTighter
+            || (order == 0
+                && (side.isExclusive(writer, bound) || !side.isExclusive(reader, keyword)))) {
           return true;
         }
       }
@@ -195,16 +238,25 @@ final class JsonSchemaCompatibility {
   }
 
   /** Returns whether {@code expected} accepts each value that the writer allows for a property. */
-  private boolean acceptsProperty(Subschema reader, Subschema expected, Subschema writer, String name) {
+  private boolean acceptsProperty(
+      Subschema reader, Subschema expected, Subschema writer, String name) {
     List<Subschema> written = relations.propertySchemas(writer, name);
     if (any(written, schema -> includes(expected, schema))) {
       return true;
     }
     if (expected == Subschema.NONE) {
-      mismatch = new Mismatch(reader, () -> "the reader does not allow the writer's property \"" + name + "\"");
+      mismatch =
+          new Mismatch(
+              reader, () -> "the reader does not allow the writer's property \"" + name + "\"");
     } else if (!writer.get("properties").has(name) && written.equals(List.of(Subschema.ANY))) {
-      mismatch = new Mismatch(reader, () -> "the reader restricts the property \"" + name
-          + "\", for which the writer allows any value. Properties can be added only to a schema with \"additionalProperties\": false");
+      mismatch =
+          new Mismatch(
+              reader,
+              () ->
+                  "the reader restricts the property \""
+                      + name
+                      + "\", for which the writer allows any value. Properties can be added only to"
+                      + " a schema with \"additionalProperties\": false");
     }
     return false;
   }
@@ -217,20 +269,30 @@ final class JsonSchemaCompatibility {
     }
     return includes(expected, writer.child("additionalProperties"))
         && all(writer.children("patternProperties"), schema -> includes(expected, schema))
-        && all(writer.get("properties").propertyNames(),
-            name -> !relations.matches(reader, pattern, name) || acceptsProperty(reader, expected, writer, name));
+        && all(
+            writer.get("properties").propertyNames(),
+            name ->
+                !relations.matches(reader, pattern, name)
+                    || acceptsProperty(reader, expected, writer, name));
   }
 
   private boolean acceptsAdditionalProperties(Subschema reader, Subschema writer) {
     Subschema expected = reader.child("additionalProperties");
     JsonNode readerPatterns = reader.get("patternProperties");
     return includes(expected, writer.child("additionalProperties"))
-        && all(writer.get("patternProperties").properties(),
-            entry -> readerPatterns.has(entry.getKey()) || includes(expected, writer.resolve(entry.getValue())))
-        && all(writer.get("properties").propertyNames(),
-            name -> reader.get("properties").has(name)
-                || any(readerPatterns.propertyNames(), pattern -> relations.matches(reader, pattern, name))
-                || acceptsProperty(reader, expected, writer, name));
+        && all(
+            writer.get("patternProperties").properties(),
+            entry ->
+                readerPatterns.has(entry.getKey())
+                    || includes(expected, writer.resolve(entry.getValue())))
+        && all(
+            writer.get("properties").propertyNames(),
+            name ->
+                reader.get("properties").has(name)
+                    || any(
+                        readerPatterns.propertyNames(),
+                        pattern -> relations.matches(reader, pattern, name))
+                    || acceptsProperty(reader, expected, writer, name));
   }
 
   private boolean hasDependency(String keyword, Subschema reader, Subschema writer, String name) {
@@ -240,7 +302,8 @@ final class JsonSchemaCompatibility {
       return true;
     }
     return wanted.isArray()
-        ? (given.isArray() && containsAll(given, wanted)) || containsAll(writer.get("required"), wanted)
+        ? (given.isArray() && containsAll(given, wanted))
+            || containsAll(writer.get("required"), wanted)
         : includes(reader.resolve(wanted), writer.resolve(given));
   }
 
@@ -266,19 +329,25 @@ final class JsonSchemaCompatibility {
 
   private boolean matchesOneBranch(Subschema reader, Subschema writer) {
     List<Subschema> overlapping =
-        reader.children("oneOf").stream().filter(branch -> !relations.areDisjoint(branch, writer)).limit(2).toList();
+        reader.children("oneOf").stream()
+            .filter(branch -> !relations.areDisjoint(branch, writer))
+            .limit(2)
+            .toList();
     return overlapping.size() == 1 && includes(overlapping.getFirst(), writer);
   }
 
   private boolean excludes(Subschema forbidden, Subschema writer) {
-    boolean excludes = relations.areDisjoint(forbidden, writer) || (writer.has("not") && includes(writer.child("not"), forbidden));
+    boolean excludes =
+        relations.areDisjoint(forbidden, writer)
+            || (writer.has("not") && includes(writer.child("not"), forbidden));
     // A mismatch in that comparison would have reader and writer exchanged.
     mismatch = null;
     return excludes;
   }
 
   private boolean containsAll(JsonNode array, JsonNode items) {
-    return MeteredValidator.distinctItems(array, budget).containsAll(MeteredValidator.distinctItems(items, budget));
+    return MeteredValidator.distinctItems(array, budget)
+        .containsAll(MeteredValidator.distinctItems(items, budget));
   }
 
   private static int compare(JsonNode first, JsonNode second) {

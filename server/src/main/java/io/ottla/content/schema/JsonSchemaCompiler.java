@@ -48,7 +48,9 @@ import tools.jackson.databind.node.JsonNodeFactory;
  * From then on the instance is immutable.
  */
 final class JsonSchemaCompiler {
-  /** The base for relative references. The domain is reserved (RFC 2606), and is never contacted. */
+  /**
+   * The base for relative references. The domain is reserved (RFC 2606), and is never contacted.
+   */
   private static final String BASE = "https://registry.invalid/";
 
   private static final String ROOT = BASE + "~";
@@ -56,21 +58,33 @@ final class JsonSchemaCompiler {
   private static final int MAX_ELEMENTS = 80_000;
   private static final int MAX_ADDRESS_CHARS = 1_000;
   private static final int TEXT_BYTES_PER_ELEMENT = 64;
-private static final int ADDRESS_CHARS_PER_ELEMENT = 250;
+  private static final int ADDRESS_CHARS_PER_ELEMENT = 250;
 
   /** Keywords that assert nothing, but declare the targets of references. */
-  private static final Set<String> DECLARATIONS = Set.of("$anchor", "$defs", "$dynamicAnchor", "definitions");
+  private static final Set<String> DECLARATIONS =
+      Set.of("$anchor", "$defs", "$dynamicAnchor", "definitions");
 
   /** Keywords that apply schemas to the value itself, rather than to its parts. */
   private static final List<String> IN_PLACE_APPLICATORS =
-      List.of("$ref", "allOf", "anyOf", "oneOf", "not", "if", "then", "else", "dependencies", "dependentSchemas");
+      List.of(
+          "$ref",
+          "allOf",
+          "anyOf",
+          "oneOf",
+          "not",
+          "if",
+          "then",
+          "else",
+          "dependencies",
+          "dependentSchemas");
 
   private static final Map<SpecificationVersion, Schema> META_SCHEMAS = new ConcurrentHashMap<>();
 
   private final Map<String, String> references;
   private final Budget budget = new Budget("the schema", MAX_ELEMENTS, SchemaSource.MAX_DEPTH);
   private final Budget nodes = JsonTrees.schemaBudget();
-  private final Map<SpecificationVersion, Dialect> dialects = new EnumMap<>(SpecificationVersion.class);
+  private final Map<SpecificationVersion, Dialect> dialects =
+      new EnumMap<>(SpecificationVersion.class);
   private final IdentityHashMap<JsonNode, Subschema> subschemas = new IdentityHashMap<>();
   private final Map<String, Optional<EcmaPattern>> patterns = new HashMap<>();
   private final Deque<Reference> unresolved = new ArrayDeque<>();
@@ -91,7 +105,11 @@ private static final int ADDRESS_CHARS_PER_ELEMENT = 250;
     JsonNode document = JsonTrees.parseSchema(JsonTrees.FACTORY, text, nodes);
     JsonNode declared = document.path("$schema");
     var evaluation = new JsonEvaluation("the schema", SchemaSource.MAX_TOTAL_BYTES);
-    checkSyntax(document, declared.isString() ? draft(declared.stringValue()) : DEFAULT_DRAFT, "#", evaluation);
+    checkSyntax(
+        document,
+        declared.isString() ? draft(declared.stringValue()) : DEFAULT_DRAFT,
+        "#",
+        evaluation);
     Schema root = newRegistry().getSchema(SchemaLocation.of(ROOT), document);
     // A reference can point to any part of a document, even one that the meta-schema ignores.
     for (Subschema target : resolveReferences()) {
@@ -114,7 +132,9 @@ private static final int ADDRESS_CHARS_PER_ELEMENT = 250;
   }
 
   Subschema subschema(JsonNode node) {
-    return node.equals(BooleanNode.FALSE) ? Subschema.NONE : subschemas.getOrDefault(node, Subschema.ANY);
+    return node.equals(BooleanNode.FALSE)
+        ? Subschema.NONE
+        : subschemas.getOrDefault(node, Subschema.ANY);
   }
 
   Optional<EcmaPattern> pattern(String source) {
@@ -132,7 +152,11 @@ private static final int ADDRESS_CHARS_PER_ELEMENT = 250;
         .schemaLoader(new JsonSchemaLoader(references))
         .nodeReader(new ReferenceReader())
         .schemaRegistryConfig(
-            SchemaRegistryConfig.builder().locale(Locale.ROOT).preloadSchema(false).regularExpressionFactory(this::compilePattern).build())
+            SchemaRegistryConfig.builder()
+                .locale(Locale.ROOT)
+                .preloadSchema(false)
+                .regularExpressionFactory(this::compilePattern)
+                .build())
         .build();
   }
 
@@ -143,7 +167,8 @@ private static final int ADDRESS_CHARS_PER_ELEMENT = 250;
       Reference reference = unresolved.remove();
       Schema target = reference.target().getSchema();
       if (target == null) {
-        throw new IllegalArgumentException("the reference " + reference.address() + " cannot be resolved");
+        throw new IllegalArgumentException(
+            "the reference " + reference.address() + " cannot be resolved");
       }
       reference.owner().put(reference.keyword(), target.getSchemaNode());
       targets.add(subschema(target.getSchemaNode()));
@@ -156,11 +181,13 @@ private static final int ADDRESS_CHARS_PER_ELEMENT = 250;
    * Counts the schemas that apply to one value. Rejects cycles, which would never be left because
    * they consume no part of the value, and references that multiply exponentially.
    */
-  private long countInPlace(Subschema schema, Map<Subschema, Long> counts) throws InvalidSchemaException {
+  private long countInPlace(Subschema schema, Map<Subschema, Long> counts)
+      throws InvalidSchemaException {
     Long known = counts.putIfAbsent(schema, 0L);
     if (known != null) {
       if (known == 0) {
-        throw new InvalidSchemaException(schema.location() + " refers to itself without descending into a property or item");
+        throw new InvalidSchemaException(
+            schema.location() + " refers to itself without descending into a property or item");
       }
       return known;
     }
@@ -174,18 +201,26 @@ private static final int ADDRESS_CHARS_PER_ELEMENT = 250;
     budget.exit();
     if (count > MAX_ELEMENTS) {
       throw new InvalidSchemaException(
-          "the schema is too complex: " + schema.location() + " applies more than " + MAX_ELEMENTS + " schemas to one value");
+          "the schema is too complex: "
+              + schema.location()
+              + " applies more than "
+              + MAX_ELEMENTS
+              + " schemas to one value");
     }
     counts.put(schema, count);
     return count;
   }
 
-  private static void checkSyntax(JsonNode schema, SpecificationVersion draft, String location, JsonEvaluation evaluation)
+  private static void checkSyntax(
+      JsonNode schema, SpecificationVersion draft, String location, JsonEvaluation evaluation)
       throws InvalidSchemaException {
     try {
-      evaluation.validate(META_SCHEMAS.computeIfAbsent(draft, JsonSchemaCompiler::compileMetaSchema), schema);
+      evaluation.validate(
+          META_SCHEMAS.computeIfAbsent(draft, JsonSchemaCompiler::compileMetaSchema), schema);
     } catch (SchemaViolationException e) {
-      throw new InvalidSchemaException(location + e.pointer() + " is not valid in " + draft.getDialectId() + ": " + e.reason(), e);
+      throw new InvalidSchemaException(
+          location + e.pointer() + " is not valid in " + draft.getDialectId() + ": " + e.reason(),
+          e);
     }
   }
 
@@ -208,7 +243,9 @@ private static final int ADDRESS_CHARS_PER_ELEMENT = 250;
       case "draft/2019-09/schema" -> SpecificationVersion.DRAFT_2019_09;
       case "draft/2020-12/schema" -> SpecificationVersion.DRAFT_2020_12;
       case "schema" -> DEFAULT_DRAFT;
-      default -> throw new IllegalArgumentException("$schema must name draft 4, 6, 7, 2019-09 or 2020-12, but is " + id);
+      default ->
+          throw new IllegalArgumentException(
+              "$schema must name draft 4, 6, 7, 2019-09 or 2020-12, but is " + id);
     };
   }
 
@@ -228,12 +265,18 @@ private static final int ADDRESS_CHARS_PER_ELEMENT = 250;
         Dialect.builder(standard.getId())
             .specificationVersion(draft)
             .idKeyword(standard.getIdKeyword())
-            .unknownKeywordFactory((_, _) -> {
-              requireIncomplete();
-              budget.charge(1);
-              return null;
-            });
-    Stream.of(Subschema.APPLICATORS, Subschema.NAMED_APPLICATORS, Subschema.ASSERTIONS, Subschema.DYNAMIC_REFERENCES, DECLARATIONS,
+            .unknownKeywordFactory(
+                (_, _) -> {
+                  requireIncomplete();
+                  budget.charge(1);
+                  return null;
+                });
+    Stream.of(
+            Subschema.APPLICATORS,
+            Subschema.NAMED_APPLICATORS,
+            Subschema.ASSERTIONS,
+            Subschema.DYNAMIC_REFERENCES,
+            DECLARATIONS,
             Set.of("true", "false"))
         .flatMap(Set::stream)
         .filter(name -> standard.getKeywords().containsKey(name) && !isObsolete(name, draft))
@@ -251,7 +294,13 @@ private static final int ADDRESS_CHARS_PER_ELEMENT = 250;
         patterns.put(source, Optional.of(EcmaPattern.compile(source, budget)));
       } catch (PatternSyntaxException e) {
         patterns.put(source, Optional.empty());
-        obstacle = Optional.of(Messages.abbreviate("a pattern cannot be used for validation (" + e.getDescription() + "): " + source));
+        obstacle =
+            Optional.of(
+                Messages.abbreviate(
+                    "a pattern cannot be used for validation ("
+                        + e.getDescription()
+                        + "): "
+                        + source));
       }
     }
     Optional<EcmaPattern> pattern = patterns.get(source);
@@ -266,14 +315,16 @@ private static final int ADDRESS_CHARS_PER_ELEMENT = 250;
       compiled.add(subschema);
       budget.charge(1);
     } else if (draft(subschema.validator()) != draft(schema)) {
-      throw new IllegalArgumentException(subschema.location() + " is used with two different drafts");
+      throw new IllegalArgumentException(
+          subschema.location() + " is used with two different drafts");
     }
     return subschema;
   }
 
   private void requireIncomplete() {
     if (isComplete) {
-      throw new LimitExceededException("the schema has a dynamic reference that cannot be resolved in advance");
+      throw new LimitExceededException(
+          "the schema has a dynamic reference that cannot be resolved in advance");
     }
   }
 
@@ -290,7 +341,8 @@ private static final int ADDRESS_CHARS_PER_ELEMENT = 250;
     }
 
     @Override
-    public @Nullable KeywordValidator newValidator(SchemaLocation location, JsonNode argument, Schema parent, SchemaContext context)
+    public @Nullable KeywordValidator newValidator(
+        SchemaLocation location, JsonNode argument, Schema parent, SchemaContext context)
         throws Exception {
       requireIncomplete();
       String keyword = getValue();
@@ -299,11 +351,17 @@ private static final int ADDRESS_CHARS_PER_ELEMENT = 250;
       if (location.getAbsoluteIri().toString().length() > MAX_ADDRESS_CHARS) {
         throw new LimitExceededException("an $id exceeds " + MAX_ADDRESS_CHARS + " characters");
       }
-      budget.charge((1 + MeteredValidator.entries(argument)) * (1 + addressChars / ADDRESS_CHARS_PER_ELEMENT));
+      budget.charge(
+          (1 + MeteredValidator.entries(argument))
+              * (1 + addressChars / ADDRESS_CHARS_PER_ELEMENT));
       if (keyword.equals("true") || keyword.equals("false")) {
         // These are the library's names for boolean schemas, and mean nothing as properties.
         return parent.getSchemaNode().isBoolean()
-            ? new MeteredValidator(keyword, location, argument, standard.newValidator(location, argument, parent, context)::validate)
+            ? new MeteredValidator(
+                keyword,
+                location,
+                argument,
+                standard.newValidator(location, argument, parent, context)::validate)
             : null;
       }
       if (DECLARATIONS.contains(keyword)) {
@@ -321,23 +379,31 @@ private static final int ADDRESS_CHARS_PER_ELEMENT = 250;
         unresolved.add(new Reference(owner, keyword, argument.asString(), target));
         budget.charge(argument.asString().length() / TEXT_BYTES_PER_ELEMENT);
       }
-      MeteredValidator.Check check = MeteredValidator.replacement(keyword, argument, budget).orElse(null);
+      MeteredValidator.Check check =
+          MeteredValidator.replacement(keyword, argument, budget).orElse(null);
       if (check == null) {
-        check = standard.newValidator(location, adapt(keyword, argument), parent, context)::validate;
+        check =
+            standard.newValidator(location, adapt(keyword, argument), parent, context)::validate;
       }
       var validator = new MeteredValidator(keyword, location, argument, check);
       budget.charge(validator.errorBytes() / TEXT_BYTES_PER_ELEMENT);
       return validator;
     }
 
-    /** The library truncates values to compare them with integer bounds, and keeps sizes as ints. */
+    /**
+     * The library truncates values to compare them with integer bounds, and keeps sizes as ints.
+     */
     private static JsonNode adapt(String keyword, JsonNode argument) {
       if (!argument.isNumber()) {
         return argument;
       }
       return switch (keyword) {
-        case "minimum", "maximum", "exclusiveMinimum", "exclusiveMaximum" -> DecimalNode.valueOf(argument.decimalValue());
-        default -> argument.canConvertToInt() ? argument : JsonNodeFactory.instance.numberNode(Integer.MAX_VALUE);
+        case "minimum", "maximum", "exclusiveMinimum", "exclusiveMaximum" ->
+            DecimalNode.valueOf(argument.decimalValue());
+        default ->
+            argument.canConvertToInt()
+                ? argument
+                : JsonNodeFactory.instance.numberNode(Integer.MAX_VALUE);
       };
     }
   }

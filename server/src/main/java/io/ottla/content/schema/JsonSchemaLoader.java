@@ -18,7 +18,8 @@ import java.util.regex.Pattern;
  */
 final class JsonSchemaLoader extends SchemaLoader {
   private static final Pattern META_SCHEMA =
-      Pattern.compile("https?://json-schema\\.org/draft(-0[467]|/2019-09|/2020-12)/(schema|meta/[a-z-]+)#?");
+      Pattern.compile(
+          "https?://json-schema\\.org/draft(-0[467]|/2019-09|/2020-12)/(schema|meta/[a-z-]+)#?");
   private static final Pattern LEADING_DOT_SEGMENTS = Pattern.compile("^[./]*/");
 
   private final Map<String, String> references;
@@ -37,11 +38,15 @@ final class JsonSchemaLoader extends SchemaLoader {
     }
     String name =
         references.keySet().stream()
-            .filter(candidate -> iri.equals(candidate) || iri.endsWith("/" + relativePath(candidate)))
+            .filter(
+                candidate -> iri.equals(candidate) || iri.endsWith("/" + relativePath(candidate)))
             .sorted()
             .max(Comparator.comparingInt(candidate -> relativePath(candidate).length()))
-            .orElseThrow(() -> new IllegalArgumentException(
-                "$ref names a document that is not among the schema's references: " + JsonSchemaCompiler.withoutBase(iri)));
+            .orElseThrow(
+                () ->
+                    new IllegalArgumentException(
+                        "$ref names a document that is not among the schema's references: "
+                            + JsonSchemaCompiler.withoutBase(iri)));
     return () -> new ByteArrayInputStream(references.get(name).getBytes(UTF_8));
   }
 

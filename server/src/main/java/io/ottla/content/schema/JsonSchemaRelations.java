@@ -26,7 +26,13 @@ final class JsonSchemaRelations {
 
   /** A partition of all JSON values. */
   enum Kind {
-    NULL, BOOLEAN, INTEGER, FRACTION, STRING, ARRAY, OBJECT
+    NULL,
+    BOOLEAN,
+    INTEGER,
+    FRACTION,
+    STRING,
+    ARRAY,
+    OBJECT
   }
 
   /** A reader's and a writer's schema. */
@@ -81,7 +87,9 @@ final class JsonSchemaRelations {
 
   /** Returns the canonical texts of the values that an enumerated schema may accept. */
   Set<String> values(Subschema schema) {
-    Set<String> texts = values.computeIfAbsent(schema, _ -> MeteredValidator.distinctItems(enumerated(schema), budget));
+    Set<String> texts =
+        values.computeIfAbsent(
+            schema, _ -> MeteredValidator.distinctItems(enumerated(schema), budget));
     budget.charge(texts.size());
     return texts;
   }
@@ -103,8 +111,11 @@ final class JsonSchemaRelations {
 
   /** Returns whether a name matches one of a schema's patterns. */
   boolean matches(Subschema schema, String source, String name) {
-    EcmaPattern pattern = schema.pattern(source)
-        .orElseThrow(() -> new LimitExceededException("this pattern is not supported: " + source));
+    EcmaPattern pattern =
+        schema
+            .pattern(source)
+            .orElseThrow(
+                () -> new LimitExceededException("this pattern is not supported: " + source));
     budget.charge(1);
     budget.chargeBytes(pattern.worstCaseSteps(name));
     return pattern.find(name);
@@ -124,7 +135,9 @@ final class JsonSchemaRelations {
     boolean searchesProperties = depth > 0 && common.equals(List.of(Kind.OBJECT));
     for (Subschema left : withConjuncts(first)) {
       for (Subschema right : withConjuncts(second)) {
-        if (isEnumerated(left) && isEnumerated(right) && Collections.disjoint(values(left), values(right))) {
+        if (isEnumerated(left)
+            && isEnumerated(right)
+            && Collections.disjoint(values(left), values(right))) {
           return true;
         }
         if (searchesProperties && differInRequiredProperty(left, right, depth - 1)) {
@@ -138,7 +151,12 @@ final class JsonSchemaRelations {
   private boolean differInRequiredProperty(Subschema first, Subschema second, int depth) {
     return Stream.concat(first.get("required").valueStream(), second.get("required").valueStream())
         .map(JsonNode::stringValue)
-        .anyMatch(name -> areDisjoint(propertySchemas(first, name).getFirst(), propertySchemas(second, name).getFirst(), depth));
+        .anyMatch(
+            name ->
+                areDisjoint(
+                    propertySchemas(first, name).getFirst(),
+                    propertySchemas(second, name).getFirst(),
+                    depth));
   }
 
   private List<Subschema> withConjuncts(Subschema schema) {
@@ -175,12 +193,15 @@ final class JsonSchemaRelations {
   }
 
   /** Compares the data in the keywords' arguments, and adds their schemas to {@code pending}. */
-  private boolean pairArguments(Collection<String> keywords, Subschema reader, Subschema writer, Deque<Pair> pending) {
+  private boolean pairArguments(
+      Collection<String> keywords, Subschema reader, Subschema writer, Deque<Pair> pending) {
     for (String keyword : keywords) {
       JsonNode left = reader.get(keyword);
       JsonNode right = writer.get(keyword);
       budget.charge(1 + MeteredValidator.entries(left));
-      if (Subschema.DYNAMIC_REFERENCES.contains(keyword) || left.isArray() != right.isArray() || reader.has(keyword) != writer.has(keyword)) {
+      if (Subschema.DYNAMIC_REFERENCES.contains(keyword)
+          || left.isArray() != right.isArray()
+          || reader.has(keyword) != writer.has(keyword)) {
         return false;
       } else if (Subschema.APPLICATORS.contains(keyword)) {
         List<Subschema> lefts = reader.children(keyword);
@@ -188,16 +209,20 @@ final class JsonSchemaRelations {
         if (lefts.size() != rights.size()) {
           return false;
         }
-        IntStream.range(0, lefts.size()).forEach(i -> pending.add(new Pair(lefts.get(i), rights.get(i))));
+        IntStream.range(0, lefts.size())
+            .forEach(i -> pending.add(new Pair(lefts.get(i), rights.get(i))));
       } else if (Subschema.NAMED_APPLICATORS.contains(keyword) && left.size() == right.size()) {
         for (var entry : left.properties()) {
           JsonNode other = right.get(entry.getKey());
-          if (other == null || ((other.isArray() || entry.getValue().isArray()) && !other.equals(entry.getValue()))) {
+          if (other == null
+              || ((other.isArray() || entry.getValue().isArray())
+                  && !other.equals(entry.getValue()))) {
             return false;
           }
           pending.add(new Pair(reader.resolve(entry.getValue()), writer.resolve(other)));
         }
-      } else if (reader.has(keyword) && MeteredValidator.distinctItems(List.of(left, right), budget).size() > 1) {
+      } else if (reader.has(keyword)
+          && MeteredValidator.distinctItems(List.of(left, right), budget).size() > 1) {
         return false;
       }
     }
@@ -205,7 +230,9 @@ final class JsonSchemaRelations {
   }
 
   private static List<JsonNode> enumerated(Subschema schema) {
-    return schema.has("const") ? List.of(schema.get("const")) : schema.get("enum").valueStream().toList();
+    return schema.has("const")
+        ? List.of(schema.get("const"))
+        : schema.get("enum").valueStream().toList();
   }
 
   private static Kind kindOf(JsonNode value) {

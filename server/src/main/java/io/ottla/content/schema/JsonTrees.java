@@ -46,7 +46,8 @@ final class JsonTrees {
   static final JsonFactory FACTORY =
       JsonFactory.builder()
           .disable(TokenStreamFactory.Feature.CANONICALIZE_PROPERTY_NAMES)
-          .streamReadConstraints(StreamReadConstraints.builder().maxNestingDepth(MAX_UNVALIDATED_DEPTH).build())
+          .streamReadConstraints(
+              StreamReadConstraints.builder().maxNestingDepth(MAX_UNVALIDATED_DEPTH).build())
           .build();
 
   private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
@@ -67,11 +68,13 @@ final class JsonTrees {
   }
 
   /** Parses a schema. As in other registries, the last of several equal property names wins. */
-  static JsonNode parseSchema(JsonFactory factory, String text, Budget nodes) throws InvalidSchemaException {
+  static JsonNode parseSchema(JsonFactory factory, String text, Budget nodes)
+      throws InvalidSchemaException {
     try (JsonParser parser = factory.createParser(ObjectReadContext.empty(), text)) {
       return new JsonTrees(parser, nodes, true).readDocument();
     } catch (JacksonException e) {
-      throw new InvalidSchemaException("the schema is not valid JSON" + position(e) + ": " + e.getOriginalMessage(), e);
+      throw new InvalidSchemaException(
+          "the schema is not valid JSON" + position(e) + ": " + e.getOriginalMessage(), e);
     } catch (SchemaViolationException e) {
       throw new InvalidSchemaException(e.getMessage(), e);
     }
@@ -123,7 +126,10 @@ final class JsonTrees {
 
   static SchemaViolationException wrongType(String expected, JsonNode found) {
     return new SchemaViolationException(
-        "expected " + expected + ", but found " + found.getNodeType().name().toLowerCase(Locale.ROOT));
+        "expected "
+            + expected
+            + ", but found "
+            + found.getNodeType().name().toLowerCase(Locale.ROOT));
   }
 
   /** Prints a tree without whitespace, and with properties sorted by name. */
@@ -190,7 +196,9 @@ final class JsonTrees {
 
   private static String position(JacksonException e) {
     var location = e.getLocation();
-    return location == null ? "" : " at line " + location.getLineNr() + ", column " + location.getColumnNr();
+    return location == null
+        ? ""
+        : " at line " + location.getLineNr() + ", column " + location.getColumnNr();
   }
 
   private static void requireOneValue(boolean condition) throws SchemaViolationException {
@@ -246,17 +254,21 @@ final class JsonTrees {
   }
 
   private JsonNode readNumber() throws SchemaViolationException {
-    if (parser.hasToken(JsonToken.VALUE_NUMBER_INT) && parser.getNumberType() != JsonParser.NumberType.BIG_INTEGER) {
+    if (parser.hasToken(JsonToken.VALUE_NUMBER_INT)
+        && parser.getNumberType() != JsonParser.NumberType.BIG_INTEGER) {
       return NODES.numberNode(parser.getLongValue());
     }
-    BigDecimal number = parseNumber(parser.getString())
-        .orElseThrow(() -> violation("the number's length or exponent exceeds " + MAX_DIGITS));
+    BigDecimal number =
+        parseNumber(parser.getString())
+            .orElseThrow(() -> violation("the number's length or exponent exceeds " + MAX_DIGITS));
     if (number.scale() > 0) {
       return DecimalNode.valueOf(number);
     }
     nodes.chargeBytes(-number.scale());
     BigInteger integer = number.toBigInteger();
-    return integer.bitLength() < Long.SIZE ? NODES.numberNode(integer.longValue()) : NODES.numberNode(integer);
+    return integer.bitLength() < Long.SIZE
+        ? NODES.numberNode(integer.longValue())
+        : NODES.numberNode(integer);
   }
 
   /** Returns a number without trailing zeros, or empty if it is malformed or too long. */
@@ -273,6 +285,7 @@ final class JsonTrees {
   }
 
   private SchemaViolationException violation(String reason) {
-    return new SchemaViolationException(parser.streamReadContext().pathAsPointer().toString(), reason);
+    return new SchemaViolationException(
+        parser.streamReadContext().pathAsPointer().toString(), reason);
   }
 }

@@ -2,7 +2,6 @@ package io.ottla.content.schema;
 
 import com.networknt.schema.Error;
 import com.networknt.schema.ExecutionContext;
-
 import com.networknt.schema.SchemaLocation;
 import com.networknt.schema.keyword.KeywordValidator;
 import com.networknt.schema.path.NodePath;
@@ -21,8 +20,17 @@ import tools.jackson.databind.JsonNode;
  */
 final class MeteredValidator implements KeywordValidator {
   private static final Set<String> ITERATING =
-      Set.of("additionalProperties", "contains", "dependencies", "dependentRequired", "dependentSchemas", "items",
-          "patternProperties", "propertyNames", "unevaluatedItems", "unevaluatedProperties");
+      Set.of(
+          "additionalProperties",
+          "contains",
+          "dependencies",
+          "dependentRequired",
+          "dependentSchemas",
+          "items",
+          "patternProperties",
+          "propertyNames",
+          "unevaluatedItems",
+          "unevaluatedProperties");
 
   /** The keywords whose errors include their text. */
   private static final Set<String> QUOTED = Set.of("contains", "dependencies", "not", "pattern");
@@ -55,30 +63,47 @@ final class MeteredValidator implements KeywordValidator {
     this.errorBytes = QUOTED.contains(keyword) ? JsonTrees.canonical(argument).length() : 0;
     this.iterates = ITERATING.contains(keyword);
     // A dynamic reference builds an address for each enclosing schema.
-this.scopeBytesPerLevel = Subschema.DYNAMIC_REFERENCES.contains(keyword) ? location.getAbsoluteIri().toString().length() + argument.asString().length() : 0;
+    this.scopeBytesPerLevel =
+        Subschema.DYNAMIC_REFERENCES.contains(keyword)
+            ? location.getAbsoluteIri().toString().length() + argument.asString().length()
+            : 0;
     this.readsAnnotations = keyword.startsWith("unevaluated");
   }
 
   /** Returns the number of entries in a keyword's argument, including those of nested lists. */
   static long entries(JsonNode argument) {
-    return argument.size() + argument.valueStream().filter(JsonNode::isArray).mapToLong(JsonNode::size).sum();
+    return argument.size()
+        + argument.valueStream().filter(JsonNode::isArray).mapToLong(JsonNode::size).sum();
   }
 
   /**
-   * Returns the check for a keyword whose implementation in the library is unsuitable. Its hash sets
-   * take quadratic time for colliding values, unlike sets of strings, and it rounds large numbers.
+   * Returns the check for a keyword whose implementation in the library is unsuitable. Its hash
+   * sets take quadratic time for colliding values, unlike sets of strings, and it rounds large
+   * numbers.
    *
    * @param budget the budget for compiling the schema
    */
   static Optional<Check> replacement(String keyword, JsonNode argument, Budget budget) {
     return Optional.ofNullable(
         switch (keyword) {
-          case "const" -> isAmong(Set.of(canonical(argument, budget)), "must be " + JsonTrees.canonical(argument));
-          case "enum" -> isAmong(distinctItems(argument, budget), "must be one of " + JsonTrees.canonical(argument));
-          case "uniqueItems" -> asserting("must not have duplicate items",
-              (value, steps) -> !argument.booleanValue() || !value.isArray() || distinctItems(value, steps).size() == value.size());
-          case "multipleOf" -> asserting("must be a multiple of " + argument,
-              (value, steps) -> !value.isNumber() || isMultiple(value, argument, steps));
+          case "const" ->
+              isAmong(
+                  Set.of(canonical(argument, budget)), "must be " + JsonTrees.canonical(argument));
+          case "enum" ->
+              isAmong(
+                  distinctItems(argument, budget),
+                  "must be one of " + JsonTrees.canonical(argument));
+          case "uniqueItems" ->
+              asserting(
+                  "must not have duplicate items",
+                  (value, steps) ->
+                      !argument.booleanValue()
+                          || !value.isArray()
+                          || distinctItems(value, steps).size() == value.size());
+          case "multipleOf" ->
+              asserting(
+                  "must be a multiple of " + argument,
+                  (value, steps) -> !value.isNumber() || isMultiple(value, argument, steps));
           default -> null;
         });
   }
@@ -106,8 +131,13 @@ this.scopeBytesPerLevel = Subschema.DYNAMIC_REFERENCES.contains(keyword) ? locat
   }
 
   private static Check isAmong(Set<String> allowed, String message) {
-    boolean allowsContainers = allowed.stream().anyMatch(text -> text.startsWith("{") || text.startsWith("["));
-    return asserting(message, (value, steps) -> (allowsContainers || !value.isContainer()) && allowed.contains(canonical(value, steps)));
+    boolean allowsContainers =
+        allowed.stream().anyMatch(text -> text.startsWith("{") || text.startsWith("["));
+    return asserting(
+        message,
+        (value, steps) ->
+            (allowsContainers || !value.isContainer())
+                && allowed.contains(canonical(value, steps)));
   }
 
   private static Check asserting(String message, BiPredicate<JsonNode, Budget> condition) {
@@ -115,7 +145,8 @@ this.scopeBytesPerLevel = Subschema.DYNAMIC_REFERENCES.contains(keyword) ? locat
     return (evaluation, value, _, path) -> {
       if (!condition.test(value, evaluation.budget())) {
         evaluation.budget().chargeBytes(abbreviated.length());
-        evaluation.addError(Error.builder().instanceLocation(path).messageSupplier(() -> abbreviated).build());
+        evaluation.addError(
+            Error.builder().instanceLocation(path).messageSupplier(() -> abbreviated).build());
       }
     };
   }
@@ -132,9 +163,10 @@ this.scopeBytesPerLevel = Subschema.DYNAMIC_REFERENCES.contains(keyword) ? locat
       budget.charge(1);
       return;
     }
-    boolean annotates = context.isUnevaluatedPropertiesPresent() || context.isUnevaluatedItemsPresent();
-    long steps = fixedSteps + (iterates ? value.size() : 0) ;
-budget.chargeBytes((long) scopeBytesPerLevel * budget.depth());
+    boolean annotates =
+        context.isUnevaluatedPropertiesPresent() || context.isUnevaluatedItemsPresent();
+    long steps = fixedSteps + (iterates ? value.size() : 0);
+    budget.chargeBytes((long) scopeBytesPerLevel * budget.depth());
     budget.charge(annotates ? ANNOTATION_FACTOR * steps + budget.depth() : steps);
     if (value.isString() && keyword.endsWith("Length")) {
       budget.chargeBytes(value.stringValue().length());

@@ -1,9 +1,9 @@
 package io.ottla.content.schema;
 
-import com.google.protobuf.Descriptors.FileDescriptor;
 import com.google.protobuf.AnyProto;
 import com.google.protobuf.ApiProto;
 import com.google.protobuf.DescriptorProtos;
+import com.google.protobuf.Descriptors.FileDescriptor;
 import com.google.protobuf.DurationProto;
 import com.google.protobuf.EmptyProto;
 import com.google.protobuf.FieldMaskProto;
@@ -46,34 +46,34 @@ final class ProtobufBuiltIns {
   /** Returns one of Google's files. Loads only the classes of that file. */
   static @Nullable FileDescriptor descriptor(String path) {
     return switch (path) {
-case "google/protobuf/any.proto" -> AnyProto.getDescriptor();
-case "google/protobuf/api.proto" -> ApiProto.getDescriptor();
-case "google/protobuf/descriptor.proto" -> DescriptorProtos.getDescriptor();
-case "google/protobuf/duration.proto" -> DurationProto.getDescriptor();
-case "google/protobuf/empty.proto" -> EmptyProto.getDescriptor();
-case "google/protobuf/field_mask.proto" -> FieldMaskProto.getDescriptor();
-case "google/protobuf/source_context.proto" -> SourceContextProto.getDescriptor();
-case "google/protobuf/struct.proto" -> StructProto.getDescriptor();
-case "google/protobuf/timestamp.proto" -> TimestampProto.getDescriptor();
-case "google/protobuf/type.proto" -> TypeProto.getDescriptor();
-case "google/protobuf/wrappers.proto" -> WrappersProto.getDescriptor();
-case "google/type/calendar_period.proto" -> CalendarPeriodProto.getDescriptor();
-case "google/type/color.proto" -> ColorProto.getDescriptor();
-case "google/type/date.proto" -> DateProto.getDescriptor();
-case "google/type/datetime.proto" -> DateTimeProto.getDescriptor();
-case "google/type/dayofweek.proto" -> DayOfWeekProto.getDescriptor();
-case "google/type/decimal.proto" -> DecimalProto.getDescriptor();
-case "google/type/expr.proto" -> ExprProto.getDescriptor();
-case "google/type/fraction.proto" -> FractionProto.getDescriptor();
-case "google/type/interval.proto" -> IntervalProto.getDescriptor();
-case "google/type/latlng.proto" -> LatLngProto.getDescriptor();
-case "google/type/localized_text.proto" -> LocalizedTextProto.getDescriptor();
-case "google/type/money.proto" -> MoneyProto.getDescriptor();
-case "google/type/month.proto" -> MonthProto.getDescriptor();
-case "google/type/phone_number.proto" -> PhoneNumberProto.getDescriptor();
-case "google/type/postal_address.proto" -> PostalAddressProto.getDescriptor();
-case "google/type/quaternion.proto" -> QuaternionProto.getDescriptor();
-case "google/type/timeofday.proto" -> TimeOfDayProto.getDescriptor();
+      case "google/protobuf/any.proto" -> AnyProto.getDescriptor();
+      case "google/protobuf/api.proto" -> ApiProto.getDescriptor();
+      case "google/protobuf/descriptor.proto" -> DescriptorProtos.getDescriptor();
+      case "google/protobuf/duration.proto" -> DurationProto.getDescriptor();
+      case "google/protobuf/empty.proto" -> EmptyProto.getDescriptor();
+      case "google/protobuf/field_mask.proto" -> FieldMaskProto.getDescriptor();
+      case "google/protobuf/source_context.proto" -> SourceContextProto.getDescriptor();
+      case "google/protobuf/struct.proto" -> StructProto.getDescriptor();
+      case "google/protobuf/timestamp.proto" -> TimestampProto.getDescriptor();
+      case "google/protobuf/type.proto" -> TypeProto.getDescriptor();
+      case "google/protobuf/wrappers.proto" -> WrappersProto.getDescriptor();
+      case "google/type/calendar_period.proto" -> CalendarPeriodProto.getDescriptor();
+      case "google/type/color.proto" -> ColorProto.getDescriptor();
+      case "google/type/date.proto" -> DateProto.getDescriptor();
+      case "google/type/datetime.proto" -> DateTimeProto.getDescriptor();
+      case "google/type/dayofweek.proto" -> DayOfWeekProto.getDescriptor();
+      case "google/type/decimal.proto" -> DecimalProto.getDescriptor();
+      case "google/type/expr.proto" -> ExprProto.getDescriptor();
+      case "google/type/fraction.proto" -> FractionProto.getDescriptor();
+      case "google/type/interval.proto" -> IntervalProto.getDescriptor();
+      case "google/type/latlng.proto" -> LatLngProto.getDescriptor();
+      case "google/type/localized_text.proto" -> LocalizedTextProto.getDescriptor();
+      case "google/type/money.proto" -> MoneyProto.getDescriptor();
+      case "google/type/month.proto" -> MonthProto.getDescriptor();
+      case "google/type/phone_number.proto" -> PhoneNumberProto.getDescriptor();
+      case "google/type/postal_address.proto" -> PostalAddressProto.getDescriptor();
+      case "google/type/quaternion.proto" -> QuaternionProto.getDescriptor();
+      case "google/type/timeofday.proto" -> TimeOfDayProto.getDescriptor();
       default -> null;
     };
   }
@@ -88,15 +88,18 @@ case "google/type/timeofday.proto" -> TimeOfDayProto.getDescriptor();
   }
 
   private static String confluentMeta() {
-    var text = new StringBuilder(
-        """
-        syntax = "proto3";
-        package confluent;
-        import "google/protobuf/descriptor.proto";
-        message Meta { string doc = 1; map<string, string> params = 2; repeated string tags = 3; }
-        """);
+    var text =
+        new StringBuilder(
+            """
+            syntax = "proto3";
+            package confluent;
+            import "google/protobuf/descriptor.proto";
+            message Meta { string doc = 1; map<string, string> params = 2; repeated string tags = 3; }
+            """);
     for (String target : List.of("file", "message", "field", "enum", "enum_value")) {
-      text.append("extend google.protobuf.%sOptions { Meta %s_meta = 1088; }".formatted(ProtobufParser.camelCase("_" + target), target));
+      text.append(
+          "extend google.protobuf.%sOptions { Meta %s_meta = 1088; }"
+              .formatted(ProtobufParser.camelCase("_" + target), target));
     }
     return text.toString();
   }

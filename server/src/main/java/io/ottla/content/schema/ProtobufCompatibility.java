@@ -45,7 +45,9 @@ final class ProtobufCompatibility {
           report(writer.getFullName(), "the reader lacks this message");
         } else {
           compareMessage(reader, writer);
-          writer.getNestedTypes().stream().filter(nested -> !nested.getOptions().getMapEntry()).forEach(pending::add);
+          writer.getNestedTypes().stream()
+              .filter(nested -> !nested.getOptions().getMapEntry())
+              .forEach(pending::add);
         }
       }
     }
@@ -59,7 +61,9 @@ final class ProtobufCompatibility {
       if (read != null) {
         compareField(read, written);
       } else if (written.isRequired() || written.getRealContainingOneof() != null) {
-        report(written.getFullName(), "the reader lacks this field, which is required or part of a oneof");
+        report(
+            written.getFullName(),
+            "the reader lacks this field, which is required or part of a oneof");
       }
     }
     for (FieldDescriptor read : reader.getFields()) {
@@ -73,11 +77,15 @@ final class ProtobufCompatibility {
       for (FieldDescriptor read : oneof.getFields()) {
         FieldDescriptor written = writer.findFieldByNumber(read.getNumber());
         if (written != null) {
-          independent.add(written.getRealContainingOneof() == null ? written : written.getRealContainingOneof());
+          independent.add(
+              written.getRealContainingOneof() == null
+                  ? written
+                  : written.getRealContainingOneof());
         }
       }
       if (independent.size() > 1) {
-        report(oneof.getFullName(), "the writer can set several fields of the reader's oneof at once");
+        report(
+            oneof.getFullName(), "the writer can set several fields of the reader's oneof at once");
       }
     }
   }
@@ -88,7 +96,12 @@ final class ProtobufCompatibility {
     } else if (writer.isRepeated() && !reader.isRepeated()) {
       report(reader.getFullName(), "the writer's field is repeated, but the reader's is not");
     } else if (reader.isMapField() || writer.isMapField() || !holdsAllValues(reader, writer)) {
-      report(reader.getFullName(), "the reader's " + ProtobufPrinter.typeName(reader) + " cannot hold each value of the writer's " + ProtobufPrinter.typeName(writer));
+      report(
+          reader.getFullName(),
+          "the reader's "
+              + ProtobufPrinter.typeName(reader)
+              + " cannot hold each value of the writer's "
+              + ProtobufPrinter.typeName(writer));
     } else if (writer.getType() == Type.MESSAGE) {
       pending.add(writer.getMessageType());
     }
@@ -97,12 +110,19 @@ final class ProtobufCompatibility {
   private boolean holdsAllValues(FieldDescriptor reader, FieldDescriptor writer) {
     Type written = writer.getType();
     return switch (reader.getType()) {
-      case MESSAGE -> written == Type.MESSAGE && reader.getMessageType().getFullName().equals(writer.getMessageType().getFullName());
-      case ENUM -> reader.legacyEnumFieldTreatedAsClosed()
-          ? written == Type.ENUM && hasAllNumbers(reader.getEnumType(), writer.getEnumType())
-          : written == Type.ENUM || written == Type.INT32;
+      case MESSAGE ->
+          written == Type.MESSAGE
+              && reader
+                  .getMessageType()
+                  .getFullName()
+                  .equals(writer.getMessageType().getFullName());
+      case ENUM ->
+          reader.legacyEnumFieldTreatedAsClosed()
+              ? written == Type.ENUM && hasAllNumbers(reader.getEnumType(), writer.getEnumType())
+              : written == Type.ENUM || written == Type.INT32;
       case INT32 -> EnumSet.of(Type.INT32, Type.ENUM, Type.BOOL).contains(written);
-      case INT64 -> EnumSet.of(Type.INT64, Type.INT32, Type.UINT32, Type.ENUM, Type.BOOL).contains(written);
+      case INT64 ->
+          EnumSet.of(Type.INT64, Type.INT32, Type.UINT32, Type.ENUM, Type.BOOL).contains(written);
       case UINT32 -> written == Type.UINT32 || written == Type.BOOL;
       case UINT64 -> EnumSet.of(Type.UINT64, Type.UINT32, Type.BOOL).contains(written);
       case SINT64 -> written == Type.SINT64 || written == Type.SINT32;
@@ -114,7 +134,8 @@ final class ProtobufCompatibility {
   private boolean hasAllNumbers(EnumDescriptor reader, EnumDescriptor writer) {
     budget.charge(writer.getValues().size());
     return (writer.isClosed() || !reader.isClosed())
-        && writer.getValues().stream().allMatch(value -> reader.findValueByNumber(value.getNumber()) != null);
+        && writer.getValues().stream()
+            .allMatch(value -> reader.findValueByNumber(value.getNumber()) != null);
   }
 
   private void report(String location, String problem) {

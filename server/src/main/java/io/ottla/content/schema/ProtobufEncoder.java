@@ -45,9 +45,15 @@ final class ProtobufEncoder {
   private static final int WELL_KNOWN_STEPS_PER_CHAR = 4;
 
   private static final Map<Descriptor, Message> WELL_KNOWN =
-      Stream.<Message>of(Duration.getDefaultInstance(), FieldMask.getDefaultInstance(), ListValue.getDefaultInstance(),
-              Struct.getDefaultInstance(), Timestamp.getDefaultInstance(), Value.getDefaultInstance())
-          .collect(Collectors.toUnmodifiableMap(Message::getDescriptorForType, prototype -> prototype));
+      Stream.<Message>of(
+              Duration.getDefaultInstance(),
+              FieldMask.getDefaultInstance(),
+              ListValue.getDefaultInstance(),
+              Struct.getDefaultInstance(),
+              Timestamp.getDefaultInstance(),
+              Value.getDefaultInstance())
+          .collect(
+              Collectors.toUnmodifiableMap(Message::getDescriptorForType, prototype -> prototype));
 
   private final Map<String, Descriptor> messages;
   private final Budget budget;
@@ -103,10 +109,13 @@ final class ProtobufEncoder {
   }
 
   private static Map<String, FieldDescriptor> indexByJsonName(Descriptor type) {
-    return type.getFields().stream().collect(Collectors.toMap(FieldDescriptor::getJsonName, field -> field, (first, _) -> first));
+    return type.getFields().stream()
+        .collect(
+            Collectors.toMap(FieldDescriptor::getJsonName, field -> field, (first, _) -> first));
   }
 
-  private void setField(DynamicMessage.Builder message, FieldDescriptor field, JsonNode value) throws SchemaViolationException {
+  private void setField(DynamicMessage.Builder message, FieldDescriptor field, JsonNode value)
+      throws SchemaViolationException {
     if (value.isNull() && (field.isRepeated() || !representsNull(field))) {
       return;
     }
@@ -117,13 +126,15 @@ final class ProtobufEncoder {
     } else {
       OneofDescriptor oneof = field.getRealContainingOneof();
       if (oneof != null && message.hasOneof(oneof)) {
-        throw new SchemaViolationException("another field of the oneof " + oneof.getName() + " is set");
+        throw new SchemaViolationException(
+            "another field of the oneof " + oneof.getName() + " is set");
       }
       message.setField(field, toValue(field, value));
     }
   }
 
-  private List<Object> toItems(FieldDescriptor field, JsonNode array) throws SchemaViolationException {
+  private List<Object> toItems(FieldDescriptor field, JsonNode array)
+      throws SchemaViolationException {
     require(array.isArray(), "array", array);
     List<Object> items = new ArrayList<>();
     for (JsonNode item : array) {
@@ -136,7 +147,8 @@ final class ProtobufEncoder {
     return items;
   }
 
-  private List<Message> toEntries(Descriptor entryType, JsonNode object) throws SchemaViolationException {
+  private List<Message> toEntries(Descriptor entryType, JsonNode object)
+      throws SchemaViolationException {
     require(object.isObject(), "object", object);
     FieldDescriptor keyField = entryType.findFieldByNumber(1);
     FieldDescriptor valueField = entryType.findFieldByNumber(2);
@@ -144,12 +156,17 @@ final class ProtobufEncoder {
     for (var entry : object.properties()) {
       budget.charge(ProtobufValidator.steps(entryType));
       String key = entry.getKey();
-      boolean isBoolean = keyField.getType() == FieldDescriptor.Type.BOOL && (key.equals("true") || key.equals("false"));
+      boolean isBoolean =
+          keyField.getType() == FieldDescriptor.Type.BOOL
+              && (key.equals("true") || key.equals("false"));
       try {
-        entries.add(DynamicMessage.newBuilder(entryType)
-            .setField(keyField, isBoolean ? Boolean.valueOf(key) : toValue(keyField, StringNode.valueOf(key)))
-            .setField(valueField, toValue(valueField, entry.getValue()))
-            .buildPartial());
+        entries.add(
+            DynamicMessage.newBuilder(entryType)
+                .setField(
+                    keyField,
+                    isBoolean ? Boolean.valueOf(key) : toValue(keyField, StringNode.valueOf(key)))
+                .setField(valueField, toValue(valueField, entry.getValue()))
+                .buildPartial());
       } catch (SchemaViolationException e) {
         throw e.within(key);
       }
@@ -165,19 +182,25 @@ final class ProtobufEncoder {
       case FLOAT -> toFloatingPoint(field, value, Float::valueOf);
       case DOUBLE -> toFloatingPoint(field, value, Double::valueOf);
       case BOOLEAN -> require(value.isBoolean(), "bool", value).booleanValue();
-      case STRING -> new String(JsonTrees.toUtf8(require(value.isString(), "string", value).stringValue()), UTF_8);
-      case BYTE_STRING -> ByteString.copyFrom(JsonTrees.fromBase64(require(value.isString(), "bytes", value).stringValue()));
+      case STRING ->
+          new String(
+              JsonTrees.toUtf8(require(value.isString(), "string", value).stringValue()), UTF_8);
+      case BYTE_STRING ->
+          ByteString.copyFrom(
+              JsonTrees.fromBase64(require(value.isString(), "bytes", value).stringValue()));
       case ENUM -> toEnum(field, value);
       case MESSAGE -> toMessage(field.getMessageType(), value);
     };
   }
 
-  private static BigInteger toInteger(FieldDescriptor field, JsonNode value, int bits) throws SchemaViolationException {
+  private static BigInteger toInteger(FieldDescriptor field, JsonNode value, int bits)
+      throws SchemaViolationException {
     BigDecimal number = toNumber(field, value);
     BigInteger integer = number.toBigInteger();
     boolean isInRange =
         switch (field.getType()) {
-          case UINT32, UINT64, FIXED32, FIXED64 -> integer.signum() >= 0 && integer.bitLength() <= bits;
+          case UINT32, UINT64, FIXED32, FIXED64 ->
+              integer.signum() >= 0 && integer.bitLength() <= bits;
           default -> integer.bitLength() < bits;
         };
     if (number.scale() > 0 || !isInRange) {
@@ -186,7 +209,9 @@ final class ProtobufEncoder {
     return integer;
   }
 
-  private static Number toFloatingPoint(FieldDescriptor field, JsonNode value, Function<String, Number> parser) throws SchemaViolationException {
+  private static Number toFloatingPoint(
+      FieldDescriptor field, JsonNode value, Function<String, Number> parser)
+      throws SchemaViolationException {
     if (JsonTrees.isNonFinite(value)) {
       return parser.apply(value.stringValue());
     }
@@ -197,7 +222,8 @@ final class ProtobufEncoder {
     return number;
   }
 
-  private static BigDecimal toNumber(FieldDescriptor field, JsonNode value) throws SchemaViolationException {
+  private static BigDecimal toNumber(FieldDescriptor field, JsonNode value)
+      throws SchemaViolationException {
     if (value.isNumber()) {
       return value.decimalValue();
     }
@@ -207,7 +233,8 @@ final class ProtobufEncoder {
         .orElseThrow(() -> JsonTrees.wrongType(ProtobufPrinter.typeName(field), value));
   }
 
-  private EnumValueDescriptor toEnum(FieldDescriptor field, JsonNode value) throws SchemaViolationException {
+  private EnumValueDescriptor toEnum(FieldDescriptor field, JsonNode value)
+      throws SchemaViolationException {
     EnumDescriptor type = field.getEnumType();
     EnumValueDescriptor constant = null;
     if (value.isString()) {
@@ -238,16 +265,21 @@ final class ProtobufEncoder {
 
   private Message toAny(ObjectNode object) throws SchemaViolationException {
     String url = object.path(TYPE_FIELD).stringValue("");
-    Descriptor type = url != null && url.contains("/") ? messages.get(ProtobufValidator.typeName(url)) : null;
+    Descriptor type =
+        url != null && url.contains("/") ? messages.get(ProtobufValidator.typeName(url)) : null;
     if (type == null) {
-      throw new SchemaViolationException("expected the type URL of a message that the schema declares or imports").within(TYPE_FIELD);
+      throw new SchemaViolationException(
+              "expected the type URL of a message that the schema declares or imports")
+          .within(TYPE_FIELD);
     }
     object.remove(TYPE_FIELD);
-    boolean hasSpecialForm = WELL_KNOWN.containsKey(type) || isWrapper(type) || type.equals(Any.getDescriptor());
+    boolean hasSpecialForm =
+        WELL_KNOWN.containsKey(type) || isWrapper(type) || type.equals(Any.getDescriptor());
     if (hasSpecialForm && (object.size() != 1 || !object.has("value"))) {
       throw new SchemaViolationException("expected only the fields @type and value");
     }
-    ByteString contents = toMessage(type, hasSpecialForm ? object.get("value") : object).toByteString();
+    ByteString contents =
+        toMessage(type, hasSpecialForm ? object.get("value") : object).toByteString();
     budget.chargeBytes(contents.size());
     return Any.newBuilder().setTypeUrl(url).setValue(contents).build();
   }
@@ -264,7 +296,8 @@ final class ProtobufEncoder {
     };
   }
 
-  private static JsonNode require(boolean hasType, String expected, JsonNode value) throws SchemaViolationException {
+  private static JsonNode require(boolean hasType, String expected, JsonNode value)
+      throws SchemaViolationException {
     if (!hasType) {
       throw JsonTrees.wrongType(expected, value);
     }
@@ -272,6 +305,7 @@ final class ProtobufEncoder {
   }
 
   private static SchemaViolationException outOfRange(FieldDescriptor field) {
-    return new SchemaViolationException("the number does not fit into " + ProtobufPrinter.typeName(field));
+    return new SchemaViolationException(
+        "the number does not fit into " + ProtobufPrinter.typeName(field));
   }
 }

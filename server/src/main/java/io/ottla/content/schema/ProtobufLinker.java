@@ -58,12 +58,20 @@ final class ProtobufLinker {
     FileDescriptor draft = link(ROOT_NAME, text);
     // Custom options can be interpreted only after their declarations are linked.
     FileDescriptorProto.Builder proto =
-        isDescriptor(text) ? draft.toProto().toBuilder() : ProtobufParser.parse(text, ProtobufOptions.visibleIn(draft)).setName(ROOT_NAME);
-    draft.getMessageTypes().forEach(type -> qualify(type, proto.getMessageTypeBuilder(type.getIndex())));
-    draft.getExtensions().forEach(field -> qualify(field, proto.getExtensionBuilder(field.getIndex())));
+        isDescriptor(text)
+            ? draft.toProto().toBuilder()
+            : ProtobufParser.parse(text, ProtobufOptions.visibleIn(draft)).setName(ROOT_NAME);
+    draft
+        .getMessageTypes()
+        .forEach(type -> qualify(type, proto.getMessageTypeBuilder(type.getIndex())));
+    draft
+        .getExtensions()
+        .forEach(field -> qualify(field, proto.getExtensionBuilder(field.getIndex())));
     for (ServiceDescriptor service : draft.getServices()) {
       for (MethodDescriptor method : service.getMethods()) {
-        proto.getServiceBuilder(service.getIndex()).getMethodBuilder(method.getIndex())
+        proto
+            .getServiceBuilder(service.getIndex())
+            .getMethodBuilder(method.getIndex())
             .setInputType("." + method.getInputType().getFullName())
             .setOutputType("." + method.getOutputType().getFullName());
       }
@@ -88,7 +96,10 @@ final class ProtobufLinker {
   }
 
   private FileDescriptor link(String name, String text) throws InvalidSchemaException {
-    FileDescriptorProto.Builder builder = isDescriptor(text) ? decode(text) : ProtobufParser.parse(text, ProtobufOptions.STANDARD_ONLY);
+    FileDescriptorProto.Builder builder =
+        isDescriptor(text)
+            ? decode(text)
+            : ProtobufParser.parse(text, ProtobufOptions.STANDARD_ONLY);
     FileDescriptorProto proto = builder.setName(name).clearSourceCodeInfo().build();
     checkNames(proto);
     List<FileDescriptor> imports = new ArrayList<>();
@@ -111,11 +122,16 @@ final class ProtobufLinker {
       throw new InvalidSchemaException(path + " imports itself");
     }
     // Some clients register copies of the well-known types, whose JSON forms need the originals.
-    file = references.containsKey(path) && !path.startsWith("google/protobuf/") ? null : ProtobufBuiltIns.descriptor(path);
+    file =
+        references.containsKey(path) && !path.startsWith("google/protobuf/")
+            ? null
+            : ProtobufBuiltIns.descriptor(path);
     if (file == null) {
-      String text = references.containsKey(path) ? references.get(path) : ProtobufBuiltIns.text(path);
+      String text =
+          references.containsKey(path) ? references.get(path) : ProtobufBuiltIns.text(path);
       if (text == null) {
-        throw new InvalidSchemaException("the import " + path + " is not among the schema's references");
+        throw new InvalidSchemaException(
+            "the import " + path + " is not among the schema's references");
       }
       file = link(path, text);
       ProtobufRules.check(file);
@@ -133,11 +149,14 @@ final class ProtobufLinker {
     try {
       return FileDescriptorProto.parseFrom(Base64.getDecoder().decode(text.strip())).toBuilder();
     } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
-      throw new InvalidSchemaException("the schema is neither a .proto file nor a valid descriptor in base64: " + e.getMessage(), e);
+      throw new InvalidSchemaException(
+          "the schema is neither a .proto file nor a valid descriptor in base64: " + e.getMessage(),
+          e);
     }
   }
 
-  private static FileDescriptor build(FileDescriptorProto proto, List<FileDescriptor> imports) throws InvalidSchemaException {
+  private static FileDescriptor build(FileDescriptorProto proto, List<FileDescriptor> imports)
+      throws InvalidSchemaException {
     try {
       return FileDescriptor.buildFrom(proto, imports.toArray(FileDescriptor[]::new));
     } catch (DescriptorValidationException e) {
@@ -157,7 +176,8 @@ final class ProtobufLinker {
   /** Runs before linking, which gives each declaration a copy of the names that enclose it. */
   private void checkNames(FileDescriptorProto file) throws InvalidSchemaException {
     if (!List.of("", "proto2", "proto3").contains(file.getSyntax())) {
-      throw new InvalidSchemaException("the syntax must be proto2 or proto3; editions are not supported");
+      throw new InvalidSchemaException(
+          "the syntax must be proto2 or proto3; editions are not supported");
     }
     String scope = "";
     if (!file.getPackage().isEmpty()) {
@@ -174,7 +194,11 @@ final class ProtobufLinker {
     }
   }
 
-  private void checkNames(String scope, List<DescriptorProto> types, List<EnumDescriptorProto> enums, List<FieldDescriptorProto> extensions)
+  private void checkNames(
+      String scope,
+      List<DescriptorProto> types,
+      List<EnumDescriptorProto> enums,
+      List<FieldDescriptorProto> extensions)
       throws InvalidSchemaException {
     for (DescriptorProto type : types) {
       redefinesWellKnownTypes |= scope.equals("google.protobuf");
@@ -206,16 +230,25 @@ final class ProtobufLinker {
     if (!IDENTIFIER.matcher(name).matches()) {
       throw new InvalidSchemaException("\"" + name + "\" is not a valid name");
     }
-    if (fullName.length() > MAX_NAME_CHARS || fullName.chars().filter(c -> c == '.').count() >= MAX_NAME_PARTS) {
-      throw new InvalidSchemaException("a name exceeds " + MAX_NAME_CHARS + " characters or " + MAX_NAME_PARTS + " parts: " + fullName);
+    if (fullName.length() > MAX_NAME_CHARS
+        || fullName.chars().filter(c -> c == '.').count() >= MAX_NAME_PARTS) {
+      throw new InvalidSchemaException(
+          "a name exceeds "
+              + MAX_NAME_CHARS
+              + " characters or "
+              + MAX_NAME_PARTS
+              + " parts: "
+              + fullName);
     }
     return fullName;
   }
 
   private static void qualify(Descriptor type, DescriptorProto.Builder proto) {
     type.getFields().forEach(field -> qualify(field, proto.getFieldBuilder(field.getIndex())));
-    type.getExtensions().forEach(field -> qualify(field, proto.getExtensionBuilder(field.getIndex())));
-    type.getNestedTypes().forEach(nested -> qualify(nested, proto.getNestedTypeBuilder(nested.getIndex())));
+    type.getExtensions()
+        .forEach(field -> qualify(field, proto.getExtensionBuilder(field.getIndex())));
+    type.getNestedTypes()
+        .forEach(nested -> qualify(nested, proto.getNestedTypeBuilder(nested.getIndex())));
   }
 
   private static void qualify(FieldDescriptor field, FieldDescriptorProto.Builder proto) {

@@ -33,7 +33,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ProtobufOptions {
   /** Skips custom options, which do not affect the encoding of messages. */
-  static final ProtobufOptions STANDARD_ONLY = new ProtobufOptions(ExtensionRegistry.getEmptyRegistry(), null);
+  static final ProtobufOptions STANDARD_ONLY =
+      new ProtobufOptions(ExtensionRegistry.getEmptyRegistry(), null);
 
   /** Each instance of a message costs time and memory for all its fields, even if it is empty. */
   private static final int MAX_FIELDS = 100;
@@ -52,11 +53,13 @@ final class ProtobufOptions {
     List<FieldDescriptor> declared = new ArrayList<>();
     for (int i = 0; i < files.size(); i++) {
       FileDescriptor file = files.get(i);
-      files.addAll(file.getDependencies().stream().filter(imported -> !files.contains(imported)).toList());
+      files.addAll(
+          file.getDependencies().stream().filter(imported -> !files.contains(imported)).toList());
       declared.addAll(file.getExtensions());
       collectExtensions(file.getMessageTypes(), declared);
     }
-    declared.removeIf(field -> !field.getContainingType().getFile().equals(DescriptorProtos.getDescriptor()));
+    declared.removeIf(
+        field -> !field.getContainingType().getFile().equals(DescriptorProtos.getDescriptor()));
     checkSizes(declared);
     ExtensionRegistry registry = ExtensionRegistry.newInstance();
     for (FieldDescriptor field : declared) {
@@ -81,9 +84,11 @@ final class ProtobufOptions {
     Set<Descriptor> visited = new HashSet<>();
     while (!pending.isEmpty()) {
       FieldDescriptor field = pending.remove();
-      if (field.getJavaType() == FieldDescriptor.JavaType.MESSAGE && visited.add(field.getMessageType())) {
+      if (field.getJavaType() == FieldDescriptor.JavaType.MESSAGE
+          && visited.add(field.getMessageType())) {
         if (field.getMessageType().getFields().size() > MAX_FIELDS) {
-          throw new InvalidSchemaException("the option " + field.getFullName() + " has more than " + MAX_FIELDS + " fields");
+          throw new InvalidSchemaException(
+              "the option " + field.getFullName() + " has more than " + MAX_FIELDS + " fields");
         }
         pending.addAll(field.getMessageType().getFields());
       }
@@ -91,7 +96,8 @@ final class ProtobufOptions {
   }
 
   /** Sets options in the builder, which is requested only if there are any. */
-  void interpret(List<OptionElement> options, Supplier<Message.Builder> target) throws InvalidSchemaException {
+  void interpret(List<OptionElement> options, Supplier<Message.Builder> target)
+      throws InvalidSchemaException {
     // Concatenation merges options such as (a).b and (a).c. Custom ones become unknown fields, as
     // in a submitted descriptor.
     ByteString encoded = ByteString.EMPTY;
@@ -115,7 +121,9 @@ final class ProtobufOptions {
   List<String> print(Message options) {
     List<String> assignments = new ArrayList<>();
     try {
-      Message parsed = DynamicMessage.parseFrom(options.getDescriptorForType(), options.toByteString(), extensions);
+      Message parsed =
+          DynamicMessage.parseFrom(
+              options.getDescriptorForType(), options.toByteString(), extensions);
       printFields(parsed, "(%s)", " = ", assignments::add);
     } catch (InvalidProtocolBufferException e) {
       throw new IllegalArgumentException(e);
@@ -123,13 +131,21 @@ final class ProtobufOptions {
     return assignments;
   }
 
-  private static void printFields(Message message, String extensionFormat, String separator, Consumer<String> out) {
-    message.getAllFields().forEach((field, value) -> {
-      String name = field.isExtension() ? extensionFormat.formatted(field.getFullName()) : field.getName();
-      List<?> items = value instanceof List<?> list ? list : List.of(value);
-      Stream<String> literals = items.stream().map(item -> literal(field, item));
-      (field.isMapField() ? literals.sorted() : literals).forEach(literal -> out.accept(name + separator + literal));
-    });
+  private static void printFields(
+      Message message, String extensionFormat, String separator, Consumer<String> out) {
+    message
+        .getAllFields()
+        .forEach(
+            (field, value) -> {
+              String name =
+                  field.isExtension()
+                      ? extensionFormat.formatted(field.getFullName())
+                      : field.getName();
+              List<?> items = value instanceof List<?> list ? list : List.of(value);
+              Stream<String> literals = items.stream().map(item -> literal(field, item));
+              (field.isMapField() ? literals.sorted() : literals)
+                  .forEach(literal -> out.accept(name + separator + literal));
+            });
   }
 
   /** Returns a value as in a .proto file. The output of {@link TextFormat} is not stable. */
@@ -137,7 +153,11 @@ final class ProtobufOptions {
     return switch (field.getType()) {
       case MESSAGE, GROUP -> {
         var fields = new StringJoiner(", ", "{", "}");
-        printFields((Message) value, "[%s]", ": ", text -> ProtobufPrinter.checkLength(fields.add(text).length()));
+        printFields(
+            (Message) value,
+            "[%s]",
+            ": ",
+            text -> ProtobufPrinter.checkLength(fields.add(text).length()));
         yield fields.toString();
       }
       case STRING -> quote((String) value);
@@ -165,9 +185,11 @@ final class ProtobufOptions {
 
   private String toTextFormat(OptionElement option, int depth) {
     if (depth > SchemaSource.MAX_DEPTH) {
-      throw new LimitExceededException("an option is nested more than " + SchemaSource.MAX_DEPTH + " levels deep");
+      throw new LimitExceededException(
+          "an option is nested more than " + SchemaSource.MAX_DEPTH + " levels deep");
     }
-    String name = option.isParenthesized() ? "[" + resolve(option.getName()) + "]" : option.getName();
+    String name =
+        option.isParenthesized() ? "[" + resolve(option.getName()) + "]" : option.getName();
     return switch (option.getKind()) {
       case BOOLEAN, NUMBER, ENUM -> name + ": " + option.getValue();
       default -> name + ": " + valueToTextFormat(option.getValue(), depth + 1);
@@ -178,10 +200,14 @@ final class ProtobufOptions {
     return switch (value) {
       case OptionElement nested -> "{" + toTextFormat(nested, depth) + "}";
       case OptionElement.OptionPrimitive primitive -> primitive.getValue().toString();
-      case List<?> items -> items.stream().map(item -> valueToTextFormat(item, depth + 1)).collect(Collectors.joining(", ", "[", "]"));
-      case Map<?, ?> fields -> fields.entrySet().stream()
-          .map(field -> field.getKey() + ": " + valueToTextFormat(field.getValue(), depth + 1))
-          .collect(Collectors.joining(" ", "{", "}"));
+      case List<?> items ->
+          items.stream()
+              .map(item -> valueToTextFormat(item, depth + 1))
+              .collect(Collectors.joining(", ", "[", "]"));
+      case Map<?, ?> fields ->
+          fields.entrySet().stream()
+              .map(field -> field.getKey() + ": " + valueToTextFormat(field.getValue(), depth + 1))
+              .collect(Collectors.joining(" ", "{", "}"));
       default -> quote(value.toString());
     };
   }
@@ -195,7 +221,8 @@ final class ProtobufOptions {
         return candidate;
       }
       if (scope.isEmpty()) {
-        throw new IllegalArgumentException("the option (" + name + ") is not declared in the schema or its imports");
+        throw new IllegalArgumentException(
+            "the option (" + name + ") is not declared in the schema or its imports");
       }
       scope = scope.substring(0, Math.max(0, scope.lastIndexOf('.')));
     }

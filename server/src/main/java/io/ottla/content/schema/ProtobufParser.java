@@ -38,19 +38,27 @@ import java.util.stream.Collectors;
 import kotlin.ranges.IntRange;
 
 /**
- * Converts a .proto file to a descriptor whose names are not yet resolved. Wire parses the text. Its
- * own conversion is not used, because that loses reserved numbers and JSON names, and orders nested
- * types differently from protoc, which would change the message indexes.
+ * Converts a .proto file to a descriptor whose names are not yet resolved. Wire parses the text.
+ * Its own conversion is not used, because that loses reserved numbers and JSON names, and orders
+ * nested types differently from protoc, which would change the message indexes.
  */
 final class ProtobufParser {
   /** Wire takes quadratic time in the number of top-level types. */
   private static final int MAX_TOP_LEVEL_BLOCKS = 5_000;
 
   private static final String MAP_PREFIX = "map<";
-  private static final Comparator<Location> SOURCE_ORDER = Comparator.comparingInt(Location::getLine).thenComparingInt(Location::getColumn);
+  private static final Comparator<Location> SOURCE_ORDER =
+      Comparator.comparingInt(Location::getLine).thenComparingInt(Location::getColumn);
   private static final Map<String, Type> SCALARS =
-      EnumSet.complementOf(EnumSet.of(FieldDescriptor.Type.MESSAGE, FieldDescriptor.Type.ENUM, FieldDescriptor.Type.GROUP)).stream()
-          .collect(Collectors.toUnmodifiableMap(type -> type.name().toLowerCase(Locale.ROOT), FieldDescriptor.Type::toProto));
+      EnumSet.complementOf(
+              EnumSet.of(
+                  FieldDescriptor.Type.MESSAGE,
+                  FieldDescriptor.Type.ENUM,
+                  FieldDescriptor.Type.GROUP))
+          .stream()
+          .collect(
+              Collectors.toUnmodifiableMap(
+                  type -> type.name().toLowerCase(Locale.ROOT), FieldDescriptor.Type::toProto));
 
   private final ProtobufOptions options;
   private final boolean isProto3;
@@ -60,7 +68,8 @@ final class ProtobufParser {
     this.isProto3 = isProto3;
   }
 
-  static FileDescriptorProto.Builder parse(String text, ProtobufOptions options) throws InvalidSchemaException {
+  static FileDescriptorProto.Builder parse(String text, ProtobufOptions options)
+      throws InvalidSchemaException {
     ProtoFileElement file = ProtoParser.Companion.parse(Location.get("schema"), prepare(text));
     return new ProtobufParser(options, file.getSyntax() == Syntax.PROTO_3).toFile(file);
   }
@@ -132,7 +141,8 @@ final class ProtobufParser {
     return Math.min(position + 1, text.length());
   }
 
-  private FileDescriptorProto.Builder toFile(ProtoFileElement element) throws InvalidSchemaException {
+  private FileDescriptorProto.Builder toFile(ProtoFileElement element)
+      throws InvalidSchemaException {
     var file = FileDescriptorProto.newBuilder();
     if (isProto3) {
       file.setSyntax("proto3");
@@ -141,7 +151,9 @@ final class ProtobufParser {
       file.setPackage(element.getPackageName());
     }
     file.addAllDependency(element.getImports()).addAllDependency(element.getWeakImports());
-    element.getPublicImports().forEach(path -> file.addPublicDependency(file.getDependencyCount()).addDependency(path));
+    element
+        .getPublicImports()
+        .forEach(path -> file.addPublicDependency(file.getDependencyCount()).addDependency(path));
     for (TypeElement type : element.getTypes()) {
       if (type instanceof MessageElement message) {
         file.addMessageType(toMessage(message));
@@ -166,35 +178,50 @@ final class ProtobufParser {
         message.addEnumType(toEnum((EnumElement) type));
       }
     }
-    element.getFields().stream().filter(field -> field.getType().startsWith(MAP_PREFIX))
+    element.getFields().stream()
+        .filter(field -> field.getType().startsWith(MAP_PREFIX))
         .forEach(field -> nested.put(field.getLocation(), toMapEntry(field)));
     addFields(element, message);
     for (Object value : reservedValues(element.getReserveds())) {
       if (value instanceof String name) {
         message.addReservedName(name);
       } else {
-        message.addReservedRangeBuilder().setStart(range(value).getFirst()).setEnd(range(value).getLast() + 1);
+        message
+            .addReservedRangeBuilder()
+            .setStart(range(value).getFirst())
+            .setEnd(range(value).getLast() + 1);
       }
     }
     for (ExtensionsElement extensions : element.getExtensions()) {
       for (Object value : extensions.getValues()) {
-        message.addExtensionRangeBuilder().setStart(range(value).getFirst()).setEnd(range(value).getLast() + 1);
+        message
+            .addExtensionRangeBuilder()
+            .setStart(range(value).getFirst())
+            .setEnd(range(value).getLast() + 1);
       }
     }
     options.interpret(element.getOptions(), message::getOptionsBuilder);
-    return message.addAllNestedType(nested.values()).addAllExtension(toExtensions(element.getExtendDeclarations())).build();
+    return message
+        .addAllNestedType(nested.values())
+        .addAllExtension(toExtensions(element.getExtendDeclarations()))
+        .build();
   }
 
-  private void addFields(MessageElement element, DescriptorProto.Builder message) throws InvalidSchemaException {
-    if (!element.getGroups().isEmpty() || element.getOneOfs().stream().anyMatch(oneof -> !oneof.getGroups().isEmpty())) {
+  private void addFields(MessageElement element, DescriptorProto.Builder message)
+      throws InvalidSchemaException {
+    if (!element.getGroups().isEmpty()
+        || element.getOneOfs().stream().anyMatch(oneof -> !oneof.getGroups().isEmpty())) {
       throw new InvalidSchemaException(element.getName() + ": groups are not supported");
     }
     Map<Location, FieldDescriptorProto> fields = new TreeMap<>(SOURCE_ORDER);
     for (OneOfElement oneof : element.getOneOfs()) {
       for (FieldElement field : oneof.getFields()) {
-        fields.put(field.getLocation(), toField(field).setOneofIndex(message.getOneofDeclCount()).build());
+        fields.put(
+            field.getLocation(), toField(field).setOneofIndex(message.getOneofDeclCount()).build());
       }
-      options.interpret(oneof.getOptions(), message.addOneofDeclBuilder().setName(oneof.getName())::getOptionsBuilder);
+      options.interpret(
+          oneof.getOptions(),
+          message.addOneofDeclBuilder().setName(oneof.getName())::getOptionsBuilder);
     }
     for (FieldElement declared : element.getFields()) {
       FieldDescriptorProto.Builder field = toField(declared);
@@ -210,7 +237,11 @@ final class ProtobufParser {
 
   private FieldDescriptorProto.Builder toField(FieldElement element) throws InvalidSchemaException {
     boolean isMap = element.getType().startsWith(MAP_PREFIX);
-    var field = newField(element.getName(), element.getTag(), isMap ? entryName(element.getName()) : element.getType());
+    var field =
+        newField(
+            element.getName(),
+            element.getTag(),
+            isMap ? entryName(element.getName()) : element.getType());
     if (isMap || element.getLabel() == Field.Label.REPEATED) {
       field.setLabel(Label.LABEL_REPEATED);
     } else if (element.getLabel() == Field.Label.REQUIRED) {
@@ -220,7 +251,10 @@ final class ProtobufParser {
     }
     String defaultValue = element.getDefaultValue();
     if (defaultValue != null) {
-      field.setDefaultValue(field.getType() == Type.TYPE_BYTES ? TextFormat.escapeBytes(defaultValue.getBytes(ISO_8859_1)) : defaultValue);
+      field.setDefaultValue(
+          field.getType() == Type.TYPE_BYTES
+              ? TextFormat.escapeBytes(defaultValue.getBytes(ISO_8859_1))
+              : defaultValue);
     }
     if (element.getJsonName() != null) {
       field.setJsonName(element.getJsonName());
@@ -230,18 +264,27 @@ final class ProtobufParser {
   }
 
   private static FieldDescriptorProto.Builder newField(String name, int number, String type) {
-    var field = FieldDescriptorProto.newBuilder().setName(name).setNumber(number).setLabel(Label.LABEL_OPTIONAL);
+    var field =
+        FieldDescriptorProto.newBuilder()
+            .setName(name)
+            .setNumber(number)
+            .setLabel(Label.LABEL_OPTIONAL);
     return SCALARS.containsKey(type) ? field.setType(SCALARS.get(type)) : field.setTypeName(type);
   }
 
   private static DescriptorProto toMapEntry(FieldElement field) {
-    String[] types = field.getType().substring(MAP_PREFIX.length(), field.getType().length() - 1).split(", ", 2);
+    String[] types =
+        field.getType().substring(MAP_PREFIX.length(), field.getType().length() - 1).split(", ", 2);
     var entry = DescriptorProto.newBuilder().setName(entryName(field.getName()));
     entry.getOptionsBuilder().setMapEntry(true);
-    return entry.addField(newField("key", 1, types[0])).addField(newField("value", 2, types[1])).build();
+    return entry
+        .addField(newField("key", 1, types[0]))
+        .addField(newField("value", 2, types[1]))
+        .build();
   }
 
-  private List<FieldDescriptorProto> toExtensions(List<ExtendElement> blocks) throws InvalidSchemaException {
+  private List<FieldDescriptorProto> toExtensions(List<ExtendElement> blocks)
+      throws InvalidSchemaException {
     List<FieldDescriptorProto> extensions = new ArrayList<>();
     for (ExtendElement block : blocks) {
       for (FieldElement field : block.getFields()) {
@@ -263,7 +306,9 @@ final class ProtobufParser {
       } else {
         // Wire reads "max" as the largest field number, even in an enum.
         int last = range(value).getLast();
-        type.addReservedRangeBuilder().setStart(range(value).getFirst()).setEnd(last == ProtobufRules.MAX_FIELD_NUMBER ? Integer.MAX_VALUE : last);
+        type.addReservedRangeBuilder()
+            .setStart(range(value).getFirst())
+            .setEnd(last == ProtobufRules.MAX_FIELD_NUMBER ? Integer.MAX_VALUE : last);
       }
     }
     options.interpret(element.getOptions(), type::getOptionsBuilder);
@@ -273,9 +318,14 @@ final class ProtobufParser {
   private ServiceDescriptorProto toService(ServiceElement element) throws InvalidSchemaException {
     var service = ServiceDescriptorProto.newBuilder().setName(element.getName());
     for (RpcElement rpc : element.getRpcs()) {
-      var method = service.addMethodBuilder().setName(rpc.getName())
-          .setInputType(rpc.getRequestType()).setOutputType(rpc.getResponseType())
-          .setClientStreaming(rpc.getRequestStreaming()).setServerStreaming(rpc.getResponseStreaming());
+      var method =
+          service
+              .addMethodBuilder()
+              .setName(rpc.getName())
+              .setInputType(rpc.getRequestType())
+              .setOutputType(rpc.getResponseType())
+              .setClientStreaming(rpc.getRequestStreaming())
+              .setServerStreaming(rpc.getResponseStreaming());
       options.interpret(rpc.getOptions(), method::getOptionsBuilder);
     }
     options.interpret(element.getOptions(), service::getOptionsBuilder);
@@ -287,6 +337,8 @@ final class ProtobufParser {
   }
 
   private static IntRange range(Object numberOrRange) {
-    return numberOrRange instanceof Integer number ? new IntRange(number, number) : (IntRange) numberOrRange;
+    return numberOrRange instanceof Integer number
+        ? new IntRange(number, number)
+        : (IntRange) numberOrRange;
   }
 }

@@ -22,8 +22,8 @@ import java.util.stream.Collectors;
  * Prints a descriptor as a .proto file, which is also the schema's normal form. Not thread-safe.
  *
  * <p><b>Invariant:</b> files with the same output have the same message indexes. So messages keep
- * their order, and a map field is printed at the position of its entry type. Imports, enums and other
- * fields are sorted, and type names are fully qualified.
+ * their order, and a map field is printed at the position of its entry type. Imports, enums and
+ * other fields are sorted, and type names are fully qualified.
  */
 final class ProtobufPrinter {
   private static final int MAX_CHARS = 2 * SchemaSource.MAX_TOTAL_BYTES;
@@ -39,14 +39,17 @@ final class ProtobufPrinter {
   }
 
   static String print(FileDescriptor file) throws InvalidSchemaException {
-    var printer = new ProtobufPrinter(ProtobufOptions.visibleIn(file), ProtobufRules.isProto3(file));
+    var printer =
+        new ProtobufPrinter(ProtobufOptions.visibleIn(file), ProtobufRules.isProto3(file));
     printer.printFile(file);
     return printer.out.toString();
   }
 
   static String typeName(FieldDescriptor field) {
     if (field.isMapField()) {
-      return field.getMessageType().getFields().stream().map(ProtobufPrinter::typeName).collect(Collectors.joining(", ", "map<", ">"));
+      return field.getMessageType().getFields().stream()
+          .map(ProtobufPrinter::typeName)
+          .collect(Collectors.joining(", ", "map<", ">"));
     }
     return switch (field.getJavaType()) {
       case MESSAGE -> "." + field.getMessageType().getFullName();
@@ -57,7 +60,8 @@ final class ProtobufPrinter {
 
   static void checkLength(int chars) {
     if (chars > MAX_CHARS) {
-      throw new LimitExceededException("the schema exceeds " + MAX_CHARS + " characters when its names are fully qualified");
+      throw new LimitExceededException(
+          "the schema exceeds " + MAX_CHARS + " characters when its names are fully qualified");
     }
   }
 
@@ -67,7 +71,8 @@ final class ProtobufPrinter {
       line("package " + file.getPackage() + ";");
     }
     for (FileDescriptor imported : sorted(file.getDependencies(), FileDescriptor::getName)) {
-      String keywords = file.getPublicDependencies().contains(imported) ? "import public " : "import ";
+      String keywords =
+          file.getPublicDependencies().contains(imported) ? "import public " : "import ";
       line(keywords + ProtobufOptions.quote(imported.getName()) + ";");
     }
     printOptions(file.toProto().getOptions());
@@ -86,7 +91,9 @@ final class ProtobufPrinter {
     sorted(proto.getExtensionRangeList(), DescriptorProto.ExtensionRange::getStart)
         .forEach(range -> printRange("extensions", range.getStart(), range.getEnd() - 1));
     Map<Descriptor, List<FieldDescriptor>> mapFields =
-        message.getFields().stream().filter(FieldDescriptor::isMapField).collect(Collectors.groupingBy(FieldDescriptor::getMessageType));
+        message.getFields().stream()
+            .filter(FieldDescriptor::isMapField)
+            .collect(Collectors.groupingBy(FieldDescriptor::getMessageType));
     for (FieldDescriptor field : sorted(message.getFields(), FieldDescriptor::getNumber)) {
       if (!field.isMapField() && field.getRealContainingOneof() == null) {
         printField(field);
@@ -118,7 +125,8 @@ final class ProtobufPrinter {
       settings.add("json_name = " + ProtobufOptions.quote(field.getJsonName()));
     }
     settings.addAll(options.print(field.toProto().getOptions()));
-    printNumbered(label(field) + typeName(field) + " " + field.getName(), field.getNumber(), settings);
+    printNumbered(
+        label(field) + typeName(field) + " " + field.getName(), field.getNumber(), settings);
   }
 
   private String label(FieldDescriptor field) {
@@ -132,7 +140,8 @@ final class ProtobufPrinter {
     return !isProto3 || field.toProto().getProto3Optional() ? "optional " : "";
   }
 
-  private void printEnumsAndExtensions(List<EnumDescriptor> enums, List<FieldDescriptor> extensions) {
+  private void printEnumsAndExtensions(
+      List<EnumDescriptor> enums, List<FieldDescriptor> extensions) {
     for (EnumDescriptor type : sorted(enums, EnumDescriptor::getName)) {
       EnumDescriptorProto proto = type.toProto();
       open("enum " + type.getName());
@@ -141,7 +150,12 @@ final class ProtobufPrinter {
           .forEach(range -> printRange("reserved", range.getStart(), range.getEnd()));
       printReservedNames(proto.getReservedNameList());
       // The order selects the default value, and the name of a number that has aliases.
-      proto.getValueList().forEach(value -> printNumbered(value.getName(), value.getNumber(), options.print(value.getOptions())));
+      proto
+          .getValueList()
+          .forEach(
+              value ->
+                  printNumbered(
+                      value.getName(), value.getNumber(), options.print(value.getOptions())));
       close();
     }
     for (FieldDescriptor extension : sorted(extensions, FieldDescriptor::getName)) {
@@ -155,8 +169,10 @@ final class ProtobufPrinter {
     open("service " + service.getName());
     printOptions(service.toProto().getOptions());
     for (MethodDescriptor method : sorted(service.getMethods(), MethodDescriptor::getName)) {
-      String request = (method.isClientStreaming() ? "stream ." : ".") + method.getInputType().getFullName();
-      String response = (method.isServerStreaming() ? "stream ." : ".") + method.getOutputType().getFullName();
+      String request =
+          (method.isClientStreaming() ? "stream ." : ".") + method.getInputType().getFullName();
+      String response =
+          (method.isServerStreaming() ? "stream ." : ".") + method.getOutputType().getFullName();
       open("rpc " + method.getName() + "(" + request + ") returns (" + response + ")");
       printOptions(method.toProto().getOptions());
       close();
@@ -165,7 +181,11 @@ final class ProtobufPrinter {
   }
 
   private void printNumbered(String declaration, int number, List<String> settings) {
-    line(declaration + " = " + number + (settings.isEmpty() ? ";" : " [" + String.join(", ", settings) + "];"));
+    line(
+        declaration
+            + " = "
+            + number
+            + (settings.isEmpty() ? ";" : " [" + String.join(", ", settings) + "];"));
   }
 
   private void printRange(String keyword, int first, int last) {

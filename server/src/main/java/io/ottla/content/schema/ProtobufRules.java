@@ -11,14 +11,18 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The rules of the Protobuf language that protoc checks and protobuf-java does not. Clients in other
- * languages cannot load a schema that breaks them.
+ * The rules of the Protobuf language that protoc checks and protobuf-java does not. Clients in
+ * other languages cannot load a schema that breaks them.
  */
 final class ProtobufRules {
   static final int MAX_FIELD_NUMBER = (1 << 29) - 1;
 
   private static final Set<FieldDescriptor.JavaType> MAP_KEYS =
-      Set.of(FieldDescriptor.JavaType.INT, FieldDescriptor.JavaType.LONG, FieldDescriptor.JavaType.BOOLEAN, FieldDescriptor.JavaType.STRING);
+      Set.of(
+          FieldDescriptor.JavaType.INT,
+          FieldDescriptor.JavaType.LONG,
+          FieldDescriptor.JavaType.BOOLEAN,
+          FieldDescriptor.JavaType.STRING);
 
   private ProtobufRules() {}
 
@@ -30,7 +34,8 @@ final class ProtobufRules {
     checkScope(file.getMessageTypes(), file.getEnumTypes(), file.getExtensions());
   }
 
-  private static void checkScope(List<Descriptor> messages, List<EnumDescriptor> enums, List<FieldDescriptor> extensions)
+  private static void checkScope(
+      List<Descriptor> messages, List<EnumDescriptor> enums, List<FieldDescriptor> extensions)
       throws InvalidSchemaException {
     for (Descriptor message : messages) {
       checkMessage(message);
@@ -38,11 +43,20 @@ final class ProtobufRules {
     }
     Set<String> valueNames = new HashSet<>();
     for (EnumDescriptor type : enums) {
-      require(type.isClosed() || type.getValues().getFirst().getNumber() == 0, type, "the first value must be 0 in proto3");
+      require(
+          type.isClosed() || type.getValues().getFirst().getNumber() == 0,
+          type,
+          "the first value must be 0 in proto3");
       Set<Integer> numbers = new HashSet<>();
       for (EnumValueDescriptor value : type.getValues()) {
-        require(numbers.add(value.getNumber()) || type.getOptions().getAllowAlias(), value, "the number is already used");
-        require(valueNames.add(value.getName()), value, "another enum in the same scope has a value of this name");
+        require(
+            numbers.add(value.getNumber()) || type.getOptions().getAllowAlias(),
+            value,
+            "the number is already used");
+        require(
+            valueNames.add(value.getName()),
+            value,
+            "another enum in the same scope has a value of this name");
       }
     }
     for (FieldDescriptor extension : extensions) {
@@ -54,31 +68,59 @@ final class ProtobufRules {
     Set<String> reservedNames = new HashSet<>(message.toProto().getReservedNameList());
     for (FieldDescriptor field : message.getFields()) {
       checkField(field);
-      require(!message.isReservedNumber(field.getNumber()) && !reservedNames.contains(field.getName()), field, "the name or number is reserved");
+      require(
+          !message.isReservedNumber(field.getNumber()) && !reservedNames.contains(field.getName()),
+          field,
+          "the name or number is reserved");
     }
     if (message.getOptions().getMapEntry()) {
       List<String> fields =
-          message.getFields().stream().map(field -> field.isRepeated() || field.isRequired() ? "" : field.getName() + field.getNumber()).toList();
-      require(fields.equals(List.of("key1", "value2")) && message.getContainingType() != null && message.getNestedTypes().isEmpty(),
-          message, "this is not a valid map entry");
-      require(MAP_KEYS.contains(message.getFields().getFirst().getJavaType()), message, "a map's key must be an integer, bool or string");
+          message.getFields().stream()
+              .map(
+                  field ->
+                      field.isRepeated() || field.isRequired()
+                          ? ""
+                          : field.getName() + field.getNumber())
+              .toList();
+      require(
+          fields.equals(List.of("key1", "value2"))
+              && message.getContainingType() != null
+              && message.getNestedTypes().isEmpty(),
+          message,
+          "this is not a valid map entry");
+      require(
+          MAP_KEYS.contains(message.getFields().getFirst().getJavaType()),
+          message,
+          "a map's key must be an integer, bool or string");
     }
   }
 
   private static void checkField(FieldDescriptor field) throws InvalidSchemaException {
     require(field.getType() != FieldDescriptor.Type.GROUP, field, "groups are not supported");
     require(field.getNumber() <= MAX_FIELD_NUMBER, field, "the number exceeds " + MAX_FIELD_NUMBER);
-    require(!isProto3(field.getFile()) || !(field.hasDefaultValue() || field.isRequired()), field, "proto3 has no defaults or required fields");
-    require(field.getContainingOneof() == null || !(field.isRepeated() || field.isRequired()), field,
+    require(
+        !isProto3(field.getFile()) || !(field.hasDefaultValue() || field.isRequired()),
+        field,
+        "proto3 has no defaults or required fields");
+    require(
+        field.getContainingOneof() == null || !(field.isRepeated() || field.isRequired()),
+        field,
         "a oneof cannot have repeated, required or map fields");
-    if (field.getType() == FieldDescriptor.Type.MESSAGE && field.getMessageType().getOptions().getMapEntry()) {
-      String expected = field.getContainingType().getFullName() + "." + ProtobufParser.entryName(field.getName());
-      require(field.isRepeated() && !field.isExtension() && field.getMessageType().getFullName().equals(expected), field,
+    if (field.getType() == FieldDescriptor.Type.MESSAGE
+        && field.getMessageType().getOptions().getMapEntry()) {
+      String expected =
+          field.getContainingType().getFullName() + "." + ProtobufParser.entryName(field.getName());
+      require(
+          field.isRepeated()
+              && !field.isExtension()
+              && field.getMessageType().getFullName().equals(expected),
+          field,
           "the type is the entry of another map");
     }
   }
 
-  private static void require(boolean condition, GenericDescriptor declaration, String problem) throws InvalidSchemaException {
+  private static void require(boolean condition, GenericDescriptor declaration, String problem)
+      throws InvalidSchemaException {
     if (!condition) {
       throw new InvalidSchemaException(declaration.getFullName() + ": " + problem);
     }

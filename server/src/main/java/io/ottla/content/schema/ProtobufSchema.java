@@ -36,14 +36,16 @@ final class ProtobufSchema extends AbstractSchema {
   /** The type of a payload's message, and the position at which the message starts. */
   private record Selection(Descriptor type, int start) {}
 
-  private ProtobufSchema(SchemaSource source, FileDescriptor file, ProtobufLinker linker) throws InvalidSchemaException {
+  private ProtobufSchema(SchemaSource source, FileDescriptor file, ProtobufLinker linker)
+      throws InvalidSchemaException {
     super(source, ProtobufPrinter.print(file), linker.elements());
     this.file = file;
     this.messages = linker.messages();
     this.isFromDescriptor = ProtobufLinker.isDescriptor(source.text());
     this.printer =
         JsonFormat.printer()
-            .usingTypeRegistry(JsonFormat.TypeRegistry.newBuilder().add(file.getMessageTypes()).build())
+            .usingTypeRegistry(
+                JsonFormat.TypeRegistry.newBuilder().add(file.getMessageTypes()).build())
             .preservingProtoFieldNames()
             .alwaysPrintFieldsWithNoPresence()
             .omittingInsignificantWhitespace();
@@ -92,37 +94,48 @@ final class ProtobufSchema extends AbstractSchema {
     requireNoObstacle();
     Selection selection = checkAndSelect(payload, /* requiresIndexes= */ false);
     try {
-      var in = CodedInputStream.newInstance(payload, selection.start(), payload.length - selection.start());
+      var in =
+          CodedInputStream.newInstance(
+              payload, selection.start(), payload.length - selection.start());
       var json = new BoundedText(Budget.forValue(payload.length));
       printer.appendTo(DynamicMessage.parseFrom(selection.type(), in), json);
       return json.text.toString().getBytes(UTF_8);
     } catch (IOException | IllegalArgumentException | IllegalStateException e) {
       // The library's message can quote the value.
       throw new SchemaViolationException(
-          "the message has no JSON form: it has an Any whose type is not imported, or a well-known type that is out of range");
+          "the message has no JSON form: it has an Any whose type is not imported, or a well-known"
+              + " type that is out of range");
     }
   }
 
   @Override
   byte[] encode(byte[] json) throws SchemaViolationException {
     var encoder = new ProtobufEncoder(messages, Budget.forValue(json.length));
-    ByteString message = encoder.toMessage(file.getMessageTypes().getFirst(), JsonTrees.parseValue(json)).toByteString();
+    ByteString message =
+        encoder
+            .toMessage(file.getMessageTypes().getFirst(), JsonTrees.parseValue(json))
+            .toByteString();
     // The leading zero selects the first message.
     byte[] payload = new byte[1 + message.size()];
     message.copyTo(payload, 1);
     return payload;
   }
 
-  private Selection checkAndSelect(byte[] payload, boolean requiresIndexes) throws SchemaViolationException {
+  private Selection checkAndSelect(byte[] payload, boolean requiresIndexes)
+      throws SchemaViolationException {
     Budget budget = Budget.forValue(payload.length);
     Selection selection = readIndexes(payload, budget);
     if (selection == null) {
-      if (requiresIndexes || (payload.length > 0 && Byte.toUnsignedInt(payload[0]) < SMALLEST_TAG)) {
-        throw new SchemaViolationException("the message indexes are missing, or do not select a message of the schema");
+      if (requiresIndexes
+          || (payload.length > 0 && Byte.toUnsignedInt(payload[0]) < SMALLEST_TAG)) {
+        throw new SchemaViolationException(
+            "the message indexes are missing, or do not select a message of the schema");
       }
       selection = new Selection(file.getMessageTypes().getFirst(), 0);
     }
-    var in = CodedInputStream.newInstance(payload, selection.start(), payload.length - selection.start());
+    var in =
+        CodedInputStream.newInstance(
+            payload, selection.start(), payload.length - selection.start());
     new ProtobufValidator(messages, budget).checkMessage(selection.type(), in);
     return selection;
   }
@@ -135,10 +148,13 @@ final class ProtobufSchema extends AbstractSchema {
       Descriptor type = candidates.getFirst();
       for (int level = 0; level < count; level++) {
         int index = in.readSInt32();
-        if (index >= 0 && index < candidates.size() && candidates.get(index).getOptions().getMapEntry()) {
+        if (index >= 0
+            && index < candidates.size()
+            && candidates.get(index).getOptions().getMapEntry()) {
           // Some clients do not count the entry types that protoc generates for map fields.
           budget.charge(candidates.size());
-          candidates = candidates.stream().filter(nested -> !nested.getOptions().getMapEntry()).toList();
+          candidates =
+              candidates.stream().filter(nested -> !nested.getOptions().getMapEntry()).toList();
         }
         if (index < 0 || index >= candidates.size()) {
           return null;

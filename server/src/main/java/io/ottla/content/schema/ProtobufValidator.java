@@ -12,9 +12,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Checks the binary encoding of a Protobuf message without building it. Unlike the library's parser,
- * it names the invalid field, and rejects a known field with the wrong wire type. It also charges
- * the budget for the memory that the parser will need. Unknown fields are allowed. Not thread-safe.
+ * Checks the binary encoding of a Protobuf message without building it. Unlike the library's
+ * parser, it names the invalid field, and rejects a known field with the wrong wire type. It also
+ * charges the budget for the memory that the parser will need. Unknown fields are allowed. Not
+ * thread-safe.
  */
 final class ProtobufValidator {
   private static final int MESSAGE_STEPS = 16;
@@ -52,7 +53,8 @@ final class ProtobufValidator {
     budget.exit();
   }
 
-  private void checkFields(Descriptor type, CodedInputStream in) throws IOException, SchemaViolationException {
+  private void checkFields(Descriptor type, CodedInputStream in)
+      throws IOException, SchemaViolationException {
     List<FieldDescriptor> fields = type.getFields();
     int[] counts = new int[fields.size()];
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
@@ -80,7 +82,8 @@ final class ProtobufValidator {
     }
   }
 
-  private void checkField(FieldDescriptor field, int wireType, int earlierOccurrences, CodedInputStream in)
+  private void checkField(
+      FieldDescriptor field, int wireType, int earlierOccurrences, CodedInputStream in)
       throws IOException, SchemaViolationException {
     if (field.isPackable() && wireType == WireFormat.WIRETYPE_LENGTH_DELIMITED) {
       int outerLimit = in.pushLimit(in.readRawVarint32());
@@ -89,7 +92,8 @@ final class ProtobufValidator {
       }
       in.popLimit(outerLimit);
     } else if (wireType != field.getLiteType().getWireType()) {
-      throw new SchemaViolationException("the field is not encoded as " + ProtobufPrinter.typeName(field));
+      throw new SchemaViolationException(
+          "the field is not encoded as " + ProtobufPrinter.typeName(field));
     } else if (field.getType() != FieldDescriptor.Type.MESSAGE) {
       checkScalar(field, in);
     } else if (earlierOccurrences > 0 && !field.isRepeated()) {
@@ -122,7 +126,8 @@ final class ProtobufValidator {
     budget.exit();
   }
 
-  private void checkScalar(FieldDescriptor field, CodedInputStream in) throws IOException, SchemaViolationException {
+  private void checkScalar(FieldDescriptor field, CodedInputStream in)
+      throws IOException, SchemaViolationException {
     budget.charge(VALUE_STEPS);
     switch (field.getType()) {
       case STRING -> {

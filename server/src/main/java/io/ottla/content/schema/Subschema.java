@@ -33,18 +33,55 @@ final class Subschema {
 
   /** The keywords whose argument is a schema or an array of schemas. */
   static final Set<String> APPLICATORS =
-      Set.of("$ref", "additionalItems", "additionalProperties", "allOf", "anyOf", "contains", "else", "if", "items", "not",
-          "oneOf", "prefixItems", "propertyNames", "then", "unevaluatedItems", "unevaluatedProperties");
+      Set.of(
+          "$ref",
+          "additionalItems",
+          "additionalProperties",
+          "allOf",
+          "anyOf",
+          "contains",
+          "else",
+          "if",
+          "items",
+          "not",
+          "oneOf",
+          "prefixItems",
+          "propertyNames",
+          "then",
+          "unevaluatedItems",
+          "unevaluatedProperties");
 
   /** The keywords whose argument maps names to schemas, or to arrays of required names. */
   static final Set<String> NAMED_APPLICATORS =
-      Set.of("dependencies", "dependentRequired", "dependentSchemas", "patternProperties", "properties");
+      Set.of(
+          "dependencies",
+          "dependentRequired",
+          "dependentSchemas",
+          "patternProperties",
+          "properties");
 
   /** The keywords whose argument is plain data. */
   static final Set<String> ASSERTIONS =
-      Set.of("const", "enum", "exclusiveMaximum", "exclusiveMinimum", "maxContains", "maxItems", "maxLength", "maxProperties",
-          "maximum", "minContains", "minItems", "minLength", "minProperties", "minimum", "multipleOf", "pattern", "required",
-          "type", "uniqueItems");
+      Set.of(
+          "const",
+          "enum",
+          "exclusiveMaximum",
+          "exclusiveMinimum",
+          "maxContains",
+          "maxItems",
+          "maxLength",
+          "maxProperties",
+          "maximum",
+          "minContains",
+          "minItems",
+          "minLength",
+          "minProperties",
+          "minimum",
+          "multipleOf",
+          "pattern",
+          "required",
+          "type",
+          "uniqueItems");
 
   private final JsonNode node;
   private final @Nullable Schema validator;
@@ -67,7 +104,9 @@ final class Subschema {
 
   /** Returns the location for messages, such as {@code #/properties/id}. */
   String location() {
-    return validator == null ? "#" : JsonSchemaCompiler.withoutBase(validator.getSchemaLocation().toString());
+    return validator == null
+        ? "#"
+        : JsonSchemaCompiler.withoutBase(validator.getSchemaLocation().toString());
   }
 
   /** Sets a keyword's argument. That of {@code $ref} is the node of its target. */

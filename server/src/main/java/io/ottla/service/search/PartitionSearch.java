@@ -19,7 +19,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Searches an offset range of one partition backwards, one chunk at a time, and buffers the matches
@@ -64,8 +63,8 @@ final class PartitionSearch {
   private long newestTimestampMs;
   private long offsetsPerChunk = 1;
   private boolean startOffsetResolved;
-private int decodedValuesInChunk;
-private long decodedBytesInChunk;
+  private int decodedValuesInChunk;
+  private long decodedBytesInChunk;
 
   /**
    * Creates a search of {@code [fromOffset, nextOffset)}, clamped to the partition's readable
@@ -212,8 +211,8 @@ private long decodedBytesInChunk;
       return List.of();
     }
     SearchChunk chunk = readChunk();
-decodedValuesInChunk = 0;
-decodedBytesInChunk = 0;
+    decodedValuesInChunk = 0;
+    decodedBytesInChunk = 0;
     List<CorruptOffsetRange> corruptRanges = new ArrayList<>(chunk.corruptRanges());
     scannedFromOffset = chunk.fromOffset();
     for (int i = chunk.batches().size() - 1;
@@ -314,7 +313,8 @@ decodedBytesInChunk = 0;
           maxCandidates = MAX_DECODED_VALUES;
         }
         while (candidates.size() + buffered.size() > 1
-            && (candidates.size() + buffered.size() > maxCandidates || candidateBytes + bufferedBytes > maxBytes)) {
+            && (candidates.size() + buffered.size() > maxCandidates
+                || candidateBytes + bufferedBytes > maxBytes)) {
           StoredRecord dropped = candidates.removeFirst();
           candidateBytes -= RecordCollector.sizeBytes(dropped);
           scannedFromOffset = dropped.offset() + 1;
@@ -329,7 +329,8 @@ decodedBytesInChunk = 0;
    *
    * @param mayContainText false if only a value that has to be decoded can match
    */
-  private boolean isCandidate(RecordScanner records, boolean mayContainText) throws CorruptBatchException {
+  private boolean isCandidate(RecordScanner records, boolean mayContainText)
+      throws CorruptBatchException {
     return ValueDecoder.isFramed(records.value())
         ? filter.matchesAttributes(records)
         : mayContainText && filter.matchesAttributes(records) && filter.matchesValue(records);
@@ -339,9 +340,13 @@ decodedBytesInChunk = 0;
    * Decodes the candidates, newest first, and buffers those that match. At a limit, raises {@link
    * #scannedFromOffset} past the remaining ones.
    */
-  private void bufferMatches(Deque<StoredRecord> candidates, int maxEvents, long maxBytes) throws IOException {
+  private void bufferMatches(Deque<StoredRecord> candidates, int maxEvents, long maxBytes)
+      throws IOException {
     for (StoredRecord candidate : candidates.reversed()) {
-      if (buffered.size() >= maxEvents || bufferedBytes >= maxBytes || decodedValuesInChunk >= MAX_DECODED_VALUES || decodedBytesInChunk >= MAX_DECODED_BYTES) {
+      if (buffered.size() >= maxEvents
+          || bufferedBytes >= maxBytes
+          || decodedValuesInChunk >= MAX_DECODED_VALUES
+          || decodedBytesInChunk >= MAX_DECODED_BYTES) {
         scannedFromOffset = candidate.offset() + 1;
         return;
       }

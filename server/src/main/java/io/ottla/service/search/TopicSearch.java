@@ -18,7 +18,10 @@ final class TopicSearch {
   /** The maximum total size of the events in a result. A single event may exceed it. */
   private static final long MAX_RESULT_BYTES = 1024 * 1024;
 
-  /** The maximum total size of the events buffered across all partitions. It exceeds the largest decoded event, which would otherwise be evicted forever. */
+  /**
+   * The maximum total size of the events buffered across all partitions. It exceeds the largest
+   * decoded event, which would otherwise be evicted forever.
+   */
   private static final long MAX_BUFFERED_BYTES = ParsedSchema.MAX_JSON_BYTES + 4 * MAX_RESULT_BYTES;
 
   /** The number of corrupt ranges after which the search returns early. */

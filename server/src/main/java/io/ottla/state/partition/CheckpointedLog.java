@@ -1,6 +1,5 @@
 package io.ottla.state.partition;
 
-import java.util.Objects;
 import io.ottla.replication.api.Checkpoint;
 import io.ottla.replication.api.ReplicatedState.PinnedFile;
 import io.ottla.storage.log.LogCheckpoint;
@@ -10,6 +9,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 /**
  * One partition's log in the checkpoint of a data group. Immutable.
@@ -35,7 +35,11 @@ public record CheckpointedLog(PartitionMetadata metadata, Path directory, LogChe
                   () ->
                       new IOException(
                           "the checkpoint has no directory for " + partition.metadata()));
-      logs.add(new CheckpointedLog(partition.metadata(), Objects.requireNonNull(unclaimed.remove(name)), partition.log()));
+      logs.add(
+          new CheckpointedLog(
+              partition.metadata(),
+              Objects.requireNonNull(unclaimed.remove(name)),
+              partition.log()));
     }
     return logs;
   }

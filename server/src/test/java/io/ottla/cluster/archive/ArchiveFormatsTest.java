@@ -1,5 +1,8 @@
 package io.ottla.cluster.archive;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.ottla.replication.api.Entry;
 import io.ottla.testkit.Golden;
 import java.io.IOException;
@@ -10,23 +13,40 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 /** Pins the keys and bytes of a backup, which all later builds must be able to restore. */
 class ArchiveFormatsTest {
   private static final UUID ID = new UUID(1, 2);
   private static final ObjectRef OBJECT = new ObjectRef("key", 1, "hash");
-  private static final Manifest MANIFEST = new Manifest(2, 1, Manifest.Kind.CONTINUOUS, ID, false, 3, 1, 4, new Manifest.Counters(5, 6, 7),
-      List.of(new GroupCut(0, 5, 9, 10, new SnapshotRef(OBJECT, 8, 11, 12), 13)), List.of(new WalObject(OBJECT, List.of(new WalObject.Range(0, 8, 9, 1)))));
+  private static final Manifest MANIFEST =
+      new Manifest(
+          2,
+          1,
+          Manifest.Kind.CONTINUOUS,
+          ID,
+          false,
+          3,
+          1,
+          4,
+          new Manifest.Counters(5, 6, 7),
+          List.of(new GroupCut(0, 5, 9, 10, new SnapshotRef(OBJECT, 8, 11, 12), 13)),
+          List.of(new WalObject(OBJECT, List.of(new WalObject.Range(0, 8, 9, 1)))));
 
   @Test
   void objectsMatchTheirGoldenFile() throws IOException {
-    List<String> keys = List.of(ObjectKeys.manifest(7), ObjectKeys.newWal(7), ObjectKeys.newSnapshot(1, 2, 7), ObjectKeys.newCheckpoint(1, 2, 7), ObjectKeys.newFile(ID, 3, "00000000000000000004.1.log", 7));
+    List<String> keys =
+        List.of(
+            ObjectKeys.manifest(7),
+            ObjectKeys.newWal(7),
+            ObjectKeys.newSnapshot(1, 2, 7),
+            ObjectKeys.newCheckpoint(1, 2, 7),
+            ObjectKeys.newFile(ID, 3, "00000000000000000004.1.log", 7));
     Golden golden = Golden.named("bucket-objects");
 
     golden.add("keys", String.join("\n", keys).replaceAll("[0-9a-f]{32}", "RANDOM"));
     golden.add("a manifest", ArchiveJson.encode(MANIFEST));
-    golden.add("a WAL entry", WalObject.encode(1, new Entry(2, 3, 4, ByteBuffer.wrap(new byte[] {5}))));
+    golden.add(
+        "a WAL entry", WalObject.encode(1, new Entry(2, 3, 4, ByteBuffer.wrap(new byte[] {5}))));
 
     assertThat(keys).allMatch(key -> ObjectKeys.generation(key).equals(OptionalLong.of(7)));
     golden.verify();
@@ -41,7 +61,8 @@ class ArchiveFormatsTest {
       byte[] changed = intact.clone();
       changed[position] ^= 1;
       for (byte[] damaged : List.of(changed, Arrays.copyOf(intact, position))) {
-        assertThatThrownBy(() -> ArchiveJson.decode("key", damaged, Manifest.class)).isInstanceOf(DamagedArchiveException.class);
+        assertThatThrownBy(() -> ArchiveJson.decode("key", damaged, Manifest.class))
+            .isInstanceOf(DamagedArchiveException.class);
       }
     }
   }
@@ -49,9 +70,12 @@ class ArchiveFormatsTest {
   @Test
   void newerLevelIsRejectedButIsNotDamage() {
     String body = "\"level\":999,\"content\":{}}";
-    String text = "{\"sha256\":\"" + ObjectRef.sha256Of(body.getBytes(StandardCharsets.UTF_8)) + "\"," + body;
+    String text =
+        "{\"sha256\":\"" + ObjectRef.sha256Of(body.getBytes(StandardCharsets.UTF_8)) + "\"," + body;
 
-    assertThatThrownBy(() -> ArchiveJson.decode("key", text.getBytes(StandardCharsets.UTF_8), Manifest.class))
-        .isExactlyInstanceOf(IOException.class).hasMessageContaining("newer version");
+    assertThatThrownBy(
+            () -> ArchiveJson.decode("key", text.getBytes(StandardCharsets.UTF_8), Manifest.class))
+        .isExactlyInstanceOf(IOException.class)
+        .hasMessageContaining("newer version");
   }
 }

@@ -1,16 +1,23 @@
 package io.ottla.cluster.backup;
 
-import io.ottla.cluster.archive.GroupCut;
+import static io.ottla.cluster.backup.SimulatedCluster.DAY;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.ottla.cluster.archive.ClusterArchive;
+import io.ottla.cluster.archive.GroupCut;
 import io.ottla.cluster.archive.Manifest;
 import io.ottla.cluster.archive.ObjectKeys;
 import io.ottla.cluster.archive.ObjectRef;
 import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.backup.BackupRequest.Hold;
 import io.ottla.cluster.backup.BackupRequest.UploadSnapshot;
+import io.ottla.cluster.backup.BackupStatus.State;
 import io.ottla.storage.bucket.BucketException;
 import io.ottla.storage.bucket.Content;
 import io.ottla.storage.bucket.FaultyStore;
+import io.ottla.storage.bucket.FaultyStore.Fault;
+import io.ottla.storage.bucket.FaultyStore.Request;
 import io.ottla.storage.bucket.MemoryStore;
 import io.ottla.storage.bucket.ObjectInfo;
 import io.ottla.storage.bucket.Operation;
@@ -30,18 +37,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static io.ottla.cluster.backup.SimulatedCluster.DAY;
-import io.ottla.cluster.backup.BackupStatus.State;
-import io.ottla.storage.bucket.FaultyStore.Fault;
-import io.ottla.storage.bucket.FaultyStore.Request;
 
 /** Runs the coordinator of a {@link SimulatedCluster} of three nodes against a faulty store. */
 class BackupCoordinatorTest {
   private final MemoryStore objects = new MemoryStore();
   private final FaultyStore store = new FaultyStore(objects);
-  private final SimulatedCluster cluster = new SimulatedCluster(new AtomicLong(1L << 40), store, store, store);
+  private final SimulatedCluster cluster =
+      new SimulatedCluster(new AtomicLong(1L << 40), store, store, store);
   private final ClusterArchive archive = ClusterArchive.of(objects, cluster.identity());
 
   @BeforeEach
@@ -51,7 +53,8 @@ class BackupCoordinatorTest {
   }
 
   private void assertBackedUp(SimulatedCluster source) throws IOException {
-    assertThat(SimulatedCluster.restore(archive, archive.newest().orElseThrow())).isEqualTo(source.history);
+    assertThat(SimulatedCluster.restore(archive, archive.newest().orElseThrow()))
+        .isEqualTo(source.history);
   }
 
   /** Runs enough rounds to notice a conflict, and checks that later ones change nothing. */
@@ -97,19 +100,19 @@ class BackupCoordinatorTest {
   }
 
   @Test
-void requestForASnapshotOutlastsAnOutageAndIsServedOnce() throws IOException {
-cluster.participant(3).requestSnapshot(1);
-store.inject(Fault.UNAVAILABLE);
-cluster.tryRound();
-store.heal();
+  void requestForASnapshotOutlastsAnOutageAndIsServedOnce() throws IOException {
+    cluster.participant(3).requestSnapshot(1);
+    store.inject(Fault.UNAVAILABLE);
+    cluster.tryRound();
+    store.heal();
 
-GroupCut served = cluster.writeAndBackUp().groups().get(1);
+    GroupCut served = cluster.writeAndBackUp().groups().get(1);
 
-assertThat(served.snapshot().index()).isEqualTo(served.index());
-assertThat(cluster.writeAndBackUp().groups().get(1).snapshot()).isEqualTo(served.snapshot());
-}
+    assertThat(served.snapshot().index()).isEqualTo(served.index());
+    assertThat(cluster.writeAndBackUp().groups().get(1).snapshot()).isEqualTo(served.snapshot());
+  }
 
-@Test
+  @Test
   void longWalIsSplitIntoObjects() throws IOException {
     cluster.journals.get(3).payloadBytes = 2 << 20;
     IntStream.range(0, 9).forEach(_ -> cluster.write(3));
@@ -122,11 +125,12 @@ assertThat(cluster.writeAndBackUp().groups().get(1).snapshot()).isEqualTo(served
 
   @Test
   void commitBetweenHoldAndReleaseInvalidatesTheCut() throws IOException {
-    cluster.onRequest = request -> {
-      if (request instanceof Hold) {
-        cluster.writeToAll();
-      }
-    };
+    cluster.onRequest =
+        request -> {
+          if (request instanceof Hold) {
+            cluster.writeToAll();
+          }
+        };
 
     assertThatThrownBy(cluster::writeAndBackUp).hasMessageContaining("no consistent cut");
 
@@ -154,7 +158,8 @@ assertThat(cluster.writeAndBackUp().groups().get(1).snapshot()).isEqualTo(served
     for (int round = 0; round < 10; round++) {
       assertThat(cluster.tryRound()).isEmpty();
     }
-    assertThat(cluster.coordinator().status().error()).contains("data group 2 has no reachable leader");
+    assertThat(cluster.coordinator().status().error())
+        .contains("data group 2 has no reachable leader");
     assertThat(cluster.coordinator().status().lagMs()).isEqualTo(50_000);
 
     cluster.journals.get(2).hasLeader = true;
@@ -188,7 +193,8 @@ assertThat(cluster.writeAndBackUp().groups().get(1).snapshot()).isEqualTo(served
 
     cluster.writeAndBackUp();
 
-    assertThat(cluster.coordinator().status().error().orElseThrow()).contains("snapshot of group 1");
+    assertThat(cluster.coordinator().status().error().orElseThrow())
+        .contains("snapshot of group 1");
     assertBackedUp(cluster);
   }
 
@@ -295,18 +301,20 @@ assertThat(cluster.writeAndBackUp().groups().get(1).snapshot()).isEqualTo(served
   @Test
   void splitDuringACutPostponesItUntilTheChildrenHaveSnapshots() throws IOException {
     AtomicBoolean hasSplit = new AtomicBoolean();
-    cluster.onRequest = request -> {
-      if (request instanceof Hold && !hasSplit.getAndSet(true)) {
-        cluster.split();
-      }
-    };
+    cluster.onRequest =
+        request -> {
+          if (request instanceof Hold && !hasSplit.getAndSet(true)) {
+            cluster.split();
+          }
+        };
     assertThatThrownBy(cluster::writeAndBackUp).hasMessageContaining("being split");
     Map<Integer, ObjectRef> bases = new ConcurrentHashMap<>();
-    cluster.onRequest = request -> {
-      if (request instanceof UploadSnapshot upload) {
-        bases.put(upload.group(), upload.base().orElseThrow());
-      }
-    };
+    cluster.onRequest =
+        request -> {
+          if (request instanceof UploadSnapshot upload) {
+            bases.put(upload.group(), upload.base().orElseThrow());
+          }
+        };
 
     Manifest manifest = cluster.writeAndBackUp();
 
@@ -336,7 +344,8 @@ assertThat(cluster.writeAndBackUp().groups().get(1).snapshot()).isEqualTo(served
   @Test
   void unreadableManifestPreventsDeletionsUntilItExpires() throws IOException {
     runForDays(cluster, 4);
-    objects.overwrite(archive.directory() + "/" + ObjectKeys.manifest(archive.newestNumber() - 1), new byte[3]);
+    objects.overwrite(
+        archive.directory() + "/" + ObjectKeys.manifest(archive.newestNumber() - 1), new byte[3]);
     List<ObjectInfo> before = objects.list("");
 
     runForDays(cluster, 1);
@@ -369,20 +378,23 @@ assertThat(cluster.writeAndBackUp().groups().get(1).snapshot()).isEqualTo(served
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4})
-  void everyRetainedRestorePointIsAPrefixOfTheHistoryDespiteRandomFaults(long seed) throws IOException {
+  void everyRetainedRestorePointIsAPrefixOfTheHistoryDespiteRandomFaults(long seed)
+      throws IOException {
     Random random = new Random(seed);
-    cluster.onRequest = _ -> {
-      if (random.nextInt(12) == 0) {
-        cluster.writeToAll();
-      }
-    };
+    cluster.onRequest =
+        _ -> {
+          if (random.nextInt(12) == 0) {
+            cluster.writeToAll();
+          }
+        };
     for (int step = 1; step <= 80; step++) {
       injectRandomFault(random);
       cluster.write(random.nextInt(4));
       int acknowledged = cluster.history.size();
       Optional<Manifest> manifest = cluster.tryRound();
       if (manifest.isPresent()) {
-        assertThat(SimulatedCluster.restore(archive, manifest.get())).hasSizeGreaterThanOrEqualTo(acknowledged);
+        assertThat(SimulatedCluster.restore(archive, manifest.get()))
+            .hasSizeGreaterThanOrEqualTo(acknowledged);
       }
       if (step % 20 == 0) {
         assertRetainedPointsArePrefixes();
@@ -396,7 +408,9 @@ assertThat(cluster.writeAndBackUp().groups().get(1).snapshot()).isEqualTo(served
   }
 
   private void injectRandomFault(Random random) throws IOException {
-    Fault fault = List.of(Fault.UNAVAILABLE, Fault.LOST_RESPONSE, Fault.DELAYED, Fault.SHORT_BODY).get(random.nextInt(4));
+    Fault fault =
+        List.of(Fault.UNAVAILABLE, Fault.LOST_RESPONSE, Fault.DELAYED, Fault.SHORT_BODY)
+            .get(random.nextInt(4));
     switch (random.nextInt(10)) {
       case 0 -> store.injectOnce(fault, _ -> random.nextInt(5) == 0);
       case 1 -> store.injectOnce(fault, BackupCoordinatorTest::isManifestCreation);

@@ -1,5 +1,7 @@
 package io.ottla.cluster.backup;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -17,17 +19,18 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import static org.assertj.core.api.Assertions.assertThat;
+
 /**
  * A model of two servers that write one backup, with failovers, clones, restores, offloading and
- * garbage collection. Any step can be delayed indefinitely. It shows that the rules of decision 93 are
- * sufficient, and that none is redundant. {@link BackupCoordinatorTest} tests their implementation.
+ * garbage collection. Any step can be delayed indefinitely. It shows that the rules of decision 93
+ * are sufficient, and that none is redundant. {@link BackupCoordinatorTest} tests their
+ * implementation.
  *
  * <p>Invariants:
  *
  * <ol>
- *   <li>Each manifest from the low-water mark on has all its objects, including the offloaded ones, and
- *       replays to the log of the server that wrote it.
+ *   <li>Each manifest from the low-water mark on has all its objects, including the offloaded ones,
+ *       and replays to the log of the server that wrote it.
  *   <li>A writer considers a manifest committed only if it was the newest when it was created.
  *   <li>No server from before a restore continues the backup after it.
  * </ol>
@@ -87,7 +90,8 @@ class BackupModelTest {
    *
    * @param offloaded the objects that the replayed state names, which a collection cannot see
    */
-  private record Cut(Base base, List<Blob> wal, List<Integer> replayed, Map<Integer, Blob> offloaded) {
+  private record Cut(
+      Base base, List<Blob> wal, List<Integer> replayed, Map<Integer, Blob> offloaded) {
     List<Blob> references() {
       List<Blob> references = new ArrayList<>(wal);
       references.add(base.checkpoint());
@@ -112,7 +116,8 @@ class BackupModelTest {
     Base upload;
     Map.Entry<Integer, Blob> proposedOffload;
 
-    Server(List<Integer> log, Map<Integer, Blob> offloaded, Set<Integer> knownWriters, int restores) {
+    Server(
+        List<Integer> log, Map<Integer, Blob> offloaded, Set<Integer> knownWriters, int restores) {
       this.log = new ArrayList<>(log);
       this.offloaded = new HashMap<>(offloaded);
       this.knownWriters = new HashSet<>(knownWriters);
@@ -162,7 +167,9 @@ class BackupModelTest {
     private void disrupt(Server server) {
       switch (random.nextInt(3)) {
         case 0 -> failOver(server);
-        case 1 -> servers[1 - running] = new Server(server.log, server.offloaded, server.knownWriters, server.restores);
+        case 1 ->
+            servers[1 - running] =
+                new Server(server.log, server.offloaded, server.knownWriters, server.restores);
         default -> beginRestore();
       }
     }
@@ -216,7 +223,9 @@ class BackupModelTest {
 
     private void register(Server server) {
       if (passes(Rule.CONTINUE_ONLY_KNOWN_WRITER, server.knownWriters.contains(newest().writer()))
-          && passes(Rule.CONTINUE_ONLY_OWN_HISTORY, Collections.indexOfSubList(server.log, newest().cut().replayed()) == 0)) {
+          && passes(
+              Rule.CONTINUE_ONLY_OWN_HISTORY,
+              Collections.indexOfSubList(server.log, newest().cut().replayed()) == 0)) {
         server.writer = ++lastId;
         server.knownWriters.add(server.writer);
         server.last = newest();
@@ -244,17 +253,26 @@ class BackupModelTest {
         segments.putAll(server.last.cut().base().segments());
       }
       segments.putAll(server.offloaded);
-      server.log.forEach(segment -> segments.computeIfAbsent(segment, _ -> upload(server.last.number())));
+      server.log.forEach(
+          segment -> segments.computeIfAbsent(segment, _ -> upload(server.last.number())));
       server.upload = new Base(List.copyOf(server.log), upload(server.last.number()), segments);
     }
 
     private void offload(Server server) {
       if (server.proposedOffload != null) {
-        server.offloaded.putIfAbsent(server.proposedOffload.getKey(), server.proposedOffload.getValue());
+        server.offloaded.putIfAbsent(
+            server.proposedOffload.getKey(), server.proposedOffload.getValue());
         server.proposedOffload = null;
       } else if (server.last.writer() == server.writer) {
-        Base source = server.upload == null || rules.contains(Rule.OFFLOAD_ONLY_COMMITTED_OBJECTS) ? server.last.cut().base() : server.upload;
-        server.proposedOffload = source.segments().entrySet().stream().filter(segment -> !server.offloaded.containsKey(segment.getKey())).findFirst().orElse(null);
+        Base source =
+            server.upload == null || rules.contains(Rule.OFFLOAD_ONLY_COMMITTED_OBJECTS)
+                ? server.last.cut().base()
+                : server.upload;
+        server.proposedOffload =
+            source.segments().entrySet().stream()
+                .filter(segment -> !server.offloaded.containsKey(segment.getKey()))
+                .findFirst()
+                .orElse(null);
       }
     }
 
@@ -264,7 +282,9 @@ class BackupModelTest {
       List<Blob> wal = new ArrayList<>(last.cut().wal());
       List<Integer> replayed = new ArrayList<>(last.cut().replayed());
       if (server.upload != null && random.nextBoolean()) {
-        if (passes(Rule.DISCARD_UPLOADS_BELOW_MARK, server.upload.checkpoint().generation() >= last.mark())) {
+        if (passes(
+            Rule.DISCARD_UPLOADS_BELOW_MARK,
+            server.upload.checkpoint().generation() >= last.mark())) {
           base = server.upload;
           wal.clear();
           replayed = new ArrayList<>(base.log());
@@ -276,7 +296,14 @@ class BackupModelTest {
       check(replayed.equals(server.log), "a restore point mixes two histories");
       boolean isFirst = last.writer() != server.writer;
       int mark = isFirst ? last.mark() : Math.max(last.mark(), last.number() - random.nextInt(4));
-      server.inFlight = new Point(last.number() + 1, server.writer, isFirst, mark, server.restores, new Cut(base, wal, replayed, Map.copyOf(server.offloaded)));
+      server.inFlight =
+          new Point(
+              last.number() + 1,
+              server.writer,
+              isFirst,
+              mark,
+              server.restores,
+              new Cut(base, wal, replayed, Map.copyOf(server.offloaded)));
     }
 
     private void commitManifest(Server server) {
@@ -297,7 +324,8 @@ class BackupModelTest {
         return false;
       }
       manifests.put(point.number(), point);
-      if (point.isFirst() && !passes(Rule.CONFIRM_FIRST_MANIFEST, newest().number() == point.number())) {
+      if (point.isFirst()
+          && !passes(Rule.CONFIRM_FIRST_MANIFEST, newest().number() == point.number())) {
         return false;
       }
       check(point.number() == previous.number() + 1, "two writers have committed the same number");
@@ -308,15 +336,29 @@ class BackupModelTest {
     private void beginRestore() {
       Point newest = newest();
       Point chosen = manifests.get(newest.number() - random.nextInt(6));
-      if (chosen == null || !passes(Rule.RESTORE_ONLY_FROM_MARK, chosen.number() >= newest.mark())) {
+      if (chosen == null
+          || !passes(Rule.RESTORE_ONLY_FROM_MARK, chosen.number() >= newest.mark())) {
         return;
       }
-      var takeOver = new Point(newest.number() + 1, ++lastId, true, newest.mark(), newest.restores() + 1, chosen.cut());
-      delayed.add(() -> {
-        if (create(takeOver)) {
-          servers[1 - running] = new Server(chosen.cut().replayed(), chosen.cut().offloaded(), Set.of(takeOver.writer()), takeOver.restores());
-        }
-      });
+      var takeOver =
+          new Point(
+              newest.number() + 1,
+              ++lastId,
+              true,
+              newest.mark(),
+              newest.restores() + 1,
+              chosen.cut());
+      delayed.add(
+          () -> {
+            if (create(takeOver)) {
+              servers[1 - running] =
+                  new Server(
+                      chosen.cut().replayed(),
+                      chosen.cut().offloaded(),
+                      Set.of(takeOver.writer()),
+                      takeOver.restores());
+            }
+          });
     }
 
     private void collect(Server server) {
@@ -324,8 +366,12 @@ class BackupModelTest {
       if (last.writer() != server.writer || newest().mark() > last.mark()) {
         return;
       }
-      int mark = server.inFlight == null || rules.contains(Rule.COMMIT_MARK_BEFORE_DELETING) ? last.mark() : server.inFlight.mark();
-      int firstRead = rules.contains(Rule.KEEP_OBJECTS_OF_RETAINED_MANIFESTS) ? mark : last.number();
+      int mark =
+          server.inFlight == null || rules.contains(Rule.COMMIT_MARK_BEFORE_DELETING)
+              ? last.mark()
+              : server.inFlight.mark();
+      int firstRead =
+          rules.contains(Rule.KEEP_OBJECTS_OF_RETAINED_MANIFESTS) ? mark : last.number();
       Set<Blob> garbage = new HashSet<>(objects);
       garbage.removeIf(blob -> !passes(Rule.KEEP_GENERATIONS_FROM_MARK, blob.generation() < mark));
       for (Point retained : manifests.subMap(firstRead, true, last.number(), true).values()) {
@@ -336,17 +382,26 @@ class BackupModelTest {
           return;
         }
       }
-      List<Integer> expired = manifests.headMap(mark).values().stream().filter(point -> passes(Rule.KEEP_FIRST_MANIFESTS, !point.isFirst())).map(Point::number).toList();
-      delayed.add(() -> {
-        objects.removeAll(garbage);
-        expired.forEach(manifests::remove);
-      });
+      List<Integer> expired =
+          manifests.headMap(mark).values().stream()
+              .filter(point -> passes(Rule.KEEP_FIRST_MANIFESTS, !point.isFirst()))
+              .map(Point::number)
+              .toList();
+      delayed.add(
+          () -> {
+            objects.removeAll(garbage);
+            expired.forEach(manifests::remove);
+          });
     }
 
     private void checkRetainedPoints() {
       for (int number = newest().mark(); number <= newest().number(); number++) {
         Point point = manifests.get(number);
-        check(point != null && objects.containsAll(point.cut().references()) && objects.containsAll(point.cut().offloaded().values()), "a retained restore point has lost an object");
+        check(
+            point != null
+                && objects.containsAll(point.cut().references())
+                && objects.containsAll(point.cut().offloaded().values()),
+            "a retained restore point has lost an object");
       }
     }
   }

@@ -13,8 +13,8 @@ import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.replication.api.Checkpoint;
 import io.ottla.replication.api.Entry;
-import io.ottla.replication.api.LeaderJournal.PinnedCheckpoint;
 import io.ottla.replication.api.LeaderJournal;
+import io.ottla.replication.api.LeaderJournal.PinnedCheckpoint;
 import io.ottla.replication.api.MissingEntryException;
 import io.ottla.replication.api.WriteBarrier;
 import io.ottla.replication.rpc.RpcDispatcher;
@@ -41,13 +41,14 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+
 /**
  * A cluster whose journals are lists, with the real coordinator and participants. Uploads and
  * collections run on the calling thread. Each entry holds one number, and depends on all earlier
  * entries of all groups, so a consistent cut is exactly a prefix of {@link #history}.
  *
- * <p>The coordinator is on node 1, and the groups' leaders are spread over the nodes. Writes ignore the
- * barrier, as if every hold had expired.
+ * <p>The coordinator is on node 1, and the groups' leaders are spread over the nodes. Writes ignore
+ * the barrier, as if every hold had expired.
  */
 final class SimulatedCluster {
   static final Duration DAY = Duration.ofDays(1);
@@ -71,12 +72,31 @@ final class SimulatedCluster {
     this.nowMs = nowMs;
     this.clock = GuardedClock.start(new TestTime(nowMs::get), Optional.empty());
     this.settings = BucketSettings.of(stores[0]);
-    var brokers = IntStream.rangeClosed(1, 3).mapToObj(id -> new ClusterIdentity.BrokerIdentity(id, "host", 1, 0)).toList();
+    var brokers =
+        IntStream.rangeClosed(1, 3)
+            .mapToObj(id -> new ClusterIdentity.BrokerIdentity(id, "host", 1, 0))
+            .toList();
     view = ClusterView.empty();
-    apply(new MetadataCommand.InitializeCluster(new ClusterIdentity(new UUID(1, 1), 0, "c", "c", 1, -1, new UUID(2, 2), brokers, 0, false, List.of(), Optional.empty())));
+    apply(
+        new MetadataCommand.InitializeCluster(
+            new ClusterIdentity(
+                new UUID(1, 1),
+                0,
+                "c",
+                "c",
+                1,
+                -1,
+                new UUID(2, 2),
+                brokers,
+                0,
+                false,
+                List.of(),
+                Optional.empty())));
     for (ObjectStore store : stores) {
       Host host = new Host(nodes.size() + 1);
-      nodes.add(new Participants(host, new BackupParticipant(host, Optional.of(store), Runnable::run, _ -> {})));
+      nodes.add(
+          new Participants(
+              host, new BackupParticipant(host, Optional.of(store), Runnable::run, _ -> {})));
     }
     addJournals();
     failOver();
@@ -117,7 +137,13 @@ final class SimulatedCluster {
   BackupCoordinator failOver() {
     BackupCoordinator deposed = coordinator;
     journals.getFirst().term++;
-    coordinator = new BackupCoordinator(nodes.getFirst(), settings, journals.getFirst().term, Runnable::run, BackupStatus.of(BackupStatus.State.STARTING));
+    coordinator =
+        new BackupCoordinator(
+            nodes.getFirst(),
+            settings,
+            journals.getFirst().term,
+            Runnable::run,
+            BackupStatus.of(BackupStatus.State.STARTING));
     return deposed;
   }
 
@@ -178,7 +204,8 @@ final class SimulatedCluster {
         values.add(state.getLong());
       }
     }
-    RestorePoint.load(archive, manifest).replay(groups, (_, entry) -> values.add(entry.payload().getLong()));
+    RestorePoint.load(archive, manifest)
+        .replay(groups, (_, entry) -> values.add(entry.payload().getLong()));
     return values.stream().sorted().toList();
   }
 
@@ -202,30 +229,48 @@ final class SimulatedCluster {
     }
 
     @Override
-    public long term() { return term; }
+    public long term() {
+      return term;
+    }
 
     @Override
-    public long lastIndex() { return values.size(); }
+    public long lastIndex() {
+      return values.size();
+    }
 
     @Override
-    public long commitIndex() { return lastIndex(); }
+    public long commitIndex() {
+      return lastIndex();
+    }
 
     @Override
-    public boolean contains(long index) { return index >= firstIndex && index <= lastIndex(); }
+    public boolean contains(long index) {
+      return index >= firstIndex && index <= lastIndex();
+    }
 
     @Override
-    public boolean confirm(long index, Duration timeout) { return !isDeposed; }
+    public boolean confirm(long index, Duration timeout) {
+      return !isDeposed;
+    }
 
     @Override
-    public int checksum(long index) { return index == 0 ? 0 : values.get((int) index - 1).hashCode(); }
+    public int checksum(long index) {
+      return index == 0 ? 0 : values.get((int) index - 1).hashCode();
+    }
 
     @Override
-    public void read(long afterIndex, long lastIndex, ParallelIo.IoConsumer<Entry> consumer) throws IOException {
+    public void read(long afterIndex, long lastIndex, ParallelIo.IoConsumer<Entry> consumer)
+        throws IOException {
       for (long index = afterIndex + 1; index <= lastIndex; index++) {
         if (!contains(index)) {
           throw new MissingEntryException(index);
         }
-        consumer.accept(new Entry(index, term, 0, ByteBuffer.allocate(payloadBytes).putLong(0, values.get((int) index - 1))));
+        consumer.accept(
+            new Entry(
+                index,
+                term,
+                0,
+                ByteBuffer.allocate(payloadBytes).putLong(0, values.get((int) index - 1))));
       }
     }
 
@@ -234,7 +279,8 @@ final class SimulatedCluster {
       List<Long> captured = List.copyOf(values);
       ByteBuffer state = ByteBuffer.allocate(captured.size() * Long.BYTES);
       captured.forEach(state::putLong);
-      var checkpoint = new Checkpoint(new UUID(3, 3), term, captured.size(), List.of(), state.flip());
+      var checkpoint =
+          new Checkpoint(new UUID(3, 3), term, captured.size(), List.of(), state.flip());
       return new PinnedCheckpoint(checkpoint, null, null, null, () -> {});
     }
   }
@@ -243,39 +289,59 @@ final class SimulatedCluster {
     private final int id;
     private final WriteBarrier barrier = new WriteBarrier();
 
-    Host(int id) { this.id = id; }
+    Host(int id) {
+      this.id = id;
+    }
 
     @Override
-    public ClusterIdentity identity() { return view.identity().orElseThrow(); }
+    public ClusterIdentity identity() {
+      return view.identity().orElseThrow();
+    }
 
     @Override
-    public ClusterView view() { return view; }
+    public ClusterView view() {
+      return view;
+    }
 
     @Override
-    public boolean awaitCurrentView() { return true; }
+    public boolean awaitCurrentView() {
+      return true;
+    }
 
     @Override
-    public int featureLevel() { return FeatureLevel.BUCKET; }
+    public int featureLevel() {
+      return FeatureLevel.BUCKET;
+    }
 
     @Override
-    public GuardedClock clock() { return clock; }
+    public GuardedClock clock() {
+      return clock;
+    }
 
     @Override
-    public PeerQueries peers() { return this; }
+    public PeerQueries peers() {
+      return this;
+    }
 
     @Override
-    public OptionalInt metadataLeaderNode() { return OptionalInt.of(1); }
+    public OptionalInt metadataLeaderNode() {
+      return OptionalInt.of(1);
+    }
 
     @Override
     public Optional<LeaderJournal> localLeader(int group) {
       synchronized (SimulatedCluster.this) {
         Journal journal = journals.get(group);
-        return journal.hasLeader && group % nodes.size() == id - 1 ? Optional.of(journal) : Optional.empty();
+        return journal.hasLeader && group % nodes.size() == id - 1
+            ? Optional.of(journal)
+            : Optional.empty();
       }
     }
 
     @Override
-    public WriteBarrier writeBarrier() { return barrier; }
+    public WriteBarrier writeBarrier() {
+      return barrier;
+    }
 
     @Override
     public boolean setWriters(long term, BackupWriters writers) {
@@ -287,10 +353,12 @@ final class SimulatedCluster {
     }
 
     @Override
-    public <R extends Record, Q extends Record & PeerQueries.NodeQuery<R>> void registerHandler(Class<Q> type, RpcDispatcher.RpcHandler<Q, R> handler) {}
+    public <R extends Record, Q extends Record & PeerQueries.NodeQuery<R>> void registerHandler(
+        Class<Q> type, RpcDispatcher.RpcHandler<Q, R> handler) {}
 
     @Override
-    public <R extends Record, Q extends Record & PeerQueries.NodeQuery<R>> ServiceResult<R> call(int node, Q query) {
+    public <R extends Record, Q extends Record & PeerQueries.NodeQuery<R>> ServiceResult<R> call(
+        int node, Q query) {
       PeerQueries.NodeQuery<R> request = query;
       try {
         onRequest.accept(query);
@@ -303,9 +371,12 @@ final class SimulatedCluster {
     }
 
     @Override
-    public <R extends Record, Q extends Record & PeerQueries.NodeQuery<R>> Map<Integer, R> queryAll(Q query) {
+    public <R extends Record, Q extends Record & PeerQueries.NodeQuery<R>> Map<Integer, R> queryAll(
+        Q query) {
       Map<Integer, R> responses = new TreeMap<>();
-      IntStream.rangeClosed(1, nodes.size()).filter(node -> node != id).forEach(node -> query(node, query).ifPresent(response -> responses.put(node, response)));
+      IntStream.rangeClosed(1, nodes.size())
+          .filter(node -> node != id)
+          .forEach(node -> query(node, query).ifPresent(response -> responses.put(node, response)));
       return responses;
     }
   }

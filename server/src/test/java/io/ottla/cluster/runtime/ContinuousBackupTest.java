@@ -1,11 +1,16 @@
 package io.ottla.cluster.runtime;
 
+import static io.ottla.cluster.runtime.TestDeployment.error;
+import static io.ottla.cluster.runtime.TestDeployment.value;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
 import io.ottla.cluster.append.Event;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.Manifest;
 import io.ottla.cluster.archive.RestorePoint;
-import io.ottla.cluster.archive.Snapshot.StoredFile;
 import io.ottla.cluster.archive.Snapshot;
+import io.ottla.cluster.archive.Snapshot.StoredFile;
 import io.ottla.cluster.archive.SnapshotDownload;
 import io.ottla.cluster.backup.BackupNames;
 import io.ottla.platform.disk.Disk;
@@ -14,8 +19,8 @@ import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.replication.api.Checkpoint;
 import io.ottla.service.admin.Clusters;
-import io.ottla.service.produce.ProduceEvents.ProduceRequest;
 import io.ottla.service.produce.ProduceEvents;
+import io.ottla.service.produce.ProduceEvents.ProduceRequest;
 import io.ottla.state.metadata.BackupWriters;
 import io.ottla.state.partition.DataGroupStateMachine;
 import io.ottla.state.partition.PartitionDirectories;
@@ -23,6 +28,7 @@ import io.ottla.state.partition.PartitionListener;
 import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.DirectoryStore;
 import io.ottla.storage.bucket.FaultyStore;
+import io.ottla.storage.bucket.FaultyStore.Fault;
 import io.ottla.storage.bucket.MemoryStore;
 import io.ottla.storage.bucket.ObjectStore;
 import io.ottla.storage.segment.OpenFileCache;
@@ -40,11 +46,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
-import static io.ottla.cluster.runtime.TestDeployment.error;
-import static io.ottla.cluster.runtime.TestDeployment.value;
-import io.ottla.storage.bucket.FaultyStore.Fault;
 
 /** Backs up a real cluster. Restore points are written on request, because the interval is long. */
 class ContinuousBackupTest {
@@ -57,7 +58,14 @@ class ContinuousBackupTest {
   private TestDeployment open(String name) throws IOException {
     Deployment.Config base = TestDeployment.config(directory.resolve(name));
     BucketSettings bucket = BucketSettings.of(store).withBackupInterval(Duration.ofHours(1));
-    return TestDeployment.open(new Deployment.Config(base.dataDirectories(), base.address(), base.disk(), base.clock(), base.settings().withBucket(bucket), base.reserve()));
+    return TestDeployment.open(
+        new Deployment.Config(
+            base.dataDirectories(),
+            base.address(),
+            base.disk(),
+            base.clock(),
+            base.settings().withBucket(bucket),
+            base.reserve()));
   }
 
   private Cluster createCluster(TestDeployment server) {
@@ -72,32 +80,53 @@ class ContinuousBackupTest {
   }
 
   /** Replays the data group from the store alone, and compares its segment with the broker's. */
-  private void assertRestorable(ObjectStore source, Cluster cluster, Manifest manifest) throws IOException {
+  private void assertRestorable(ObjectStore source, Cluster cluster, Manifest manifest)
+      throws IOException {
     ClusterArchive archive = ClusterArchive.of(source, cluster.identity());
     Snapshot snapshot = archive.snapshot(manifest.groups().get(1));
     Checkpoint checkpoint = archive.checkpoint(snapshot);
     Disk disk = new SystemDisk();
     Path target = Files.createTempDirectory(directory, "replay");
     SnapshotDownload.writeFiles(archive, snapshot, checkpoint, disk, target, _ -> {});
-    try (var state = new DataGroupStateMachine(1, disk, PartitionDirectories.open(disk, target), new OpenFileCache(10), PartitionListener.NONE)) {
+    try (var state =
+        new DataGroupStateMachine(
+            1,
+            disk,
+            PartitionDirectories.open(disk, target),
+            new OpenFileCache(10),
+            PartitionListener.NONE)) {
       state.restore(Optional.of(checkpoint.stateBytes()));
       RestorePoint.load(archive, manifest).replay(Set.of(1), (_, entry) -> state.apply(entry));
     }
-    assertThat(segmentIn(target)).hasSameBinaryContentAs(segmentIn(cluster.brokers().getFirst().directory()));
+    assertThat(segmentIn(target))
+        .hasSameBinaryContentAs(segmentIn(cluster.brokers().getFirst().directory()));
   }
 
-  private static StoredFile storedSegment(ObjectStore source, Cluster cluster, Manifest manifest) throws IOException {
-    return ClusterArchive.of(source, cluster.identity()).snapshot(manifest.groups().get(1)).partitions().stream()
-        .filter(partition -> partition.directory().endsWith("t-0")).findAny().orElseThrow().files().getFirst();
+  private static StoredFile storedSegment(ObjectStore source, Cluster cluster, Manifest manifest)
+      throws IOException {
+    return ClusterArchive.of(source, cluster.identity())
+        .snapshot(manifest.groups().get(1))
+        .partitions()
+        .stream()
+        .filter(partition -> partition.directory().endsWith("t-0"))
+        .findAny()
+        .orElseThrow()
+        .files()
+        .getFirst();
   }
 
-  /** Publishes events of half a journal segment. The checkpoint after each one purges the journal. */
-  private static void publishLarge(TestDeployment server, Cluster cluster, int count) throws IOException {
+  /**
+   * Publishes events of half a journal segment. The checkpoint after each one purges the journal.
+   */
+  private static void publishLarge(TestDeployment server, Cluster cluster, int count)
+      throws IOException {
     byte[] bytes = new byte[8 * 1024];
     new Random(1).nextBytes(bytes);
     for (int i = 0; i < count; i++) {
       var event = new Event(null, null, ByteBuffer.wrap(bytes), List.of(), Event.NO_TIMESTAMP);
-      var request = new ProduceRequest(Optional.of("c"), "t", List.of(event), Duration.ofSeconds(30), Optional.empty());
+      var request =
+          new ProduceRequest(
+              Optional.of("c"), "t", List.of(event), Duration.ofSeconds(30), Optional.empty());
       value(new ProduceEvents(server.deployment(), InstantSource.system()).produce(request));
       cluster.brokers().getFirst().raft().orElseThrow().checkpoint(1);
     }
@@ -110,7 +139,9 @@ class ContinuousBackupTest {
       Manifest first = value(cluster.backup().backUpNow(false));
 
       store.inject(Fault.STALL);
-      var stalled = CompletableFuture.supplyAsync(() -> cluster.backup().backUpNow(false), Thread::startVirtualThread);
+      var stalled =
+          CompletableFuture.supplyAsync(
+              () -> cluster.backup().backUpNow(false), Thread::startVirtualThread);
       await().atMost(Duration.ofSeconds(30)).until(() -> store.stalledCount() > 0);
       publishLarge(server, cluster, 8);
       store.heal();
@@ -121,7 +152,8 @@ class ContinuousBackupTest {
 
       store.inject(Fault.UNAVAILABLE);
       publishLarge(server, cluster, 24);
-      assertThat(error(cluster.backup().backUpNow(false)).code()).isEqualTo(ErrorCode.BUCKET_UNAVAILABLE);
+      assertThat(error(cluster.backup().backUpNow(false)).code())
+          .isEqualTo(ErrorCode.BUCKET_UNAVAILABLE);
       store.heal();
       Manifest resumed = value(cluster.backup().backUpNow(false));
       assertThat(resumed.groups().get(1).snapshot()).isNotEqualTo(first.groups().get(1).snapshot());
@@ -137,13 +169,17 @@ class ContinuousBackupTest {
       events.publish(server, 1);
     }
 
-    try (TestDeployment server = open("data"); TestDeployment empty = open("empty")) {
+    try (TestDeployment server = open("data");
+        TestDeployment empty = open("empty")) {
       server.awaitReady();
       Cluster cluster = server.deployment().find("c").orElseThrow();
       Manifest next = value(cluster.backup().backUpNow(false));
       assertThat(next.groups().get(1).snapshot()).isEqualTo(first.groups().get(1).snapshot());
       assertRestorable(objects, cluster, next);
-      assertThat(error(new Clusters(empty.deployment()).create(TestDeployment.clusterRequest("c", 1))).detail()).contains("ottla restore c");
+      assertThat(
+              error(new Clusters(empty.deployment()).create(TestDeployment.clusterRequest("c", 1)))
+                  .detail())
+          .contains("ottla restore c");
 
       value(server.deployment().deleteCluster("c"));
 
@@ -156,7 +192,8 @@ class ContinuousBackupTest {
   @Test
   void unchangedFileIsUploadedAgainOnlyIfItsObjectIsLost() throws IOException {
     Path target = directory.resolve("backup");
-    try (TestDeployment server = TestDeployment.open(directory.resolve("data")); ObjectStore source = new DirectoryStore(target)) {
+    try (TestDeployment server = TestDeployment.open(directory.resolve("data"));
+        ObjectStore source = new DirectoryStore(target)) {
       Cluster cluster = createCluster(server);
       Supplier<Manifest> backUp = () -> value(cluster.backup().backUpTo(target.toString()));
       StoredFile first = storedSegment(source, cluster, backUp.get());
@@ -173,9 +210,13 @@ class ContinuousBackupTest {
   @Test
   void corruptSegmentWithoutAnotherReplicaIsMarkedAndDoesNotPreventTheBackup() throws IOException {
     Path target = directory.resolve("backup");
-    try (TestDeployment server = TestDeployment.open(directory.resolve("data")); ObjectStore source = new DirectoryStore(target)) {
+    try (TestDeployment server = TestDeployment.open(directory.resolve("data"));
+        ObjectStore source = new DirectoryStore(target)) {
       Cluster cluster = createCluster(server);
-      try (DiskFile file = new SystemDisk().open(segmentIn(cluster.brokers().getFirst().directory()), Disk.OpenMode.READ_WRITE)) {
+      try (DiskFile file =
+          new SystemDisk()
+              .open(
+                  segmentIn(cluster.brokers().getFirst().directory()), Disk.OpenMode.READ_WRITE)) {
         file.write(ByteBuffer.wrap(new byte[] {-1, -1}), file.sizeBytes() - 4);
       }
 

@@ -114,12 +114,13 @@ record MessageShape(int textChars, int bufferBytes, List<Long> counts) {
     return type.hasRawClass(Set.class) ? new HashSet<>(elements) : elements;
   }
 
-  private Object buildRecord(JavaType generic, int depth, int index) throws ReflectiveOperationException { Class<?> type = generic.getRawClass();
+  private Object buildRecord(JavaType generic, int depth, int index)
+      throws ReflectiveOperationException {
+    Class<?> type = generic.getRawClass();
     RecordComponent[] components = type.getRecordComponents();
     Object[] arguments = new Object[components.length];
     for (int i = 0; i < components.length; i++) {
-      arguments[i] =
-          build(JsonSamples.typeOf(components[i], generic), depth, index);
+      arguments[i] = build(JsonSamples.typeOf(components[i], generic), depth, index);
     }
     var constructor =
         type.getDeclaredConstructor(

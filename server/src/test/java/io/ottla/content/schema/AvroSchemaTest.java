@@ -16,43 +16,55 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class AvroSchemaTest {
   @ParameterizedTest
-  @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
-      'long'                                                                           | -64          | 7f
-      'string'                                                                         | 'é'          | 04c3a9
-      'bytes'                                                                          | '/w=='       | 02ff
-      'float'                                                                          | 'NaN'        | 0000c07f
-      ['null','string']                                                                | 'a'          | 020261
-      ['int','long']                                                                   | 2147483648   | 028080808010
-      {'type':'array','items':'long'}                                                  | [3,27]       | 04063600
-      {'type':'map','values':'boolean'}                                                | {'a':true}   | 0202610100
-      {'type':'bytes','logicalType':'decimal','precision':4,'scale':2}                 | 12.50        | 0404e2
-      {'type':'fixed','name':'F','size':3,'logicalType':'decimal','precision':4}       | -2           | fffffe
-      """)
-  void convertsBetweenPlainJsonAndTheBinaryEncoding(String schema, String value, String bytes) throws Exception {
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          'long'                                                                           | -64          | 7f
+          'string'                                                                         | 'é'          | 04c3a9
+          'bytes'                                                                          | '/w=='       | 02ff
+          'float'                                                                          | 'NaN'        | 0000c07f
+          ['null','string']                                                                | 'a'          | 020261
+          ['int','long']                                                                   | 2147483648   | 028080808010
+          {'type':'array','items':'long'}                                                  | [3,27]       | 04063600
+          {'type':'map','values':'boolean'}                                                | {'a':true}   | 0202610100
+          {'type':'bytes','logicalType':'decimal','precision':4,'scale':2}                 | 12.50        | 0404e2
+          {'type':'fixed','name':'F','size':3,'logicalType':'decimal','precision':4}       | -2           | fffffe
+          """)
+  void convertsBetweenPlainJsonAndTheBinaryEncoding(String schema, String value, String bytes)
+      throws Exception {
     assertThat(avro(schema).fromJson(json(value))).asHexString().isEqualToIgnoringCase(bytes);
     assertThat(decode(avro(schema), hex(bytes))).isEqualTo(value);
   }
 
   @Test
   void fillsDefaultsAndAcceptsTaggedUnions() throws Exception {
-    ParsedSchema schema = avro(record("{'name':'a','type':'bytes','default':'ÿ'},{'name':'b','type':['null','string'],'default':'x'}"));
+    ParsedSchema schema =
+        avro(
+            record(
+                "{'name':'a','type':'bytes','default':'ÿ'},{'name':'b','type':['null','string'],'default':'x'}"));
 
     assertThat(roundTrip(schema, "{}")).isEqualTo("{'a':'/w==','b':'x'}");
     assertThat(roundTrip(schema, "{'b':{'string':'y'}}")).isEqualTo("{'a':'/w==','b':'y'}");
   }
 
   @ParameterizedTest
-  @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
-      'int'                                                  | {}                 | /a: the field is required
-      'int'                                                  | {'a':1,'b/':2}     | /b~1: R has no such field
-      'int'                                                  | {'a':1,'a':2}      | /a: the field occurs more than once
-      'int'                                                  | {'a':2147483648}   | /a: the number does not fit into int
-      'float'                                                | {'a':1e39}         | /a: the number does not fit into float
-      'string'                                               | {'a':'\\ud800'}    | /a: the string contains an unpaired surrogate
-      ['null',{'type':'array','items':'int'}]                | {'a':[1,'secret']} | /a/1: expected int, but found string
-      {'type':'string','logicalType':'uuid'}                 | {'a':'secret'}     | /a: expected a UUID
-      {'type':'bytes','logicalType':'decimal','precision':4} | {'a':1.5}          | /a: the number does not fit into decimal(4, 0)
-      """)
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          'int'                                                  | {}                 | /a: the field is required
+          'int'                                                  | {'a':1,'b/':2}     | /b~1: R has no such field
+          'int'                                                  | {'a':1,'a':2}      | /a: the field occurs more than once
+          'int'                                                  | {'a':2147483648}   | /a: the number does not fit into int
+          'float'                                                | {'a':1e39}         | /a: the number does not fit into float
+          'string'                                               | {'a':'\\ud800'}    | /a: the string contains an unpaired surrogate
+          ['null',{'type':'array','items':'int'}]                | {'a':[1,'secret']} | /a/1: expected int, but found string
+          {'type':'string','logicalType':'uuid'}                 | {'a':'secret'}     | /a: expected a UUID
+          {'type':'bytes','logicalType':'decimal','precision':4} | {'a':1.5}          | /a: the number does not fit into decimal(4, 0)
+          """)
   void violationNamesTheField(String type, String value, String message) throws Exception {
     ParsedSchema schema = avro(record("{'name':'a','type':" + type + "}"));
 
@@ -60,17 +72,31 @@ class AvroSchemaTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"", "00 02", "00 01 00", "02 02 ff", "02 01", "04 ffffffff1f", "06 01 04 02 00", "08"})
+  @ValueSource(
+      strings = {
+        "",
+        "00 02",
+        "00 01 00",
+        "02 02 ff",
+        "02 01",
+        "04 ffffffff1f",
+        "06 01 04 02 00",
+        "08"
+      })
   void rejectsMalformedPayloads(String bytes) throws Exception {
-    assertThat(isValid(avro("['boolean','string','int',{'type':'array','items':'int'}]"), hex(bytes))).isFalse();
+    assertThat(
+            isValid(avro("['boolean','string','int',{'type':'array','items':'int'}]"), hex(bytes)))
+        .isFalse();
   }
 
   @Test
   void resolvesReferences() throws Exception {
-    String inner = "{'type':'record','name':'x.Inner','fields':[{'name':'n','type':'int','default':7}]}";
+    String inner =
+        "{'type':'record','name':'x.Inner','fields':[{'name':'n','type':'int','default':7}]}";
     String outer = record("{'name':'a','type':'x.Inner'}");
 
-    ParsedSchema union = TestSchemas.parse(SchemaFormat.AVRO, "['null','R']", "x.Inner", inner, "R", outer);
+    ParsedSchema union =
+        TestSchemas.parse(SchemaFormat.AVRO, "['null','R']", "x.Inner", inner, "R", outer);
 
     assertThat(roundTrip(union, "{'a':{}}")).isEqualTo("{'a':{'n':7}}");
     assertThatThrownBy(() -> avro(outer)).hasMessageContaining("x.Inner is not defined");
@@ -80,9 +106,12 @@ class AvroSchemaTest {
   void addedFieldNeedsAValidDefault() throws Exception {
     ParsedSchema writer = avro(record(""));
 
-    assertThat(avro(record("{'name':'a','type':'int','default':1}")).incompatibilities(writer)).isEmpty();
+    assertThat(avro(record("{'name':'a','type':'int','default':1}")).incompatibilities(writer))
+        .isEmpty();
     assertThat(avro(record("{'name':'a','type':'int','default':null}")).incompatibilities(writer))
-        .singleElement().asString().contains("R.a", "default");
+        .singleElement()
+        .asString()
+        .contains("R.a", "default");
   }
 
   @Test

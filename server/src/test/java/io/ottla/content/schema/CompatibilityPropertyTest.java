@@ -45,8 +45,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * No value disproves a verdict of "compatible". Each test compares all pairs of some random schemas,
- * and lets the format's unmodified library read the writer's values.
+ * No value disproves a verdict of "compatible". Each test compares all pairs of some random
+ * schemas, and lets the format's unmodified library read the writer's values.
  */
 class CompatibilityPropertyTest {
   private static final int VALUES_PER_WRITER = 8;
@@ -70,13 +70,17 @@ class CompatibilityPropertyTest {
         switch (format) {
           case AVRO -> searchAvro(generate(format, count, () -> random.avroType(2)), seed);
           case JSON -> searchJson(generate(format, count, random::jsonDocument), random);
-          case PROTOBUF -> searchProtobuf(generate(format, count, random::protobufFile), new Random(seed));
+          case PROTOBUF ->
+              searchProtobuf(generate(format, count, random::protobufFile), new Random(seed));
         };
 
-    assertThat(compatiblePairs).as("compatible pairs, which the search needs").isGreaterThan(3 * count);
+    assertThat(compatiblePairs)
+        .as("compatible pairs, which the search needs")
+        .isGreaterThan(3 * count);
   }
 
-  private static List<ParsedSchema> generate(SchemaFormat format, int count, Supplier<String> texts) {
+  private static List<ParsedSchema> generate(
+      SchemaFormat format, int count, Supplier<String> texts) {
     List<ParsedSchema> schemas = new ArrayList<>();
     for (String text : Stream.generate(texts).limit(20L * count).distinct().toList()) {
       try {
@@ -99,7 +103,11 @@ class CompatibilityPropertyTest {
     for (ParsedSchema writer : schemas) {
       for (ParsedSchema reader : readersOf(writer, schemas)) {
         compatiblePairs++;
-        List<String> rejected = accepted.get(writer).stream().filter(i -> !accepted.get(reader).get(i)).mapToObj(values::get).toList();
+        List<String> rejected =
+            accepted.get(writer).stream()
+                .filter(i -> !accepted.get(reader).get(i))
+                .mapToObj(values::get)
+                .toList();
         assertThat(rejected).as("%s reads %s", reader.text(), writer.text()).isEmpty();
       }
     }
@@ -109,12 +117,17 @@ class CompatibilityPropertyTest {
   /** Also checks that our changes to the validator do not change its verdicts. */
   private static BitSet acceptedValues(ParsedSchema schema, List<String> values) {
     // The library still applies this keyword in the drafts that removed it.
-    String text = schema.text().contains("/draft/") ? schema.text().replace("dependencies", "default") : schema.text();
+    String text =
+        schema.text().contains("/draft/")
+            ? schema.text().replace("dependencies", "default")
+            : schema.text();
     var reference = SchemaRegistry.withDefaultDialect(SpecificationVersion.DRAFT_7).getSchema(text);
     var accepted = new BitSet();
     for (int i = 0; i < values.size(); i++) {
       accepted.set(i, reference.validate(quoted(values.get(i)), InputFormat.JSON).isEmpty());
-      assertThat(isValid(schema, json(values.get(i)))).as("%s accepts %s", text, values.get(i)).isEqualTo(accepted.get(i));
+      assertThat(isValid(schema, json(values.get(i))))
+          .as("%s accepts %s", text, values.get(i))
+          .isEqualTo(accepted.get(i));
     }
     return accepted;
   }
@@ -131,11 +144,22 @@ class CompatibilityPropertyTest {
       for (ParsedSchema reader : readersOf(writer, schemas)) {
         compatiblePairs++;
         String pair = reader.text() + " reads " + writer.text();
-        assertThat(SchemaCompatibility.checkReaderWriterCompatibility(parsed.get(reader), parsed.get(writer)).getType())
-            .as(pair).isEqualTo(SchemaCompatibilityType.COMPATIBLE);
-        var datumReader = new GenericDatumReader<>(parsed.get(writer), parsed.get(reader), new GenericData().setFastReaderEnabled(false));
+        assertThat(
+                SchemaCompatibility.checkReaderWriterCompatibility(
+                        parsed.get(reader), parsed.get(writer))
+                    .getType())
+            .as(pair)
+            .isEqualTo(SchemaCompatibilityType.COMPATIBLE);
+        var datumReader =
+            new GenericDatumReader<>(
+                parsed.get(writer),
+                parsed.get(reader),
+                new GenericData().setFastReaderEnabled(false));
         for (byte[] payload : payloads) {
-          assertThatCode(() -> datumReader.read(null, DecoderFactory.get().binaryDecoder(payload, null))).as(pair).doesNotThrowAnyException();
+          assertThatCode(
+                  () -> datumReader.read(null, DecoderFactory.get().binaryDecoder(payload, null)))
+              .as(pair)
+              .doesNotThrowAnyException();
         }
       }
     }
@@ -146,7 +170,8 @@ class CompatibilityPropertyTest {
     List<byte[]> payloads = new ArrayList<>();
     for (int i = 0; i < VALUES_PER_WRITER; i++) {
       var out = new ByteArrayOutputStream();
-      new GenericDatumWriter<>(schema).write(avroValue(schema, random, 6), EncoderFactory.get().directBinaryEncoder(out, null));
+      new GenericDatumWriter<>(schema)
+          .write(avroValue(schema, random, 6), EncoderFactory.get().directBinaryEncoder(out, null));
       payloads.add(out.toByteArray());
     }
     return payloads;
@@ -155,12 +180,19 @@ class CompatibilityPropertyTest {
   /** Recursive types end, because the first branch of their union is null. */
   private static Object avroValue(Schema schema, Random random, int depth) {
     return switch (schema.getType()) {
-      case UNION -> avroValue(schema.getTypes().get(depth > 0 ? random.nextInt(schema.getTypes().size()) : 0), random, depth - 1);
+      case UNION ->
+          avroValue(
+              schema.getTypes().get(depth > 0 ? random.nextInt(schema.getTypes().size()) : 0),
+              random,
+              depth - 1);
       case ARRAY -> Collections.singletonList(avroValue(schema.getElementType(), random, depth));
       case MAP -> Collections.singletonMap("key", avroValue(schema.getValueType(), random, depth));
       case RECORD -> {
         var record = new GenericData.Record(schema);
-        schema.getFields().forEach(field -> record.put(field.pos(), avroValue(field.schema(), random, depth - 1)));
+        schema
+            .getFields()
+            .forEach(
+                field -> record.put(field.pos(), avroValue(field.schema(), random, depth - 1)));
         yield record;
       }
       default -> new RandomData(schema, 1, random.nextLong()).iterator().next();
@@ -171,7 +203,9 @@ class CompatibilityPropertyTest {
     Map<ParsedSchema, Descriptor> types = new HashMap<>();
     for (ParsedSchema schema : schemas) {
       var file = FileDescriptorProto.parseFrom(Base64.getDecoder().decode(schema.serialized()));
-      types.put(schema, FileDescriptor.buildFrom(file, new FileDescriptor[0]).getMessageTypes().getFirst());
+      types.put(
+          schema,
+          FileDescriptor.buildFrom(file, new FileDescriptor[0]).getMessageTypes().getFirst());
     }
     int compatiblePairs = 0;
     for (ParsedSchema writer : schemas) {
@@ -179,7 +213,9 @@ class CompatibilityPropertyTest {
         compatiblePairs++;
         for (int i = 0; i < VALUES_PER_WRITER; i++) {
           Message written = protobufMessage(types.get(writer), random);
-          assertThatCode(() -> assertKeepsValues(written, types.get(reader))).as("%s reads %s", reader.text(), writer.text()).doesNotThrowAnyException();
+          assertThatCode(() -> assertKeepsValues(written, types.get(reader)))
+              .as("%s reads %s", reader.text(), writer.text())
+              .doesNotThrowAnyException();
         }
       }
     }
@@ -188,17 +224,22 @@ class CompatibilityPropertyTest {
 
   private static void assertKeepsValues(Message written, Descriptor readerType) throws IOException {
     Message read = DynamicMessage.parseFrom(readerType, written.toByteString());
-    written.getAllFields().forEach((field, value) -> {
-      FieldDescriptor readerField = readerType.findFieldByNumber(field.getNumber());
-      if (readerField != null) {
-        assertThat(meaning(readerField, read.getField(readerField))).isEqualTo(meaning(field, value));
-      }
-    });
+    written
+        .getAllFields()
+        .forEach(
+            (field, value) -> {
+              FieldDescriptor readerField = readerType.findFieldByNumber(field.getNumber());
+              if (readerField != null) {
+                assertThat(meaning(readerField, read.getField(readerField)))
+                    .isEqualTo(meaning(field, value));
+              }
+            });
   }
 
   private static String meaning(FieldDescriptor field, Object value) {
     return switch (value) {
-      case List<?> items -> items.stream().map(item -> meaning(field, item)).collect(Collectors.joining(","));
+      case List<?> items ->
+          items.stream().map(item -> meaning(field, item)).collect(Collectors.joining(","));
       case Boolean flag -> flag ? "1" : "0";
       case EnumValueDescriptor constant -> String.valueOf(constant.getNumber());
       default -> ProtobufOptions.literal(field, value);
@@ -209,7 +250,8 @@ class CompatibilityPropertyTest {
     DynamicMessage.Builder message = DynamicMessage.newBuilder(type);
     for (FieldDescriptor field : type.getFields()) {
       if (field.isRepeated()) {
-        message.setField(field, List.of(protobufValue(field, random), protobufValue(field, random)));
+        message.setField(
+            field, List.of(protobufValue(field, random), protobufValue(field, random)));
       } else if (field.isRequired() || random.nextInt(3) > 0) {
         message.setField(field, protobufValue(field, random));
       }
@@ -226,7 +268,10 @@ class CompatibilityPropertyTest {
       case BOOLEAN -> random.nextBoolean();
       case STRING -> "text";
       case BYTE_STRING -> ByteString.fromHex("ff");
-      case ENUM -> field.getEnumType().isClosed() ? field.getEnumType().getValues().getLast() : field.getEnumType().findValueByNumberCreatingIfUnknown(random.nextInt(-1, 3));
+      case ENUM ->
+          field.getEnumType().isClosed()
+              ? field.getEnumType().getValues().getLast()
+              : field.getEnumType().findValueByNumberCreatingIfUnknown(random.nextInt(-1, 3));
       case MESSAGE -> protobufMessage(field.getMessageType(), random);
     };
   }

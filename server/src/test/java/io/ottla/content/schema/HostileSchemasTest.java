@@ -29,56 +29,105 @@ import org.junit.jupiter.params.provider.ValueSource;
 class HostileSchemasTest {
   @Test
   void patternDoesNotBacktrack() {
-    assertViolation(() -> jsonSchema("{'pattern':'^(.*a){20}$'}").validate(json("'" + "a".repeat(40) + "!'")), "does not match");
+    assertViolation(
+        () -> jsonSchema("{'pattern':'^(.*a){20}$'}").validate(json("'" + "a".repeat(40) + "!'")),
+        "does not match");
   }
 
   @Test
   void patternIsLimitedByItsExpandedSizeAndItsInput() {
     assertInvalid(() -> jsonSchema("{'pattern':'((a{1000}){1000}){1000}'}"), "too large");
-    assertInvalid(() -> jsonSchema("{'patternProperties':{'((a{1000}[(]){1000}\\\\(){1000}':{}}}"), "too large");
-    assertInvalid(() -> jsonSchema("{'allOf':[" + joined(1000, i -> "{'pattern':'a{1000}" + i + "'}") + "]}"), "too complex");
-    assertViolation(() -> jsonSchema("{'pattern':'a{1000}b'}").validate(json("'" + "a".repeat(100_000) + "'")), "too complex");
+    assertInvalid(
+        () -> jsonSchema("{'patternProperties':{'((a{1000}[(]){1000}\\\\(){1000}':{}}}"),
+        "too large");
+    assertInvalid(
+        () -> jsonSchema("{'allOf':[" + joined(1000, i -> "{'pattern':'a{1000}" + i + "'}") + "]}"),
+        "too complex");
+    assertViolation(
+        () -> jsonSchema("{'pattern':'a{1000}b'}").validate(json("'" + "a".repeat(100_000) + "'")),
+        "too complex");
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"http://127.0.0.1:1/a", "file:///etc/passwd", "classpath:draft-07/schema", "http://json-schema.org/draft-07/../logback.xml"})
+  @ValueSource(
+      strings = {
+        "http://127.0.0.1:1/a",
+        "file:///etc/passwd",
+        "classpath:draft-07/schema",
+        "http://json-schema.org/draft-07/../logback.xml"
+      })
   void nothingOutsideTheReferencesIsLoaded(String address) {
     String modern = "{'$schema':'https://json-schema.org/draft/2020-12/schema',";
 
-    assertInvalid(() -> jsonSchema("{'$ref':'" + address + "'}"), "not among the schema's references");
-    assertInvalid(() -> jsonSchema(modern + "'$dynamicRef':'" + address + "'}"), "not among the schema's references");
+    assertInvalid(
+        () -> jsonSchema("{'$ref':'" + address + "'}"), "not among the schema's references");
+    assertInvalid(
+        () -> jsonSchema(modern + "'$dynamicRef':'" + address + "'}"),
+        "not among the schema's references");
     assertInvalid(() -> jsonSchema("{'not':{'$schema':'" + address + "'}}"), "$schema must name");
     assertInvalid(() -> protobuf("import '" + address + "';"), "not among the schema's references");
   }
 
   @Test
   void referencesCannotLoopOrMultiply() {
-    String doubling = joined(40, i -> "'d%s':{'allOf':[{'$ref':'#/$defs/d%s'},{'$ref':'#/$defs/d%<s'}]}".formatted(i, i + 1));
+    String doubling =
+        joined(
+            40,
+            i ->
+                "'d%s':{'allOf':[{'$ref':'#/$defs/d%s'},{'$ref':'#/$defs/d%<s'}]}"
+                    .formatted(i, i + 1));
     String perLevel = "{'items':{'allOf':[{'$ref':'#'},{'$ref':'#'}]}}";
-    String dynamic = "{'$schema':'https://json-schema.org/draft/2019-09/schema','$recursiveRef':'#'}";
+    String dynamic =
+        "{'$schema':'https://json-schema.org/draft/2019-09/schema','$recursiveRef':'#'}";
 
     assertInvalid(() -> jsonSchema("{'$ref':'#'}"), "refers to itself");
-    assertInvalid(() -> jsonSchema("{'$ref':'#/$defs/d0','$defs':{" + doubling + ",'d40':{}}}"), "too complex");
-    assertViolation(() -> jsonSchema(perLevel).validate(json("[".repeat(40) + "]".repeat(40))), "too complex");
+    assertInvalid(
+        () -> jsonSchema("{'$ref':'#/$defs/d0','$defs':{" + doubling + ",'d40':{}}}"),
+        "too complex");
+    assertViolation(
+        () -> jsonSchema(perLevel).validate(json("[".repeat(40) + "]".repeat(40))), "too complex");
     assertViolation(() -> jsonSchema(dynamic).validate(json("1")), "levels deep");
-    assertInvalid(() -> TestSchemas.parse(SchemaFormat.PROTOBUF, "import 'a';", "a", "import 'a';"), "imports itself");
+    assertInvalid(
+        () -> TestSchemas.parse(SchemaFormat.PROTOBUF, "import 'a';", "a", "import 'a';"),
+        "imports itself");
   }
 
   @Test
   void longChainsOfNamesDoNotOverflowTheStack() throws Exception {
-    String definitions = joined(2000, i -> "'d%s':{'items':{'$ref':'#/$defs/d%s'}}".formatted(i, i + 1));
+    String definitions =
+        joined(2000, i -> "'d%s':{'items':{'$ref':'#/$defs/d%s'}}".formatted(i, i + 1));
     String chain = "{'$ref':'#/$defs/d0','$defs':{" + definitions + ",'d2000':{'type':'null'}}}";
-    String records = "[" + joined(2000, i -> "{'type':'record','name':'R%s','fields':[{'name':'a','type':'R%s'}]}".formatted(i, (i + 1) % 2000)) + "]";
+    String records =
+        "["
+            + joined(
+                2000,
+                i ->
+                    "{'type':'record','name':'R%s','fields':[{'name':'a','type':'R%s'}]}"
+                        .formatted(i, (i + 1) % 2000))
+            + "]";
 
-    assertThat(jsonSchema(chain).incompatibilities(jsonSchema(chain.replace("null", "string")))).singleElement().asString().contains("cannot be shown");
+    assertThat(jsonSchema(chain).incompatibilities(jsonSchema(chain.replace("null", "string"))))
+        .singleElement()
+        .asString()
+        .contains("cannot be shown");
     assertViolation(() -> avro(records).validate(hex("00")), "levels deep");
   }
 
   @Test
   void uniqueItemsWithstandsHashCollisions() {
-    String colliding = joined(30_000, i -> "'" + Integer.toBinaryString(32_768 + i % 29_999).replace("0", "Aa").replace("1", "BB") + "'");
+    String colliding =
+        joined(
+            30_000,
+            i ->
+                "'"
+                    + Integer.toBinaryString(32_768 + i % 29_999)
+                        .replace("0", "Aa")
+                        .replace("1", "BB")
+                    + "'");
 
-    assertViolation(() -> jsonSchema("{'uniqueItems':true}").validate(json("[" + colliding + "]")), "duplicate items");
+    assertViolation(
+        () -> jsonSchema("{'uniqueItems':true}").validate(json("[" + colliding + "]")),
+        "duplicate items");
   }
 
   @Test
@@ -90,10 +139,13 @@ class HostileSchemasTest {
   @Test
   void smallAvroValueCannotExpandWithoutLimit() throws Exception {
     ParsedSchema doubling = avro(doublingRecords(40, "null"));
-    ParsedSchema list = avro("{'type':'record','name':'L','fields':[{'name':'next','type':['null','L'],'default':{}}]}");
+    ParsedSchema list =
+        avro(
+            "{'type':'record','name':'L','fields':[{'name':'next','type':['null','L'],'default':{}}]}");
 
     assertViolation(() -> doubling.toJson(hex("")), "too complex");
-    assertViolation(() -> avro("{'type':'array','items':'null'}").toJson(hex("808080800700")), "too complex");
+    assertViolation(
+        () -> avro("{'type':'array','items':'null'}").toJson(hex("808080800700")), "too complex");
     assertViolation(() -> avro("'string'").toJson(hex("808080800700")), "invalid length");
     assertViolation(() -> list.toJson(hex("02".repeat(100_000))), "levels deep");
     assertViolation(() -> list.fromJson(json("{}")), "levels deep");
@@ -102,11 +154,17 @@ class HostileSchemasTest {
   @Test
   void decodedValueIsLimited() {
     String name = "n".repeat(200);
-    String records = "{'type':'array','items':{'type':'record','name':'R','fields':[{'name':'" + name + "','type':'int'}]}}";
+    String records =
+        "{'type':'array','items':{'type':'record','name':'R','fields':[{'name':'"
+            + name
+            + "','type':'int'}]}}";
     String messages = "message M { repeated M m = 1; int32 " + name + " = 2; }";
 
-    assertViolation(() -> avro(records).toJson(hex("808008" + "00".repeat(65_537))), "exceeds 8388608 bytes");
-    assertViolation(() -> protobuf(messages).toJson(hex("00" + "0a00".repeat(45_000))), "exceeds 8388608 bytes");
+    assertViolation(
+        () -> avro(records).toJson(hex("808008" + "00".repeat(65_537))), "exceeds 8388608 bytes");
+    assertViolation(
+        () -> protobuf(messages).toJson(hex("00" + "0a00".repeat(45_000))),
+        "exceeds 8388608 bytes");
   }
 
   @Test
@@ -114,13 +172,20 @@ class HostileSchemasTest {
     Schema reader = new Schema.Parser().parse(quoted(doublingRecords(10, "int")));
     Schema writer = new Schema.Parser().parse(quoted(doublingRecords(10, "string")));
 
-    assertThat(SchemaCompatibility.checkReaderWriterCompatibility(reader, writer).getResult().getIncompatibilities()).hasSize(1 << 10);
-    assertThat(avro(doublingRecords(40, "int")).incompatibilities(avro(doublingRecords(40, "string")))).hasSize(1);
+    assertThat(
+            SchemaCompatibility.checkReaderWriterCompatibility(reader, writer)
+                .getResult()
+                .getIncompatibilities())
+        .hasSize(1 << 10);
+    assertThat(
+            avro(doublingRecords(40, "int")).incompatibilities(avro(doublingRecords(40, "string"))))
+        .hasSize(1);
   }
 
   @Test
   void depthIsCheckedBeforeALibraryRecurses() {
-    assertInvalid(() -> protobuf("message A { /* } */".repeat(10_000) + "}".repeat(10_000)), "levels deep");
+    assertInvalid(
+        () -> protobuf("message A { /* } */".repeat(10_000) + "}".repeat(10_000)), "levels deep");
     assertInvalid(() -> protobuf("message A { " + "map<".repeat(10_000)), "levels deep");
     assertInvalid(() -> protobuf("option (a)" + ".a".repeat(10_000) + " = 1;"), "option");
     assertInvalid(() -> avro("[".repeat(10_000)), "levels deep");
@@ -130,13 +195,15 @@ class HostileSchemasTest {
 
   @Test
   void depthIncludesTheContentsOfAny() throws Exception {
-    ParsedSchema schema = protobuf("import 'google/protobuf/any.proto'; message M { google.protobuf.Any any = 2; }");
+    ParsedSchema schema =
+        protobuf("import 'google/protobuf/any.proto'; message M { google.protobuf.Any any = 2; }");
     Any nested = Any.getDefaultInstance();
     for (int i = 0; i < 500; i++) {
       nested = Any.pack(nested);
     }
     // An Any keeps its contents in field 2, so it is also an encoding of M.
-    ByteBuffer payload = ByteString.copyFrom(new byte[1]).concat(nested.toByteString()).asReadOnlyByteBuffer();
+    ByteBuffer payload =
+        ByteString.copyFrom(new byte[1]).concat(nested.toByteString()).asReadOnlyByteBuffer();
 
     assertViolation(() -> schema.toJson(payload), "too complex");
   }
@@ -145,11 +212,19 @@ class HostileSchemasTest {
   void sizesOfSchemasAreLimited() {
     String[] references = IntStream.range(0, 202).mapToObj(String::valueOf).toArray(String[]::new);
 
-    assertInvalid(() -> jsonSchema("{}" + " ".repeat(SchemaSource.MAX_TEXT_BYTES)), "exceeds 262144 bytes");
+    assertInvalid(
+        () -> jsonSchema("{}" + " ".repeat(SchemaSource.MAX_TEXT_BYTES)), "exceeds 262144 bytes");
     assertInvalid(() -> TestSchemas.parse(SchemaFormat.JSON, "{}", references), "more than 100");
-    assertInvalid(() -> TestSchemas.parse(SchemaFormat.JSON, "{}", "a", " ".repeat(SchemaSource.MAX_TOTAL_BYTES)), "exceed 1048576 bytes");
+    assertInvalid(
+        () ->
+            TestSchemas.parse(
+                SchemaFormat.JSON, "{}", "a", " ".repeat(SchemaSource.MAX_TOTAL_BYTES)),
+        "exceed 1048576 bytes");
     assertInvalid(() -> protobuf("package " + "a".repeat(100_000) + ";"), "name exceeds");
-    assertInvalid(() -> avro("{'type':'fixed','size':1,'name':'F','namespace':'" + "a".repeat(100_000) + "'}"), "name exceeds");
+    assertInvalid(
+        () ->
+            avro("{'type':'fixed','size':1,'name':'F','namespace':'" + "a".repeat(100_000) + "'}"),
+        "name exceeds");
   }
 
   /** Any exception other than a violation fails this test. */
@@ -161,20 +236,34 @@ class HostileSchemasTest {
     var random = new Random(1);
     for (int round = 0; round < 2000; round++) {
       byte[] payload = original.clone();
-      random.ints(2, 0, payload.length).forEach(position -> payload[position] = (byte) random.nextInt());
+      random
+          .ints(2, 0, payload.length)
+          .forEach(position -> payload[position] = (byte) random.nextInt());
 
       if (isValid(schema, ByteBuffer.wrap(payload))) {
-        assertThat(schema.fromJson(ByteBuffer.wrap(schema.toJson(ByteBuffer.wrap(payload))))).isNotEmpty();
+        assertThat(schema.fromJson(ByteBuffer.wrap(schema.toJson(ByteBuffer.wrap(payload)))))
+            .isNotEmpty();
       }
     }
   }
 
   /** Returns a record with 2 to the power of {@code levels} paths to its first field's field. */
   private static String doublingRecords(int levels, String leaf) {
-    String declarations = joined(levels - 1, i ->
-        "{'name':'f%s','type':{'type':'record','name':'R%<s','fields':[{'name':'a','type':'R%s'},{'name':'b','type':'R%<s'}]}}".formatted(i + 1, i));
-    String first = "{'name':'f0','type':{'type':'record','name':'R0','fields':[{'name':'a','type':'" + leaf + "'}]}}";
-    return "{'type':'record','name':'Top','fields':[" + first + ",{'name':'g','type':'R0'}," + declarations + "]}";
+    String declarations =
+        joined(
+            levels - 1,
+            i ->
+                "{'name':'f%s','type':{'type':'record','name':'R%<s','fields':[{'name':'a','type':'R%s'},{'name':'b','type':'R%<s'}]}}"
+                    .formatted(i + 1, i));
+    String first =
+        "{'name':'f0','type':{'type':'record','name':'R0','fields':[{'name':'a','type':'"
+            + leaf
+            + "'}]}}";
+    return "{'type':'record','name':'Top','fields':["
+        + first
+        + ",{'name':'g','type':'R0'},"
+        + declarations
+        + "]}";
   }
 
   private static String joined(int count, IntFunction<String> item) {
@@ -182,10 +271,14 @@ class HostileSchemasTest {
   }
 
   private static void assertInvalid(ThrowingCallable call, String message) {
-    assertThatThrownBy(call).isInstanceOf(InvalidSchemaException.class).hasMessageContaining(message);
+    assertThatThrownBy(call)
+        .isInstanceOf(InvalidSchemaException.class)
+        .hasMessageContaining(message);
   }
 
   private static void assertViolation(ThrowingCallable call, String message) {
-    assertThatThrownBy(call).isInstanceOf(SchemaViolationException.class).hasMessageContaining(message);
+    assertThatThrownBy(call)
+        .isInstanceOf(SchemaViolationException.class)
+        .hasMessageContaining(message);
   }
 }

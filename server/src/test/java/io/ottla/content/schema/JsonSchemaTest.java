@@ -16,45 +16,64 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class JsonSchemaTest {
   @ParameterizedTest
-  @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
-      {'type':'integer'}                          | 1.0              | 1.5
-      {'type':['integer','number'],'maximum':1}   | 0.5              | 1.5
-      {'multipleOf':2}                            | 9007199254740994 | 9007199254740993
-      {'enum':[{'a':1,'b':2}]}                    | {'b':2.0,'a':1}  | {'a':1}
-      {'uniqueItems':true}                        | [1,'1']          | [1,1.0]
-      {'type':'string','format':'email','false':1}| 'a'              | 1
-      {'type':'string','maxLength':99999999999}   | 'a'              | 1
-      {'pattern':'^\\\\u00e9\\\\s[^\\\\S]$'}      | 'é\\u00a0 '      | 'é a'
-      {'pattern':'^([a-z]{1,63}[.]){1,9}[a-z]+$'} | 'a.b'            | 'a..b'
-      {'items':{'$ref':'#'},'type':'array'}       | [[[]]]           | [[[1]]]
-      {}                                          | 1                | 1 2
-      """)
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          {'type':'integer'}                          | 1.0              | 1.5
+          {'type':['integer','number'],'maximum':1}   | 0.5              | 1.5
+          {'multipleOf':2}                            | 9007199254740994 | 9007199254740993
+          {'enum':[{'a':1,'b':2}]}                    | {'b':2.0,'a':1}  | {'a':1}
+          {'uniqueItems':true}                        | [1,'1']          | [1,1.0]
+          {'type':'string','format':'email','false':1}| 'a'              | 1
+          {'type':'string','maxLength':99999999999}   | 'a'              | 1
+          {'pattern':'^\\\\u00e9\\\\s[^\\\\S]$'}      | 'é\\u00a0 '      | 'é a'
+          {'pattern':'^([a-z]{1,63}[.]){1,9}[a-z]+$'} | 'a.b'            | 'a..b'
+          {'items':{'$ref':'#'},'type':'array'}       | [[[]]]           | [[[1]]]
+          {}                                          | 1                | 1 2
+          """)
   void validates(String schema, String valid, String invalid) throws Exception {
     assertThat(roundTrip(jsonSchema(schema), valid)).isEqualTo(valid);
     assertThat(isValid(jsonSchema(schema), json(invalid))).isFalse();
   }
 
   @ParameterizedTest
-  @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
-      {'required':['b']}                                           | /b
-      {'additionalProperties':false}                               | /a
-      {'properties':{'a':{'items':{'const':1}}}}                   | /a/0
-      {'oneOf':[{'type':'null'},{'properties':{'a':{'enum':[1]}}}]}| /a
-      """)
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          {'required':['b']}                                           | /b
+          {'additionalProperties':false}                               | /a
+          {'properties':{'a':{'items':{'const':1}}}}                   | /a/0
+          {'oneOf':[{'type':'null'},{'properties':{'a':{'enum':[1]}}}]}| /a
+          """)
   void violationNamesTheFieldButNotItsValue(String schema, String pointer) {
     assertThatThrownBy(() -> jsonSchema(schema).validate(json("{'a':['secret']}")))
-        .hasMessageStartingWith(pointer + ": ").hasMessageNotContaining("secret");
+        .hasMessageStartingWith(pointer + ": ")
+        .hasMessageNotContaining("secret");
   }
 
   @Test
   void decodingChecksOnlyTheSyntaxAndGivesOneLine() throws Exception {
     assertThat(decode(jsonSchema("false"), json(" [1,\n2]\r\n"))).isEqualTo("[1, 2]");
-    assertThatThrownBy(() -> decode(jsonSchema("true"), json("secret"))).hasMessageContaining("not valid JSON").hasMessageNotContaining("secret");
-    assertThatThrownBy(() -> decode(jsonSchema("true"), json("['a\nb']"))).hasMessageContaining("not valid JSON");
+    assertThatThrownBy(() -> decode(jsonSchema("true"), json("secret")))
+        .hasMessageContaining("not valid JSON")
+        .hasMessageNotContaining("secret");
+    assertThatThrownBy(() -> decode(jsonSchema("true"), json("['a\nb']")))
+        .hasMessageContaining("not valid JSON");
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"{", "1", "{'type':'text'}", "{'$ref':'#/missing'}", "{'$ref':'#/x','x':{'multipleOf':0}}"})
+  @ValueSource(
+      strings = {
+        "{",
+        "1",
+        "{'type':'text'}",
+        "{'$ref':'#/missing'}",
+        "{'$ref':'#/x','x':{'multipleOf':0}}"
+      })
   void rejectsInvalidSchemas(String schema) {
     assertThatThrownBy(() -> jsonSchema(schema)).isInstanceOf(InvalidSchemaException.class);
   }
@@ -70,11 +89,20 @@ class JsonSchemaTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"ref", "./ref.json", "../types/ref.yaml", "https://example.com/ref", "urn:ref", "classpath:draft-07/schema"})
+  @ValueSource(
+      strings = {
+        "ref",
+        "./ref.json",
+        "../types/ref.yaml",
+        "https://example.com/ref",
+        "urn:ref",
+        "classpath:draft-07/schema"
+      })
   void validationAndCompatibilityFollowReferences(String name) throws Exception {
     for (String id : List.of("", "'$id':'Order',", "'$id':'https://example.org/a/b.json',")) {
       String text = "{" + id + "'items':{'$ref':'" + name + "'}}";
-      ParsedSchema integers = TestSchemas.parse(SchemaFormat.JSON, text, name, "{'type':'integer'}");
+      ParsedSchema integers =
+          TestSchemas.parse(SchemaFormat.JSON, text, name, "{'type':'integer'}");
       ParsedSchema numbers = TestSchemas.parse(SchemaFormat.JSON, text, name, "{'type':'number'}");
 
       numbers.validate(json("[1.5]"));
@@ -85,15 +113,19 @@ class JsonSchemaTest {
   }
 
   @ParameterizedTest
-  @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
-      {'type':'string'}                                                  | {'const':'a'}
-      {'enum':[1,2]}                                                     | {'enum':[1]}
-      {'minimum':1}                                                      | {'exclusiveMinimum':1}
-      {'required':['a']}                                                 | {'required':['a','b']}
-      {'oneOf':[{'type':'null'},{'type':'string'}]}                      | {'type':'string'}
-      {'items':{'$ref':'#'},'maxItems':2}                                | {'items':{'$ref':'#'},'maxItems':1}
-      {'properties':{'a':{'type':'null'}},'additionalProperties':false}  | {'additionalProperties':false}
-      """)
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          {'type':'string'}                                                  | {'const':'a'}
+          {'enum':[1,2]}                                                     | {'enum':[1]}
+          {'minimum':1}                                                      | {'exclusiveMinimum':1}
+          {'required':['a']}                                                 | {'required':['a','b']}
+          {'oneOf':[{'type':'null'},{'type':'string'}]}                      | {'type':'string'}
+          {'items':{'$ref':'#'},'maxItems':2}                                | {'items':{'$ref':'#'},'maxItems':1}
+          {'properties':{'a':{'type':'null'}},'additionalProperties':false}  | {'additionalProperties':false}
+          """)
   void wideningIsCompatibleAndNarrowingIsNot(String wide, String narrow) throws Exception {
     assertThat(jsonSchema(wide).incompatibilities(jsonSchema(narrow))).isEmpty();
     assertThat(jsonSchema(narrow).incompatibilities(jsonSchema(wide))).hasSize(1);
@@ -105,13 +137,22 @@ class JsonSchemaTest {
     String two = branch + "," + branch.replace('1', '2');
     ParsedSchema writer = jsonSchema("{'oneOf':[" + two + "]}");
 
-    assertThat(jsonSchema("{'oneOf':[" + two + "," + branch.replace('1', '3') + "]}").incompatibilities(writer)).isEmpty();
-    assertThat(jsonSchema("{'oneOf':[" + two + "," + branch + "]}").incompatibilities(writer)).hasSize(1);
+    assertThat(
+            jsonSchema("{'oneOf':[" + two + "," + branch.replace('1', '3') + "]}")
+                .incompatibilities(writer))
+        .isEmpty();
+    assertThat(jsonSchema("{'oneOf':[" + two + "," + branch + "]}").incompatibilities(writer))
+        .hasSize(1);
   }
 
   @Test
   void addingAPropertyToAnOpenSchemaIsExplained() throws Exception {
-    assertThat(jsonSchema("{'items':{'properties':{'a':{'type':'string'}}}}").incompatibilities(jsonSchema("{}")))
-        .singleElement().asString().startsWith("#/items: ").contains("\"a\"", "\"additionalProperties\": false");
+    assertThat(
+            jsonSchema("{'items':{'properties':{'a':{'type':'string'}}}}")
+                .incompatibilities(jsonSchema("{}")))
+        .singleElement()
+        .asString()
+        .startsWith("#/items: ")
+        .contains("\"a\"", "\"additionalProperties\": false");
   }
 }

@@ -46,7 +46,10 @@ class NormalFormTest {
     Golden golden = Golden.named("schema-normal-forms");
 
     golden.add("Avro", avro(AVRO).normalForm());
-    golden.add("JSON Schema", jsonSchema("{'type': 'number', 'enum': [1e2, 0.50, null], 'title': '\\u00e9\\t'}").normalForm());
+    golden.add(
+        "JSON Schema",
+        jsonSchema("{'type': 'number', 'enum': [1e2, 0.50, null], 'title': '\\u00e9\\t'}")
+            .normalForm());
     golden.add("proto2", TestSchemas.parse(SchemaFormat.PROTOBUF, PROTOBUF).normalForm());
     golden.add("proto3", protobuf("message M { optional M next = 2; int64 n = 1; }").normalForm());
 
@@ -65,7 +68,8 @@ class NormalFormTest {
     ParsedSchema schema = TestSchemas.parse(SchemaFormat.PROTOBUF, PROTOBUF);
 
     for (String form : List.of(schema.serialized(), schema.normalForm())) {
-      assertThat(TestSchemas.parse(SchemaFormat.PROTOBUF, form).normalForm()).isEqualTo(schema.normalForm());
+      assertThat(TestSchemas.parse(SchemaFormat.PROTOBUF, form).normalForm())
+          .isEqualTo(schema.normalForm());
     }
   }
 }

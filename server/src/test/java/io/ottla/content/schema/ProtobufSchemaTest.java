@@ -30,38 +30,50 @@ class ProtobufSchemaTest {
       """;
 
   @ParameterizedTest
-  @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
-      int32                      | 0                                    | 1.5
-      int64                      | '-1'                                 | '1e999999999'
-      uint64                     | '18446744073709551615'               | -1
-      float                      | 'NaN'                                | 1e39
-      bytes                      | 'AAEC'                               | 'secret!'
-      string                     | 'é'                                  | 1
-      E                          | 'ONE'                                | 'secret'
-      E                          | 7                                    | true
-      repeated sint32            | [1,-1]                               | [null]
-      map<bool, M>               | {'true':{'a_b':{}}}                  | {'yes':{}}
-      google.protobuf.Timestamp  | '2020-01-02T03:04:05Z'               | 'secret'
-      google.protobuf.Int32Value | 0                                    | {}
-      google.protobuf.Struct     | {'a':[null,true]}                    | 'secret'
-      google.protobuf.Any        | {'@type':'x/M'}                      | {'@type':'x/secret'}
-      google.type.Date           | {'year':1,'month':2,'day':3}         | {'week':1}
-      confluent.type.Decimal     | {'value':'','precision':1,'scale':2} | 1
-      """)
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          int32                      | 0                                    | 1.5
+          int64                      | '-1'                                 | '1e999999999'
+          uint64                     | '18446744073709551615'               | -1
+          float                      | 'NaN'                                | 1e39
+          bytes                      | 'AAEC'                               | 'secret!'
+          string                     | 'é'                                  | 1
+          E                          | 'ONE'                                | 'secret'
+          E                          | 7                                    | true
+          repeated sint32            | [1,-1]                               | [null]
+          map<bool, M>               | {'true':{'a_b':{}}}                  | {'yes':{}}
+          google.protobuf.Timestamp  | '2020-01-02T03:04:05Z'               | 'secret'
+          google.protobuf.Int32Value | 0                                    | {}
+          google.protobuf.Struct     | {'a':[null,true]}                    | 'secret'
+          google.protobuf.Any        | {'@type':'x/M'}                      | {'@type':'x/secret'}
+          google.type.Date           | {'year':1,'month':2,'day':3}         | {'week':1}
+          confluent.type.Decimal     | {'value':'','precision':1,'scale':2} | 1
+          """)
   void usesTheStandardJsonMapping(String type, String valid, String invalid) throws Exception {
-    ParsedSchema schema = protobuf(IMPORTS + "message M { " + type + " a_b = 1; } enum E { ZERO = 0; ONE = 1; }");
+    ParsedSchema schema =
+        protobuf(IMPORTS + "message M { " + type + " a_b = 1; } enum E { ZERO = 0; ONE = 1; }");
 
     assertThat(roundTrip(schema, "{'aB':" + valid + "}")).isEqualTo("{'a_b':" + valid + "}");
-    assertThatThrownBy(() -> schema.fromJson(json("{'a_b':" + invalid + "}"))).hasMessageStartingWith("/a_b").hasMessageNotContaining("secret");
+    assertThatThrownBy(() -> schema.fromJson(json("{'a_b':" + invalid + "}")))
+        .hasMessageStartingWith("/a_b")
+        .hasMessageNotContaining("secret");
   }
 
   @Test
   void messageIndexesSelectTheType() throws Exception {
-    ParsedSchema schema = protobuf("message A { int32 a = 1; } message B { map<int32, int32> m = 2; message C { int32 c = 1; } }");
+    ParsedSchema schema =
+        protobuf(
+            "message A { int32 a = 1; } message B { map<int32, int32> m = 2; message C { int32 c ="
+                + " 1; } }");
 
     assertThat(schema.fromJson(json("{'a':150}"))).asHexString().isEqualTo("00089601");
     assertThat(decode(schema, hex("0202"))).isEqualTo("{'m':{}}");
-    assertThat(decode(schema, hex("040202 0801"))).as("counting the map entry").isEqualTo("{'c':1}");
+    assertThat(decode(schema, hex("040202 0801")))
+        .as("counting the map entry")
+        .isEqualTo("{'c':1}");
     assertThat(decode(schema, hex("040200 0801"))).as("not counting it").isEqualTo("{'c':1}");
     assertThatThrownBy(() -> schema.toJson(hex("0204"))).hasMessageContaining("message indexes");
   }
@@ -71,25 +83,40 @@ class ProtobufSchemaTest {
     ParsedSchema schema = protobuf("message A { int32 a = 1; }");
 
     assertThat(decode(schema, hex("0801"))).isEqualTo("{'a':1}");
-    assertThatThrownBy(() -> schema.validate(hex("0801"))).hasMessageContaining("indexes are missing");
+    assertThatThrownBy(() -> schema.validate(hex("0801")))
+        .hasMessageContaining("indexes are missing");
   }
 
   @ParameterizedTest
-  @CsvSource({"00, /a: the field is required", "000801, /a: the field is not encoded as string", "000a01ff, /a: the string is not",
-    "000a05, /a: the Protobuf encoding", "000a001200, /b/0/a: the field is required"})
+  @CsvSource({
+    "00, /a: the field is required",
+    "000801, /a: the field is not encoded as string",
+    "000a01ff, /a: the string is not",
+    "000a05, /a: the Protobuf encoding",
+    "000a001200, /b/0/a: the field is required"
+  })
   void violationNamesTheField(String bytes, String message) throws Exception {
-    ParsedSchema schema = TestSchemas.parse(SchemaFormat.PROTOBUF, "message M { required string a = 1; repeated M b = 2; }");
+    ParsedSchema schema =
+        TestSchemas.parse(
+            SchemaFormat.PROTOBUF, "message M { required string a = 1; repeated M b = 2; }");
 
     assertThatThrownBy(() -> schema.validate(hex(bytes))).hasMessageStartingWith(message);
   }
 
   @Test
   void textIsTheSameSchemaAsTheDescriptorFromProtoc() throws Exception {
-    for (FileDescriptor file : List.of(StructProto.getDescriptor(), TypeProto.getDescriptor(), DateTimeProto.getDescriptor(), DescriptorProtos.getDescriptor())) {
-      ParsedSchema compiled = parse(Base64.getEncoder().encodeToString(file.toProto().toByteArray()));
+    for (FileDescriptor file :
+        List.of(
+            StructProto.getDescriptor(),
+            TypeProto.getDescriptor(),
+            DateTimeProto.getDescriptor(),
+            DescriptorProtos.getDescriptor())) {
+      ParsedSchema compiled =
+          parse(Base64.getEncoder().encodeToString(file.toProto().toByteArray()));
 
       try (InputStream source = getClass().getResourceAsStream("/" + file.getName())) {
-        assertThat(parse(new String(source.readAllBytes(), UTF_8)).normalForm()).isEqualTo(compiled.normalForm());
+        assertThat(parse(new String(source.readAllBytes(), UTF_8)).normalForm())
+            .isEqualTo(compiled.normalForm());
       }
       assertThat(parse(compiled.text()).normalForm()).isEqualTo(compiled.normalForm());
     }
@@ -98,26 +125,39 @@ class ProtobufSchemaTest {
   @Test
   void validationAndCompatibilityFollowImports() throws Exception {
     String text = "import 'i.proto'; message M { optional I i = 1; }";
-    ParsedSchema narrow = TestSchemas.parse(SchemaFormat.PROTOBUF, text, "i.proto", protobuf("message I { int32 n = 1; }").serialized());
-    ParsedSchema wide = TestSchemas.parse(SchemaFormat.PROTOBUF, text, "i.proto", "message I { optional int64 n = 1; }");
+    ParsedSchema narrow =
+        TestSchemas.parse(
+            SchemaFormat.PROTOBUF,
+            text,
+            "i.proto",
+            protobuf("message I { int32 n = 1; }").serialized());
+    ParsedSchema wide =
+        TestSchemas.parse(
+            SchemaFormat.PROTOBUF, text, "i.proto", "message I { optional int64 n = 1; }");
 
     assertThat(roundTrip(narrow, "{'i':{'n':1}}")).isEqualTo("{'i':{'n':1}}");
     assertThat(wide.incompatibilities(narrow)).isEmpty();
-    assertThat(narrow.incompatibilities(wide)).containsExactly("I.n: the reader's int32 cannot hold each value of the writer's int64");
+    assertThat(narrow.incompatibilities(wide))
+        .containsExactly("I.n: the reader's int32 cannot hold each value of the writer's int64");
   }
 
   @ParameterizedTest
-  @CsvSource(delimiter = '|', textBlock = """
-      message M { int32 a = 1; int32 b = 1; }  | already been used
-      message M { reserved 1; int32 a = 1; }   | reserved
-      message M { X a = 1; }                   | not defined
-      message M { map<float, M> a = 1; }       | key must be
-      message M { int32 a = 1 [(x) = 1]; }     | not declared
-      enum E { A = 1; }                        | must be 0
-      message M {                              | unexpected end
-      """)
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          message M { int32 a = 1; int32 b = 1; }  | already been used
+          message M { reserved 1; int32 a = 1; }   | reserved
+          message M { X a = 1; }                   | not defined
+          message M { map<float, M> a = 1; }       | key must be
+          message M { int32 a = 1 [(x) = 1]; }     | not declared
+          enum E { A = 1; }                        | must be 0
+          message M {                              | unexpected end
+          """)
   void rejectsWhatProtocRejects(String text, String message) {
-    assertThatThrownBy(() -> protobuf(text)).isInstanceOf(InvalidSchemaException.class).hasMessageContaining(message);
+    assertThatThrownBy(() -> protobuf(text))
+        .isInstanceOf(InvalidSchemaException.class)
+        .hasMessageContaining(message);
   }
 
   private static ParsedSchema parse(String text) throws InvalidSchemaException {

@@ -37,13 +37,17 @@ final class SchemaFormatsBenchmark {
     Map<String, List<Long>> nanos = new LinkedHashMap<>();
     for (int round = 0; round < WARM_UP_ROUNDS + MEASURED_ROUNDS; round++) {
       for (var operation : operations.entrySet()) {
-        nanos.computeIfAbsent(operation.getKey(), _ -> new ArrayList<>()).add(nanosPerEvent(operation.getValue()));
+        nanos
+            .computeIfAbsent(operation.getKey(), _ -> new ArrayList<>())
+            .add(nanosPerEvent(operation.getValue()));
       }
     }
-    nanos.forEach((name, rounds) -> {
-      long median = rounds.stream().skip(WARM_UP_ROUNDS).sorted().toList().get(MEASURED_ROUNDS / 2);
-      System.out.printf("%-20s %6s ns%n", name, median);
-    });
+    nanos.forEach(
+        (name, rounds) -> {
+          long median =
+              rounds.stream().skip(WARM_UP_ROUNDS).sorted().toList().get(MEASURED_ROUNDS / 2);
+          System.out.printf("%-20s %6s ns%n", name, median);
+        });
   }
 
   private static long nanosPerEvent(Callable<Object> operation) throws Exception {

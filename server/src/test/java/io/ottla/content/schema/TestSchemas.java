@@ -25,7 +25,8 @@ final class TestSchemas {
   }
 
   /** Parses a schema, whose references are given as alternating names and texts. */
-  static ParsedSchema parse(SchemaFormat format, String text, String... references) throws InvalidSchemaException {
+  static ParsedSchema parse(SchemaFormat format, String text, String... references)
+      throws InvalidSchemaException {
     Map<String, String> texts = new LinkedHashMap<>();
     for (int i = 0; i < references.length; i += 2) {
       texts.put(references[i], quoted(references[i + 1]));

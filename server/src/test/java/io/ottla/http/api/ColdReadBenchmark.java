@@ -1,66 +1,86 @@
 package io.ottla.http.api;
 
-import static org.assertj.core.api.Assertions.assertThat;
-import org.junit.jupiter.api.Test;
-import java.nio.file.Path;
-import java.io.IOException;
-import io.ottla.cluster.runtime.BrokerSettings;
-import java.time.Duration;
-import io.ottla.storage.bucket.DirectoryStore;
-import org.junit.jupiter.api.io.TempDir;
-import io.ottla.storage.bucket.FaultyStore;
-import java.util.Collections;
 import static io.ottla.http.api.TieredTopic.eventually;
-import static io.ottla.http.api.TieredTopic.range;
-import static io.ottla.http.api.TieredTopic.valuesOf;
-import static io.ottla.http.api.TieredTopic.EVENTS;
-import static io.ottla.http.api.TieredTopic.CLOSED_EVENTS;
-import tools.jackson.databind.JsonNode;
-import java.util.concurrent.locks.LockSupport;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.cluster.runtime.BrokerSettings;
+import io.ottla.storage.bucket.DirectoryStore;
+import io.ottla.storage.bucket.FaultyStore;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collections;
 import java.util.Locale;
+import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
-/** Measures a sequential read of offloaded events over HTTP, from a bucket that takes 30 ms per request. Runs only if selected by name. */
+/**
+ * Measures a sequential read of offloaded events over HTTP, from a bucket that takes 30 ms per
+ * request. Runs only if selected by name.
+ */
 class ColdReadBenchmark {
-private static final Duration REQUEST_LATENCY = Duration.ofMillis(30);
-private static final int EVENT_BYTES = 8192;
-private static final int EVENTS_PER_REQUEST = 64;
-private static final int EVENT_COUNT = 16_384;
+  private static final Duration REQUEST_LATENCY = Duration.ofMillis(30);
+  private static final int EVENT_BYTES = 8192;
+  private static final int EVENTS_PER_REQUEST = 64;
+  private static final int EVENT_COUNT = 16_384;
 
-@Test
-void readSequentially(@TempDir Path directory) throws IOException {
-  var bucket = new FaultyStore(new DirectoryStore(directory.resolve("bucket")));
-  var settings = BrokerSettings.production().withBucket(TieredTopic.eagerSettings(bucket));
-  try (var server = EmbeddedDeployment.open(directory.resolve("data"), settings)) {
-    TieredTopic topic = fill(server.api());
-    bucket.inject(FaultyStore.Fault.STALL, _ -> { LockSupport.parkNanos(REQUEST_LATENCY.toNanos()); return false; });
+  @Test
+  void readSequentially(@TempDir Path directory) throws IOException {
+    var bucket = new FaultyStore(new DirectoryStore(directory.resolve("bucket")));
+    var settings = BrokerSettings.production().withBucket(TieredTopic.eagerSettings(bucket));
+    try (var server = EmbeddedDeployment.open(directory.resolve("data"), settings)) {
+      TieredTopic topic = fill(server.api());
+      bucket.inject(
+          FaultyStore.Fault.STALL,
+          _ -> {
+            LockSupport.parkNanos(REQUEST_LATENCY.toNanos());
+            return false;
+          });
 
-    long startNanos = System.nanoTime();
-    topic.read("offset=0&max_events=1").ok(200);
-    double firstEventMs = (System.nanoTime() - startNanos) / 1e6;
-    double coldRate = readMibPerSecond(topic);
-    double downloadedBytes = MetricsPage.read(server.api()).value("ottla_tiering_downloaded_bytes_total");
+      long startNanos = System.nanoTime();
+      topic.read("offset=0&max_events=1").ok(200);
+      double firstEventMs = (System.nanoTime() - startNanos) / 1e6;
+      double coldRate = readMibPerSecond(topic);
+      double downloadedBytes =
+          MetricsPage.read(server.api()).value("ottla_tiering_downloaded_bytes_total");
 
-    System.out.printf(Locale.ROOT, "first event: %.0f ms; cold: %.0f MiB/s; cached: %.0f MiB/s; downloaded per byte: %.3f%n",
-        firstEventMs, coldRate, readMibPerSecond(topic), downloadedBytes / topic.sizes("remote_bytes").getFirst());
+      System.out.printf(
+          Locale.ROOT,
+          "first event: %.0f ms; cold: %.0f MiB/s; cached: %.0f MiB/s; downloaded per byte: %.3f%n",
+          firstEventMs,
+          coldRate,
+          readMibPerSecond(topic),
+          downloadedBytes / topic.sizes("remote_bytes").getFirst());
+    }
   }
-}
 
-private static TieredTopic fill(Api api) {
-  api.post("/cluster", "{\"name\":\"c1\",\"num_brokers\":1}").ok(201);
-  api.post("/topic", "{\"name\":\"t\",\"partitions\":1,\"compression\":\"none\"}").ok(201);
-  String event = "{\"value\":\"" + "x".repeat(EVENT_BYTES) + "\"}";
-  String body = "{\"topic\":\"t\",\"events\":[" + String.join(",", Collections.nCopies(EVENTS_PER_REQUEST, event)) + "]}";
-  for (int count = 0; count < EVENT_COUNT; count += EVENTS_PER_REQUEST) { api.post("/events", body).ok(201); }
-  var topic = new TieredTopic(api, "t");
-  eventually(() -> assertThat(topic.sizes("remote_bytes")).doesNotContain(0L));
-  topic.read("offset=" + (EVENT_COUNT - 1)).ok(200); // loads the classes of the read path
-  return topic;
-}
+  private static TieredTopic fill(Api api) {
+    api.post("/cluster", "{\"name\":\"c1\",\"num_brokers\":1}").ok(201);
+    api.post("/topic", "{\"name\":\"t\",\"partitions\":1,\"compression\":\"none\"}").ok(201);
+    String event = "{\"value\":\"" + "x".repeat(EVENT_BYTES) + "\"}";
+    String body =
+        "{\"topic\":\"t\",\"events\":["
+            + String.join(",", Collections.nCopies(EVENTS_PER_REQUEST, event))
+            + "]}";
+    for (int count = 0; count < EVENT_COUNT; count += EVENTS_PER_REQUEST) {
+      api.post("/events", body).ok(201);
+    }
+    var topic = new TieredTopic(api, "t");
+    eventually(() -> assertThat(topic.sizes("remote_bytes")).doesNotContain(0L));
+    topic.read("offset=" + (EVENT_COUNT - 1)).ok(200); // loads the classes of the read path
+    return topic;
+  }
 
-private static double readMibPerSecond(TieredTopic topic) {
-  long startNanos = System.nanoTime();
-  long offset = 0;
-  while (offset < EVENT_COUNT) { offset = topic.read("offset=" + offset).ok(200).required("next_offset").asLong(); }
-  return (double) EVENT_COUNT * EVENT_BYTES / (1 << 20) / ((System.nanoTime() - startNanos) / 1e9);
-}
+  private static double readMibPerSecond(TieredTopic topic) {
+    long startNanos = System.nanoTime();
+    long offset = 0;
+    while (offset < EVENT_COUNT) {
+      offset = topic.read("offset=" + offset).ok(200).required("next_offset").asLong();
+    }
+    return (double) EVENT_COUNT
+        * EVENT_BYTES
+        / (1 << 20)
+        / ((System.nanoTime() - startNanos) / 1e9);
+  }
 }

@@ -1,6 +1,5 @@
 package io.ottla.http.api;
 
-import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.cluster.listener.KafkaAddress;
 import io.ottla.cluster.listener.KafkaPorts;
@@ -96,11 +95,18 @@ final class EmbeddedDeployment implements AutoCloseable {
         settings);
   }
 
-/** Opens a deployment on the given disk, with an optional bucket. */
-static EmbeddedDeployment open(Path dataDirectory, Disk disk, Optional<BucketSettings> bucket) throws IOException {
-Duration interval = Duration.ofMillis(50);
-var settings = new BrokerSettings(replicationSettings(), 100, 50, interval, interval);
-return open(dataDirectory, disk, DiskReserve.automatic(), new HttpServer.Config("127.0.0.1", 0), bucket.map(settings::withBucket).orElse(settings)); }
+  /** Opens a deployment on the given disk, with an optional bucket. */
+  static EmbeddedDeployment open(Path dataDirectory, Disk disk, Optional<BucketSettings> bucket)
+      throws IOException {
+    Duration interval = Duration.ofMillis(50);
+    var settings = new BrokerSettings(replicationSettings(), 100, 50, interval, interval);
+    return open(
+        dataDirectory,
+        disk,
+        DiskReserve.automatic(),
+        new HttpServer.Config("127.0.0.1", 0),
+        bucket.map(settings::withBucket).orElse(settings));
+  }
 
   private static EmbeddedDeployment open(
       Path dataDirectory, Disk disk, DiskReserve reserve, HttpServer.Config config)

@@ -1,200 +1,244 @@
 package io.ottla.http.api;
 
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static io.ottla.http.api.TieredTopic.eventually;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
-import io.ottla.state.metadata.CleanupPolicy;
-import java.nio.file.NoSuchFileException;
-import java.util.function.Predicate;
-import java.io.IOException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.ottla.cluster.membership.Build;
+import io.ottla.cluster.runtime.BrokerSettings;
+import io.ottla.cluster.runtime.Cluster;
+import io.ottla.cluster.runtime.FaultInjectingDisk;
+import io.ottla.platform.disk.DiskSpace;
+import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.state.metadata.CleanupPolicy;
+import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.Topic;
+import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.FaultyStore;
+import io.ottla.storage.bucket.FaultyStore.Fault;
+import io.ottla.storage.bucket.MemoryStore;
+import io.ottla.storage.bucket.ObjectInfo;
+import io.ottla.storage.bucket.Operation;
+import io.ottla.storage.segment.SegmentSummary;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import java.nio.file.Path;
-import java.util.stream.Stream;
-import io.ottla.replication.api.ReplicationSettings;
-import io.ottla.cluster.runtime.BrokerSettings;
-import java.time.Duration;
-import io.ottla.platform.disk.DiskSpace;
-import io.ottla.storage.bucket.BucketSettings;
-import java.io.UncheckedIOException;
-import io.ottla.state.metadata.MetadataCommand;
-import java.util.Optional;
 import org.junit.jupiter.api.io.TempDir;
-import io.ottla.storage.bucket.MemoryStore;
-import java.nio.file.Files;
-import io.ottla.cluster.runtime.Cluster;
-import io.ottla.storage.bucket.ObjectInfo;
-import java.time.InstantSource;
-import io.ottla.storage.segment.SegmentSummary;
-import io.ottla.cluster.runtime.FaultInjectingDisk;
-import static io.ottla.http.api.TieredTopic.eventually;
-import static io.ottla.http.api.TieredTopic.range;
-import static io.ottla.http.api.TieredTopic.valuesOf;
-import static io.ottla.http.api.TieredTopic.EVENTS;
-import static io.ottla.http.api.TieredTopic.CLOSED_EVENTS;
-import io.ottla.storage.bucket.FaultyStore.Fault;
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 /** Tests offloaded segments across disk pressure, erasure, restarts, rebuilds and nodes. */
 @Tag("slow")
 class TieredStorageLifecycleTest {
-private static final String CLUSTER = "{\"name\":\"c1\",\"num_brokers\":3}";
+  private static final String CLUSTER = "{\"name\":\"c1\",\"num_brokers\":3}";
 
-private final MemoryStore memory = new MemoryStore();
-private final FaultyStore bucket = new FaultyStore(memory);
-private final BucketSettings eager = TieredTopic.eagerSettings(bucket);
-private final FaultInjectingDisk disk = new FaultInjectingDisk();
+  private final MemoryStore memory = new MemoryStore();
+  private final FaultyStore bucket = new FaultyStore(memory);
+  private final BucketSettings eager = TieredTopic.eagerSettings(bucket);
+  private final FaultInjectingDisk disk = new FaultInjectingDisk();
 
-@TempDir private Path directory;
+  @TempDir private Path directory;
 
-@Test
-void diskBelowItsReserveOffloadsBeforeTheLocalRetentionEnds() throws IOException {
-  try (var server = open(eager.withLocalRetention(Optional.of(Duration.ofDays(1))))) {
-    TieredTopic topic = createTopic(server);
-    assertThat(topic.sizes("remote_bytes")).containsOnly(0L);
+  @Test
+  void diskBelowItsReserveOffloadsBeforeTheLocalRetentionEnds() throws IOException {
+    try (var server = open(eager.withLocalRetention(Optional.of(Duration.ofDays(1))))) {
+      TieredTopic topic = createTopic(server);
+      assertThat(topic.sizes("remote_bytes")).containsOnly(0L);
 
-    disk.setSpace(_ -> new DiskSpace(50L << 20, 1L << 30));
+      disk.setSpace(_ -> new DiskSpace(50L << 20, 1L << 30));
 
-    topic.awaitOffloaded();
-    awaitAbsentFromSegments(0);
-    topic.awaitReadableFrom(0);
-  }
-}
-
-@Test
-void segmentWhoseObjectCannotBeReadBackStaysLocal() throws IOException {
-  Predicate<FaultyStore.Request> readsSegment = request -> request.operation() == Operation.GET && request.key().contains("/segment/");
-  bucket.inject(Fault.CORRUPT_BODY, readsSegment);
-  try (var server = open(eager)) {
-    TieredTopic topic = createTopic(server);
-
-    eventually(() -> assertThat(bucket.requests()).filteredOn(readsSegment).hasSizeGreaterThan(10));
-
-    assertThat(topic.sizes("remote_bytes")).containsOnly(0L);
-    bucket.heal();
-    topic.awaitOffloaded();
-  }
-}
-
-@Test
-void lostObjectFailsOnlyItsOffsetsAndIsNamed() throws IOException {
-  try (var server = open(eager)) {
-    TieredTopic topic = createTopic(server).awaitOffloaded();
-    for (ObjectInfo object : memory.list("")) {
-      if (object.key().contains("/segment/") && new String(memory.get(object.key()), ISO_8859_1).contains(TieredTopic.keyAt(0))) { memory.delete(object.key()); }
+      topic.awaitOffloaded();
+      awaitAbsentFromSegments(0);
+      topic.awaitReadableFrom(0);
     }
-
-    assertThat(topic.read("offset=0").problem(503, "bucket_unavailable").required("detail").asString()).contains("segment/" + topic.id(), "missing");
-    topic.awaitReadableFrom(10);
   }
-}
 
-@Test
-void restartAndRebuildNeedTheSettingButNotTheBucket() throws IOException {
-  try (var server = open(eager)) { createTopic(server).awaitOffloaded(); }
+  @Test
+  void segmentWhoseObjectCannotBeReadBackStaysLocal() throws IOException {
+    Predicate<FaultyStore.Request> readsSegment =
+        request -> request.operation() == Operation.GET && request.key().contains("/segment/");
+    bucket.inject(Fault.CORRUPT_BODY, readsSegment);
+    try (var server = open(eager)) {
+      TieredTopic topic = createTopic(server);
 
-  assertThatThrownBy(() -> EmbeddedDeployment.open(directory, disk, Optional.empty())).hasMessageContaining("stored only in a bucket");
+      eventually(
+          () -> assertThat(bucket.requests()).filteredOn(readsSegment).hasSizeGreaterThan(10));
 
-  disk.deleteTree(directory.resolve("c1/broker-2"));
-  bucket.inject(Fault.UNAVAILABLE);
-  try (var server = open(eager.withLocalRetention(Optional.empty()))) {
-    var topic = new TieredTopic(server.api(), "t");
-    eventually(() -> assertThat(topic.sizes("remote_bytes")).hasSize(3).doesNotContain(0L));
-    awaitEqualReplicas(server.api());
-    bucket.heal();
-    topic.awaitReadableFrom(0);
-  }
-}
-
-@Test
-void deletedPrefixOfAnOffloadedSegmentIsErased() throws IOException {
-  BrokerSettings settings = settings(ReplicationSettings.forTests()).withErasureDeadline(Duration.ofSeconds(4));
-  try (var server = EmbeddedDeployment.open(directory, settings)) {
-    TieredTopic topic = createTopic(server).awaitOffloaded();
-    topic.awaitReadableFrom(0);
-
-    server.api().delete("/topic/t/events?partition=0&before=17").ok(200);
-
-    eventually(() -> assertThat(firstSegment(server, topic).baseOffset()).isEqualTo(17));
-    awaitAbsentFromSegments(16);
-    topic.awaitReadableFrom(17);
-    awaitEqualReplicas(server.api());
-  }
-}
-
-@Test
-void segmentsOfATopicThatBecameCompactedConcurrentlyAreRecalled() throws IOException {
-  try (var server = open(eager)) {
-    TieredTopic topic = createTopic(server).awaitOffloaded();
-    Cluster cluster = server.deployment().onlineClusters().getFirst();
-    Topic stored = cluster.view().topic("t").orElseThrow();
-
-    var alter = new MetadataCommand.AlterTopic(stored.id(), stored.config().withCleanupPolicy(CleanupPolicy.COMPACT), 1, stored.groupOfPartition().getFirst());
-    assertThat(cluster.submit(alter, EmbeddedNodes.TIMEOUT).toOptional()).isPresent();
-
-    eventually(() -> assertThat(topic.sizes("remote_bytes")).containsOnly(0L));
-    topic.awaitReadableFrom(0);
-  }
-}
-
-@Test
-void nodeWithoutReplicaReadsThroughTheLeaderAndReportsItsOutage() throws Exception {
-  InstantSource clock = InstantSource.system();
-  try (var nodes = EmbeddedNodes.bootstrap(directory, settings(ReplicationSettings.production()), Build.CURRENT, clock, clock, clock)) {
-    nodes.createCluster("c1");
-    TieredTopic.create(nodes.api(1), "t").awaitOffloaded();
-    nodes.addNode(directory);
-
-    bucket.inject(Fault.UNAVAILABLE);
-    for (int node : nodes.ids()) {
-      eventually(() -> new TieredTopic(nodes.api(node), "t").read("offset=0").problem(503, "bucket_unavailable"));
+      assertThat(topic.sizes("remote_bytes")).containsOnly(0L);
+      bucket.heal();
+      topic.awaitOffloaded();
     }
-
-    bucket.heal();
-    for (int node : nodes.ids()) { new TieredTopic(nodes.api(node), "t").awaitReadableFrom(0); }
-    awaitEqualReplicas(nodes.api(1));
   }
-}
 
-private EmbeddedDeployment open(BucketSettings settings) throws IOException { return EmbeddedDeployment.open(directory, disk, Optional.of(settings)); }
-
-private BrokerSettings settings(ReplicationSettings replication) {
-  Duration interval = Duration.ofMillis(50);
-  return new BrokerSettings(replication, 100, 50, interval, interval).withBucket(eager);
-}
-
-private static TieredTopic createTopic(EmbeddedDeployment server) {
-  server.api().post("/cluster", CLUSTER).ok(201);
-  return TieredTopic.create(server.api(), "t");
-}
-
-private static SegmentSummary firstSegment(EmbeddedDeployment server, TieredTopic topic) {
-  Cluster cluster = server.deployment().onlineClusters().getFirst();
-  Topic stored = cluster.view().topic(topic.name()).orElseThrow();
-  return cluster.dataGroup(stored, 0).anyReader().orElseThrow().segments(stored.id(), 0).getFirst();
-}
-
-private static void awaitEqualReplicas(Api api) {
-  eventually(() -> {
-    var check = api.get("/cluster/c1/check").ok(200);
-    assertThat(check.required("equal").asBoolean() && check.required("complete").asBoolean()).as("%s", check).isTrue();
-  });
-}
-
-/** Waits until no segment file and no cached chunk contains an event. */
-private void awaitAbsentFromSegments(int offset) {
-  eventually(() -> {
-    try (Stream<Path> paths = Files.walk(directory)) {
-      for (Path path : paths.toList()) {
-        if (path.toString().endsWith(".log") || path.getParent().endsWith(".segment-cache")) {
-          assertThat(Files.readString(path, ISO_8859_1)).as("%s", path).doesNotContain(TieredTopic.keyAt(offset));
+  @Test
+  void lostObjectFailsOnlyItsOffsetsAndIsNamed() throws IOException {
+    try (var server = open(eager)) {
+      TieredTopic topic = createTopic(server).awaitOffloaded();
+      for (ObjectInfo object : memory.list("")) {
+        if (object.key().contains("/segment/")
+            && new String(memory.get(object.key()), ISO_8859_1).contains(TieredTopic.keyAt(0))) {
+          memory.delete(object.key());
         }
       }
-    } catch (NoSuchFileException | UncheckedIOException e) {
-      throw new AssertionError("a file was deleted concurrently", e);
+
+      assertThat(
+              topic
+                  .read("offset=0")
+                  .problem(503, "bucket_unavailable")
+                  .required("detail")
+                  .asString())
+          .contains("segment/" + topic.id(), "missing");
+      topic.awaitReadableFrom(10);
     }
-  });
-}
+  }
+
+  @Test
+  void restartAndRebuildNeedTheSettingButNotTheBucket() throws IOException {
+    try (var server = open(eager)) {
+      createTopic(server).awaitOffloaded();
+    }
+
+    assertThatThrownBy(() -> EmbeddedDeployment.open(directory, disk, Optional.empty()))
+        .hasMessageContaining("stored only in a bucket");
+
+    disk.deleteTree(directory.resolve("c1/broker-2"));
+    bucket.inject(Fault.UNAVAILABLE);
+    try (var server = open(eager.withLocalRetention(Optional.empty()))) {
+      var topic = new TieredTopic(server.api(), "t");
+      eventually(() -> assertThat(topic.sizes("remote_bytes")).hasSize(3).doesNotContain(0L));
+      awaitEqualReplicas(server.api());
+      bucket.heal();
+      topic.awaitReadableFrom(0);
+    }
+  }
+
+  @Test
+  void deletedPrefixOfAnOffloadedSegmentIsErased() throws IOException {
+    BrokerSettings settings =
+        settings(ReplicationSettings.forTests()).withErasureDeadline(Duration.ofSeconds(4));
+    try (var server = EmbeddedDeployment.open(directory, settings)) {
+      TieredTopic topic = createTopic(server).awaitOffloaded();
+      topic.awaitReadableFrom(0);
+
+      server.api().delete("/topic/t/events?partition=0&before=17").ok(200);
+
+      eventually(() -> assertThat(firstSegment(server, topic).baseOffset()).isEqualTo(17));
+      awaitAbsentFromSegments(16);
+      topic.awaitReadableFrom(17);
+      awaitEqualReplicas(server.api());
+    }
+  }
+
+  @Test
+  void segmentsOfATopicThatBecameCompactedConcurrentlyAreRecalled() throws IOException {
+    try (var server = open(eager)) {
+      TieredTopic topic = createTopic(server).awaitOffloaded();
+      Cluster cluster = server.deployment().onlineClusters().getFirst();
+      Topic stored = cluster.view().topic("t").orElseThrow();
+
+      var alter =
+          new MetadataCommand.AlterTopic(
+              stored.id(),
+              stored.config().withCleanupPolicy(CleanupPolicy.COMPACT),
+              1,
+              stored.groupOfPartition().getFirst());
+      assertThat(cluster.submit(alter, EmbeddedNodes.TIMEOUT).toOptional()).isPresent();
+
+      eventually(() -> assertThat(topic.sizes("remote_bytes")).containsOnly(0L));
+      topic.awaitReadableFrom(0);
+    }
+  }
+
+  @Test
+  void nodeWithoutReplicaReadsThroughTheLeaderAndReportsItsOutage() throws Exception {
+    InstantSource clock = InstantSource.system();
+    try (var nodes =
+        EmbeddedNodes.bootstrap(
+            directory,
+            settings(ReplicationSettings.production()),
+            Build.CURRENT,
+            clock,
+            clock,
+            clock)) {
+      nodes.createCluster("c1");
+      TieredTopic.create(nodes.api(1), "t").awaitOffloaded();
+      nodes.addNode(directory);
+
+      bucket.inject(Fault.UNAVAILABLE);
+      for (int node : nodes.ids()) {
+        eventually(
+            () ->
+                new TieredTopic(nodes.api(node), "t")
+                    .read("offset=0")
+                    .problem(503, "bucket_unavailable"));
+      }
+
+      bucket.heal();
+      for (int node : nodes.ids()) {
+        new TieredTopic(nodes.api(node), "t").awaitReadableFrom(0);
+      }
+      awaitEqualReplicas(nodes.api(1));
+    }
+  }
+
+  private EmbeddedDeployment open(BucketSettings settings) throws IOException {
+    return EmbeddedDeployment.open(directory, disk, Optional.of(settings));
+  }
+
+  private BrokerSettings settings(ReplicationSettings replication) {
+    Duration interval = Duration.ofMillis(50);
+    return new BrokerSettings(replication, 100, 50, interval, interval).withBucket(eager);
+  }
+
+  private static TieredTopic createTopic(EmbeddedDeployment server) {
+    server.api().post("/cluster", CLUSTER).ok(201);
+    return TieredTopic.create(server.api(), "t");
+  }
+
+  private static SegmentSummary firstSegment(EmbeddedDeployment server, TieredTopic topic) {
+    Cluster cluster = server.deployment().onlineClusters().getFirst();
+    Topic stored = cluster.view().topic(topic.name()).orElseThrow();
+    return cluster
+        .dataGroup(stored, 0)
+        .anyReader()
+        .orElseThrow()
+        .segments(stored.id(), 0)
+        .getFirst();
+  }
+
+  private static void awaitEqualReplicas(Api api) {
+    eventually(
+        () -> {
+          var check = api.get("/cluster/c1/check").ok(200);
+          assertThat(check.required("equal").asBoolean() && check.required("complete").asBoolean())
+              .as("%s", check)
+              .isTrue();
+        });
+  }
+
+  /** Waits until no segment file and no cached chunk contains an event. */
+  private void awaitAbsentFromSegments(int offset) {
+    eventually(
+        () -> {
+          try (Stream<Path> paths = Files.walk(directory)) {
+            for (Path path : paths.toList()) {
+              if (path.toString().endsWith(".log") || path.getParent().endsWith(".segment-cache")) {
+                assertThat(Files.readString(path, ISO_8859_1))
+                    .as("%s", path)
+                    .doesNotContain(TieredTopic.keyAt(offset));
+              }
+            }
+          } catch (NoSuchFileException | UncheckedIOException e) {
+            throw new AssertionError("a file was deleted concurrently", e);
+          }
+        });
+  }
 }

@@ -1,71 +1,105 @@
 package io.ottla.http.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import java.time.Duration;
-import io.ottla.storage.bucket.BucketSettings;
-import java.util.stream.IntStream;
-import java.util.Optional;
-import io.ottla.storage.bucket.ObjectStore;
-import java.util.List;
-import org.awaitility.core.ThrowingRunnable;
 import static org.awaitility.Awaitility.await;
-import tools.jackson.databind.JsonNode;
+
+import io.ottla.storage.bucket.BucketSettings;
+import io.ottla.storage.bucket.ObjectStore;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.awaitility.core.ThrowingRunnable;
+import tools.jackson.databind.JsonNode;
 
-/** A topic with one partition, whose segments each hold two batches of five events. An event's value is its offset, and its timestamp is 1000 more. */
+/**
+ * A topic with one partition, whose segments each hold two batches of five events. An event's value
+ * is its offset, and its timestamp is 1000 more.
+ */
 record TieredTopic(Api api, String name) {
-static final int EVENTS = 35;
+  static final int EVENTS = 35;
 
-/** The number of events in closed segments. */
-static final int CLOSED_EVENTS = 30;
+  /** The number of events in closed segments. */
+  static final int CLOSED_EVENTS = 30;
 
-/** Returns settings with which closed segments are offloaded at once. */
-static BucketSettings eagerSettings(ObjectStore store) {
-  return BucketSettings.of(store).withBackupInterval(Duration.ofMillis(100)).withLocalRetention(Optional.of(Duration.ZERO));
-}
-
-/** Creates the topic, and publishes {@link #EVENTS} events. */
-static TieredTopic create(Api api, String name) {
-  api.post("/topic", """
-      {"name":"%s","partitions":1,"segment_bytes":1500,"compression":"none"}
-      """.formatted(name)).ok(201);
-  for (int first = 0; first < EVENTS; first += 5) {
-    String events = IntStream.range(first, first + 5).mapToObj(TieredTopic::event).collect(Collectors.joining(","));
-    api.post("/events", "{\"topic\":\"%s\",\"events\":[%s]}".formatted(name, events)).ok(201);
+  /** Returns settings with which closed segments are offloaded at once. */
+  static BucketSettings eagerSettings(ObjectStore store) {
+    return BucketSettings.of(store)
+        .withBackupInterval(Duration.ofMillis(100))
+        .withLocalRetention(Optional.of(Duration.ZERO));
   }
-  return new TieredTopic(api, name);
-}
 
-private static String event(int offset) {
-  return "{\"key\":\"%s\",\"value\":%s,\"timestamp\":%s}".formatted(keyAt(offset), offset, 1000 + offset);
-}
+  /** Creates the topic, and publishes {@link #EVENTS} events. */
+  static TieredTopic create(Api api, String name) {
+    api.post(
+            "/topic",
+            """
+            {"name":"%s","partitions":1,"segment_bytes":1500,"compression":"none"}
+            """
+                .formatted(name))
+        .ok(201);
+    for (int first = 0; first < EVENTS; first += 5) {
+      String events =
+          IntStream.range(first, first + 5)
+              .mapToObj(TieredTopic::event)
+              .collect(Collectors.joining(","));
+      api.post("/events", "{\"topic\":\"%s\",\"events\":[%s]}".formatted(name, events)).ok(201);
+    }
+    return new TieredTopic(api, name);
+  }
 
-static String keyAt(int offset) { return "key-" + offset + "-" + "x".repeat(100); }
+  private static String event(int offset) {
+    return "{\"key\":\"%s\",\"value\":%s,\"timestamp\":%s}"
+        .formatted(keyAt(offset), offset, 1000 + offset);
+  }
 
-static List<Integer> range(int from, int to) { return IntStream.range(from, to).boxed().toList(); }
+  static String keyAt(int offset) {
+    return "key-" + offset + "-" + "x".repeat(100);
+  }
 
-static List<Integer> valuesOf(Api.Response response) { return response.ok(200).findValues("value").stream().map(JsonNode::asInt).toList(); }
+  static List<Integer> range(int from, int to) {
+    return IntStream.range(from, to).boxed().toList();
+  }
 
-JsonNode describe() { return api.get("/topic/" + name).ok(200); }
+  static List<Integer> valuesOf(Api.Response response) {
+    return response.ok(200).findValues("value").stream().map(JsonNode::asInt).toList();
+  }
 
-String id() { return describe().required("topic_id").asString(); }
+  JsonNode describe() {
+    return api.get("/topic/" + name).ok(200);
+  }
 
-/** Returns a size field of each running replica. */
-List<Long> sizes(String field) { return describe().findValues(field).stream().map(JsonNode::asLong).toList(); }
+  String id() {
+    return describe().required("topic_id").asString();
+  }
 
-/** Waits until only the active segment is local. */
-TieredTopic awaitOffloaded() {
-  eventually(() -> {
-    assertThat(sizes("local_bytes")).isNotEmpty().allMatch(bytes -> bytes < 1000);
-    assertThat(sizes("remote_bytes")).allMatch(bytes -> bytes > 3000);
-  });
-  return this;
-}
+  /** Returns a size field of each running replica. */
+  List<Long> sizes(String field) {
+    return describe().findValues(field).stream().map(JsonNode::asLong).toList();
+  }
 
-Api.Response read(String query) { return api.get("/events?topic=" + name + "&partition=0&" + query); }
+  /** Waits until only the active segment is local. */
+  TieredTopic awaitOffloaded() {
+    eventually(
+        () -> {
+          assertThat(sizes("local_bytes")).isNotEmpty().allMatch(bytes -> bytes < 1000);
+          assertThat(sizes("remote_bytes")).allMatch(bytes -> bytes > 3000);
+        });
+    return this;
+  }
 
-/** Waits until one read returns all events from an offset on. */
-void awaitReadableFrom(int offset) { eventually(() -> assertThat(valuesOf(read("offset=" + offset))).isEqualTo(range(offset, EVENTS))); }
+  Api.Response read(String query) {
+    return api.get("/events?topic=" + name + "&partition=0&" + query);
+  }
 
-static void eventually(ThrowingRunnable assertion) { await().atMost(EmbeddedNodes.TIMEOUT).pollDelay(Duration.ZERO).untilAsserted(assertion); }
+  /** Waits until one read returns all events from an offset on. */
+  void awaitReadableFrom(int offset) {
+    eventually(
+        () -> assertThat(valuesOf(read("offset=" + offset))).isEqualTo(range(offset, EVENTS)));
+  }
+
+  static void eventually(ThrowingRunnable assertion) {
+    await().atMost(EmbeddedNodes.TIMEOUT).pollDelay(Duration.ZERO).untilAsserted(assertion);
+  }
 }

@@ -2,64 +2,47 @@ package io.ottla.http.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
-import com.fasterxml.jackson.annotation.JsonTypeName;
-import io.ottla.cluster.api.PeerQueries.NodeCommand;
-import io.ottla.cluster.directory.layout.ClusterLayout;
-import io.ottla.cluster.membership.Nodes;
-import io.ottla.cluster.membership.PeerServices;
-import io.ottla.cluster.runtime.Cluster;
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.security.authorization.Owner;
-import io.ottla.service.queue.ServedQueue;
-import io.ottla.state.metadata.MetadataCommand;
-import io.ottla.state.queue.QueueCommand.Ack;
-import io.ottla.state.queue.QueueCommand.AckType;
-import java.io.IOException;
+
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.List;
-import java.util.Optional;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.function.Supplier;
-import org.awaitility.core.ThrowingRunnable;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.MethodOrderer;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Isolated;
-import org.slf4j.LoggerFactory;
+
 /** Tests that all nodes validate and decode alike. */
 @Tag("slow")
 @Timeout(300)
 class TopicSchemasOnNodesTest {
   @Test
-  void everyNodeValidatesAtOnceAndReportsTheRejectionsOfAll(@TempDir Path directory) throws Exception {
+  void everyNodeValidatesAtOnceAndReportsTheRejectionsOfAll(@TempDir Path directory)
+      throws Exception {
     InstantSource clock = InstantSource.system();
     try (EmbeddedNodes nodes = EmbeddedNodes.bootstrap(directory, clock, clock, clock)) {
       nodes.createCluster("c1");
       Api admin = nodes.api(1);
-      eventually(() -> assertThat(admin.post("/topic", "{\"name\":\"t\",\"partitions\":1}").status()).isIn(201, 409));
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .untilAsserted(
+              () ->
+                  assertThat(admin.post("/topic", "{\"name\":\"t\",\"partitions\":1}").status())
+                      .isIn(201, 409));
       admin.post("/registry/c1/subjects/t-value/versions", "{\"schema\":\"\\\"int\\\"\"}").ok(200);
       admin.send("PATCH", "/topic/t", "{\"schema_validation\":\"framed\"}").ok(200);
 
       for (int node : nodes.ids()) {
-        nodes.api(node).post("/events?topic=t", "{\"value\":true}").problem(422, "schema_violation");
+        nodes
+            .api(node)
+            .post("/events?topic=t", "{\"value\":true}")
+            .problem(422, "schema_violation");
         nodes.api(node).post("/events?topic=t", "{\"value\":7}").ok(201);
       }
 
       for (int node : nodes.ids()) {
         Api api = nodes.api(node);
-        assertThat(api.get("/events?topic=t&partition=0").ok(200).findValues("schema_id")).hasSize(3);
+        assertThat(api.get("/events?topic=t&partition=0").ok(200).findValues("schema_id"))
+            .hasSize(3);
         assertThat(api.get("/topic/t/rejections").ok(200).get("rejections")).hasSize(3);
       }
     }

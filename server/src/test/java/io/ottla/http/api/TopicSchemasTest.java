@@ -1,7 +1,5 @@
 package io.ottla.http.api;
 
-import java.util.ArrayList;
-import java.util.stream.IntStream;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -10,11 +8,13 @@ import com.sun.net.httpserver.HttpServer;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -210,7 +210,8 @@ class TopicSchemasTest {
   void searchFindsEachMatchOfABatchThatItDecodesInParts() {
     register("AVRO", AVRO.formatted(""));
     validate("framed").ok(200);
-    List<String> values = IntStream.range(0, 5000).mapToObj(i -> "{'cents':" + i % 4990 + "}").toList();
+    List<String> values =
+        IntStream.range(0, 5000).mapToObj(i -> "{'cents':" + i % 4990 + "}").toList();
     post("/events?topic=$&items=value", values.toString()).ok(201);
 
     List<JsonNode> offsets = new ArrayList<>();

@@ -139,9 +139,12 @@ public final class JsonSamples {
   }
 
   /** Returns the type of a component, with the type arguments of its record filled in. */
-public static JavaType typeOf(RecordComponent component, JavaType record) { return TYPES.resolveMemberType(component.getGenericType(), record.getBindings()); }
+  public static JavaType typeOf(RecordComponent component, JavaType record) {
+    return TYPES.resolveMemberType(component.getGenericType(), record.getBindings());
+  }
 
-private static Object sampleRecord(JavaType generic) throws ReflectiveOperationException { Class<?> type = generic.getRawClass();
+  private static Object sampleRecord(JavaType generic) throws ReflectiveOperationException {
+    Class<?> type = generic.getRawClass();
     RecordComponent[] components = type.getRecordComponents();
     Class<?>[] parameters = new Class<?>[components.length];
     Object[] arguments = new Object[components.length];

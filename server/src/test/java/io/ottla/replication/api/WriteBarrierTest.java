@@ -1,10 +1,12 @@
 package io.ottla.replication.api;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
 import java.time.Duration;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+
 class WriteBarrierTest {
   private final WriteBarrier barrier = new WriteBarrier();
   private final UUID id = UUID.randomUUID();

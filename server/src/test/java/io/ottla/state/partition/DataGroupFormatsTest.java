@@ -1,8 +1,5 @@
 package io.ottla.state.partition;
 
-import io.ottla.storage.segment.RemoteSegment;
-import io.ottla.storage.record.BatchPatch;
-import io.ottla.storage.log.LogTiering;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -59,12 +56,15 @@ import io.ottla.state.transaction.TransactionStep.ForceAbort;
 import io.ottla.state.transaction.TransactionStep.InitProducer;
 import io.ottla.state.webhook.LoggedAttempt;
 import io.ottla.storage.log.Compaction;
+import io.ottla.storage.log.LogTiering;
 import io.ottla.storage.log.RetainedOffsets;
+import io.ottla.storage.record.BatchPatch;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.Delay;
 import io.ottla.storage.record.Header;
 import io.ottla.storage.record.RecordBatchBuilder;
 import io.ottla.storage.segment.OpenFileCache;
+import io.ottla.storage.segment.RemoteSegment;
 import io.ottla.testkit.Golden;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -198,20 +198,30 @@ class DataGroupFormatsTest {
   }
 
   @Test
-void tieringMatchesGoldenFile() throws IOException { verify(Golden.named("tiering"), commandsWithTiering()); }
+  void tieringMatchesGoldenFile() throws IOException {
+    verify(Golden.named("tiering"), commandsWithTiering());
+  }
 
-private static List<DataCommand> commandsWithTiering() {
-ByteBuffer first = batch("offloaded", utf8("1"));
-ByteBuffer second = batch("recalled", utf8("2"));
-int logBytes = first.remaining() + second.remaining();
-ByteBuffer recalled = ByteBuffer.allocate(second.remaining()).put(BatchPatch.withOffsetAndEpoch(second, second.remaining(), 1, 1)).flip();
-return List.of(new CreatePartition(ORDERS, "orders", 0, new PartitionConfig(1024, 60_000, -1, -1, false)),
-new Append(ORDERS, 0, first, Optional.empty()), new Append(ORDERS, 0, second, Optional.empty()),
-new DataCommand.RollSegment(ORDERS, 0, 0),
-new DataCommand.OffloadSegment(ORDERS, 0, 0, new RemoteSegment("segment/key", logBytes + 20, "0123abcd", logBytes)),
-new DataCommand.RecallBatches(ORDERS, 0, new LogTiering.Recall(0, 2, first.remaining(), recalled))); }
+  private static List<DataCommand> commandsWithTiering() {
+    ByteBuffer first = batch("offloaded", utf8("1"));
+    ByteBuffer second = batch("recalled", utf8("2"));
+    int logBytes = first.remaining() + second.remaining();
+    ByteBuffer recalled =
+        ByteBuffer.allocate(second.remaining())
+            .put(BatchPatch.withOffsetAndEpoch(second, second.remaining(), 1, 1))
+            .flip();
+    return List.of(
+        new CreatePartition(ORDERS, "orders", 0, new PartitionConfig(1024, 60_000, -1, -1, false)),
+        new Append(ORDERS, 0, first, Optional.empty()),
+        new Append(ORDERS, 0, second, Optional.empty()),
+        new DataCommand.RollSegment(ORDERS, 0, 0),
+        new DataCommand.OffloadSegment(
+            ORDERS, 0, 0, new RemoteSegment("segment/key", logBytes + 20, "0123abcd", logBytes)),
+        new DataCommand.RecallBatches(
+            ORDERS, 0, new LogTiering.Recall(0, 2, first.remaining(), recalled)));
+  }
 
-private static List<DataCommand> commandsWithAttempts() {
+  private static List<DataCommand> commandsWithAttempts() {
     QueueKey key = new QueueKey(ORDERS, 0, 9);
     return List.of(
         new CreatePartition(ORDERS, "orders", 0, WITH_RETENTION),
@@ -376,7 +386,8 @@ private static List<DataCommand> commandsWithAttempts() {
                     commandsWithQueues(),
                     commandsWithSplit(),
                     commandsWithErasure(),
-                    commandsWithAttempts(), commandsWithTiering(),
+                    commandsWithAttempts(),
+                    commandsWithTiering(),
                     commandsWithTransactions())
                 .flatMap(List::stream)
                 .<Class<?>>map(Object::getClass))

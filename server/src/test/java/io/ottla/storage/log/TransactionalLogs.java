@@ -1,19 +1,20 @@
 package io.ottla.storage.log;
 
-import io.ottla.storage.segment.ReadTarget;
-import io.ottla.storage.record.StoredRecord;
-import java.util.TreeMap;
-import io.ottla.storage.record.RecordBatches;
-import java.io.IOException;
-import io.ottla.storage.segment.ReadResult;
-import java.util.Map;
-import io.ottla.storage.record.RecordBatch;
-import io.ottla.state.partition.KafkaBatches;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import io.ottla.state.partition.KafkaBatches;
+import io.ottla.storage.record.RecordBatch;
+import io.ottla.storage.record.RecordBatches;
+import io.ottla.storage.record.StoredRecord;
+import io.ottla.storage.segment.ReadResult;
+import io.ottla.storage.segment.ReadTarget;
+import java.io.IOException;
+import java.util.Map;
+import java.util.TreeMap;
 
 /** Writes transactions whose values name their offsets, and reads them back. */
 final class TransactionalLogs {
-private TransactionalLogs() {}
+  private TransactionalLogs() {}
 
   static void appendTransaction(
       PartitionLog log, int count, int epoch, boolean commit, Map<Long, String> committed)
@@ -51,5 +52,4 @@ private TransactionalLogs() {}
     }
     return values;
   }
-
 }

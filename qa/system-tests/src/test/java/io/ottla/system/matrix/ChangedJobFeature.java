@@ -34,7 +34,8 @@ final class ChangedJobFeature extends Feature {
           COMPACTION,
           ADD_PARTITIONS,
           RESTORE_CLUSTER,
-          OFFLOAD, RESTART,
+          OFFLOAD,
+          RESTART,
           CRASH_AND_REBUILD,
           STATE_LIMITS ->
           List.of(this::keepsChanges, this::changesNewJob);

@@ -36,7 +36,13 @@ final class EventIdFeature extends Feature {
       case COMPACTION ->
           List.of(this::compactionRemovesEvents, this::recognizesRetry, this::storesNewIdOnce);
       case RECREATE_TOPIC -> List.of(this::storesIdsAgain, this::recognizesRetry);
-      case ADD_PARTITIONS, RESTORE, RESTORE_CLUSTER, OFFLOAD, RESTART, CRASH_AND_REBUILD, STATE_LIMITS ->
+      case ADD_PARTITIONS,
+          RESTORE,
+          RESTORE_CLUSTER,
+          OFFLOAD,
+          RESTART,
+          CRASH_AND_REBUILD,
+          STATE_LIMITS ->
           List.of(this::recognizesRetry, this::keepsUids, this::storesNewIdOnce);
       case DISK_FULL -> List.of(this::recognizesRetry, this::rejectsNewId, this::keepsUids);
       case SEARCH ->

@@ -43,7 +43,8 @@ final class FilteredReadFeature extends Feature {
           DELETE_RECORDS,
           ADD_PARTITIONS,
           RESTORE_CLUSTER,
-          OFFLOAD, RESTART,
+          OFFLOAD,
+          RESTART,
           CRASH_AND_REBUILD,
           STATE_LIMITS ->
           List.of(this::consumerGetsOnlyNewMatch, topicReadReturns("b"));

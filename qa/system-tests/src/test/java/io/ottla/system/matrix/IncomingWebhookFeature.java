@@ -46,7 +46,8 @@ final class IncomingWebhookFeature extends Feature {
           ADD_PARTITIONS,
           RESTORE,
           RESTORE_CLUSTER,
-          OFFLOAD, RESTART,
+          OFFLOAD,
+          RESTART,
           CRASH_AND_REBUILD,
           STATE_LIMITS ->
           List.of(this::recognizesRedelivery, this::acceptsOnlyValidSecrets);

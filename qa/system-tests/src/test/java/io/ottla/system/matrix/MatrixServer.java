@@ -99,9 +99,13 @@ final class MatrixServer implements AutoCloseable {
     }
   }
 
-  Path dataDirectory() { return directory.resolve("data"); }
+  Path dataDirectory() {
+    return directory.resolve("data");
+  }
 
-void restart(String... extraArguments) throws Exception { stop(); launch(extraArguments);
+  void restart(String... extraArguments) throws Exception {
+    stop();
+    launch(extraArguments);
     awaitReady();
   }
 
@@ -157,9 +161,10 @@ void restart(String... extraArguments) throws Exception { stop(); launch(extraAr
     // A small heap has low state limits, which take less time to reach.
     jvmOptions.add("-Xmx256m");
     List<String> arguments = new ArrayList<>(List.of(extraArguments));
-if (arguments.stream().noneMatch(argument -> argument.startsWith("--tiering"))) {
-// Otherwise the free space of this machine would decide what is offloaded.
-arguments.add("--tiering-local-retention=off"); }
+    if (arguments.stream().noneMatch(argument -> argument.startsWith("--tiering"))) {
+      // Otherwise the free space of this machine would decide what is offloaded.
+      arguments.add("--tiering-local-retention=off");
+    }
     arguments.addAll(List.of("--port", Integer.toString(httpPort)));
     arguments.addAll(List.of("--data-dir", "data", "--tokens", "tokens.json"));
     arguments.addAll(List.of("--bucket", directory.resolve("bucket").toString()));

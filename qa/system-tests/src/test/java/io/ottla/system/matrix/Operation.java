@@ -25,8 +25,8 @@ enum Operation {
   /** The server is killed, loses its data directory, and is restored from its bucket. */
   RESTORE_CLUSTER,
   /** Closed segments are offloaded, and a restart then empties all caches. */
-OFFLOAD,
-/** The server shuts down cleanly and starts again. */
+  OFFLOAD,
+  /** The server shuts down cleanly and starts again. */
   RESTART,
   /** The server is killed, and then each broker in turn loses its disk and is rebuilt. */
   CRASH_AND_REBUILD,
@@ -58,10 +58,11 @@ OFFLOAD,
       case RESTORE -> forEach(features, feature -> feature.topic.backUpAndRestore(""));
       case RESTORE_CLUSTER -> server.loseDiskAndRestore();
       case OFFLOAD -> {
-server.restart("--tiering-local-retention=0s", "--backup-interval=200ms");
-forEach(features, feature -> awaitOffloading(feature.topic));
-server.restart(); }
-case RESTART -> server.restart();
+        server.restart("--tiering-local-retention=0s", "--backup-interval=200ms");
+        forEach(features, feature -> awaitOffloading(feature.topic));
+        server.restart();
+      }
+      case RESTART -> server.restart();
       case CRASH_AND_REBUILD -> server.crashAndRebuild();
       case DISK_FULL -> server.restartWithFullDisk();
       case STREAM -> forEach(features, feature -> feature.topic.openStream());
@@ -88,10 +89,13 @@ case RESTART -> server.restart();
   }
 
   /** One snapshot has all closed segments of a partition, so they are offloaded together. */
-private static void awaitOffloading(TestTopic topic) throws Exception {
-if (topic.hasOffloadableSegment()) { eventually(() -> assertThat(topic.offset("replica_details/0/remote_bytes")).isPositive()); } }
+  private static void awaitOffloading(TestTopic topic) throws Exception {
+    if (topic.hasOffloadableSegment()) {
+      eventually(() -> assertThat(topic.offset("replica_details/0/remote_bytes")).isPositive());
+    }
+  }
 
-private interface Step {
+  private interface Step {
     void apply(Feature feature) throws Exception;
   }
 

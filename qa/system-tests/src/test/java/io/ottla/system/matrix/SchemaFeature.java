@@ -29,7 +29,14 @@ final class SchemaFeature extends Feature {
   @Override
   List<Executable> checksAfter(Operation operation) {
     return switch (operation) {
-      case COMPACTION, ADD_PARTITIONS, RESTORE, RESTART, CRASH_AND_REBUILD, STATE_LIMITS ->
+      case COMPACTION,
+          ADD_PARTITIONS,
+          RESTORE,
+          RESTORE_CLUSTER,
+          OFFLOAD,
+          RESTART,
+          CRASH_AND_REBUILD,
+          STATE_LIMITS ->
           List.of(this::keepsItsRules, this::evolves, reads("first", "next"));
       case RETENTION, DELETE_RECORDS -> List.of(this::keepsItsRules, this::evolves);
       case RECREATE_TOPIC ->

@@ -1,8 +1,5 @@
 package io.ottla.system.matrix;
 
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.stream.Stream;
 import static io.ottla.system.matrix.MatrixAssertions.valuesOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -10,8 +7,11 @@ import io.ottla.testkit.Api;
 import io.ottla.testkit.Api.Reply;
 import io.ottla.testkit.EventSource;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -92,15 +92,23 @@ final class TestTopic {
     return describe().requiredAt("/partitions/0/" + field).asLong();
   }
 
-  /** Returns whether the first segment is closed and has no open transaction, or has been offloaded. */
-boolean hasOffloadableSegment() throws Exception {
-String directory = describe().requiredAt("/partitions/0/replica_details/0/directory").asString();
-long lastStableOffset = offset("last_stable_offset");
-try (Stream<Path> files = Files.list(server.dataDirectory().resolve(directory))) {
-return files.map(file -> file.getFileName().toString()).filter(file -> file.endsWith(".log"))
-.mapToLong(file -> Long.parseLong(file.substring(0, file.indexOf('.')))).anyMatch(baseOffset -> baseOffset > 0 && baseOffset <= lastStableOffset); } }
+  /**
+   * Returns whether the first segment is closed and has no open transaction, or has been offloaded.
+   */
+  boolean hasOffloadableSegment() throws Exception {
+    String directory =
+        describe().requiredAt("/partitions/0/replica_details/0/directory").asString();
+    long lastStableOffset = offset("last_stable_offset");
+    try (Stream<Path> files = Files.list(server.dataDirectory().resolve(directory))) {
+      return files
+          .map(file -> file.getFileName().toString())
+          .filter(file -> file.endsWith(".log"))
+          .mapToLong(file -> Long.parseLong(file.substring(0, file.indexOf('.'))))
+          .anyMatch(baseOffset -> baseOffset > 0 && baseOffset <= lastStableOffset);
+    }
+  }
 
-int lastPartition() throws Exception {
+  int lastPartition() throws Exception {
     return describe().required("num_partitions").asInt() - 1;
   }
 

@@ -28,8 +28,8 @@ public final class DecodedBatch {
   /** The growth of a batch up to which its decoded values are cached. */
   private static final int MAX_CACHED_GROWTH = 4;
 
-/** Bounds the work for a reader that needs only one record. */
-private static final int MAX_CACHED_VALUES = 4096;
+  /** Bounds the work for a reader that needs only one record. */
+  private static final int MAX_CACHED_VALUES = 4096;
 
   private final long baseOffset;
   private final long nextOffset;
@@ -150,9 +150,9 @@ private static final int MAX_CACHED_VALUES = 4096;
     return mayCacheValues() ? (1 + MAX_CACHED_GROWTH) * ownBytes : ownBytes;
   }
 
-private boolean mayCacheValues() {
-return hasFramedValues && !isLarge() && records.size() <= MAX_CACHED_VALUES;
-}
+  private boolean mayCacheValues() {
+    return hasFramedValues && !isLarge() && records.size() <= MAX_CACHED_VALUES;
+  }
 
   /** Returns whether any value starts with what may be a schema id. */
   boolean hasFramedValues() {

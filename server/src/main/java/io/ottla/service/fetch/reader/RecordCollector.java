@@ -39,10 +39,11 @@ public final class RecordCollector {
   /** The size of a filtered read, which is unrelated to that of the response. */
   private static final int SCAN_READ_BYTES = 256 * 1024;
 
-  
   private static final int LARGE_JSON_BYTES = 256 * 1024;
 
-  /** A large decoded value is not accounted for yet, so it waits for only one attempt to reclaim. */
+  /**
+   * A large decoded value is not accounted for yet, so it waits for only one attempt to reclaim.
+   */
   private static final Duration LARGE_JSON_TIMEOUT = Duration.ofMillis(5);
 
   private final MemoryReservation memory;
@@ -262,8 +263,8 @@ public final class RecordCollector {
   }
 
   /**
-   * Reserves memory for a record, growing the reservation in exponentially larger steps. Blocks only for the first record. Returns
-   * whether it succeeded.
+   * Reserves memory for a record, growing the reservation in exponentially larger steps. Blocks
+   * only for the first record. Returns whether it succeeded.
    */
   private boolean reserveMemory(long bytes, Duration timeout) {
     if (unusedReservedBytes < bytes) {
@@ -271,9 +272,7 @@ public final class RecordCollector {
       reservationStepBytes = Math.min(2 * reservationStepBytes, MAX_RESERVATION_STEP_BYTES);
       if (reservationStepBytes > missingBytes && memory.tryReserve(reservationStepBytes)) {
         unusedReservedBytes += reservationStepBytes;
-      } else if (empty
-          ? memory.reserve(missingBytes, timeout)
-          : memory.tryReserve(missingBytes)) {
+      } else if (empty ? memory.reserve(missingBytes, timeout) : memory.tryReserve(missingBytes)) {
         unusedReservedBytes += missingBytes;
       } else {
         return false;

@@ -51,7 +51,8 @@ class SchemaPlannerTest {
     var id = new UUID(0, 1);
     apply(
         new MetadataCommand.InitializeCluster(
-            new ClusterIdentity(id, 0, "c1", "c1", 1, 1, id, brokers, 0, false, List.of())));
+            new ClusterIdentity(
+                id, 0, "c1", "c1", 1, 1, id, brokers, 0, false, List.of(), Optional.empty())));
     apply(new MetadataCommand.CreateTopic(TOPIC_ID, "t", 1, TopicConfig.defaults(1)));
   }
 
