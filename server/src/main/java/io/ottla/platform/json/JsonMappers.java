@@ -33,6 +33,7 @@ public final class JsonMappers {
                 .addValue("false", false)
                 .addValue("empty_map", Map.of())
                 .addValue("none", List.of())
+                .addValue("no_backup", Optional.empty())
                 .addValue("no_elements", List.of())
                 .addValue("zero", 0));
   }

@@ -59,7 +59,7 @@ record ClusterState(
         @JsonInclude(JsonInclude.Include.NON_EMPTY)
         List<IncomingWebhook> incomingWebhooks,
     @JsonProperty("backup_writers")
-        @JacksonInject(value = "absent", useInput = OptBoolean.TRUE)
+        @JacksonInject(value = "no_backup", useInput = OptBoolean.TRUE)
         @JsonInclude(JsonInclude.Include.NON_ABSENT)
         Optional<BackupWriters> backupWriters,
     @JsonProperty("schemas")
