@@ -30,7 +30,7 @@ public interface ReplicaLogInfoSource {
       @JacksonInject(value = "zero", useInput = OptBoolean.TRUE)
           @JsonInclude(JsonInclude.Include.NON_DEFAULT)
           long remoteBytes,
-      @JacksonInject(value = "zero", useInput = OptBoolean.TRUE)
+      @JacksonInject(value = "zero_offset", useInput = OptBoolean.TRUE)
           @JsonInclude(JsonInclude.Include.NON_DEFAULT)
           long remoteEndOffset) {
     /** Creates an instance from the offset range and size of a partition's log. */

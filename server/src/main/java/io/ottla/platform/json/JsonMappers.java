@@ -35,6 +35,7 @@ public final class JsonMappers {
                 .addValue("none", List.of())
                 .addValue("no_backup", Optional.empty())
                 .addValue("no_elements", List.of())
+                .addValue("zero_offset", 0)
                 .addValue("zero", 0));
   }
 

@@ -25,7 +25,7 @@ public record PartitionSummary(
     @JacksonInject(value = "zero", useInput = OptBoolean.TRUE)
         @JsonInclude(JsonInclude.Include.NON_DEFAULT)
         long remoteBytes,
-    @JacksonInject(value = "zero", useInput = OptBoolean.TRUE)
+    @JacksonInject(value = "zero_offset", useInput = OptBoolean.TRUE)
         @JsonInclude(JsonInclude.Include.NON_DEFAULT)
         long remoteEndOffset) {
   /** Returns the offsets, sizes and location of the leader's replica. */
