@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.PriorityQueue;
+import java.util.stream.Stream;
 
 /**
  * An object store in a directory, which several processes may share. Thread-safe.
@@ -35,7 +36,7 @@ import java.util.PriorityQueue;
  * on NFS. Only the owner may read the files.
  *
  * <p>The directory is created by the first write. If it disappears later, as when a volume is
- * unmounted, writes fail instead of creating it again.
+ * unmounted, requests fail instead of creating it again or reporting missing objects.
  */
 public final class DirectoryStore implements ObjectStore {
   /** An upload that has not grown for this long was left by a process that crashed. */
@@ -43,11 +44,15 @@ public final class DirectoryStore implements ObjectStore {
 
   private static final int BUFFER_BYTES = 256 * 1024;
   private static final int MAX_LINK_ATTEMPTS = 100;
+  private static final String UNMOUNTED_MESSAGE = "the directory was removed or unmounted";
 
   private final Disk disk = new SystemDisk();
   private final Path root;
   private final Path uploads;
   private volatile boolean isInitialized;
+
+  /** Once the directory has had content, an empty one is taken for an unmounted volume. */
+  private volatile boolean hasSeenContent;
 
   public DirectoryStore(Path root) {
     this.root = root.toAbsolutePath().normalize();
@@ -78,10 +83,12 @@ public final class DirectoryStore implements ObjectStore {
 
   private void initialize() throws IOException {
     if (!isInitialized) {
+      requireMounted();
       disk.createDirectoriesDurably(uploads);
+      hasSeenContent = true;
       isInitialized = true;
     } else if (!disk.exists(uploads)) {
-      throw new IOException("the directory was removed or unmounted");
+      throw new IOException(UNMOUNTED_MESSAGE);
     }
   }
 
@@ -167,6 +174,7 @@ public final class DirectoryStore implements ObjectStore {
                     disk.open(file, Disk.OpenMode.READ),
                     positionBytes,
                     Math.clamp(lengthBytes, 1, BUFFER_BYTES));
+            hasSeenContent = true;
             return new FixedLengthStream(in, lengthBytes, e -> failure("read " + key, e));
           } catch (NoSuchFileException e) {
             requireRoot();
@@ -186,13 +194,12 @@ public final class DirectoryStore implements ObjectStore {
    */
   private List<ObjectInfo> findObjects(String prefix, String startAfter, int limit)
       throws IOException {
-    requireRoot();
     List<ObjectInfo> objects = new ArrayList<>();
-    var pending = new PriorityQueue<>(childKeys(prefix.substring(0, prefix.lastIndexOf('/') + 1)));
+    var pending = new PriorityQueue<>(childKeys(prefix));
     while (!pending.isEmpty() && objects.size() < limit) {
       String key = pending.remove();
       boolean isAfterStart = key.compareTo(startAfter) > 0;
-      if (!key.startsWith(prefix) || !(isAfterStart || startAfter.startsWith(key))) {
+      if (!isAfterStart && !startAfter.startsWith(key)) {
         continue;
       }
       Optional<BasicFileAttributes> attributes = attributesOf(root.resolve(key));
@@ -202,6 +209,7 @@ public final class DirectoryStore implements ObjectStore {
         objects.add(new ObjectInfo(key, attributes.get().size()));
       }
     }
+    requireRoot(); // Last, because the volume may be unmounted during the listing.
     return objects;
   }
 
@@ -210,28 +218,47 @@ public final class DirectoryStore implements ObjectStore {
     return call(
         "list objects",
         () -> {
-          requireRoot();
           List<String> names = new ArrayList<>();
           for (String key : childKeys(prefix)) {
-            if (!findObjects(key + "/", "", 1).isEmpty()) {
+            if (mayContainObjects(key)) {
               names.add(key.substring(prefix.length()));
             }
           }
-          return names;
+          requireRoot();
+          return names.stream().sorted().toList();
         });
   }
 
-  /** Returns the keys of a directory's entries. The prefix is empty or ends with a slash. */
+  private boolean mayContainObjects(String key) throws IOException {
+    try {
+      return !findObjects(key + "/", "", 1).isEmpty();
+    } catch (AccessDeniedException e) {
+      return true; // Another user's directory must not fail the listing of its siblings.
+    }
+  }
+
+  /**
+   * Returns the keys that begin with a prefix and have no slash after it, in no particular order.
+   */
   private List<String> childKeys(String prefix) throws IOException {
-    Path directory = prefix.isEmpty() ? root : pathOf(prefix.substring(0, prefix.length() - 1));
-    if (Files.isRegularFile(directory)) {
+    int slash = prefix.lastIndexOf('/');
+    Path directory = slash < 0 ? root : pathOf(prefix.substring(0, slash));
+    // Opening a pipe would block, and closing a file would release this process's locks on it.
+    if (attributesOf(directory).filter(BasicFileAttributes::isDirectory).isEmpty()) {
       return List.of();
     }
-    return disk.list(directory).stream()
-        .map(child -> child.getFileName().toString())
-        .filter(ObjectKeys::isValid)
-        .map(prefix::concat)
-        .toList();
+    String namePrefix = prefix.substring(slash + 1);
+    try (Stream<Path> children = Files.list(directory)) {
+      return children
+          .map(child -> child.getFileName().toString())
+          .filter(name -> name.startsWith(namePrefix) && ObjectKeys.isValid(name))
+          .map(prefix.substring(0, slash + 1)::concat)
+          .toList();
+    } catch (NoSuchFileException e) {
+      return List.of();
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
+    }
   }
 
   @Override
@@ -243,6 +270,8 @@ public final class DirectoryStore implements ObjectStore {
           boolean existed = Files.deleteIfExists(file);
           if (existed) {
             deleteEmptyParents(file);
+          } else {
+            requireMounted();
           }
           return existed;
         });
@@ -272,7 +301,14 @@ public final class DirectoryStore implements ObjectStore {
     return root.resolve(ObjectKeys.requireValid(key));
   }
 
+  private void requireMounted() throws IOException {
+    if (hasSeenContent && !disk.exists(uploads) && disk.list(root).isEmpty()) {
+      throw new IOException(UNMOUNTED_MESSAGE);
+    }
+  }
+
   private void requireRoot() throws IOException {
+    requireMounted();
     if (attributesOf(root).filter(BasicFileAttributes::isDirectory).isEmpty()) {
       throw new IOException("the directory does not exist");
     }

@@ -259,7 +259,14 @@ final class S3Store implements ObjectStore {
     String fullKey = fullKey(key);
     call(
         "delete " + key,
-        () -> client().deleteObject(request -> request.bucket(url.name()).key(fullKey)));
+        () -> {
+          try {
+            client().deleteObject(request -> request.bucket(url.name()).key(fullKey));
+          } catch (NoSuchKeyException e) {
+            // Amazon S3 reports success for an absent key, but not every compatible service does.
+          }
+          return key;
+        });
   }
 
   @Override

@@ -11,6 +11,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -44,6 +45,24 @@ class DirectoryStoreTest extends ObjectStoreContract {
 
     Files.move(volume, root(), StandardCopyOption.REPLACE_EXISTING);
     assertThat(store.create("b", new byte[1])).isTrue();
+  }
+
+  @Test
+  void unmountedVolumeIsNotReportedAsMissingObjects() throws IOException {
+    store.create("a", new byte[1]);
+    ObjectStore reader = newStore();
+    assertThat(reader.get("a")).hasSize(1);
+
+    Files.move(root(), directory.resolve("volume"));
+    Files.createDirectory(root());
+
+    for (ObjectStore each : List.of(store, reader)) {
+      assertThatThrownBy(() -> each.get("a")).isExactlyInstanceOf(BucketException.class);
+      assertThatThrownBy(() -> each.list("")).hasMessageContaining("unmounted");
+      assertThatThrownBy(() -> each.listDirectories("")).hasMessageContaining("unmounted");
+      assertThatThrownBy(() -> each.delete("a")).hasMessageContaining("unmounted");
+      assertThatThrownBy(() -> each.create("b", new byte[1])).hasMessageContaining("unmounted");
+    }
   }
 
   @Test

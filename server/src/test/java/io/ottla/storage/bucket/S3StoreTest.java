@@ -137,4 +137,11 @@ class S3StoreTest {
     assertThat(Thread.interrupted()).isTrue();
     assertThat(failure).isInstanceOf(InterruptedIOException.class);
   }
+
+  @Test
+  void deletingAnAbsentKeySucceeds() {
+    server.createContext("/", exchange -> sendError(exchange, 404, "NoSuchKey"));
+
+    assertThat(catchThrowable(() -> store.delete("a"))).isNull();
+  }
 }
