@@ -60,7 +60,10 @@ function backupProblem(backup) {
   if (backup.damaged_objects > 0) {
     return 'has missing or corrupt objects';
   }
-  return backup.lag_ms > MAX_BACKUP_LAG_MS ? `is ${number(Math.floor(backup.lag_ms / 60_000))} minutes behind` : null;
+  if (backup.lag_ms > MAX_BACKUP_LAG_MS) {
+    return `is ${number(Math.floor(backup.lag_ms / 60_000))} minutes behind`;
+  }
+  return backup.has_error ? 'has an error' : null;
 }
 
 /** All brokers side by side, each with the same topics in the same order. */

@@ -8,7 +8,9 @@ import io.ottla.cli.terminal.Confirmation;
 import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.Table;
+import io.ottla.client.OttlaException;
 import io.ottla.client.admin.BackupListing;
+import io.ottla.client.admin.BackupProgress;
 import io.ottla.client.admin.ClusterDescription;
 import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.client.admin.RestorePoint;
@@ -36,6 +38,15 @@ public final class BackupCommands {
         new OfflineBackupCommand.Verify(console),
         new OfflineBackupCommand.Copy(console),
         new Delete(console));
+  }
+
+  private static Step currentStep(OttlaAdmin admin, String name) {
+    try {
+      BackupProgress progress = admin.backups().progress(name);
+      return new Step(progress.phase(), progress.doneBytes(), progress.totalBytes());
+    } catch (OttlaException e) {
+      return new Step("waiting for the server");
+    }
   }
 
   @Command(
@@ -120,8 +131,7 @@ public final class BackupCommands {
       Settings options =
           Settings.NONE.with("to", to == null ? null : to.toString()).with("take_over", takesOver);
       RestorePoint point;
-      try (var _ =
-          ProgressReporter.start(console(), () -> new Step("backing up cluster " + name))) {
+      try (var _ = ProgressReporter.start(console(), () -> currentStep(admin, name))) {
         point = admin.backups().backUp(name, options);
       }
       console()
@@ -174,7 +184,7 @@ public final class BackupCommands {
     @Override
     protected int run(OttlaAdmin admin) {
       confirm(confirmation, () -> "Delete all restore points of cluster " + name + "?");
-      try (var _ = ProgressReporter.start(console(), () -> new Step("deleting objects"))) {
+      try (var _ = ProgressReporter.start(console(), () -> currentStep(admin, name))) {
         admin.backups().delete(name, force);
       }
       return reportSuccess("deleted the backup of cluster " + name);

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
+import java.util.function.LongConsumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -266,18 +267,23 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
   /**
    * Deletes the whole backup, but no foreign object in its directory. The newest manifest is
    * deleted last, so an interrupted deletion remains visible and can be repeated.
+   *
+   * @param onDeleted receives the size in bytes of each object but the last, on several threads
    */
-  public void deleteAll() throws IOException {
+  public void deleteAll(LongConsumer onDeleted) throws IOException {
     String newest = ObjectKeys.manifest(newestNumber());
     forEachPage(
-        page -> {
-          List<String> keys =
-              page.stream()
-                  .map(ObjectInfo::key)
-                  .filter(key -> ObjectKeys.generation(key).isPresent() && !key.equals(newest))
-                  .toList();
-          ParallelIo.forEach(keys, PARALLEL_REQUESTS, this::delete);
-        });
+        page ->
+            ParallelIo.forEach(
+                page,
+                PARALLEL_REQUESTS,
+                object -> {
+                  if (ObjectKeys.generation(object.key()).isPresent()
+                      && !object.key().equals(newest)) {
+                    delete(object.key());
+                    onDeleted.accept(object.sizeBytes());
+                  }
+                }));
     delete(newest);
   }
 }

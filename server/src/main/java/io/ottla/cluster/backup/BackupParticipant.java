@@ -187,6 +187,10 @@ final class BackupParticipant {
                 task, request.destination(), archive -> snapshotUploader.upload(archive, request)));
   }
 
+  SnapshotProgress snapshotProgress() {
+    return snapshotUploader.progress();
+  }
+
   private <T> void start(
       CompletableFuture<T> task,
       Destination destination,

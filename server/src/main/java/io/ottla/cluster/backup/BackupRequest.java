@@ -178,4 +178,13 @@ sealed interface BackupRequest<R extends Record> extends PeerQueries.NodeQuery<R
       return participant.backUpNow(this);
     }
   }
+
+  /** Asks for the progress of a node's snapshot uploads. */
+  @JsonTypeName("backup_progress")
+  record QueryProgress(UUID cluster) implements BackupRequest<SnapshotProgress> {
+    @Override
+    public SnapshotProgress execute(BackupParticipant participant) {
+      return participant.snapshotProgress();
+    }
+  }
 }

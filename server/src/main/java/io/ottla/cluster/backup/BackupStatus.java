@@ -1,6 +1,7 @@
 package io.ottla.cluster.backup;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import java.time.Instant;
 import java.util.Optional;
 
 /**
@@ -40,6 +41,18 @@ public record BackupStatus(
 
   static BackupStatus of(State state) {
     return new BackupStatus(state, 0, 0, 0, 0, Optional.empty());
+  }
+
+  /** Returns the time of the newest restore point, if one is known. */
+  public Optional<Instant> restorePointTime() {
+    return restorePoint == 0
+        ? Optional.empty()
+        : Optional.of(Instant.ofEpochMilli(restorePointTimeMs));
+  }
+
+  /** Returns whether restore points are written, but a snapshot or a garbage collection failed. */
+  public boolean hasMaintenanceError() {
+    return state == State.ACTIVE && damagedObjects == 0 && error.isPresent();
   }
 
   BackupStatus with(State newState, Optional<String> newError) {

@@ -10,6 +10,7 @@ import io.ottla.cluster.backup.BackupRequest.Announce;
 import io.ottla.cluster.backup.BackupRequest.BackUpNow;
 import io.ottla.cluster.backup.BackupRequest.Hold;
 import io.ottla.cluster.backup.BackupRequest.Inspect;
+import io.ottla.cluster.backup.BackupRequest.QueryProgress;
 import io.ottla.cluster.backup.BackupRequest.Release;
 import io.ottla.cluster.backup.BackupRequest.UploadSnapshot;
 import io.ottla.cluster.backup.BackupRequest.UploadWal;
@@ -121,6 +122,7 @@ public final class ClusterArchiver implements AutoCloseable {
     register(peers, archivers, UploadSnapshot.class);
     register(peers, archivers, Announce.class);
     register(peers, archivers, BackUpNow.class);
+    register(peers, archivers, QueryProgress.class);
   }
 
   private static <R extends Record, Q extends Record & BackupRequest<R>> void register(
@@ -297,19 +299,6 @@ public final class ClusterArchiver implements AutoCloseable {
     return known.lagMs() > 0 ? aged : known;
   }
 
-  /**
-   * Returns the status if this node is to export it: as the coordinator, or because there may be
-   * none. Never blocks.
-   */
-  public Optional<BackupStatus> localStatus() {
-    return Optional.of(status())
-        .filter(
-            status ->
-                coordinator != null
-                    || status.state() == BackupStatus.State.FAILING
-                    || host.metadataLeaderNode().isEmpty());
-  }
-
   /** Returns for how long cuts have delayed the proposals of this node, in nanoseconds. */
   public Histogram barrierDurations() {
     return participant.barrierDurations();
@@ -367,6 +356,16 @@ public final class ClusterArchiver implements AutoCloseable {
     } finally {
       isOneOffRunning.set(false);
     }
+  }
+
+  /** Returns the progress of the snapshot uploads on all nodes that respond. Blocks for them. */
+  public SnapshotProgress snapshotProgress() {
+    SnapshotProgress local = participant.snapshotProgress();
+    if (!isSupported()) {
+      return local;
+    }
+    return host.peers().queryAll(new QueryProgress(participants.cluster())).values().stream()
+        .reduce(local, SnapshotProgress::plus);
   }
 
   private interface Attempt {

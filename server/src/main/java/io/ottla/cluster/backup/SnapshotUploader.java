@@ -46,6 +46,7 @@ final class SnapshotUploader {
 
   private final BackupHost host;
   private final Semaphore turn = new Semaphore(1, true);
+  private final ProgressTracker progress = new ProgressTracker();
 
   /** By group, the files that recent attempts have uploaded. */
   private final Map<Integer, Map<LocalFile.Id, StoredFile>> recentUploads =
@@ -55,8 +56,13 @@ final class SnapshotUploader {
     this.host = host;
   }
 
+  SnapshotProgress progress() {
+    return progress.current();
+  }
+
   UploadedSnapshot upload(ClusterArchive archive, UploadSnapshot request) throws IOException {
     int group = request.group();
+    progress.onQueued();
     turn.acquireUninterruptibly();
     try {
       var attempt =
@@ -69,9 +75,10 @@ final class SnapshotUploader {
           host.localLeader(group).orElseThrow(() -> BackupException.noLeader(group));
       long timeMs = host.clock().millis();
       try (PinnedCheckpoint pinned = leader.pinCheckpoint()) {
-        return attempt.run(pinned, timeMs);
+        return attempt.run(pinned, timeMs, progress);
       }
     } finally {
+      progress.onEnded();
       turn.release();
     }
   }
@@ -100,7 +107,8 @@ final class SnapshotUploader {
       UploadSnapshot request,
       Map<LocalFile.Id, StoredFile> base,
       Map<LocalFile.Id, StoredFile> recent) {
-    UploadedSnapshot run(PinnedCheckpoint pinned, long timeMs) throws IOException {
+    UploadedSnapshot run(PinnedCheckpoint pinned, long timeMs, ProgressTracker progress)
+        throws IOException {
       Checkpoint checkpoint = pinned.checkpoint();
       int group = request.group();
       long generation = request.destination().generation();
@@ -110,7 +118,7 @@ final class SnapshotUploader {
       List<LocalFile> files =
           logs.stream().flatMap(log -> LocalFile.listOf(pinned, log).stream()).toList();
       recent.keySet().retainAll(files.stream().map(LocalFile::id).collect(Collectors.toSet()));
-      List<StoredFile> stored = ParallelIo.map(files, PARALLEL_FILES, this::store);
+      List<StoredFile> stored = storeAll(files, progress);
 
       Map<Path, List<StoredFile>> byDirectory = new HashMap<>();
       long oldestGeneration = generation;
@@ -161,6 +169,19 @@ final class SnapshotUploader {
         }
       }
       return objects;
+    }
+
+    private List<StoredFile> storeAll(List<LocalFile> files, ProgressTracker progress)
+        throws IOException {
+      progress.onStarted(files.stream().mapToLong(file -> file.id().sizeBytes()).sum());
+      return ParallelIo.map(
+          files,
+          PARALLEL_FILES,
+          file -> {
+            StoredFile stored = store(file);
+            progress.onStored(stored.sizeBytes());
+            return stored;
+          });
     }
 
     private StoredFile store(LocalFile file) throws IOException {
@@ -217,5 +238,34 @@ final class SnapshotUploader {
         log.directory().toString(),
         new String(metadata.toBytes(), StandardCharsets.UTF_8),
         files);
+  }
+
+  /** Counts the uploads, and the bytes of the running one. Thread-safe. */
+  private static final class ProgressTracker {
+    private int remaining;
+    private long doneBytes;
+    private long totalBytes;
+
+    synchronized void onQueued() {
+      remaining++;
+    }
+
+    synchronized void onStarted(long sizeBytes) {
+      totalBytes = sizeBytes;
+    }
+
+    synchronized void onStored(long sizeBytes) {
+      doneBytes += sizeBytes;
+    }
+
+    synchronized void onEnded() {
+      remaining--;
+      doneBytes = 0;
+      totalBytes = 0;
+    }
+
+    synchronized SnapshotProgress current() {
+      return new SnapshotProgress(remaining, doneBytes, totalBytes);
+    }
   }
 }

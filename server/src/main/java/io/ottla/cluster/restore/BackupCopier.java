@@ -48,6 +48,7 @@ public final class BackupCopier {
           }
           var copied =
               new ProgressCounter(progress, "copying objects", backup.summary().sizeBytes());
+          copied.add(0);
           ParallelIo.forEach(
               backup.objects(),
               PARALLEL_COPIES,

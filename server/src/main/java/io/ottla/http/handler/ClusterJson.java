@@ -43,15 +43,18 @@ record ClusterJson(
    * location.
    */
   private record BackupJson(
-      String state, Optional<Instant> newestRestorePoint, long lagMs, int damagedObjects) {
+      String state,
+      Optional<Instant> newestRestorePoint,
+      long lagMs,
+      int damagedObjects,
+      boolean hasError) {
     static BackupJson of(BackupStatus status) {
       return new BackupJson(
           status.state().name().toLowerCase(Locale.ROOT),
-          status.restorePoint() == 0
-              ? Optional.empty()
-              : Optional.of(Instant.ofEpochMilli(status.restorePointTimeMs())),
+          status.restorePointTime(),
           status.lagMs(),
-          status.damagedObjects());
+          status.damagedObjects(),
+          status.error().isPresent());
     }
   }
 

@@ -284,7 +284,7 @@ class BackupCoordinatorTest {
 
   @Test
   void nothingIsWrittenToADirectoryThatWasUnmounted() throws IOException {
-    archive.deleteAll();
+    archive.deleteAll(_ -> {});
 
     assertFenced(cluster);
 

@@ -108,6 +108,7 @@ class LargestMessagesTest {
         "backup_inspect backup_hold backup_release backup_announce backup_upload_snapshot");
     // Each group's full journal in objects of 4 MiB, few of which span two groups.
     add(MessageShape.of(128L * ClusterIdentity.MAX_BROKERS, 2), "backup_upload_wal backup_now");
+    add(MessageShape.of(1), "backup_progress");
     // The pools for metadata are a ninth of the heap. The cached entries have 1 MiB in all.
     long metadataBytes = HEAP_BYTES / 9 + LIMITS.of(StateKind.SCHEMAS);
     add(MessageShape.of(256).withText(4096).withBuffers(metadataBytes), "metadata_changes");

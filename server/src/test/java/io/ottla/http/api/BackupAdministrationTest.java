@@ -3,11 +3,21 @@ package io.ottla.http.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.cluster.membership.Build;
+import io.ottla.cluster.runtime.BrokerSettings;
+import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.FaultyStore;
 import io.ottla.storage.bucket.FaultyStore.Fault;
 import io.ottla.storage.bucket.MemoryStore;
+import io.ottla.storage.bucket.Operation;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -35,6 +45,7 @@ class BackupAdministrationTest {
   }
 
   @Test
+  @Tag("slow")
   void outageIsVisibleUntilItEnds() throws IOException {
     try (var server = EmbeddedDeployment.openWithBucket(directory, store)) {
       Api api = server.api();
@@ -54,6 +65,7 @@ class BackupAdministrationTest {
                 assertThat(api.get("/metrics").text())
                     .contains("ottla_backup_failing{cluster=\"c1\"} 1");
               });
+      assertThat(backup(api).get("newest_restore_point").isString()).isTrue();
       api.delete("/backup/c1").problem(503, "bucket_unavailable");
 
       store.heal();
@@ -67,6 +79,7 @@ class BackupAdministrationTest {
   }
 
   @Test
+  @Tag("slow")
   void backupCanBeDeletedOnlyIfNoClusterUsesIt() throws IOException {
     try (var server = EmbeddedDeployment.openWithBucket(directory, store)) {
       Api api = server.api();
@@ -92,6 +105,7 @@ class BackupAdministrationTest {
   }
 
   @Test
+  @Tag("slow")
   void backupOfAnotherDeploymentIsDeletedOnlyByForce() throws IOException {
     try (var lost = EmbeddedDeployment.openWithBucket(directory.resolve("lost"), store)) {
       lost.api().post("/cluster", CLUSTER).ok(201);
@@ -108,6 +122,96 @@ class BackupAdministrationTest {
           .isEqualTo(204);
       api.delete("/backup/c1").problem(404, "backup_not_found");
     }
+  }
+
+  @Test
+  @Tag("slow")
+  void failedGarbageCollectionIsVisibleWhileRestorePointsContinue() throws IOException {
+    store.inject(
+        Fault.UNAVAILABLE,
+        request -> request.operation() == Operation.LIST && request.key().matches("c1-[^/]+/"));
+    BucketSettings bucket = BucketSettings.of(store).withBackupRetention(Duration.ofSeconds(1));
+    try (var server = EmbeddedDeployment.open(directory, settings(bucket))) {
+      Api api = server.api();
+      api.post("/cluster", CLUSTER).ok(201);
+      api.post("/cluster/c1/backup", "{}").ok(200);
+
+      await()
+          .atMost(EmbeddedNodes.TIMEOUT)
+          .untilAsserted(
+              () -> {
+                assertThat(backup(api).toString()).contains("active", "garbage collection failed");
+                assertThat(api.get("/cluster/c1").text()).contains("\"has_error\":true");
+                assertThat(api.get("/metrics").text())
+                    .contains("ottla_backup_failing{cluster=\"c1\"} 1");
+              });
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void anyNodeReportsTheProgressOfBackupCopyAndDeletion() throws Exception {
+    InstantSource clock = InstantSource.system();
+    store.inject(Fault.STALL, request -> request.key().contains("/segment/"));
+    // Prevents snapshots until every data group has events.
+    AtomicBoolean isAvailable = new AtomicBoolean();
+    store.inject(Fault.UNAVAILABLE, _ -> !isAvailable.get());
+    try (var nodes =
+        EmbeddedNodes.bootstrap(
+            directory, settings(BucketSettings.of(store)), Build.CURRENT, clock, clock, clock)) {
+      nodes.createCluster("c1");
+      Api api = nodes.api(nodes.controllerId() % 3 + 1);
+      api.post("/topic", "{\"name\":\"t\",\"partitions\":3}").ok(201);
+      for (int partition = 0; partition < 3; partition++) {
+        api.post("/events", "{\"topic\":\"t\",\"value\":1,\"partition\":" + partition + "}")
+            .ok(201);
+      }
+      isAvailable.set(true);
+
+      // The metadata group's snapshot may be waiting behind a stalled one.
+      assertProgress(
+          api,
+          "uploading snapshots, [34] left",
+          () -> api.post("/cluster/c1/backup", "{}").ok(200));
+
+      store.inject(Fault.STALL, request -> request.key().contains("/segment/"));
+      assertProgress(
+          api,
+          "copying objects",
+          () -> api.post("/cluster/c1/backup?to=" + directory.resolve("copy"), "{}").ok(200));
+
+      assertThat(api.delete("/cluster/c1").status()).isEqualTo(204);
+      store.inject(Fault.STALL, request -> request.key().contains("/segment/"));
+      assertProgress(
+          api,
+          "deleting objects",
+          () -> assertThat(api.delete("/backup/c1?force=true").status()).isEqualTo(204));
+    }
+  }
+
+  /** Checks the progress of a request that the store has stalled, and then lets it finish. */
+  private void assertProgress(Api api, String phasePattern, Runnable request) {
+    CompletableFuture<Void> response =
+        CompletableFuture.runAsync(request, Thread::startVirtualThread);
+    await()
+        .atMost(EmbeddedNodes.TIMEOUT)
+        .failFast(() -> assertThat(response).isNotDone())
+        .untilAsserted(
+            () -> {
+              JsonNode progress = api.get("/backup/c1/progress").ok(200);
+              assertThat(progress.get("phase").asString()).matches(phasePattern);
+              assertThat(progress.get("done_bytes").asLong())
+                  .isLessThan(progress.get("total_bytes").asLong());
+            });
+    store.heal();
+    response.join();
+    api.get("/backup/c1/progress").problem(404, "backup_not_found");
+  }
+
+  private static BrokerSettings settings(BucketSettings bucket) {
+    Duration interval = Duration.ofMillis(200);
+    return new BrokerSettings(ReplicationSettings.production(), 100, 50, interval, interval)
+        .withBucket(bucket.withBackupInterval(interval));
   }
 
   @ParameterizedTest

@@ -58,6 +58,7 @@ class PermissionsTest {
       POST /cluster/none/backup?to=s3://name%3Fendpoint=http://host |
       GET /backup | o
       DELETE /backup/none | o
+      GET /backup/none/progress | o
       GET /restore | o
       POST /restore | o
       DELETE /cluster/none | o

@@ -62,6 +62,7 @@ class ForeignObjectsTest {
       POST /cluster/c1/backup
       GET /backup
       DELETE /backup/c1
+      GET /backup/c1/progress
       GET /restore
       POST /restore
       PATCH /cluster/c1 {}

@@ -70,6 +70,17 @@ public final class Backups {
     send(Request.delete("backup", name).query("force", force), NO_TIMEOUT);
   }
 
+  /**
+   * Returns the progress of a running call of {@link #backUp} or {@link #delete}. Fails with {@code
+   * backup_not_found} if there is none.
+   *
+   * @param name the name that was passed to that call
+   * @return its current step
+   */
+  public BackupProgress progress(String name) {
+    return BackupProgress.of(send(Request.get("backup", name, "progress"), ClusterClient.TIMEOUT));
+  }
+
   private Fields send(Request request, Duration timeout) {
     return Fields.of(transport.send(request.timeout(timeout)).orThrow());
   }

@@ -18,6 +18,7 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.security.authorization.Action;
 import io.ottla.service.Services;
 import io.ottla.service.admin.backup.BackupListing;
+import io.ottla.service.admin.backup.BackupProgress;
 import io.ottla.service.admin.backup.BackupSelector;
 import io.ottla.service.admin.backup.Backups;
 import io.ottla.service.admin.backup.RestoreBackup;
@@ -58,6 +59,7 @@ public final class BackupRoutes {
     return List.of(
         Route.of("GET", "/backup", this::list).requires(OPERATE),
         Route.of("DELETE", "/backup/{name}", this::delete).requires(OPERATE),
+        Route.of("GET", "/backup/{name}/progress", this::progress).requires(OPERATE),
         Route.of("POST", "/cluster/{name}/backup", this::backUp).requires(OPERATE),
         Route.of("GET", "/restore", this::restoreStatus).requires(OPERATE),
         Route.of("POST", "/restore", this::restore).requires(OPERATE));
@@ -102,6 +104,16 @@ public final class BackupRoutes {
     boolean isForced = request.fields(Set.of("force")).bool("force").orElse(false);
     orProblem(services.backups().delete(request.pathParameter(0), isForced));
     return Reply.noContent();
+  }
+
+  record BackupProgressJson(String phase, long doneBytes, long totalBytes) {}
+
+  /** {@code GET /backup/{name}/progress}: describes a running backup or deletion. */
+  private Reply progress(Request request) throws InvalidJsonException, ProblemException {
+    request.fields(Set.of());
+    BackupProgress step = orProblem(services.backups().progress(request.pathParameter(0)));
+    return Reply.json(
+        200, new BackupProgressJson(step.phase(), step.doneBytes(), step.totalBytes()));
   }
 
   record RestorePointJson(String cluster, long restorePoint, Instant time) {}

@@ -456,7 +456,7 @@ enum Metric {
   BACKUP_FAILING(
       GAUGE,
       "ottla_backup_failing",
-      "1 if the last attempt to write a restore point failed, else 0.",
+      "1 if the latest restore point, snapshot or garbage collection failed, else 0.",
       "cluster"),
   BACKUP_FENCED(
       GAUGE,

@@ -24,7 +24,7 @@ public record BackupDurability(BackupStatus status, long nowMs) {
               ? "; its backup has missing or corrupt objects"
               : "; if all data directories are lost, it can be restored from the bucket, whose "
                   + age
-                  + (status.lagMs() == 0 ? " and up to date" : "");
+                  + (status.lagMs() == 0 ? " and was up to date at the last check" : "");
     };
   }
 

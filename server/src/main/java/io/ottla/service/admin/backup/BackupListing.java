@@ -5,15 +5,22 @@ import io.ottla.cluster.archive.DamagedArchiveException;
 import io.ottla.cluster.archive.Manifest;
 import io.ottla.cluster.backup.BackupStatus;
 import io.ottla.cluster.runtime.Cluster;
+import io.ottla.platform.concurrent.ParallelIo;
 import io.ottla.storage.bucket.ObjectStore;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Queue;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
 
 /**
  * The backups in a bucket, and those that this deployment has yet to write. Immutable.
@@ -60,22 +67,44 @@ public record BackupListing(String bucket, List<Entry> clusters, Optional<String
       OptionalLong lagMs,
       Optional<String> error) {}
 
-  /** Reads a store, and adds the status of the clusters that use it. */
-  static BackupListing read(ObjectStore store, List<Cluster> clusters) {
-    Map<String, Entry> entries = new TreeMap<>();
-    Optional<String> error = Optional.empty();
-    try {
-      for (ClusterArchive archive : ClusterArchive.list(store)) {
-        entries.put(archive.directory(), readEntry(archive));
-      }
-    } catch (IOException e) {
-      error = Optional.of(String.valueOf(e.getMessage()));
-    }
+  /** Reads a store for at most the given time, and adds the status of the clusters that use it. */
+  static BackupListing read(ObjectStore store, List<Cluster> clusters, Duration timeout) {
+    Map<String, Entry> stored = new ConcurrentHashMap<>();
+    String timeoutError =
+        "bucket %s could not be listed within %s s"
+            .formatted(store.location(), timeout.toSeconds());
+    Optional<String> error =
+        CompletableFuture.supplyAsync(() -> readEntries(store, stored), Thread::startVirtualThread)
+            .completeOnTimeout(Optional.of(timeoutError), timeout.toMillis(), TimeUnit.MILLISECONDS)
+            .join();
+    Map<String, Entry> entries = new TreeMap<>(stored);
     for (Cluster cluster : clusters) {
       String directory = ClusterArchive.of(store, cluster.identity()).directory();
       entries.put(directory, localEntry(cluster, Optional.ofNullable(entries.get(directory))));
     }
     return new BackupListing(store.location(), List.copyOf(entries.values()), error);
+  }
+
+  /**
+   * Adds each backup by its directory, and returns the first error. One does not hide the others.
+   */
+  private static Optional<String> readEntries(ObjectStore store, Map<String, Entry> entries) {
+    Queue<IOException> failures = new ConcurrentLinkedQueue<>();
+    try {
+      ParallelIo.forEach(
+          ClusterArchive.list(store),
+          ClusterArchive.PARALLEL_REQUESTS,
+          archive -> {
+            try {
+              entries.put(archive.directory(), readEntry(archive));
+            } catch (IOException e) {
+              failures.add(e);
+            }
+          });
+    } catch (IOException e) {
+      failures.add(e);
+    }
+    return failures.stream().findFirst().map(failure -> String.valueOf(failure.getMessage()));
   }
 
   private static Entry readEntry(ClusterArchive archive) throws IOException {
@@ -138,7 +167,7 @@ public record BackupListing(String bucket, List<Entry> clusters, Optional<String
         cluster.identity().backupId(),
         state,
         stored.flatMap(Entry::oldestRestorePoint),
-        stored.flatMap(Entry::newestRestorePoint),
+        stored.flatMap(Entry::newestRestorePoint).or(status::restorePointTime),
         state == State.DRILL ? OptionalLong.empty() : OptionalLong.of(status.lagMs()),
         status.error().or(() -> damage));
   }

@@ -6,6 +6,7 @@ import io.ottla.cluster.backup.BackupStatus;
 import io.ottla.cluster.backup.ClusterArchiver;
 import io.ottla.cluster.restore.BackupCopier;
 import io.ottla.cluster.restore.RestoreProgress;
+import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
@@ -16,25 +17,33 @@ import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.BucketUrl;
 import io.ottla.storage.bucket.ObjectStore;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Lists, creates and deletes backups, and tracks the running restore. Runs on the controller.
- * Thread-safe.
+ * Lists, creates and deletes backups, and tracks the progress of these requests and of restores.
+ * Runs on the controller. Thread-safe.
  *
  * <p>At most one restore or deletion runs at a time, so that a backup is not deleted while this
  * deployment restores it.
  */
 public final class Backups {
+  /** Below the timeouts of clients, so that they get the status even if the bucket hangs. */
+  private static final Duration LIST_TIMEOUT = Duration.ofSeconds(25);
+
   private final Deployment deployment;
+  private final Queue<RunningRequest> running = new ConcurrentLinkedQueue<>();
   private final AtomicBoolean isBusy = new AtomicBoolean();
   private final AtomicReference<RestoreStatus> restoreStatus =
       new AtomicReference<>(RestoreStatus.NONE);
@@ -73,10 +82,11 @@ public final class Backups {
    */
   public ServiceResult<BackupListing> list(Optional<BucketUrl> from) {
     if (from.isEmpty()) {
-      return requireBucket().map(bucket -> BackupListing.read(bucket, deployment.onlineClusters()));
+      return requireBucket()
+          .map(bucket -> BackupListing.read(bucket, deployment.onlineClusters(), LIST_TIMEOUT));
     }
     try (ObjectStore store = from.get().open()) {
-      return ServiceResult.ok(BackupListing.read(store, List.of()));
+      return ServiceResult.ok(BackupListing.read(store, List.of(), LIST_TIMEOUT));
     }
   }
 
@@ -88,8 +98,7 @@ public final class Backups {
   public ServiceResult<CompletedBackup> backUp(String name, boolean takesOver) {
     return deployment
         .resolveCluster(Optional.of(name))
-        .then(cluster -> cluster.backup().backUpNow(takesOver))
-        .map(manifest -> completed(name, manifest));
+        .then(cluster -> upload(cluster, archiver -> archiver.backUpNow(takesOver)));
   }
 
   /** Blocks until a self-contained backup of the cluster is at the given location. */
@@ -100,27 +109,32 @@ public final class Backups {
             cluster -> {
               Optional<Bucket> bucket = bucket();
               if (bucket.isEmpty()) {
-                return cluster
-                    .backup()
-                    .backUpTo(to.toString())
-                    .map(manifest -> completed(name, manifest));
+                return upload(cluster, archiver -> archiver.backUpTo(to.toString()));
               }
               // Offloaded segments exist only in the bucket, so the backup is copied from there.
-              return cluster
-                  .backup()
-                  .backUpNow(false)
+              return upload(cluster, archiver -> archiver.backUpNow(false))
                   .then(_ -> copy(ClusterArchive.of(bucket.get(), cluster.identity()), to));
             });
   }
 
-  private static ServiceResult<CompletedBackup> copy(ClusterArchive source, BucketUrl to) {
-    try (ObjectStore target = to.open()) {
+  private ServiceResult<CompletedBackup> upload(
+      Cluster cluster, Function<ClusterArchiver, ServiceResult<Manifest>> backUp) {
+    ClusterArchiver archiver = cluster.backup();
+    try (var _ = track(cluster.name(), () -> BackupProgress.of(archiver.snapshotProgress()))) {
+      return backUp.apply(archiver).map(manifest -> completed(cluster.name(), manifest));
+    }
+  }
+
+  private ServiceResult<CompletedBackup> copy(ClusterArchive source, BucketUrl to) {
+    var step = new AtomicReference<>(new BackupProgress("reading the backup"));
+    try (ObjectStore target = to.open();
+        var _ = track(source.name(), step::get)) {
       return BackupCopier.copy(
               source.store(),
               target,
               Optional.of(source.directory()),
               Optional.empty(),
-              RestoreProgress.NONE)
+              (phase, done, total) -> step.set(new BackupProgress(phase, done, total)))
           .map(
               copied ->
                   new CompletedBackup(copied.cluster(), copied.restorePoint(), copied.time()));
@@ -129,6 +143,28 @@ public final class Backups {
 
   private static CompletedBackup completed(String cluster, Manifest manifest) {
     return new CompletedBackup(cluster, manifest.number(), Instant.ofEpochMilli(manifest.timeMs()));
+  }
+
+  /**
+   * Returns the progress of the oldest running request that writes or deletes a backup.
+   *
+   * @param name the name that was given in that request
+   */
+  public ServiceResult<BackupProgress> progress(String name) {
+    for (RunningRequest request : running) {
+      if (request.name.equals(name)) {
+        return ServiceResult.ok(request.progress.get());
+      }
+    }
+    return ServiceResult.rejected(
+        ErrorCode.BACKUP_NOT_FOUND,
+        "no request is writing or deleting a backup named " + ServiceError.abbreviate(name));
+  }
+
+  private RunningRequest track(String name, Supplier<BackupProgress> progress) {
+    var request = new RunningRequest(name, progress);
+    running.add(request);
+    return request;
   }
 
   /**
@@ -175,10 +211,10 @@ public final class Backups {
                 .confirmClusters(Optional.empty())
                 .then(_ -> requireBucket())
                 .then(bucket -> find(bucket, name))
-                .then(archive -> delete(archive, isForced)));
+                .then(archive -> delete(name, archive, isForced)));
   }
 
-  private ServiceResult<Done> delete(ClusterArchive archive, boolean isForced) {
+  private ServiceResult<Done> delete(String name, ClusterArchive archive, boolean isForced) {
     if (isInUse(archive)) {
       return ServiceResult.rejected(
           ErrorCode.BACKUP_IN_USE,
@@ -192,10 +228,22 @@ public final class Backups {
                     + " only copy of its older events; use force to delete it anyway")
                 .formatted(archive.name()));
       }
-      archive.deleteAll();
+      deleteObjects(name, archive);
       return ServiceResult.ok(Done.DONE);
     } catch (IOException e) {
       return unavailable(e);
+    }
+  }
+
+  private void deleteObjects(String name, ClusterArchive archive) throws IOException {
+    LongAdder doneBytes = new LongAdder();
+    LongAdder totalBytes = new LongAdder();
+    try (var _ =
+        track(
+            name,
+            () -> new BackupProgress("deleting objects", doneBytes.sum(), totalBytes.sum()))) {
+      archive.forEachPage(page -> page.forEach(object -> totalBytes.add(object.sizeBytes())));
+      archive.deleteAll(doneBytes::add);
     }
   }
 
@@ -263,5 +311,21 @@ public final class Backups {
 
   private static <T> ServiceResult<T> unavailable(IOException e) {
     return ServiceResult.rejected(ErrorCode.BUCKET_UNAVAILABLE, String.valueOf(e.getMessage()));
+  }
+
+  /** A request whose progress can be queried until it is closed. */
+  private final class RunningRequest implements AutoCloseable {
+    final String name;
+    final Supplier<BackupProgress> progress;
+
+    RunningRequest(String name, Supplier<BackupProgress> progress) {
+      this.name = name;
+      this.progress = progress;
+    }
+
+    @Override
+    public void close() {
+      running.remove(this);
+    }
   }
 }

@@ -344,6 +344,45 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
 
+  /backup/{name}/progress:
+    parameters:
+      - name: name
+        in: path
+        required: true
+        description: The name in the running request
+        schema: {type: string}
+        example: c1
+    get:
+      operationId: getBackupProgress
+      tags: [Operating]
+      summary: Show the progress of a backup or its deletion
+      description: Describes a running `POST /cluster/{name}/backup` or `DELETE /backup/{name}`.
+      responses:
+        '200':
+          description: The current step
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [phase, done_bytes, total_bytes]
+                properties:
+                  phase: {type: string}
+                  done_bytes: {type: integer, format: int64}
+                  total_bytes: {type: integer, format: int64, description: 'The size of the step, which may grow, or 0 if it has none'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404':
+          description: |
+            - `backup_not_found`: no such request is running.
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [backup_not_found]
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
   /cluster/{name}/backup:
     parameters:
       - $ref: '#/components/parameters/ClusterName'
@@ -5469,12 +5508,13 @@ components:
         backup:
           description: The state of the continuous backup; absent if there is none. `GET /backup` has the details.
           type: object
-          required: [state, newest_restore_point, lag_ms, damaged_objects]
+          required: [state, newest_restore_point, lag_ms, damaged_objects, has_error]
           properties:
             state: {type: string, enum: [starting, active, failing, fenced]}
             newest_restore_point: {type: [string, 'null'], format: date-time}
             lag_ms: {type: integer, format: int64, description: The age of the oldest change that no restore point has}
             damaged_objects: {type: integer, description: The number of objects that were found missing or corrupt}
+            has_error: {type: boolean, description: Whether `GET /backup` reports an error for this cluster}
         log_directory: {type: string}
         partitions: {description: The default partition count for new topics, type: integer}
         retention_policies: {description: Alias of `retention_hours`, type: number}
