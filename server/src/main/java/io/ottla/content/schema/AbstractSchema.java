@@ -155,7 +155,7 @@ abstract sealed class AbstractSchema implements ParsedSchema
     }
   }
 
-  private static byte[] copy(ByteBuffer buffer) {
+  static byte[] copy(ByteBuffer buffer) {
     byte[] bytes = new byte[buffer.remaining()];
     buffer.get(buffer.position(), bytes);
     return bytes;

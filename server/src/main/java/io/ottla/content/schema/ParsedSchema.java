@@ -59,6 +59,14 @@ public interface ParsedSchema {
   }
 
   /**
+   * Returns whether a Protobuf payload starts with a field instead of the message indexes, as those
+   * of KafkaJS's registry client do. See {@link WireFormat#withFirstMessageIndex}.
+   */
+  default boolean lacksMessageIndexes(ByteBuffer payload) {
+    return false;
+  }
+
+  /**
    * Checks a payload.
    *
    * @throws SchemaViolationException if it does not match this schema, or exceeds a limit

@@ -5,10 +5,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.FileDescriptor;
 import com.google.protobuf.DynamicMessage;
+import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.util.JsonFormat;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -80,6 +83,20 @@ final class ProtobufSchema extends AbstractSchema {
   }
 
   @Override
+  public boolean lacksMessageIndexes(ByteBuffer payload) {
+    if (obstacle.isPresent()
+        || !payload.hasRemaining()
+        || Byte.toUnsignedInt(payload.get(payload.position())) < SMALLEST_TAG) {
+      return false;
+    }
+    try {
+      return readIndexes(copy(payload), Budget.forValue(payload.remaining())) == null;
+    } catch (LimitExceededException e) {
+      return false; // validation reports the limit
+    }
+  }
+
+  @Override
   List<String> compare(AbstractSchema writer, Budget budget) {
     return new ProtobufCompatibility(messages, budget).check(((ProtobufSchema) writer).file);
   }
@@ -115,10 +132,33 @@ final class ProtobufSchema extends AbstractSchema {
         encoder
             .toMessage(file.getMessageTypes().getFirst(), JsonTrees.parseValue(json))
             .toByteString();
+    if (message.isEmpty()) {
+      message = explicitDefault(file.getMessageTypes().getFirst());
+    }
     // The leading zero selects the first message.
     byte[] payload = new byte[1 + message.size()];
     message.copyTo(payload, 1);
     return payload;
+  }
+
+  /**
+   * Returns an equivalent of the empty message that spells out one default value, if there is one.
+   * The registry client of KafkaJS fails on a payload that ends after its indexes.
+   */
+  private static ByteString explicitDefault(Descriptor type) {
+    for (FieldDescriptor field : type.getFields()) {
+      if (!field.hasPresence() && !field.isRepeated()) {
+        var value = UnknownFieldSet.Field.newBuilder();
+        switch (field.getType()) {
+          case STRING, BYTES -> value.addLengthDelimited(ByteString.EMPTY);
+          case FLOAT, FIXED32, SFIXED32 -> value.addFixed32(0);
+          case DOUBLE, FIXED64, SFIXED64 -> value.addFixed64(0);
+          default -> value.addVarint(0);
+        }
+        return value.build().toByteString(field.getNumber());
+      }
+    }
+    return ByteString.EMPTY;
   }
 
   private Selection checkAndSelect(byte[] payload, boolean requiresIndexes)

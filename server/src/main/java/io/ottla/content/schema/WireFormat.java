@@ -34,6 +34,15 @@ public final class WireFormat {
     return value.slice(value.position() + HEADER_BYTES, value.remaining() - HEADER_BYTES);
   }
 
+  /** Returns a copy of a value with the Protobuf index of the first message after its header. */
+  public static ByteBuffer withFirstMessageIndex(ByteBuffer value) {
+    return ByteBuffer.allocate(value.remaining() + 1)
+        .put(value.slice(value.position(), HEADER_BYTES))
+        .put((byte) 0)
+        .put(payload(value))
+        .flip();
+  }
+
   /** Returns a header followed by the payload. */
   public static byte[] frame(int schemaId, byte[] payload) {
     return ByteBuffer.allocate(HEADER_BYTES + payload.length)

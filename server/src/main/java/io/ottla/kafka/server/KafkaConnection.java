@@ -299,7 +299,13 @@ final class KafkaConnection {
     Response saslResponse = authenticator.handleSasl(body);
     return saslResponse == null
         ? api.handler()
-            .handle(new Call<>(header.version(), body, broker, authenticator.client(clientId)))
+            .handle(
+                new Call<>(
+                    header.version(),
+                    body,
+                    broker,
+                    authenticator.client(clientId),
+                    request.frame.handlerMemory()))
         : saslResponse;
   }
 

@@ -1,6 +1,7 @@
 package io.ottla.kafka.wire;
 
 import io.ottla.platform.memory.MemoryPool;
+import io.ottla.platform.memory.MemoryReservation;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -16,12 +17,14 @@ public final class RequestFrame implements AutoCloseable {
   private static final Duration RESERVE_TIMEOUT = Duration.ofSeconds(10);
 
   private final MemoryPool memory;
+  private final MemoryReservation handlerMemory;
   private long requiredBytes;
   private long reservedBytes;
   private ByteBuffer bytes = ByteBuffer.allocate(0);
 
   RequestFrame(MemoryPool memory) {
     this.memory = memory;
+    this.handlerMemory = new MemoryReservation(memory);
   }
 
   /**
@@ -54,8 +57,14 @@ public final class RequestFrame implements AutoCloseable {
     return Integer.BYTES + bytes.limit();
   }
 
+  /** Returns a reservation for the request's handler, which is released with this frame. */
+  public MemoryReservation handlerMemory() {
+    return handlerMemory;
+  }
+
   @Override
   public void close() {
+    handlerMemory.close();
     memory.release(reservedBytes);
     reservedBytes = 0;
   }

@@ -43,7 +43,8 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Appends record batches built by a client, without re-encoding them. Thread-safe.
+ * Appends record batches built by a client. They are re-encoded only if a validating topic has to
+ * add Protobuf's message indexes. Thread-safe.
  *
  * <p>Batches that one thread passes to {@link #begin} reach each partition in call order, even
  * while earlier ones are still in flight. This class never retries, since that could reorder
@@ -188,15 +189,14 @@ public final class AppendBatches {
   public BatchValidationResult validate(
       ServingCluster cluster, Topic topic, @Nullable ByteBuffer bytes, boolean zstdAllowed) {
     TopicConfig config = topic.config();
-    BatchValidationResult result =
-        BatchValidator.validate(
-            bytes,
-            new BatchValidator.Rules(
-                config.compacted(),
-                config.maxDecompressedBytes(),
-                Math.min(config.maxBatchBytes(), AccumulatorLimits.MAX_APPEND_BYTES),
-                zstdAllowed,
-                config.acceptedTimestamps(cluster.clock().wallClock())));
+    var rules =
+        new BatchValidator.Rules(
+            config.compacted(),
+            config.maxDecompressedBytes(),
+            Math.min(config.maxBatchBytes(), AccumulatorLimits.MAX_APPEND_BYTES),
+            zstdAllowed,
+            config.acceptedTimestamps(cluster.clock().wallClock()));
+    BatchValidationResult result = BatchValidator.validate(bytes, rules);
     if (result instanceof BatchValidationResult.Valid valid && !valid.delays().isEmpty()) {
       Delay latest = Collections.max(valid.delays(), Comparator.comparingLong(Delay::dueMs));
       ServiceError error =
@@ -210,17 +210,34 @@ public final class AppendBatches {
     return result instanceof BatchValidationResult.Valid valid
             && bytes != null
             && config.schemaValidation() != SchemaValidation.OFF
-        ? validateValues(new TopicRef(cluster, topic), wrap(bytes), valid)
+        ? validateValues(new TopicRef(cluster, topic), wrap(bytes), valid, rules)
         : result;
   }
 
   private BatchValidationResult validateValues(
-      TopicRef topicRef, RecordBatch batch, BatchValidationResult.Valid valid) {
+      TopicRef topicRef,
+      RecordBatch batch,
+      BatchValidationResult.Valid valid,
+      BatchValidator.Rules rules) {
     var validator =
         new ValueValidator(topicRef, resolver.authorization().owner(), metrics.rejections());
-    if (!(validator.validate(batch) instanceof ServiceResult.Rejected<?>(ServiceError error))) {
-      return valid;
-    }
+    return switch (validator.validate(batch)) {
+      case ServiceResult.Ok<Optional<ByteBuffer>>(var rewritten) ->
+          rewritten.map(bytes -> validateRewritten(bytes, rules)).orElse(valid);
+      case ServiceResult.Rejected<Optional<ByteBuffer>>(ServiceError error) -> toInvalid(error);
+    };
+  }
+
+  /** A batch that has grown may exceed a limit. */
+  private static BatchValidationResult validateRewritten(
+      ByteBuffer bytes, BatchValidator.Rules rules) {
+    BatchValidationResult result = BatchValidator.validate(bytes, rules);
+    return result instanceof BatchValidationResult.Valid valid
+        ? new BatchValidationResult.Rewritten(bytes, valid)
+        : result;
+  }
+
+  private static BatchValidationResult toInvalid(ServiceError error) {
     List<Integer> indexes = new ArrayList<>();
     for (ErrorDetail attribute : error.attributes()) {
       if (attribute instanceof ErrorDetail.Index(int index)) {

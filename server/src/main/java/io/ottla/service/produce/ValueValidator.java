@@ -17,12 +17,17 @@ import io.ottla.security.authorization.Owner;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.SchemaValidation;
 import io.ottla.state.schema.SchemaRegistry;
+import io.ottla.storage.record.BatchPatch;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.RecordBatch;
+import io.ottla.storage.record.RecordBatchBuilder;
 import io.ottla.storage.record.RecordScanner;
+import io.ottla.storage.record.StoredRecord;
 import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
+import java.util.BitSet;
+import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -61,6 +66,12 @@ final class ValueValidator {
   /** The schema of the previous value, and the id or {@link Event#NO_SCHEMA} that selected it. */
   private @Nullable Selected selected;
 
+  /** How a valid value must be stored, so that all deserializers can read it. */
+  private enum Storage {
+    UNCHANGED,
+    WITH_MESSAGE_INDEX
+  }
+
   private record Selected(int requestedId, int id, ParsedSchema schema) {}
 
   ValueValidator(TopicRef ref, Owner principal, SchemaRejections rejections) {
@@ -96,8 +107,10 @@ final class ValueValidator {
   /**
    * Validates the values of a well-formed batch. A violation has the index of the first invalid
    * one.
+   *
+   * @return the batch to store instead, if values lack Protobuf's message indexes
    */
-  ServiceResult<Done> validate(RecordBatch batch) {
+  ServiceResult<Optional<ByteBuffer>> validate(RecordBatch batch) {
     refresh();
     return confirmRejection("kafka", () -> check(batch));
   }
@@ -139,24 +152,40 @@ final class ValueValidator {
     }
     return needsEncoding
         ? select(event.schemaId()).then(schema -> encode(schema, event, value))
-        : checkStored(value).map(_ -> event);
+        : checkStored(value)
+            .then(
+                storage ->
+                    storage == Storage.UNCHANGED
+                        ? ServiceResult.ok(event)
+                        : withValue(event, WireFormat.withFirstMessageIndex(value)));
   }
 
-  private ServiceResult<Done> check(RecordBatch batch) {
+  private ServiceResult<Optional<ByteBuffer>> check(RecordBatch batch) {
     boolean isCompressed = batch.compression() != Compression.NONE;
     if (isCompressed) {
       DECOMPRESSION_PERMITS.acquireUninterruptibly();
     }
     try {
       RecordScanner records = batch.scanner();
+      var incomplete = new BitSet();
       for (int index = 0; records.next(); index++) {
-        if (records.hasValue()
-            && checkStored(records.value().slice())
-                instanceof ServiceResult.Rejected<Done>(ServiceError error)) {
-          return ServiceResult.rejected(error.atIndex(index));
+        if (records.hasValue()) {
+          switch (checkStored(records.value().slice())) {
+            case ServiceResult.Ok<Storage>(Storage storage) ->
+                incomplete.set(index, storage == Storage.WITH_MESSAGE_INDEX);
+            case ServiceResult.Rejected<Storage>(ServiceError error) -> {
+              return ServiceResult.rejected(error.atIndex(index));
+            }
+          }
         }
       }
-      return ServiceResult.ok(Done.DONE);
+      if (incomplete.isEmpty()) {
+        return ServiceResult.ok(Optional.empty());
+      }
+      return records.recordsEnd() - records.recordsStart() <= RecordBatch.MAX_BYTES
+          ? addMessageIndexes(batch, incomplete)
+          : violation(
+              "a batch without Protobuf's message indexes is limited to 4 MiB uncompressed", "");
     } catch (CorruptBatchException e) {
       return violation("the batch cannot be read: " + e.getMessage(), "");
     } finally {
@@ -166,20 +195,45 @@ final class ValueValidator {
     }
   }
 
-  /** Validates a value that is stored as it was sent. */
-  private ServiceResult<Done> checkStored(ByteBuffer value) {
+  private ServiceResult<Optional<ByteBuffer>> addMessageIndexes(
+      RecordBatch batch, BitSet incomplete) throws CorruptBatchException {
+    // The permit bounds the number of builders, each with a copy of its batch.
+    throttle.beforeConverting(batch.sizeBytes());
+    try {
+      var builder = new RecordBatchBuilder(batch.compression());
+      RecordScanner records = batch.scanner();
+      for (int index = 0; records.next(); index++) {
+        StoredRecord record = records.copyRecord();
+        ByteBuffer value =
+            incomplete.get(index)
+                ? WireFormat.withFirstMessageIndex(records.value())
+                : record.value();
+        builder.append(record.timestampMs(), record.key(), value, record.headers());
+      }
+      ByteBuffer rebuilt = builder.build();
+      BatchPatch.copyProducer(batch, rebuilt);
+      return ServiceResult.ok(Optional.of(rebuilt));
+    } finally {
+      throttle.release();
+    }
+  }
+
+  /** Validates a value that the client has encoded. */
+  private ServiceResult<Storage> checkStored(ByteBuffer value) {
     boolean isFramed = ValueDecoder.isFramed(value);
     return switch (mode) {
-      case OFF -> ServiceResult.ok(Done.DONE);
+      case OFF -> ServiceResult.ok(Storage.UNCHANGED);
       case PLAIN ->
           isFramed
               ? violation(
                   "the value starts with a schema id, but the topic requires plain JSON", "")
-              : select(Event.NO_SCHEMA).then(schema -> checkPayload(schema, value));
+              : select(Event.NO_SCHEMA)
+                  .then(schema -> checkPayload(schema, value))
+                  .map(_ -> Storage.UNCHANGED);
       case FRAMED ->
           isFramed
               ? select(WireFormat.schemaId(value).orElseThrow())
-                  .then(schema -> checkPayload(schema, WireFormat.payload(value)))
+                  .then(schema -> checkFramed(schema, value))
               : violation(
                   "the value does not start with a schema id: use a schema registry serializer",
                   "");
@@ -224,6 +278,14 @@ final class ValueValidator {
     };
   }
 
+  private ServiceResult<Storage> checkFramed(Selected version, ByteBuffer value) {
+    ByteBuffer payload = WireFormat.payload(value);
+    return version.schema().lacksMessageIndexes(payload)
+        ? checkPayload(version, WireFormat.payload(WireFormat.withFirstMessageIndex(value)))
+            .map(_ -> Storage.WITH_MESSAGE_INDEX)
+        : checkPayload(version, payload).map(_ -> Storage.UNCHANGED);
+  }
+
   private ServiceResult<Done> checkPayload(Selected version, ByteBuffer payload) {
     throttle.beforeConverting(payload.remaining());
     try {
@@ -240,16 +302,20 @@ final class ValueValidator {
     throttle.beforeConverting(json.remaining());
     try {
       byte[] framed = WireFormat.frame(version.id(), version.schema().fromJson(json));
-      Event encoded = event.withEncodedValue(ByteBuffer.wrap(framed));
-      ServiceError tooLarge = EventRules.validateSize(ref.topic(), encoded);
-      return tooLarge == null
-          ? ServiceResult.ok(encoded)
-          : ServiceResult.rejected(tooLarge.withContext("after encoding"));
+      return withValue(event, ByteBuffer.wrap(framed));
     } catch (SchemaViolationException e) {
       return violation(version, e);
     } finally {
       throttle.release();
     }
+  }
+
+  private ServiceResult<Event> withValue(Event event, ByteBuffer value) {
+    Event encoded = event.withEncodedValue(value);
+    ServiceError tooLarge = EventRules.validateSize(ref.topic(), encoded);
+    return tooLarge == null
+        ? ServiceResult.ok(encoded)
+        : ServiceResult.rejected(tooLarge.withContext("after encoding"));
   }
 
   private static <T> ServiceResult<T> violation(Selected version, SchemaViolationException cause) {

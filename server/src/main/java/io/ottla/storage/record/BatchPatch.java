@@ -64,6 +64,17 @@ public final class BatchPatch {
     return copy.putInt(BatchFormat.CRC, RecordBatch.checksum(copy, 0, copy.limit()));
   }
 
+  /** Gives a rebuilt batch the producer, sequence and transactional flag of its original. */
+  public static void copyProducer(RecordBatch original, ByteBuffer rebuilt) {
+    ByteBuffer batch = rebuilt.slice();
+    int flag = original.isTransactional() ? BatchFormat.TRANSACTIONAL_FLAG : 0;
+    batch.putShort(BatchFormat.ATTRIBUTES, (short) (batch.getShort(BatchFormat.ATTRIBUTES) | flag));
+    batch.putLong(BatchFormat.PRODUCER_ID, original.producerId());
+    batch.putShort(BatchFormat.PRODUCER_EPOCH, original.producerEpoch());
+    batch.putInt(BatchFormat.BASE_SEQUENCE, original.baseSequence());
+    batch.putInt(BatchFormat.CRC, RecordBatch.checksum(batch, 0, batch.limit()));
+  }
+
   /**
    * Replaces each matching batch with an empty batch that covers the same offsets, as a compaction
    * would, and returns all batches. Works in place unless the buffer is read-only.

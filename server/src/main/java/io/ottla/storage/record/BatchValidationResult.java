@@ -1,5 +1,6 @@
 package io.ottla.storage.record;
 
+import java.nio.ByteBuffer;
 import java.util.List;
 
 /** The result of validating a client's record batch with {@link BatchValidator}. */
@@ -13,6 +14,9 @@ public sealed interface BatchValidationResult {
    */
   record Valid(int recordCount, long eventBytes, List<Delay> delays)
       implements BatchValidationResult {}
+
+  /** The input is acceptable, but {@code bytes}, a new valid batch, must be stored in its place. */
+  record Rewritten(ByteBuffer bytes, Valid validation) implements BatchValidationResult {}
 
   /**
    * The batch must be rejected.

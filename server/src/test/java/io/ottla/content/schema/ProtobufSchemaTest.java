@@ -78,6 +78,16 @@ class ProtobufSchemaTest {
     assertThatThrownBy(() -> schema.toJson(hex("0204"))).hasMessageContaining("message indexes");
   }
 
+  @ParameterizedTest
+  @CsvSource({"int32, 000800", "string, 000a00", "float, 000d00000000", "optional int32, 00"})
+  void emptyMessageSpellsOutADefaultUnlessThatChangesItsMeaning(String type, String expected)
+      throws Exception {
+    ParsedSchema schema = protobuf("message A { " + type + " a = 1; }");
+
+    assertThat(schema.fromJson(json("{}"))).asHexString().isEqualToIgnoringCase(expected);
+    assertThat(decode(schema, hex(expected))).isEqualTo(decode(schema, hex("00")));
+  }
+
   @Test
   void payloadWithoutIndexesIsReadableButNotValid() throws Exception {
     ParsedSchema schema = protobuf("message A { int32 a = 1; }");

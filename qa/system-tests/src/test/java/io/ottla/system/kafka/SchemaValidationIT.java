@@ -8,11 +8,14 @@ import io.ottla.testkit.Api;
 import io.ottla.testkit.KafkaCluster;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.InvalidRecordException;
+import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.header.internals.RecordHeader;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -56,5 +59,61 @@ class SchemaValidationIT {
         .containsExactly(valid, valid, null, valid, null);
     assertThat(api.get("/topic/validated/rejections").expect(200).findValuesAsString("protocol"))
         .containsExactly("kafka", "kafka");
+  }
+
+  /** The registry client of KafkaJS writes such values. */
+  @Test
+  void missingMessageIndexIsAddedAndAllElseIsKept() throws Exception {
+    KafkaCluster cluster = SHARED.cluster();
+    Api api = cluster.api();
+    String topic = "unindexed";
+    var schema =
+        Api.object()
+            .put("schemaType", "PROTOBUF")
+            .put("schema", "message M { optional int32 n = 1; }");
+    int id =
+        api.post("/registry/c1/subjects/unindexed-value/versions", schema)
+            .expect(200)
+            .get("id")
+            .asInt();
+    api.post(
+            "/topic",
+            Api.object().put("name", topic).put("partitions", 1).put("schema_validation", "framed"))
+        .expect(201);
+    byte[] unindexed = framed(id, "0807");
+    byte[] indexed = framed(id, "000807");
+    byte[] compressibleKey = new byte[5000];
+    List<Header> headers = List.of(new RecordHeader("h", new byte[] {1}));
+    long timestampMs = System.currentTimeMillis();
+
+    try (var producer =
+        Clients.producer(
+            cluster,
+            Map.of("transactional.id", topic, "compression.type", "gzip", "linger.ms", "10000"))) {
+      producer.initTransactions();
+      producer.beginTransaction();
+      for (byte[] value : Arrays.asList(unindexed, null, indexed)) {
+        var _ =
+            producer.send(
+                new ProducerRecord<>(topic, 0, timestampMs, compressibleKey, value, headers));
+      }
+      producer.commitTransaction();
+    }
+    api.post("/events", Api.object().put("topic", topic).put("value_base64", unindexed))
+        .expect(201);
+    api.post("/events", Api.object().put("topic", topic).put("value_base64", framed(id, "0a00")))
+        .expect(422);
+
+    var records = Clients.readAll(cluster, topic, 1, 4);
+    assertThat(records).map(ConsumerRecord::value).containsExactly(indexed, null, indexed, indexed);
+    for (var record : records.subList(0, 3)) {
+      assertThat(record.key()).isEqualTo(compressibleKey);
+      assertThat(record.timestamp()).isEqualTo(timestampMs);
+      assertThat(record.headers()).containsExactlyElementsOf(headers);
+    }
+  }
+
+  private static byte[] framed(int schemaId, String hexPayload) {
+    return HexFormat.of().parseHex("00" + HexFormat.of().toHexDigits(schemaId) + hexPayload);
   }
 }

@@ -120,6 +120,12 @@ final class ProduceValidator {
           admit(new Batch(topic, index, bytes, valid), dataGroup);
       case BatchValidationResult.Valid _ ->
           throw new IllegalStateException("a missing batch passed validation");
+      case BatchValidationResult.Rewritten(ByteBuffer rewritten, var valid) ->
+          call.memory().tryReserve(rewritten.remaining())
+              ? admit(new Batch(topic, index, rewritten, valid), dataGroup)
+              : new ProduceValidation.Rejected(
+                  Errors.NOT_ENOUGH_REPLICAS,
+                  "the broker is short of memory; nothing was appended");
       case BatchValidationResult.Invalid(
               Reason reason,
               List<Integer> recordIndexes,
