@@ -37,7 +37,9 @@ public final class FlinkClient {
     if (arguments[0].equals("write")) {
       write(coder);
     } else {
-      read(coder);
+for (String topic : List.of(arguments).subList(1, arguments.length)) {
+read(coder, topic);
+}
       checkErrorCode(registry);
     }
   }
@@ -54,18 +56,18 @@ public final class FlinkClient {
     }
   }
 
-  private static void read(ConfluentSchemaRegistryCoder coder) throws Exception {
-    var partition = new TopicPartition(TOPIC, 0);
+  private static void read(ConfluentSchemaRegistryCoder coder, String topic) throws Exception {
+    var partition = new TopicPartition(topic, 0);
     var bytes = new ByteArrayDeserializer();
     try (var consumer = new KafkaConsumer<>(KAFKA, bytes, bytes)) {
       consumer.assign(List.of(partition));
-      consumer.seek(partition, 0);
-      while (consumer.position(partition) < 3) {
+      consumer.seek(partition, 1);
+      while (consumer.position(partition) < 4) {
         for (var record : consumer.poll(Duration.ofSeconds(1))) {
           var value = new ByteArrayInputStream(record.value());
           var reader = new GenericDatumReader<GenericRecord>(coder.readSchema(value));
           GenericRecord order = reader.read(null, DecoderFactory.get().binaryDecoder(value, null));
-          System.out.println(order.get("user") + " " + order.get("cents"));
+          System.out.println(order.get("user") + ":" + order.get("cents"));
         }
       }
     }

@@ -1,7 +1,7 @@
 // Uses Confluent's Node serializers or the registry client of KafkaJS. Both send their records with KafkaJS. See .ci/registry.
 const { Kafka, logLevel } = require('kafkajs');
 
-const [client, action, ...formats] = process.argv.slice(2);
+const [client, action, ...topics] = process.argv.slice(2);
 const { REGISTRY, BROKERS, TOKEN } = process.env;
 const credentials = { username: 'app', password: TOKEN };
 const kafka = new Kafka({ brokers: BROKERS.split(','), sasl: { mechanism: 'plain', ...credentials }, logLevel: logLevel.NOTHING });
@@ -71,28 +71,32 @@ async function write(topic, codec) {
 }
 
 async function read(topic, codec) {
-  const consumer = kafka.consumer({ groupId: topic, maxWaitTimeInMs: 100 });
+  const consumer = kafka.consumer({ groupId: `${client}-reads-${topic}`, maxWaitTimeInMs: 100 });
   await consumer.connect();
   await consumer.subscribe({ topic, fromBeginning: true });
   const values = [];
   await new Promise((resolve, reject) => {
     const eachMessage = async ({ message }) => {
-      if (values.push(message.value) === 3) resolve();
+      if (values.push(message.value) === 4) resolve();
     };
     consumer.run({ eachMessage }).catch(reject);
   });
   await consumer.disconnect();
-  for (const value of values) {
-    const order = await codec.decode(value);
-    console.log(`${order.user} ${order.cents}`);
-  }
+  const orders = await Promise.all(values.slice(1).map(codec.decode));
+  return orders.map((order) => `${order.user}:${order.cents}`);
+}
+
+function codecOf(topic) {
+  const format = topic.split('-')[1];
+  return client === 'kafkajs' ? kafkajsCodec(format, topic) : confluentCodec(format, topic);
 }
 
 async function main() {
-  for (const format of formats) {
-    const topic = `${client}-${format}`;
-    const codec = client === 'kafkajs' ? kafkajsCodec(format, topic) : confluentCodec(format, topic);
-    await (action === 'write' ? write(topic, codec) : read(topic, codec));
+  if (action === 'write') {
+    await Promise.all(topics.map((topic) => write(topic, codecOf(topic))));
+  } else {
+    const orders = await Promise.all(topics.map((topic) => read(topic, codecOf(topic))));
+    console.log(orders.flat().join('\n'));
   }
 }
 

@@ -10,7 +10,7 @@ from confluent_kafka.schema_registry.avro import AvroDeserializer, AvroSerialize
 from confluent_kafka.schema_registry.json_schema import JSONDeserializer, JSONSerializer
 from confluent_kafka.schema_registry.protobuf import ProtobufDeserializer, ProtobufSerializer
 from confluent_kafka.serialization import MessageField, SerializationContext
-from google.protobuf import descriptor_pb2, descriptor_pool, json_format, message_factory
+from google.protobuf import descriptor_pb2, descriptor_pool, message_factory
 
 AVRO = {"type": "record", "name": "Order", "fields": [{"name": "user", "type": "string"}, {"name": "cents", "type": "int"}]}
 JSON = {"title": "Order", "type": "object", "properties": {"user": {"type": "string"}, "cents": {"type": "integer"}}}
@@ -26,7 +26,7 @@ registry = SchemaRegistryClient({"url": os.environ["REGISTRY"], "basic.auth.user
 
 def protobuf_class():
     """Builds the class that protoc would generate."""
-    file = descriptor_pb2.FileDescriptorProto(name="order.proto", syntax="proto3")
+    file = descriptor_pb2.FileDescriptorProto(name="order.proto", package="shop", syntax="proto3")
     message = file.message_type.add(name="Order")
     message.field.add(name="user", number=1, type="TYPE_STRING", label="LABEL_OPTIONAL")
     message.field.add(name="cents", number=2, type="TYPE_INT32", label="LABEL_OPTIONAL")
@@ -47,7 +47,8 @@ def deserialize(schema_format, value, context):
         return AvroDeserializer(registry)(value, context)
     if schema_format == "json":
         return JSONDeserializer(None, schema_registry_client=registry)(value, context)
-    return json_format.MessageToDict(ProtobufDeserializer(protobuf_class(), schema_registry_client=registry)(value, context))
+    order = ProtobufDeserializer(protobuf_class(), schema_registry_client=registry)(value, context)
+    return {"user": order.user, "cents": order.cents}
 
 
 def write(schema_format, context):
@@ -61,13 +62,13 @@ def write(schema_format, context):
 
 def read(schema_format, context):
     consumer = Consumer({**KAFKA, "group.id": context.topic})
-    consumer.assign([TopicPartition(context.topic, 0, 0)])
+    consumer.assign([TopicPartition(context.topic, 0, 1)])
     for message in consumer.consume(3):
         order = deserialize(schema_format, message.value(), context)
-        print(order["user"], order["cents"])
+        print(order["user"], order["cents"], sep=":")
     consumer.close()
 
 
 action = write if sys.argv[1] == "write" else read
-for name in sys.argv[2:]:
-    action(name, SerializationContext("python-" + name, MessageField.VALUE))
+for topic in sys.argv[2:]:
+    action(topic.split("-")[1], SerializationContext(topic, MessageField.VALUE))
