@@ -81,7 +81,7 @@ public final class FilterThrottle {
 
   /** Lets other requests run even if there is only one carrier thread. */
   @SuppressWarnings("ThreadPriorityCheck")
-  static void yieldIfVirtual() {
+  public static void yieldIfVirtual() {
     if (Thread.currentThread().isVirtual()) {
       Thread.yield();
     }

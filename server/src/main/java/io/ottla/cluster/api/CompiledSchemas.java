@@ -2,6 +2,7 @@ package io.ottla.cluster.api;
 
 import com.github.benmanes.caffeine.cache.AsyncCache;
 import com.github.benmanes.caffeine.cache.Caffeine;
+import io.ottla.content.FilterThrottle;
 import io.ottla.content.schema.InvalidSchemaException;
 import io.ottla.content.schema.ParsedSchema;
 import io.ottla.content.schema.SchemaFormat;
@@ -61,6 +62,8 @@ public final class CompiledSchemas {
   /** Parses a schema without caching it. Fails with {@code INVALID_SCHEMA}. */
   public static ServiceResult<ParsedSchema> parse(
       SchemaRegistry registry, SchemaDefinition definition) {
+    // One request can parse thousands of schemas.
+    FilterThrottle.yieldIfVirtual();
     try {
       Map<String, String> texts = new LinkedHashMap<>();
       collectReferences(registry, definition, new HashMap<>(), texts);

@@ -18,7 +18,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -36,16 +35,11 @@ final class MetadataFeed extends LeaderService {
   private static final Logger LOG = LoggerFactory.getLogger(MetadataFeed.class);
   private static final Duration FETCH_INTERVAL = Duration.ofMillis(20);
 
-  /** The size of the entry cache. A node that needs an uncached entry receives a full snapshot. */
-  private static final int MAX_CACHED_ENTRIES = 256;
-
-  private static final int MAX_CACHED_BYTES = 1 << 20;
-
   private final Supplier<ClusterView> view;
   private final Consumer<ClusterView> viewPublisher;
 
-  /** Recent entries, keyed by the applied index of the view that precedes each. */
-  private final ConcurrentSkipListMap<Long, Entry> entries = new ConcurrentSkipListMap<>();
+  /** A node that needs an uncached entry receives a full snapshot. */
+  private final MetadataEntryCache entries = new MetadataEntryCache();
 
   /**
    * The index that the remote leader has reported: {@link Long#MAX_VALUE} if its build reports
@@ -79,21 +73,7 @@ final class MetadataFeed extends LeaderService {
 
   /** Caches an entry. Called by the apply thread before it publishes the resulting view. */
   void onEntry(ClusterView previousView, Entry entry) {
-    ByteBuffer payload = entry.payload();
-    if (payload.remaining() <= MAX_CACHED_BYTES) {
-      ByteBuffer copy = ByteBuffer.allocate(payload.remaining()).put(payload.duplicate()).flip();
-      entries.put(
-          previousView.appliedIndex(),
-          new Entry(entry.index(), entry.term(), entry.appendTimeMs(), copy));
-    }
-    entries.headMap(entry.index() - MAX_CACHED_ENTRIES).clear();
-    long cachedBytes = 0;
-    for (Map.Entry<Long, Entry> cached : entries.descendingMap().entrySet()) {
-      cachedBytes += cached.getValue().payload().remaining();
-      if (cachedBytes > MAX_CACHED_BYTES) {
-        entries.remove(cached.getKey());
-      }
-    }
+    entries.put(previousView.appliedIndex(), entry);
   }
 
   /** Wakes pending long polls. Called after each view or leadership change. */
@@ -123,7 +103,7 @@ final class MetadataFeed extends LeaderService {
     for (long index = request.knownVersion();
         index < currentView.appliedIndex();
         index = missing.getLast().index()) {
-      Entry entry = entries.get(index);
+      Entry entry = entries.after(index);
       if (entry == null) {
         return new MetadataChanges(
             Optional.of(ByteBuffer.wrap(MetadataCodec.encodeView(currentView))), List.of());

@@ -98,12 +98,17 @@ public final class TopicSettings {
               }
               return schema
                   .validationObstacle()
-                  .map(obstacle -> unsuitable(subject, obstacle))
+                  .<ServiceResult<Done>>map(obstacle -> unsuitable(subject, obstacle))
                   .orElse(ServiceResult.ok(Done.DONE));
             });
   }
 
-  private static ServiceResult<Done> unsuitable(String subject, String reason) {
+  /** Returns the error for a subject that has become unsuitable since {@link #checkSubject}. */
+  static <T> ServiceResult<T> subjectChanged(String subject) {
+    return unsuitable(subject, "another request has just deleted it or changed its format");
+  }
+
+  private static <T> ServiceResult<T> unsuitable(String subject, String reason) {
     return ServiceResult.rejected(
         ServiceError.invalid(
             "schema_validation", "cannot validate values with subject " + subject + ": " + reason));

@@ -235,6 +235,8 @@ public final class Topics {
                 switch (result) {
                   case MetadataResult.TopicCreated created ->
                       awaitCreated(cluster, created.topic(), deadlineNanos);
+                  case MetadataResult.SubjectUnsuitable(String subject) ->
+                      TopicSettings.subjectChanged(subject);
                   case MetadataResult.CompactionConflict conflict ->
                       ServiceResult.rejected(QueueConstraints.toError(conflict));
                   case MetadataResult.TopicExists exists
@@ -480,6 +482,8 @@ public final class Topics {
                   configuredTopic ->
                       TopicDescriptions.of(
                           cluster, configuredTopic, AuthorizationContext.UNLIMITED));
+      case MetadataResult.SubjectUnsuitable(String subject) ->
+          TopicSettings.subjectChanged(subject);
       case MetadataResult.CompactionConflict conflict ->
           ServiceResult.rejected(QueueConstraints.toError(conflict));
       case MetadataResult.CannotReducePartitions shrink ->

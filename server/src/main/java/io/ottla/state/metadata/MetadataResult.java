@@ -51,6 +51,10 @@ public sealed interface MetadataResult {
   @JsonTypeName("compaction_conflict")
   record CompactionConflict(String topic, List<String> queues) implements MetadataResult {}
 
+  /** Rejected: the topic would begin to validate with a subject that has no suitable version. */
+  @JsonTypeName("subject_unsuitable")
+  record SubjectUnsuitable(String subject) implements MetadataResult {}
+
   /** The consumer is registered. */
   @JsonTypeName("consumer_registered")
   record ConsumerRegistered(Consumer consumer) implements MetadataResult {}

@@ -2,6 +2,9 @@ package io.ottla.state.metadata;
 
 import io.ottla.replication.api.Entry;
 import io.ottla.replication.api.ReplicatedState;
+import io.ottla.replication.api.ReplicatedState.Capture;
+import io.ottla.replication.api.ReplicatedState.ObsoleteFiles;
+import io.ottla.replication.api.ReplicatedState.PinnedFile;
 import io.ottla.state.metadata.MetadataCommand.AbandonRestore;
 import io.ottla.state.metadata.MetadataCommand.AllocateProducerIds;
 import io.ottla.state.metadata.MetadataCommand.AlterTopic;
@@ -278,8 +281,7 @@ public final class MetadataStateMachine implements ReplicatedState {
               ? new MetadataResult.TopicCreated(topic)
               : new MetadataResult.TopicExists(topic));
     }
-    Optional<CompactionConflict> conflict =
-        view.compactionConflict(command.name(), command.config());
+    Optional<MetadataResult> conflict = findConflict(view, command.name(), command.config());
     if (conflict.isPresent()) {
       return new Transition(view, conflict.get());
     }
@@ -417,7 +419,7 @@ public final class MetadataStateMachine implements ReplicatedState {
     if (addedPartitions < 0) {
       return new Transition(view, new MetadataResult.CannotReducePartitions(topic.partitions()));
     }
-    Optional<CompactionConflict> conflict = view.compactionConflict(topic.name(), command.config());
+    Optional<MetadataResult> conflict = findConflict(view, topic.name(), command.config());
     if (conflict.isPresent()) {
       return new Transition(view, conflict.get());
     }
@@ -429,6 +431,18 @@ public final class MetadataStateMachine implements ReplicatedState {
     return new Transition(
         view.with(altered).with(view.counters().plusPartitions(addedPartitions)),
         new MetadataResult.TopicAltered(altered));
+  }
+
+  /** Detects that a queue or the topic's subject has changed since the caller checked them. */
+  private static Optional<MetadataResult> findConflict(
+      ClusterView view, String topic, TopicConfig config) {
+    SchemaValidation mode = config.schemaValidation();
+    String subject = Topic.valueSubject(topic);
+    if (mode != view.validationOfSubject(subject)
+        && !mode.canUse(view.schemas().subject(subject))) {
+      return Optional.of(new MetadataResult.SubjectUnsuitable(subject));
+    }
+    return view.compactionConflict(topic, config).map(MetadataResult.class::cast);
   }
 
   private static Transition deleteTopic(ClusterView view, DeleteTopic command) {

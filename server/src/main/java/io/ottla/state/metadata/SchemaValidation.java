@@ -1,5 +1,6 @@
 package io.ottla.state.metadata;
 
+import io.ottla.state.schema.Subject;
 import java.util.Locale;
 
 /** How a topic validates values against the schemas of its {@link Topic#valueSubject}. */
@@ -10,6 +11,16 @@ public enum SchemaValidation {
   FRAMED,
   /** A value is stored as plain JSON, and must match the latest version, a JSON Schema. */
   PLAIN;
+
+  /** Returns whether a subject suits this mode, as far as that is known without a parser. */
+  boolean canUse(Subject subject) {
+    return switch (this) {
+      case OFF -> true;
+      case FRAMED -> subject.latest().isPresent();
+      case PLAIN ->
+          subject.latest().filter(version -> version.schema().type().equals("JSON")).isPresent();
+    };
+  }
 
   /** Returns the name used by both protocols and on disk. */
   public String text() {

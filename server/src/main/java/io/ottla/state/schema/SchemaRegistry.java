@@ -180,7 +180,9 @@ public final class SchemaRegistry {
    * @return the next revision, or empty after a conflict
    */
   public Optional<SchemaRegistry> apply(long baseRevision, SchemaChange change) {
+    // A recovery can roll the registry back behind the revision that a caller has seen.
     if (baseRevision < minBaseRevision
+        || baseRevision > revision
         || subject(change.subject()).versions().stream()
             .anyMatch(version -> version.revision() > baseRevision)) {
       return Optional.empty();

@@ -184,6 +184,7 @@ class SchemaRegistryTest {
         root POST subjects/d {'schema':'`int`'} => 200 'metadata':{'tags':{'a':[],'b':['é']}}
         root POST subjects/d/versions {'schema':'`int`','metadata':{'properties':{'a':'b'}}} => 200 'version':2
         root POST subjects/d/versions {'schema':'`int`','metadata':'x'} => 400 JSON object
+        root POST subjects/d/versions {'schema':'`int`','metadata':{'tags':5}} => 400 may have only
         root POST subjects/d/versions {'schema':'`int`','ruleSet':{'domainRules':[{}]}} => 42201 rules
         root POST subjects/d/versions {'schema':'`int`','schemaType':'XML'} => 42201
         root POST subjects/d/versions {'schema':'{'} => 42201 Invalid schema

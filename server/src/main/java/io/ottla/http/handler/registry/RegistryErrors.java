@@ -28,8 +28,12 @@ public final class RegistryErrors {
       return reply;
     }
     Object code = problem.attributes().getOrDefault(ERROR_CODE, confluentCode(problem));
-    return Reply.problem(problem.with(ERROR_CODE, code).with("message", problem.detail()))
-        .withHeaders(reply.headers());
+    Reply adapted =
+        Reply.problem(problem.with(ERROR_CODE, code).with("message", problem.detail()))
+            .withHeaders(reply.headers());
+    return problem.code().equals("not_committed")
+        ? adapted.withHeader(Reply.CHANGED_HEADER, "true")
+        : adapted;
   }
 
   private static int confluentCode(Problem problem) {

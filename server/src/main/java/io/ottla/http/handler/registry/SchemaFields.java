@@ -111,7 +111,33 @@ public final class SchemaFields {
     if (!isEncodable) {
       throw invalidSchema("schema", "it contains an unpaired surrogate");
     }
+    if (metadata.isPresent() && !isValidMetadata(MAPPER.readTree(metadata.get()))) {
+      throw fields.invalid(
+          "metadata",
+          "may have only properties (strings by name), tags (arrays of strings by path) and"
+              + " sensitive (an array of strings)");
+    }
     return new SchemaDefinition(type.name(), text, List.copyOf(references.values()), metadata);
+  }
+
+  /** A typed client cannot parse a listing in which any version has metadata of another shape. */
+  private static boolean isValidMetadata(JsonNode metadata) {
+    return metadata
+        .propertyStream()
+        .allMatch(member -> isValidMetadataMember(member.getKey(), member.getValue()));
+  }
+
+  private static boolean isValidMetadataMember(String name, JsonNode value) {
+    return switch (name) {
+      case "properties" -> value.isObject() && value.valueStream().allMatch(JsonNode::isString);
+      case "tags" -> value.isObject() && value.valueStream().allMatch(SchemaFields::isStringArray);
+      case "sensitive" -> isStringArray(value);
+      default -> false;
+    };
+  }
+
+  private static boolean isStringArray(JsonNode value) {
+    return value.isArray() && value.valueStream().allMatch(JsonNode::isString);
   }
 
   private static SchemaDefinition.Reference parseReference(Fields fields)

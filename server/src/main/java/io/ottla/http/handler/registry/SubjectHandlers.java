@@ -81,7 +81,11 @@ final class SubjectHandlers {
     SubjectVersion version =
         orProblem(
             SchemaQueries.lookUp(
-                registry, wanted.subject(), wanted.definition(), request.flag("deleted")));
+                registry,
+                wanted.subject(),
+                wanted.definition(),
+                request.flag("deleted"),
+                request.caller()));
     return describe(request, registry, version);
   }
 
@@ -89,7 +93,7 @@ final class SubjectHandlers {
       throws InvalidJsonException, ProblemException {
     Registration candidate = request.registration();
     SchemaRegistry registry = request.currentRegistry();
-    return check(registry, candidate, registry.subject(request.subject()).liveVersions());
+    return check(request, registry, candidate, registry.subject(request.subject()).liveVersions());
   }
 
   /** Any valid schema is compatible with the latest version of an unknown subject. */
@@ -101,16 +105,19 @@ final class SubjectHandlers {
         request.versionNumber().isEmpty()
             ? registry.subject(request.subject()).latest().stream().toList()
             : List.of(findVersion(request, registry, false));
-    return check(registry, candidate, versions);
+    return check(request, registry, candidate, versions);
   }
 
   private static Reply check(
-      SchemaRegistry registry, Registration candidate, List<SubjectVersion> versions)
+      RegistryRequest request,
+      SchemaRegistry registry,
+      Registration candidate,
+      List<SubjectVersion> versions)
       throws ProblemException {
     List<String> reasons =
         orProblem(
             SchemaQueries.incompatibilities(
-                registry, candidate.subject(), candidate.definition(), versions));
+                registry, candidate.subject(), candidate.definition(), versions, request.caller()));
     return reply(new Verdict(reasons.isEmpty(), reasons));
   }
 

@@ -3,9 +3,12 @@ package io.ottla.service.admin.schema;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.ottla.cluster.api.CompiledSchemas;
+import io.ottla.content.FilterThrottle;
 import io.ottla.content.schema.ParsedSchema;
+import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.authorization.Owner;
 import io.ottla.state.schema.Compatibility;
 import io.ottla.state.schema.RegisteredSchema;
 import io.ottla.state.schema.SchemaDefinition;
@@ -18,8 +21,6 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /** A submitted schema that is valid, for comparison with those of a registry. Immutable. */
@@ -31,8 +32,13 @@ final class Candidate {
   private static final int MAX_REPORTED_REASONS = 10;
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
-  /** Bounds the memory of candidates. Through references, a small request can need megabytes. */
-  private static final Semaphore PERMITS = new Semaphore(2, true);
+  /**
+   * Limits the text that a Protobuf descriptor yields, since only the descriptor counts as usage.
+   */
+  private static final int MAX_TEXT_EXPANSION = 3;
+
+  private static final int UNCOUNTED_TEXT_CHARS = 1024;
+  private static final CheckPermits PERMITS = new CheckPermits(TIMEOUT);
 
   private final SchemaRegistry registry;
   private final SchemaDefinition definition;
@@ -66,21 +72,24 @@ final class Candidate {
   static <T> ServiceResult<T> use(
       SchemaRegistry registry,
       SchemaDefinition definition,
+      Owner caller,
       Function<Candidate, ServiceResult<T>> function) {
-    try {
-      if (!PERMITS.tryAcquire(TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)) {
-        return ServiceResult.rejected(ErrorCode.OVERLOADED, "too many schemas are being checked");
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return ServiceResult.rejected(ErrorCode.NOT_READY, "the server is stopping");
-    }
-    try {
-      return CompiledSchemas.parse(registry, definition)
-          .then(parsed -> function.apply(new Candidate(registry, definition, parsed)));
-    } finally {
-      PERMITS.release();
-    }
+    return PERMITS.call(
+        caller,
+        () ->
+            CompiledSchemas.parse(registry, definition)
+                .then(parsed -> function.apply(new Candidate(registry, definition, parsed))));
+  }
+
+  /** Fails if listings would return far more than the registry stores. */
+  ServiceResult<Done> checkTextSize() {
+    return parsed.text().length()
+            <= MAX_TEXT_EXPANSION * definition.text().length() + UNCOUNTED_TEXT_CHARS
+        ? ServiceResult.ok(Done.DONE)
+        : ServiceResult.rejected(
+            ErrorCode.INVALID_SCHEMA,
+            "Invalid schema: its text is much larger than its descriptor; register the text"
+                + " instead");
   }
 
   ParsedSchema parsed() {
@@ -137,6 +146,7 @@ final class Candidate {
             "the compatibility check timed out; delete old versions, or use a level that is not"
                 + " transitive");
       }
+      FilterThrottle.yieldIfVirtual();
       ServiceResult<List<String>> reasons =
           CompiledSchemas.get(registry, version.schema())
               .map(earlier -> compare(earlier, version.number(), level));

@@ -84,6 +84,7 @@ public final class SchemaPlanner {
     return Candidate.use(
         registry,
         request.definition(),
+        permissions.owner(),
         candidate ->
             candidate
                 .findIn(acceptable)
@@ -112,6 +113,7 @@ public final class SchemaPlanner {
         .then(_ -> checkWritable(subject))
         .then(_ -> isImport ? checkImport(request, addition) : checkNotImport(request, nextNumber))
         .then(_ -> checkVersionCount(subject, versions.size()))
+        .then(_ -> candidate.checkTextSize())
         .then(_ -> checkReferences(request.definition()))
         .then(_ -> checkUsableByTopic(subject, candidate.parsed(), ErrorCode.INVALID_SCHEMA))
         .then(_ -> isImport ? valid() : checkCompatibility(subject, candidate))

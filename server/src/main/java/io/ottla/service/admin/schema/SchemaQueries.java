@@ -5,6 +5,7 @@ import io.ottla.content.schema.SchemaFormat;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.authorization.Owner;
 import io.ottla.state.schema.RegisteredSchema;
 import io.ottla.state.schema.SchemaDefinition;
 import io.ottla.state.schema.SchemaRegistry;
@@ -21,9 +22,17 @@ import java.util.OptionalInt;
 public final class SchemaQueries {
   private SchemaQueries() {}
 
-  /** Returns the schema with this id, or {@code SCHEMA_NOT_FOUND}. */
+  /**
+   * Returns the schema with this id, or {@code SCHEMA_NOT_FOUND}. A live version is preferred,
+   * because clients cannot fetch the references of another.
+   */
   public static ServiceResult<RegisteredSchema> schema(SchemaRegistry registry, int id) {
-    return require(registry.schema(id), ErrorCode.SCHEMA_NOT_FOUND, "Schema " + id);
+    Optional<RegisteredSchema> live =
+        registry.versionsOf(id).stream()
+            .filter(version -> !version.deleted())
+            .map(SubjectVersion::schema)
+            .findFirst();
+    return require(live.or(() -> registry.schema(id)), ErrorCode.SCHEMA_NOT_FOUND, "Schema " + id);
   }
 
   /** Returns at least one version, in ascending order, or {@code SUBJECT_NOT_FOUND}. */
@@ -56,19 +65,24 @@ public final class SchemaQueries {
       SchemaRegistry registry,
       String subject,
       SchemaDefinition definition,
-      boolean includeDeleted) {
+      boolean includeDeleted,
+      Owner caller) {
     return versions(registry, subject, includeDeleted)
-        .then(versions -> lookUp(registry, versions, definition));
+        .then(versions -> lookUp(registry, versions, definition, caller));
   }
 
   private static ServiceResult<SubjectVersion> lookUp(
-      SchemaRegistry registry, List<SubjectVersion> versions, SchemaDefinition definition) {
+      SchemaRegistry registry,
+      List<SubjectVersion> versions,
+      SchemaDefinition definition,
+      Owner caller) {
     Optional<SubjectVersion> identical = findIdentical(versions, definition);
     return identical.isPresent()
         ? ServiceResult.ok(identical.get())
         : Candidate.use(
             registry,
             definition,
+            caller,
             candidate -> require(candidate.findIn(versions), ErrorCode.SCHEMA_NOT_FOUND, "Schema"));
   }
 
@@ -85,10 +99,12 @@ public final class SchemaQueries {
       SchemaRegistry registry,
       String subject,
       SchemaDefinition definition,
-      List<SubjectVersion> versions) {
+      List<SubjectVersion> versions,
+      Owner caller) {
     return Candidate.use(
         registry,
         definition,
+        caller,
         candidate -> candidate.incompatibilities(versions, registry.compatibility(subject)));
   }
 

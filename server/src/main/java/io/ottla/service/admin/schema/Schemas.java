@@ -41,6 +41,9 @@ public final class Schemas {
   private final Deployment deployment;
   private final Permissions permissions;
 
+  /** An executed plan, which has not succeeded if its view was outdated. */
+  private record Attempt<T>(Plan<T> plan, boolean succeeded) {}
+
   public Schemas(Deployment deployment, Permissions permissions) {
     this.deployment = deployment;
     this.permissions = permissions;
@@ -83,7 +86,8 @@ public final class Schemas {
   /**
    * Plans a change and replicates it. After a conflict with another change, it is planned again.
    *
-   * @return the plan that took effect. After a retriable error, the change may still take effect
+   * @return the plan that took effect. Its change is present if this call may have made it. After a
+   *     retriable error, the change may still take effect
    */
   public <T> ServiceResult<Plan<T>> change(
       String cluster, Function<SchemaPlanner, ServiceResult<Plan<T>>> planning) {
@@ -94,17 +98,24 @@ public final class Schemas {
       String cluster,
       Predicate<SchemaRegistry> isDone,
       Function<SchemaPlanner, ServiceResult<Plan<T>>> planning) {
-    for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
-      ServiceResult<Optional<Plan<T>>> outcome =
+    Optional<SchemaChange> submitted = Optional.empty();
+    for (int count = 0; count < MAX_ATTEMPTS; count++) {
+      ServiceResult<Attempt<T>> outcome =
           view(cluster, isDone)
               .then(
                   view ->
                       planning
                           .apply(new SchemaPlanner(view, permissions))
                           .then(plan -> execute(view, plan)));
-      boolean isConflict = outcome.toOptional().filter(Optional::isEmpty).isPresent();
-      if (!isConflict) {
-        return outcome.map(Optional::orElseThrow);
+      if (!(outcome instanceof ServiceResult.Ok<Attempt<T>>(Attempt<T> attempt))) {
+        return outcome.map(Attempt::plan);
+      }
+      // A command that is resent after a failover conflicts with itself, but must be audited.
+      if (attempt.plan().change().isPresent()) {
+        submitted = attempt.plan().change();
+      }
+      if (attempt.succeeded()) {
+        return ServiceResult.ok(new Plan<>(submitted, attempt.plan().result()));
       }
     }
     return ServiceResult.rejected(
@@ -125,14 +136,13 @@ public final class Schemas {
             "schemas require feature level 2: run 'ottla feature upgrade'");
   }
 
-  /** Returns the plan if it took effect, or empty if its view was outdated. */
-  private <T> ServiceResult<Optional<Plan<T>>> execute(ClusterView view, Plan<T> plan) {
+  private <T> ServiceResult<Attempt<T>> execute(ClusterView view, Plan<T> plan) {
     if (plan.change().isEmpty()) {
-      return ServiceResult.ok(Optional.of(plan));
+      return ServiceResult.ok(new Attempt<>(plan, true));
     }
     return requireFeatureLevel()
         .then(_ -> submit(view, plan.change().get()))
-        .map(succeeded -> succeeded ? Optional.of(plan) : Optional.empty());
+        .map(succeeded -> new Attempt<>(plan, succeeded));
   }
 
   private ServiceResult<Boolean> submit(ClusterView view, SchemaChange change) {

@@ -5004,7 +5004,7 @@ components:
       schema: {type: integer, minimum: 1}
 
     Ottla-Changed:
-      description: Present if the request has changed the registry
+      description: Present if the request may have changed the registry
       schema: {type: boolean}
   responses:
     InvalidRequest:

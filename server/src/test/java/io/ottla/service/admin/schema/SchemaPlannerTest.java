@@ -2,6 +2,7 @@ package io.ottla.service.admin.schema;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.DescriptorProtos;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.Entry;
@@ -24,7 +25,9 @@ import io.ottla.state.schema.SchemaRegistry;
 import io.ottla.state.schema.SubjectVersion;
 import io.ottla.testkit.Golden;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -135,6 +138,73 @@ class SchemaPlannerTest {
     assertRejected(planner().deleteSubject("t-value", false), ErrorCode.SCHEMA_IN_USE);
     commit(planner("register:t-*").register(wider));
     commit(planner().deleteVersion("t-value", OptionalInt.empty(), false));
+  }
+
+  @Test
+  void topicCannotBeginToValidateAfterItsSubjectBecameUnsuitable() throws IOException {
+    commit(register("t-value", "A"));
+    validate(SchemaValidation.PLAIN);
+    commit(planner().deleteSubject("t-value", false));
+    validate(SchemaValidation.FRAMED);
+    TopicConfig config = TopicConfig.defaults(1).withSchemaValidation(SchemaValidation.FRAMED);
+
+    assertThat(metadata.view().validationOfSubject("t-value")).isEqualTo(SchemaValidation.OFF);
+    assertThat(apply(new MetadataCommand.CreateTopic(new UUID(2, 2), "u", 1, config)))
+        .isEqualTo(new MetadataResult.SubjectUnsuitable("u-value"));
+  }
+
+  @Test
+  void changeThatWasPlannedBeforeARollbackConflicts() throws IOException {
+    commit(register("s", "A"));
+    var command = (MetadataCommand.ChangeSchemas) commandOf(register("s", "AB"));
+
+    assertThat(SchemaRegistry.EMPTY.apply(command.baseRevision(), command.change())).isEmpty();
+  }
+
+  @Test
+  void idResolvesToAVersionWithLiveReferences() throws IOException {
+    for (String team : List.of("old", "new")) {
+      commit(register(team, "A"));
+      var referrer =
+          new SchemaDefinition(
+              "AVRO", "[\"E\"]", List.of(new Reference("E", team, 1)), Optional.empty());
+      commit(planner().register(new Registration(team + "-value", referrer)));
+    }
+    commit(planner().deleteSubject("old-value", false));
+    commit(planner().deleteSubject("old", false));
+
+    SchemaRegistry registry = metadata.view().schemas();
+    SubjectVersion live = registry.subject("new-value").latest().orElseThrow();
+    assertThat(registry.versionsOf(live.schemaId())).hasSize(2);
+    assertThat(SchemaQueries.schema(registry, live.schemaId()).toOptional())
+        .contains(live.schema());
+  }
+
+  @Test
+  void descriptorMayNotExpandFarBeyondItsUsage() {
+    var file =
+        DescriptorProtos.FileDescriptorProto.newBuilder().setName("f").setPackage("p".repeat(200));
+    var message = file.addMessageTypeBuilder().setName("M");
+    for (int number = 1; number <= 50; number++) {
+      message.addFieldBuilder().setName("f" + number).setNumber(number).setTypeName("M");
+    }
+    String descriptor = Base64.getEncoder().encodeToString(file.build().toByteArray());
+    var definition = new SchemaDefinition("PROTOBUF", descriptor, List.of(), Optional.empty());
+
+    assertThat(planner().register(new Registration("s", definition)))
+        .asString()
+        .contains("much larger than its descriptor");
+  }
+
+  @Test
+  void oneOwnerCannotTakeAllPermitsForChecks() {
+    var permits = new CheckPermits(Duration.ZERO);
+    Owner busy = Owner.of("token", "busy");
+    Owner other = Owner.of("token", "other");
+    Supplier<ServiceResult<Integer>> check = () -> ServiceResult.ok(1);
+
+    assertRejected(permits.call(busy, () -> permits.call(busy, check)), ErrorCode.OVERLOADED);
+    assertThat(permits.call(busy, () -> permits.call(other, check))).isEqualTo(check.get());
   }
 
   @Test
