@@ -9,7 +9,6 @@ import io.ottla.cluster.api.TopicResolver.TopicRef;
 import io.ottla.cluster.append.Event;
 import io.ottla.platform.memory.MemoryPool;
 import io.ottla.platform.memory.MemoryReservation;
-import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
@@ -136,7 +135,7 @@ class ValueValidatorTest {
         MetadataCommand.ChangeSchemas.basedOn(leader.view(), TestSchemas.addVersion(id, avro)));
   }
 
-  private ServiceResult<Done> validate(String... values) throws CorruptBatchException {
+  private ServiceResult<?> validate(String... values) throws CorruptBatchException {
     return validator.validate(RecordBatch.wrap(KafkaBatches.batch(1, 0, 0, values)));
   }
 

@@ -74,6 +74,7 @@ class BatchValidatorTest {
 
       String context = "seed %d round %d".formatted(seed, round);
       switch (result) {
+        case BatchValidationResult.Rewritten _ -> throw new AssertionError("rewritten");
         case Valid valid -> {
           accepted++;
           assertThat(timestamps(batch)).as(context).isEqualTo(kafkaTimestamps(batch)).hasSize(5);
@@ -256,6 +257,7 @@ class BatchValidatorTest {
 
   private static Reason faultOf(ByteBuffer batch) {
     return switch (BatchValidator.validate(batch, PERMISSIVE)) {
+      case BatchValidationResult.Rewritten _ -> throw new AssertionError("rewritten");
       case Valid _ -> null;
       case Invalid invalid -> invalid.reason();
     };
