@@ -3,6 +3,7 @@ package io.ottla.cluster.api;
 import com.fasterxml.jackson.annotation.JacksonInject;
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import com.fasterxml.jackson.annotation.OptBoolean;
+import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.replication.rpc.RpcRequest;
 import io.ottla.state.group.model.GroupTable;
 import io.ottla.state.limit.LimitExceeded;
@@ -402,6 +403,26 @@ public sealed interface LeaderQuery<T> extends RpcRequest<T> {
     @Override
     public List<SegmentSummary> execute(LeaderReplica leader) {
       return leader.reader().segments(id.topicId(), id.partition());
+    }
+
+    /**
+     * Returns the cheapest query that all nodes know for the segments that hold the offsets {@code
+     * [firstOffset, lastOffset]}.
+     */
+    public static ReaderQuery<List<SegmentSummary>> covering(
+        PartitionId id, long firstOffset, long lastOffset, int featureLevel) {
+      return featureLevel >= FeatureLevel.TIERED_STORAGE
+          ? new ListSegmentsInRange(id, firstOffset, lastOffset)
+          : new ListSegments(id);
+    }
+  }
+
+  @JsonTypeName("list_segments_in_range")
+  record ListSegmentsInRange(PartitionId id, long firstOffset, long lastOffset)
+      implements ReaderQuery<List<SegmentSummary>> {
+    @Override
+    public List<SegmentSummary> execute(LeaderReplica leader) {
+      return leader.reader().segmentsInRange(id.topicId(), id.partition(), firstOffset, lastOffset);
     }
   }
 

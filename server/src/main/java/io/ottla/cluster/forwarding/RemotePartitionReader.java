@@ -318,6 +318,21 @@ final class RemotePartitionReader implements PartitionReader {
   }
 
   @Override
+  public List<SegmentSummary> segmentsInRange(
+      UUID topicId, int partition, long firstOffset, long lastOffset) {
+    try {
+      return query(
+          ListSegments.covering(
+              new PartitionId(topicId, partition),
+              firstOffset,
+              lastOffset,
+              cluster.featureLevel()));
+    } catch (IOException e) {
+      return List.of();
+    }
+  }
+
+  @Override
   public Optional<CorruptOffsets> corruptRangeAt(UUID topicId, int partition, long offset) {
     try {
       return query(new CorruptRangeAt(new PartitionId(topicId, partition), offset));

@@ -166,7 +166,11 @@ public record QueuePartition(
     if (delayed.isEmpty()) {
       return ServiceResult.ok(acks);
     }
-    return LeaderRetry.call(cluster, () -> group().queryLeader(new LeaderQuery.ListSegments(id())))
+    var offsets = delayed.stream().mapToLong(Ack::first).summaryStatistics();
+    var query =
+        LeaderQuery.ListSegments.covering(
+            id(), offsets.getMin(), offsets.getMax(), cluster.featureLevel());
+    return LeaderRetry.call(cluster, () -> group().queryLeader(query))
         .then(segments -> checkDelays(delayed, segments))
         .map(_ -> acks);
   }

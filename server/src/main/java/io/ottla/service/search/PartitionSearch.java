@@ -104,7 +104,11 @@ final class PartitionSearch {
    */
   private static long segmentMaxTimestampMs(SearchChunk.PartitionSource source, long nextOffset) {
     long maxTimestampMs = Long.MIN_VALUE;
-    for (SegmentSummary segment : source.reader().segments(source.topicId(), source.partition())) {
+    for (SegmentSummary segment :
+        source
+            .reader()
+            .segmentsInRange(
+                source.topicId(), source.partition(), nextOffset - 1, nextOffset - 1)) {
       if (segment.baseOffset() < nextOffset && segment.sizeBytes() > 0) {
         maxTimestampMs = segment.maxTimestampMs();
       }

@@ -155,6 +155,13 @@ final class LocalPartitionReader implements PartitionReader, SegmentSource {
   }
 
   @Override
+  public List<SegmentSummary> segmentsInRange(
+      UUID topicId, int partition, long firstOffset, long lastOffset) {
+    PartitionReplica replica = stateMachine.find(topicId, partition);
+    return replica == null ? List.of() : replica.log().segments(firstOffset, lastOffset);
+  }
+
+  @Override
   public Optional<SegmentDigest> digest(UUID topicId, int partition, SegmentSummary upTo)
       throws IOException {
     PartitionReplica replica = stateMachine.find(topicId, partition);

@@ -88,6 +88,15 @@ public interface PartitionReader {
   List<SegmentSummary> segments(UUID topicId, int partition);
 
   /**
+   * Like {@link #segments}, but may omit the segments that hold none of the offsets {@code
+   * [firstOffset, lastOffset]}. A partition may have very many offloaded segments.
+   */
+  default List<SegmentSummary> segmentsInRange(
+      UUID topicId, int partition, long firstOffset, long lastOffset) {
+    return segments(topicId, partition);
+  }
+
+  /**
    * Returns the narrowest known corrupt range that contains the offset, if any. A read that fails
    * on corruption records such a range.
    */

@@ -44,7 +44,7 @@ public final class LogReader {
       if (offset == endOffset) {
         return new ReadResult.Batches(EMPTY_BUFFER, endOffset);
       }
-      Segment segment = floorSegment(log.currentSegments(), offset);
+      Segment segment = log.currentSegments().floor(offset);
       if (offset < segment.baseOffset()) {
         return outOfRange();
       }
@@ -55,7 +55,7 @@ public final class LogReader {
       } catch (ReadTarget.TargetFullException e) {
         throw e;
       } catch (IOException e) {
-        if (offset >= log.startOffset() && log.currentSegments().contains(segment)) {
+        if (offset >= log.startOffset() && log.currentSegments().floor(offset) == segment) {
           throw e instanceof CorruptBatchException corrupt ? corrupt.withOffset(offset) : e;
         }
         // The segment was concurrently trimmed or replaced, so retry the lookup.
@@ -114,16 +114,13 @@ public final class LogReader {
    * by a few KiB. Returns 0 if the offset is the end offset or out of range.
    */
   public long sizeBytesFrom(long offset) throws IOException {
-    List<Segment> segments = log.currentSegments();
+    SegmentList segments = log.currentSegments();
     if (offset < log.startOffset() || offset >= log.endOffset()) {
       return 0;
     }
-    Segment first = floorSegment(segments, offset);
-    long totalBytes = new SegmentSizes(first).estimateBytesFrom(offset);
-    for (int i = segments.size() - 1; segments.get(i) != first; i--) {
-      totalBytes += segments.get(i).summary().sizeBytes();
-    }
-    return totalBytes;
+    int index = segments.floorIndex(offset);
+    return new SegmentSizes(segments.get(index)).estimateBytesFrom(offset)
+        + segments.sizeBytesFrom(index + 1);
   }
 
   private ReadResult.OutOfRange outOfRange() {
@@ -153,19 +150,5 @@ public final class LogReader {
       position += BatchFormat.sizeBytesAt(batches, position);
     }
     return batches.slice(0, position);
-  }
-
-  private static Segment floorSegment(List<Segment> segments, long offset) {
-    int low = 0;
-    int high = segments.size() - 1;
-    while (low < high) {
-      int middle = (low + high + 1) >>> 1;
-      if (segments.get(middle).baseOffset() <= offset) {
-        low = middle;
-      } else {
-        high = middle - 1;
-      }
-    }
-    return segments.get(low);
   }
 }

@@ -55,7 +55,7 @@ public final class LogRepair {
    */
   static final long MAX_REPAIR_BYTES = 16L << 20;
 
-  private final Supplier<List<Segment>> liveSegments;
+  private final Supplier<SegmentList> liveSegments;
   private final Supplier<List<Segment>> segmentsOnDisk;
   private final Supplier<List<AbortIndex>> abortIndexes;
   private final Supplier<BatchVerifier> batchVerifier;
@@ -109,7 +109,7 @@ public final class LogRepair {
    * @param batchVerifier supplies a verifier for the log's current epochs and start offset
    */
   LogRepair(
-      Supplier<List<Segment>> liveSegments,
+      Supplier<SegmentList> liveSegments,
       Supplier<List<Segment>> segmentsOnDisk,
       Supplier<List<AbortIndex>> abortIndexes,
       Supplier<BatchVerifier> batchVerifier) {
@@ -154,32 +154,31 @@ public final class LogRepair {
    * @return the digest, or empty if the local segment is missing or shorter
    */
   public Optional<SegmentDigest> digest(SegmentSummary requested) throws IOException {
-    for (Segment segment : liveSegments.get()) {
-      SegmentSummary local = segment.summary();
-      if (local.baseOffset() == requested.baseOffset()
-          && local.compactions() == requested.compactions()
-          && local.sizeBytes() >= requested.sizeBytes()) {
-        SegmentDigest digest =
-            segment.isRemote()
-                ? SegmentDigest.of(segment.remoteObject().orElseThrow())
-                : new SegmentChecker(segment, batchVerifier).digest(requested.sizeBytes());
-        digest.corruptRanges().forEach(this::recordCorruption);
-        List<CorruptRange> ranges = new ArrayList<>(digest.corruptRanges());
-        for (AbortIndex index : abortIndexes.get()) {
-          long baseOffset = index.summary().baseOffset();
-          // Compaction may have merged the segment that the index was named after into this one.
-          if (baseOffset == local.baseOffset()
-              || (local.baseOffset() < baseOffset && baseOffset < segment.nextOffset())) {
-            index.findCorruption().ifPresent(ranges::add);
-          }
-        }
-        if (!ranges.isEmpty()) {
-          source.onCorruption();
-        }
-        return Optional.of(new SegmentDigest(digest.sha256(), digest.sizeBytes(), ranges));
+    Segment segment = liveSegments.get().floor(requested.baseOffset());
+    SegmentSummary local = segment.summary();
+    if (local.baseOffset() != requested.baseOffset()
+        || local.compactions() != requested.compactions()
+        || local.sizeBytes() < requested.sizeBytes()) {
+      return Optional.empty();
+    }
+    SegmentDigest digest =
+        segment.isRemote()
+            ? SegmentDigest.of(segment.remoteObject().orElseThrow())
+            : new SegmentChecker(segment, batchVerifier).digest(requested.sizeBytes());
+    digest.corruptRanges().forEach(this::recordCorruption);
+    List<CorruptRange> ranges = new ArrayList<>(digest.corruptRanges());
+    for (AbortIndex index : abortIndexes.get()) {
+      long baseOffset = index.summary().baseOffset();
+      // Compaction may have merged the segment that the index was named after into this one.
+      if (baseOffset == local.baseOffset()
+          || (local.baseOffset() < baseOffset && baseOffset < segment.nextOffset())) {
+        index.findCorruption().ifPresent(ranges::add);
       }
     }
-    return Optional.empty();
+    if (!ranges.isEmpty()) {
+      source.onCorruption();
+    }
+    return Optional.of(new SegmentDigest(digest.sha256(), digest.sizeBytes(), ranges));
   }
 
   /**

@@ -47,15 +47,7 @@ public final class LogTiering {
 
   /** Returns the size and the end of the offloaded segments. */
   public RemoteExtent extent() {
-    long sizeBytes = 0;
-    long endOffset = 0;
-    for (Segment segment : log.currentSegments()) {
-      if (segment.isRemote()) {
-        sizeBytes += segment.summary().sizeBytes();
-        endOffset = segment.nextOffset();
-      }
-    }
-    return new RemoteExtent(sizeBytes, endOffset);
+    return log.currentSegments().remoteExtent();
   }
 
   /**
@@ -84,8 +76,8 @@ public final class LogTiering {
    *     #offloadableSegments offloadable} and the object holds all of it
    */
   public boolean offload(long baseOffset, RemoteSegment object) throws IOException {
-    List<Segment> segments = log.currentSegments();
-    int index = PartitionLog.indexOf(segments, baseOffset);
+    SegmentList segments = log.currentSegments();
+    int index = segments.indexOfBaseOffset(baseOffset);
     if (index < 0 || index == segments.size() - 1) {
       return false;
     }
@@ -129,8 +121,8 @@ public final class LogTiering {
    *     segment
    */
   public boolean recall(Recall recall) throws IOException {
-    List<Segment> segments = log.currentSegments();
-    int index = PartitionLog.indexOf(segments, recall.nextOffset()) - 1;
+    SegmentList segments = log.currentSegments();
+    int index = segments.indexOfBaseOffset(recall.nextOffset()) - 1;
     long firstOffset =
         recall.batches().getLong(recall.batches().position() + BatchFormat.BASE_OFFSET);
     if (index < 0 || !segments.get(index).isRemote()) {

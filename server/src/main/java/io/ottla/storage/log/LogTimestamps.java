@@ -40,6 +40,7 @@ public final class LogTimestamps {
    */
   public Optional<TimestampAndOffset> findFirstAtOrAfter(long timestampMs) throws IOException {
     return search(
+        0,
         timestampMs,
         (timestamps, startOffset) -> timestamps.findFirstAtOrAfter(timestampMs, startOffset));
   }
@@ -70,6 +71,7 @@ public final class LogTimestamps {
    */
   OptionalLong estimateOffset(long timestampMs) throws IOException {
     return searchAsLong(
+        0,
         timestampMs,
         (timestamps, startOffset) -> {
           long offset;
@@ -90,6 +92,7 @@ public final class LogTimestamps {
    */
   public OptionalLong firstTimestampMs(long fromOffset) throws IOException {
     return searchAsLong(
+        fromOffset,
         Long.MIN_VALUE,
         (timestamps, startOffset) -> {
           if (timestamps.segment().nextOffset() <= fromOffset) {
@@ -134,6 +137,7 @@ public final class LogTimestamps {
    */
   private long interpolateTimestamp(long offset) throws IOException {
     return searchAsLong(
+            offset,
             Long.MIN_VALUE,
             (timestamps, startOffset) -> {
               if (timestamps.segment().nextOffset() <= offset) {
@@ -148,21 +152,25 @@ public final class LogTimestamps {
         .orElse(-1);
   }
 
-  private OptionalLong searchAsLong(long timestampMs, SegmentLookup<Long> lookup)
+  private OptionalLong searchAsLong(long fromOffset, long timestampMs, SegmentLookup<Long> lookup)
       throws IOException {
-    Optional<Long> result = search(timestampMs, lookup);
+    Optional<Long> result = search(fromOffset, timestampMs, lookup);
     return result.isPresent() ? OptionalLong.of(result.get()) : OptionalLong.empty();
   }
 
   /**
    * Applies a lookup to each segment whose maximum timestamp is at least {@code timestampMs}, and
-   * returns the first non-empty result.
+   * returns the first non-empty result. Begins with the segment that holds {@code fromOffset}.
    */
-  private <T> Optional<T> search(long timestampMs, SegmentLookup<T> lookup) throws IOException {
+  private <T> Optional<T> search(long fromOffset, long timestampMs, SegmentLookup<T> lookup)
+      throws IOException {
     while (true) {
-      List<Segment> segments = log.currentSegments();
+      SegmentList segments = log.currentSegments();
       try {
-        return search(segments, timestampMs, lookup);
+        return search(
+            segments.subList(segments.floorIndex(fromOffset), segments.size()),
+            timestampMs,
+            lookup);
       } catch (IOException e) {
         if (segments.equals(log.currentSegments())) {
           throw e;

@@ -50,7 +50,7 @@ public final class OfflineSegments {
     if (segment.isEmpty()) {
       return new ScrubResult(Optional.empty(), 0, 0, 0);
     }
-    List<Segment> segments = List.of(segment.get());
+    var segments = new SegmentList(List.of(segment.get()));
     LogRepair repair =
         new LogRepair(() -> segments, () -> segments, List::of, () -> verifierFor(checkpoint));
     repair.setSource(source);

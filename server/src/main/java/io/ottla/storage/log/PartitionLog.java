@@ -21,6 +21,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * The log of one partition replica: a sequence of segments that hold the record batches for offsets
@@ -74,7 +75,7 @@ public final class PartitionLog implements AutoCloseable {
   private long directoryVersion;
 
   private volatile long flushedDirectoryVersion;
-  private volatile List<Segment> segments;
+  private volatile SegmentList segments;
   private volatile LeaderEpochCache epochs;
   private volatile long startOffset;
   private volatile long endOffset;
@@ -110,7 +111,7 @@ public final class PartitionLog implements AutoCloseable {
             this::segmentsOnDisk,
             transactions::indexesOnDisk,
             this::batchVerifier);
-    this.segments = List.copyOf(segments);
+    this.segments = new SegmentList(segments);
     this.epochs = new LeaderEpochCache(List.of());
   }
 
@@ -214,7 +215,7 @@ public final class PartitionLog implements AutoCloseable {
       synchronized (obsoleteSegments) {
         obsoleteSegments.addAll(current.subList(0, firstRetained));
       }
-      segments = List.copyOf(current.subList(firstRetained, current.size()));
+      segments = new SegmentList(current.subList(firstRetained, current.size()));
       transactions.removeUnusedIndexes(segments);
       prefixEraser.onSegmentsRemoved();
     }
@@ -232,9 +233,9 @@ public final class PartitionLog implements AutoCloseable {
    */
   public boolean compact(Compaction compaction) throws IOException {
     ensureNotFailed();
-    List<Segment> current = segments;
-    int fromIndex = indexOf(current, compaction.firstBaseOffset());
-    int toIndex = indexOf(current, compaction.nextOffset());
+    SegmentList current = segments;
+    int fromIndex = current.indexOfBaseOffset(compaction.firstBaseOffset());
+    int toIndex = current.indexOfBaseOffset(compaction.nextOffset());
     if (fromIndex < 0
         || toIndex <= fromIndex
         || compaction.nextOffset() > lastStableOffset()
@@ -261,7 +262,7 @@ public final class PartitionLog implements AutoCloseable {
     List<Segment> updated = new ArrayList<>(current);
     updated.subList(fromIndex, toIndex).clear();
     updated.addAll(fromIndex, List.of(replacements));
-    segments = List.copyOf(updated);
+    segments = new SegmentList(updated);
     transactions.removeUnusedIndexes(segments);
     synchronized (obsoleteSegments) {
       obsoleteSegments.addAll(current.subList(fromIndex, toIndex));
@@ -347,11 +348,7 @@ public final class PartitionLog implements AutoCloseable {
 
   /** Returns the total size of the batches in all segments, including offloaded ones. */
   public long sizeBytes() {
-    long totalBytes = 0;
-    for (Segment segment : segments) {
-      totalBytes += segment.summary().sizeBytes();
-    }
-    return totalBytes;
+    return segments.sizeBytesFrom(0);
   }
 
   /**
@@ -397,6 +394,19 @@ public final class PartitionLog implements AutoCloseable {
   }
 
   /**
+   * Returns the summaries of the segments that hold the offsets {@code [firstOffset, lastOffset]}.
+   * An offset outside the log selects the nearest segment.
+   */
+  public List<SegmentSummary> segments(long firstOffset, long lastOffset) {
+    SegmentList current = segments;
+    return current
+        .subList(current.floorIndex(firstOffset), current.floorIndex(lastOffset) + 1)
+        .stream()
+        .map(Segment::summary)
+        .toList();
+  }
+
+  /**
    * Reads complete batches into a new heap buffer.
    *
    * @see LogReader#read
@@ -438,7 +448,7 @@ public final class PartitionLog implements AutoCloseable {
   }
 
   /** Returns a snapshot of the segment list. The last is the active segment. */
-  List<Segment> currentSegments() {
+  SegmentList currentSegments() {
     return segments;
   }
 
@@ -522,7 +532,7 @@ public final class PartitionLog implements AutoCloseable {
       transactions.delete(obsoleteIndexes);
     }
     synchronized (obsoleteSegments) {
-      obsoleteSegments.removeAll(obsolete);
+      obsoleteSegments.removeAll(Set.copyOf(obsolete));
     }
   }
 
@@ -542,17 +552,7 @@ public final class PartitionLog implements AutoCloseable {
     List<Segment> updated = new ArrayList<>(segments);
     updated.getLast().seal();
     updated.add(createSegment(endOffset, 0));
-    segments = List.copyOf(updated);
-  }
-
-  /** Returns the index of the segment with the given base offset, or -1 if there is none. */
-  static int indexOf(List<Segment> segments, long baseOffset) {
-    for (int i = 0; i < segments.size(); i++) {
-      if (segments.get(i).baseOffset() == baseOffset) {
-        return i;
-      }
-    }
-    return -1;
+    segments = new SegmentList(updated);
   }
 
   private void ensureNotFailed() throws IOException {

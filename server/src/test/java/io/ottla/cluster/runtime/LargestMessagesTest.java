@@ -89,7 +89,7 @@ class LargestMessagesTest {
         MessageShape.of(LIMITS.of(StateKind.INCOMING_WEBHOOKS), RequestSummary.MAX_REJECTIONS),
         "incoming_webhook_requests");
     add(MessageShape.of(SchemaRejections.MAX_RECENT), "schema_rejections");
-    add(MessageShape.of(SEGMENTS), "list_segments segment_layout");
+    add(MessageShape.of(SEGMENTS), "list_segments list_segments_in_range segment_layout");
     add(MessageShape.of(PARTITIONS), "hold_partitions replica_extents traffic_counters");
     add(MessageShape.of(PARTITIONS), "check_total_added_partitions");
     add(MessageShape.of(PARTITIONS, EPOCHS), "partition_changes");
