@@ -58,6 +58,11 @@ final class ReplicaCheckpoints {
   /** A replay is also considered long at the checkpoint interval in bytes divided by this value. */
   private static final int LONG_REPLAY_BYTES_DIVISOR = 16;
 
+  /**
+   * The checkpoint interval is divided by this value while producers are waiting for disk space.
+   */
+  private static final int LOW_DISK_INTERVAL_DIVISOR = 30;
+
   private final GroupReplica replica;
   private final CheckpointStore store;
   private final Disk disk;
@@ -82,6 +87,9 @@ final class ReplicaCheckpoints {
   private long uploadingIndex = Long.MAX_VALUE;
 
   private long uploadingSinceNanos;
+
+  /** Whether the latest purge kept journal entries only for the backup. */
+  private boolean isRetainingForBackup;
 
   /** True until the replica is first observed to be up to date after startup. */
   private boolean isReplaying = true;
@@ -129,11 +137,10 @@ final class ReplicaCheckpoints {
     boolean sizeLimitReached =
         replica.bytesSinceCapture() >= settings.checkpointIntervalBytes()
             || replica.status().appliedIndex() - latestIndex >= maxRetainedEntries() / 4;
-    boolean intervalElapsed =
-        System.nanoTime() - takenAtNanos >= settings.checkpointInterval().toNanos();
+    boolean intervalElapsed = System.nanoTime() - takenAtNanos >= interval().toNanos();
     boolean replayEnded = hasLongReplayEnded();
     boolean isDue = replayEnded || sizeLimitReached || (intervalElapsed && needsCheckpoint());
-    boolean needsPurge = isErasureDue() && intervalElapsed;
+    boolean needsPurge = isPurgeDue() && intervalElapsed;
     if (isDue || needsPurge) {
       try {
         take(/* duplicateIfUnchanged= */ isDue);
@@ -148,14 +155,31 @@ final class ReplicaCheckpoints {
     }
   }
 
+  /**
+   * Returns the checkpoint interval, which is shorter if checkpoints free space on a nearly full
+   * disk.
+   */
+  private Duration interval() {
+    boolean isUrgent =
+        network.isLocalDiskLow(replica.brokerId())
+            && (isRetainingForBackup || replica.state().hasObsoleteFiles());
+    return isUrgent
+        ? settings.checkpointInterval().dividedBy(LOW_DISK_INTERVAL_DIVISOR)
+        : settings.checkpointInterval();
+  }
+
+  private boolean isPurgeDue() {
+    return isErasureDue() || (isRetainingForBackup && network.isLocalDiskLow(replica.brokerId()));
+  }
+
   private boolean needsCheckpoint() {
     return replica.bytesSinceCapture() > 0 || (latestIndex >= 0 && previousIndex < latestIndex);
   }
 
   /** Returns the time until {@link #takeIfDue} must be called again if no entry is applied. */
   Duration timeUntilDue() {
-    return needsCheckpoint() || isErasureDue()
-        ? settings.checkpointInterval().minusNanos(System.nanoTime() - takenAtNanos)
+    return needsCheckpoint() || isPurgeDue()
+        ? interval().minusNanos(System.nanoTime() - takenAtNanos)
         : settings.erasureDeadline().checkInterval();
   }
 
@@ -352,7 +376,8 @@ final class ReplicaCheckpoints {
       purgeIndex = Math.min(purgeIndex, minCommitIndex(division));
     }
     long backupIndex = network.backupRetainedIndex(replica.spec().number());
-    if (backupIndex < purgeIndex && canRetainForBackup(raftLog, backupIndex)) {
+    isRetainingForBackup = backupIndex < purgeIndex && canRetainForBackup(raftLog, backupIndex);
+    if (isRetainingForBackup) {
       purgeIndex = backupIndex;
     }
     // Retain one extra entry: a leader needs the entry preceding the first one that it sends.

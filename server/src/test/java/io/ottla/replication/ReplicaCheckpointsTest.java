@@ -98,6 +98,11 @@ class ReplicaCheckpointsTest {
       };
     }
 
+    @Override
+    public boolean hasObsoleteFiles() {
+      return !existingFiles.equals(referencedFiles);
+    }
+
     boolean hasAllFilesOf(Checkpoint checkpoint) {
       return checkpoint.files().stream()
           .allMatch(
@@ -165,6 +170,20 @@ class ReplicaCheckpointsTest {
     byte[] bytes = Files.readAllBytes(newest);
     bytes[20] ^= 1;
     Files.write(newest, bytes);
+  }
+
+  @Test
+  void nearlyFullDiskShortensTheIntervalWhileCheckpointsFreeSpace() throws Exception {
+    Duration soon = TestCluster.withManualCheckpoints().checkpointInterval().dividedBy(30);
+    network.setLowDiskCheck(_ -> true);
+    apply(1);
+    assertThat(checkpoints.timeUntilDue()).isGreaterThan(soon);
+
+    apply(10);
+
+    assertThat(checkpoints.timeUntilDue()).isLessThanOrEqualTo(soon);
+    network.setLowDiskCheck(_ -> false);
+    assertThat(checkpoints.timeUntilDue()).isGreaterThan(soon);
   }
 
   @Test

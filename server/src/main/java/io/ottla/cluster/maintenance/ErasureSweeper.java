@@ -96,7 +96,9 @@ final class ErasureSweeper {
     }
     long sinceMs = pendingSinceMs.computeIfAbsent(id, _ -> nowMs);
     long deferredSinceMs = Math.max(last.timeMs(), Math.min(first.firstAppendTimeMs(), sinceMs));
-    if (nowMs - deferredSinceMs < deadline.deferralMs()
+    // A recall puts a partly deleted batch into the journal, which needs the rest of the deadline.
+    boolean mayRecall = offset < replica.remoteExtent().endOffset();
+    if (nowMs - deferredSinceMs < deadline.deferralMs() / (mayRecall ? 2 : 1)
         || cluster.featureLevel() < FeatureLevel.TOPIC_SETTINGS
         || (group.diskFullReason().isPresent() && !replica.hasErasureCopy())) {
       return;

@@ -60,6 +60,9 @@ public final class Offloader {
   /** The time after which a request that has had no effect is repeated. */
   private static final Duration SNAPSHOT_RETRY = Duration.ofSeconds(30);
 
+  /** A segment whose object could not be read is passed over for this many sweep intervals. */
+  private static final int UNREADABLE_BACKOFF_INTERVALS = 12;
+
   private final ServingCluster cluster;
   private final Duration localRetention;
   private final ClusterArchiver backup;
@@ -67,6 +70,12 @@ public final class Offloader {
   private final DiskSpaceMonitor disks;
   private final PartitionSchedule schedule;
   private final Map<Integer, SnapshotRequest> lastRequests = new HashMap<>();
+
+  /**
+   * When objects last failed to be read. Their segments must not keep others from being offloaded.
+   */
+  private final Map<Candidate, Long> unreadableAtNanos = new HashMap<>();
+
   private long nextWarningNanos = System.nanoTime();
 
   /** A segment to offload. */
@@ -103,10 +112,13 @@ public final class Offloader {
     if (cluster.featureLevel() < FeatureLevel.TIERED_STORAGE) {
       return IdleTracker.MAX_SLEEP;
     }
+    long backoffNanos = UNREADABLE_BACKOFF_INTERVALS * interval.toNanos();
+    unreadableAtNanos.values().removeIf(timeNanos -> System.nanoTime() - timeNanos >= backoffNanos);
     List<Candidate> forSpace = selectForSpace();
     Map<Integer, List<Candidate>> byGroup =
         Stream.concat(forSpace.stream(), selectByAge().stream())
             .distinct()
+            .filter(candidate -> !unreadableAtNanos.containsKey(candidate))
             .collect(Collectors.groupingBy(Candidate::group));
     byGroup.forEach(
         (group, candidates) -> {
@@ -187,6 +199,7 @@ public final class Offloader {
         }
       }
     }
+    closed.removeIf(unreadableAtNanos::containsKey);
     closed.sort(Comparator.comparingLong(candidate -> candidate.segment().lastAppendTimeMs()));
     int count = 0;
     while (count < closed.size() && pendingBytes < neededBytes) {
@@ -230,7 +243,7 @@ public final class Offloader {
                           ref.key(), ref.sizeBytes(), ref.sha256(), segment.sizeBytes()));
       if (object.isEmpty()) {
         notUploaded.add(candidate);
-      } else if (isReadable(object.get())) {
+      } else if (isReadable(candidate, object.get())) {
         commands.add(
             new DataCommand.OffloadSegment(
                 id.topicId(), id.partition(), segment.baseOffset(), object.get()));
@@ -247,9 +260,11 @@ public final class Offloader {
   }
 
   /** Returns false if the object is missing or damaged, and throws if the bucket is unavailable. */
-  private boolean isReadable(RemoteSegment object) throws IOException {
+  private boolean isReadable(Candidate candidate, RemoteSegment object) throws IOException {
+    unreadableAtNanos.put(candidate, System.nanoTime());
     try {
       SegmentObjects.verifyTrailer(bucket, object);
+      unreadableAtNanos.remove(candidate);
       return true;
     } catch (BucketUnavailableException.ObjectMissing | CorruptBatchException e) {
       warn("object " + object.key() + " is missing or damaged");

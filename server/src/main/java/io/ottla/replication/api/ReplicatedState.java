@@ -48,6 +48,11 @@ public interface ReplicatedState extends AutoCloseable {
     return false;
   }
 
+  /** Returns whether further checkpoints would let the state machine delete files. Thread-safe. */
+  default boolean hasObsoleteFiles() {
+    return false;
+  }
+
   /**
    * Captures the current state for a checkpoint. Must be fast because it blocks the next entry.
    * Files are written and fsynced later.

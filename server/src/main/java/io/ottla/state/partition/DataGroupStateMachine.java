@@ -607,6 +607,11 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
   }
 
   @Override
+  public boolean hasObsoleteFiles() {
+    return partitions().stream().anyMatch(partition -> partition.obsoleteBytes() > 0);
+  }
+
+  @Override
   public long lastContentIndex() {
     return lastContentIndex;
   }
