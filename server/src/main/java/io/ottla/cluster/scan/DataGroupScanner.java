@@ -10,6 +10,7 @@ import io.ottla.state.partition.LeaderReplica;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.state.queue.Scan;
+import io.ottla.storage.segment.BucketUnavailableException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -36,6 +37,8 @@ final class DataGroupScanner {
   /** The delay before a failure is retried, or progress without any match is replicated. */
   private static final Duration DEFERRAL = Duration.ofSeconds(1);
 
+  private static final Duration DOWNLOAD_CHECK_INTERVAL = Duration.ofMillis(10);
+
   /** The commands of a round are submitted early when they reach either of these bounds. */
   private static final int MAX_BATCH_BYTES = 256 * 1024;
 
@@ -53,6 +56,7 @@ final class DataGroupScanner {
   private final List<DataCommand.OfQueue> batch = new ArrayList<>();
   private int batchBytes;
   private final Set<PartitionId> deferred = new HashSet<>();
+  private final Set<PartitionId> awaitingDownload = new HashSet<>();
   private long deferredUntilNanos;
   private long nextResyncNanos = System.nanoTime();
 
@@ -88,6 +92,9 @@ final class DataGroupScanner {
 
   private boolean runOnce() throws InterruptedException {
     long wakeAtNanos = deferred.isEmpty() ? nextResyncNanos : deferredUntilNanos;
+    if (!awaitingDownload.isEmpty()) {
+      wakeAtNanos = System.nanoTime() + DOWNLOAD_CHECK_INTERVAL.toNanos();
+    }
     var _ = wakeups.tryAcquire(wakeAtNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
     if (System.nanoTime() - nextResyncNanos >= 0) {
       nextResyncNanos = System.nanoTime() + IdleTracker.MAX_SLEEP.toNanos();
@@ -109,6 +116,8 @@ final class DataGroupScanner {
   private void runRound(DataGroup group) {
     Set<PartitionId> partitions = new HashSet<>(changed);
     partitions.forEach(changed::remove);
+    partitions.addAll(awaitingDownload);
+    awaitingDownload.clear();
     boolean isDeferralOver = !deferred.isEmpty() && System.nanoTime() - deferredUntilNanos >= 0;
     if (isDeferralOver) {
       partitions.addAll(deferred);
@@ -151,7 +160,16 @@ final class DataGroupScanner {
                   partition,
                   _ -> new PartitionScanner(topic.name(), cluster, partition, System::nanoTime))
               .scan(leader.queues().scans(), leader.reader(), recordsProgress);
-      failing.remove(partition);
+      if (result.bucketFailures().isEmpty()) {
+        failing.remove(partition);
+      }
+      for (BucketUnavailableException failure : result.bucketFailures()) {
+        if (failure instanceof BucketUnavailableException.DownloadPending) {
+          awaitingDownload.add(partition);
+        } else {
+          onFailure(topic.name(), partition, failure);
+        }
+      }
       if (result.hasUnreplicatedProgress()) {
         defer(partition);
       }
@@ -160,17 +178,21 @@ final class DataGroupScanner {
       }
       return result.commands();
     } catch (IOException | RuntimeException e) {
-      if (failing.add(partition)) {
-        LOG.warn(
-            "cannot scan for queues, retrying: cluster={} topic={} partition={} reason={}",
-            cluster.name(),
-            topic.name(),
-            partition.partition(),
-            e.toString());
-      }
-      defer(partition);
+      onFailure(topic.name(), partition, e);
       return List.of();
     }
+  }
+
+  private void onFailure(String topic, PartitionId partition, Exception failure) {
+    if (failing.add(partition)) {
+      LOG.warn(
+          "cannot scan for queues, retrying: cluster={} topic={} partition={} reason={}",
+          cluster.name(),
+          topic,
+          partition.partition(),
+          failure.toString());
+    }
+    defer(partition);
   }
 
   private void defer(PartitionId partition) {

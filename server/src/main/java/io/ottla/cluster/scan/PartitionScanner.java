@@ -11,9 +11,11 @@ import io.ottla.state.queue.Scan.Scope;
 import io.ottla.state.queue.ScanTable;
 import io.ottla.state.queue.ScanTable.Plan;
 import io.ottla.state.queue.ScanTable.Request;
+import io.ottla.storage.segment.BucketUnavailableException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.LongSupplier;
 
 /**
@@ -21,7 +23,8 @@ import java.util.function.LongSupplier;
  *
  * <p>A turn has up to three bounded passes: for redriven events, for detached queues, and for the
  * attached queues unless the second pass has reached their position. A queue that is far behind
- * therefore delays the others by at most one pass.
+ * therefore delays the others by at most one pass. A queue that needs the bucket does not delay
+ * them at all.
  */
 final class PartitionScanner {
   private final String topic;
@@ -41,8 +44,13 @@ final class PartitionScanner {
    *
    * @param hasMore whether the attached queues have further events to scan
    * @param hasUnreplicatedProgress whether they have passed events without a command
+   * @param bucketFailures why passes over offloaded events could not begin
    */
-  record Result(List<Scan> commands, boolean hasMore, boolean hasUnreplicatedProgress) {}
+  record Result(
+      List<Scan> commands,
+      boolean hasMore,
+      boolean hasUnreplicatedProgress,
+      List<BucketUnavailableException> bucketFailures) {}
 
   PartitionScanner(
       String topic, SchemaProvider schemas, PartitionId partition, LongSupplier nanoClock) {
@@ -66,29 +74,62 @@ final class PartitionScanner {
             .orElse(0L);
     Plan plan = table.plan(partitionKey, knownRevision, endOffset).orElse(null);
     if (plan == null) {
-      return new Result(List.of(), false, false);
+      return new Result(List.of(), false, false, List.of());
     }
     updateFilters(table, plan);
     List<Scan> commands = new ArrayList<>();
+    List<BucketUnavailableException> failures = new ArrayList<>();
     if (plan.rescan().isPresent()) {
-      commands.add(rescan(plan, plan.rescan().get(), reader));
+      try {
+        commands.add(rescan(plan, plan.rescan().get(), reader));
+      } catch (BucketUnavailableException e) {
+        failures.add(e);
+      }
     }
-    if (!plan.detached().isEmpty()) {
-      commands.add(scanForward(table, plan, plan.detached(), reader, endOffset));
-    }
+    scanDetached(table, plan, reader, endOffset, failures).ifPresent(commands::add);
     if (plan.attachedCount() == 0
         || plan.sharedOffset() >= endOffset
         || commands.stream().anyMatch(command -> command.scope() == Scope.SHARED)) {
-      return new Result(commands, false, false);
+      return new Result(commands, false, false, failures);
     }
-    Scan shared = scanForward(table, plan, List.of(), reader, endOffset);
+    Scan shared;
+    try {
+      shared = scanForward(table, plan, List.of(), reader, endOffset);
+    } catch (BucketUnavailableException e) {
+      failures.add(e);
+      return new Result(commands, false, false, failures);
+    }
     boolean needsCommand = recordsProgress || !shared.queues().isEmpty();
     if (needsCommand) {
       commands.add(shared);
     } else {
       table.markExamined(partitionKey, plan.revision(), shared.endOffset());
     }
-    return new Result(commands, shared.endOffset() < endOffset, !needsCommand);
+    return new Result(commands, shared.endOffset() < endOffset, !needsCommand, failures);
+  }
+
+  /**
+   * Scans from the first detached queue whose next event is readable, and collects the failures of
+   * those before it.
+   */
+  private Optional<Scan> scanDetached(
+      ScanTable table,
+      Plan plan,
+      PartitionReader reader,
+      long endOffset,
+      List<BucketUnavailableException> failures)
+      throws IOException {
+    List<Request> remaining = new ArrayList<>(plan.detached());
+    while (!remaining.isEmpty()) {
+      try {
+        return Optional.of(scanForward(table, plan, remaining, reader, endOffset));
+      } catch (BucketUnavailableException e) {
+        failures.add(e);
+        long unreadableOffset = remaining.getFirst().fromOffset();
+        remaining.removeIf(request -> request.fromOffset() == unreadableOffset);
+      }
+    }
+    return Optional.empty();
   }
 
   private void updateFilters(ScanTable table, Plan plan) {

@@ -19,6 +19,8 @@ import io.ottla.storage.record.DueTime;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
+import io.ottla.storage.segment.BucketUnavailableException;
+import io.ottla.storage.segment.ReadTarget;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -37,6 +39,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class ScanPass {
   private static final int READ_BYTES = 64 * 1024;
+
+  /** One thread scans all partitions of a data group, so it must not wait for the bucket. */
+  private static final ReadTarget TARGET = ReadTarget.HEAP.withoutWaiting();
 
   /** Bounds the size of the command. Each match counts, and each queue that has left. */
   private static final int MAX_RESULTS = 5000;
@@ -93,7 +98,11 @@ final class ScanPass {
     }
   }
 
-  /** Scans a prefix of {@code [from, end)}, and returns the exclusive end of that prefix. */
+  /**
+   * Scans a prefix of {@code [from, end)}, and returns the exclusive end of that prefix.
+   *
+   * @throws BucketUnavailableException if the first offset is offloaded, and not in the cache
+   */
   long run(PartitionReader reader, BatchDecoder decoder, PartitionId partition, long from, long end)
       throws IOException {
     fromOffset = from;
@@ -102,10 +111,15 @@ final class ScanPass {
     while (!isDone()) {
       try {
         scanRead(
-            reader.read(partition.topicId(), partition.partition(), nextOffset, READ_BYTES),
+            reader.read(partition.topicId(), partition.partition(), nextOffset, READ_BYTES, TARGET),
             decoder);
       } catch (CorruptBatchException e) {
         examine(nextOffset, null);
+      } catch (BucketUnavailableException e) {
+        if (nextOffset == from) {
+          throw e;
+        }
+        break;
       } finally {
         throttle.release();
       }

@@ -87,6 +87,9 @@ final class BatchCollector {
             if (collected.recordCount > 0
                 || collected.nextOffset >= request.partition().readLimit(batches.offsets())
                 || collected.isEmpty()
+                // The next read may have to wait for a download, and would lose this progress.
+                || collected.nextOffset
+                    < local.reader().remoteEndOffset(local.id().topicId(), local.id().partition())
                 || System.nanoTime() - deadlineNanos > 0) {
               return addToResponse(local, collected, batches);
             }

@@ -135,6 +135,7 @@ public final class SegmentCache {
   private static final class Chunk {
     final ChunkId id;
     final Path path;
+    final long startedNanos = System.nanoTime();
     State state = State.DOWNLOADING;
     @Nullable IOException failure;
     long finishedNanos;
@@ -391,7 +392,9 @@ public final class SegmentCache {
     chunk.failure = failure;
     chunk.finishedNanos = nowNanos;
     notifyAll();
-    if (outcome == State.FAILED && !(failure instanceof ObjectMissing)) {
+    // A prompt failure may concern only one object, and waiting for another such one costs little.
+    boolean isPrompt = nowNanos - chunk.startedNanos < config.timeout().toNanos() / 10;
+    if (outcome == State.FAILED && !isPrompt && !(failure instanceof ObjectMissing)) {
       outageEndNanos = nowNanos + OUTAGE_GAP_NANOS;
     } else {
       outageEndNanos = nowNanos;

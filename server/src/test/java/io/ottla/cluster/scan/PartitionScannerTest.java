@@ -40,6 +40,25 @@ class PartitionScannerTest {
   }
 
   @Test
+  void unavailableObjectDelaysOnlyTheQueuesThatNeedIt() throws IOException {
+    partition.open(1, "key == 'new'", false);
+    partition.publish("old", "old", "old");
+    partition.scan();
+    partition.unavailableOffsets.add(1L);
+
+    partition.open(2, "key == 'old'", false);
+    partition.scan();
+    partition.open(3, "key == 'old'", false);
+    partition.publish("new");
+
+    assertThat(partition.drain(1)).containsExactly(3L);
+    assertThat(partition.drain(2)).containsExactly(0L);
+    assertThat(partition.drain(3)).containsExactly(0L);
+    partition.unavailableOffsets.clear();
+    assertThat(partition.drain(2)).containsExactly(1L, 2L);
+  }
+
+  @Test
   void lateScanDoesNotAdvanceAQueueThatAttachedAfterIt() throws IOException {
     partition.open(1, "key == 'a'", false);
     partition.scan();

@@ -31,6 +31,7 @@ import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.Delay;
 import io.ottla.storage.record.DueTime;
 import io.ottla.storage.record.RecordBatchBuilder;
+import io.ottla.storage.segment.BucketUnavailableException;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
@@ -53,6 +54,9 @@ final class ScannedPartition {
 
   final List<Event> log = new ArrayList<>();
   final Set<Long> corruptOffsets = new HashSet<>();
+
+  /** The offloaded offsets that cannot be read. */
+  final Set<Long> unavailableOffsets = new HashSet<>();
 
   /** The source ids of the queues whose workers would have been woken. */
   final Set<Long> signalled = new HashSet<>();
@@ -224,8 +228,11 @@ final class ScannedPartition {
                 });
   }
 
-  private ByteBuffer batchAt(long offset) throws CorruptBatchException {
+  private ByteBuffer batchAt(long offset) throws IOException {
     readCount++;
+    if (unavailableOffsets.contains(offset)) {
+      throw new BucketUnavailableException("key", "injected", null);
+    }
     if (corruptOffsets.contains(offset)) {
       throw new CorruptBatchException("injected");
     }

@@ -202,7 +202,10 @@ final class ProduceResponses {
         .map(LogOffsets::logStartOffset);
   }
 
-  /** Returns the original log append time of a duplicate batch, if that batch is still readable. */
+  /**
+   * Returns the original log append time of a duplicate batch, if that batch is still on the disk.
+   * A publish never waits for the bucket.
+   */
   private long appendTimeMs(Batch batch, long baseOffset) {
     Optional<PartitionReader> reader =
         broker
@@ -210,7 +213,9 @@ final class ProduceResponses {
             .dataGroup(dataGroup(batch))
             .localLeader()
             .map(LeaderReplica::uncommittedReader);
-    if (!batch.topic().config().usesLogAppendTime() || reader.isEmpty()) {
+    if (!batch.topic().config().usesLogAppendTime()
+        || reader.isEmpty()
+        || baseOffset < reader.get().remoteEndOffset(batch.topic().id(), batch.partition())) {
       return RecordBatch.NO_LOG_APPEND_TIME;
     }
     try {
