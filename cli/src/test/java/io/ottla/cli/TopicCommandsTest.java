@@ -85,6 +85,16 @@ class TopicCommandsTest {
   }
 
   @Test
+  void describeShowsOffloadedBytes() {
+    shell.server.stub(
+        "GET /topic/liked", 200, Shell.TOPIC.replace(":77", ":77,\"remote_bytes\":70"));
+
+    Result result = shell.run("topic", "describe", "liked");
+
+    assertThat(result.out()).contains("BYTES  OFFLOADED", "77         70");
+  }
+
+  @Test
   void alterSendsOnlySpecifiedSettings() {
     shell.server.stub("PATCH /topic/liked", 200, Shell.TOPIC);
 

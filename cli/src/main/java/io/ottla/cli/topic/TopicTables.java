@@ -4,8 +4,11 @@ import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.Table;
 import io.ottla.cli.terminal.Text;
 import io.ottla.client.admin.PartitionDescription;
+import io.ottla.client.admin.PartitionDescription.Replica;
 import io.ottla.client.admin.TopicDescription;
+import java.util.Arrays;
 import java.util.List;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -53,26 +56,36 @@ final class TopicTables {
       queues.print(console);
       console.printLine("");
     }
-    Table table = new Table("PARTITION", "LEADER", "REPLICAS", "START", "END", "BYTES");
-    for (PartitionDescription partition : topic.partitions()) {
-      table.addRow(
-          partition.partition(),
-          partition.leader(),
-          partition.replicas().stream().map(String::valueOf).collect(Collectors.joining(",")),
-          partition.startOffset(),
-          partition.endOffset(),
-          sizeBytes(partition));
+    printPartitions(topic.partitions(), console);
+  }
+
+  /** Shows offloaded bytes only for a topic that has any. */
+  private static void printPartitions(List<PartitionDescription> partitions, Console console) {
+    boolean isTiered =
+        partitions.stream()
+            .flatMap(partition -> partition.replicaDetails().stream())
+            .anyMatch(replica -> replica.remoteBytes() > 0);
+    String[] header = {"PARTITION", "LEADER", "REPLICAS", "START", "END", "BYTES", "OFFLOADED"};
+    int columns = isTiered ? header.length : header.length - 1;
+    Table table = new Table(Arrays.copyOf(header, columns));
+    for (PartitionDescription partition : partitions) {
+      @Nullable Object[] row = {
+        partition.partition(),
+        partition.leader(),
+        partition.replicas().stream().map(String::valueOf).collect(Collectors.joining(",")),
+        partition.startOffset(),
+        partition.endOffset(),
+        largest(partition, Replica::sizeBytes),
+        largest(partition, Replica::remoteBytes)
+      };
+      table.addRow(Arrays.copyOf(row, columns));
     }
     table.print(console);
   }
 
-  /**
-   * Returns the size of the largest replica in bytes, or null if replica details are unavailable.
-   */
-  private static @Nullable Long sizeBytes(PartitionDescription partition) {
-    return partition.replicaDetails().stream()
-        .map(PartitionDescription.Replica::sizeBytes)
-        .max(Long::compare)
-        .orElse(null);
+  /** Returns the largest size among the replicas, or null if their details are unavailable. */
+  private static @Nullable Long largest(
+      PartitionDescription partition, Function<Replica, Long> size) {
+    return partition.replicaDetails().stream().map(size).max(Long::compare).orElse(null);
   }
 }

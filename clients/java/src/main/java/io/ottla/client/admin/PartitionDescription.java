@@ -2,6 +2,7 @@ package io.ottla.client.admin;
 
 import io.ottla.client.wire.Fields;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,17 +33,29 @@ public record PartitionDescription(
    * @param directory the directory of the replica's files, relative to the server's data directory
    * @param startOffset the offset of the replica's first record
    * @param endOffset the offset that the replica's next record will get
-   * @param sizeBytes the size of the replica's files
+   * @param sizeBytes the size of the replica's segments
+   * @param remoteBytes the part of {@code sizeBytes} that has been offloaded to the bucket
    */
   public record Replica(
-      int broker, String directory, long startOffset, long endOffset, long sizeBytes) {
+      int broker,
+      String directory,
+      long startOffset,
+      long endOffset,
+      long sizeBytes,
+      long remoteBytes) {
+    /** Returns the part of {@link #sizeBytes} that is on the broker's disk. */
+    public long localBytes() {
+      return sizeBytes - remoteBytes;
+    }
+
     private static Replica of(Fields fields) {
       return new Replica(
           fields.integer("broker"),
           fields.text("directory"),
           fields.number("start_offset"),
           fields.number("end_offset"),
-          fields.number("size_bytes"));
+          fields.number("size_bytes"),
+          Objects.requireNonNullElse(fields.optionalNumber("remote_bytes"), 0L));
     }
   }
 

@@ -29,7 +29,7 @@ class OttlaAdminTest {
       "compression":"lz4","cleanup_policy":"delete","max_record_bytes":1048576,\
       "created_at":"2026-01-01T00:00:00Z","partitions":[{"partition":0,"leader":null,\
       "replicas":[2,1],"start_offset":3,"end_offset":9,"last_stable_offset":9,"replica_details":[{"broker":2,\
-      "directory":"d","start_offset":3,"end_offset":8,"size_bytes":77}]}]}\
+      "directory":"d","start_offset":3,"end_offset":8,"size_bytes":77,"remote_bytes":70}]}]}\
       """;
   private static final String GROUP =
       """
@@ -233,7 +233,7 @@ class OttlaAdminTest {
                 3,
                 9,
                 9,
-                List.of(new PartitionDescription.Replica(2, "d", 3, 8, 77))));
+                List.of(new PartitionDescription.Replica(2, "d", 3, 8, 77, 70))));
     assertThat(topic.json()).isEqualTo(TOPIC);
   }
 
