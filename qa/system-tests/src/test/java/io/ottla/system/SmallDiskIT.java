@@ -69,17 +69,26 @@ class SmallDiskIT {
       api.post("/topic", Api.object().put("name", "t").put("partitions", PARTITIONS)).expect(201);
       String bootstrap = "127.0.0.1:" + ports.get(1);
 
+      long startNanos = System.nanoTime();
       publish(bootstrap);
+      report("published", startNanos);
 
       assertThat(api.get("/topic/t").expect(200).findValues("remote_bytes"))
           .anyMatch(size -> size.asLong() > 0);
       readWithKafka(bootstrap);
+      report("read with Kafka", startNanos);
       for (int partition = 0; partition < PARTITIONS; partition++) {
         readWithHttp(api, partition);
       }
+      report("read with HTTP", startNanos);
     } finally {
       new SystemDisk().deleteTree(directory.resolve("bucket"));
     }
+  }
+
+  private static void report(String phase, long startNanos) {
+    System.out.printf(
+        "%s after %s s%n", phase, Duration.ofNanos(System.nanoTime() - startNanos).toSeconds());
   }
 
   private static ServerProcess start(Path directory, TmpfsDisk disk, int port) throws Exception {

@@ -2,6 +2,7 @@ package io.ottla.cluster.maintenance;
 
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.archive.ObjectRef;
 import io.ottla.cluster.archive.Snapshot;
 import io.ottla.cluster.archive.Snapshot.StoredPartition;
 import io.ottla.cluster.backup.ClusterArchiver;
@@ -63,6 +64,12 @@ public final class Offloader {
   /** A segment whose object could not be read is passed over for this many sweep intervals. */
   private static final int UNREADABLE_BACKOFF_INTERVALS = 12;
 
+  /**
+   * A restore downloads all files of a snapshot, so one is replaced once this much of it is
+   * offloaded.
+   */
+  private static final long MAX_OFFLOADED_SNAPSHOT_BYTES = 1L << 30;
+
   private final ServingCluster cluster;
   private final Duration localRetention;
   private final ClusterArchiver backup;
@@ -70,6 +77,7 @@ public final class Offloader {
   private final DiskSpaceMonitor disks;
   private final PartitionSchedule schedule;
   private final Map<Integer, SnapshotRequest> lastRequests = new HashMap<>();
+  private final Map<Integer, OffloadedPart> offloadedParts = new HashMap<>();
 
   /**
    * When objects last failed to be read. Their segments must not keep others from being offloaded.
@@ -83,6 +91,15 @@ public final class Offloader {
 
   /** A request for a snapshot, and the first segment that it was meant to upload. */
   private record SnapshotRequest(long timeNanos, Candidate cause) {}
+
+  /** How much of the snapshot with this checkpoint has been offloaded. */
+  private record OffloadedPart(ObjectRef checkpoint, long sizeBytes) {
+    OffloadedPart plus(OffloadedPart next) {
+      return checkpoint.equals(next.checkpoint)
+          ? new OffloadedPart(checkpoint, sizeBytes + next.sizeBytes)
+          : next;
+    }
+  }
 
   /**
    * Creates an offloader.
@@ -231,6 +248,7 @@ public final class Offloader {
 
     List<DataCommand> commands = new ArrayList<>();
     List<Candidate> notUploaded = new ArrayList<>();
+    long offloadedBytes = 0;
     for (Candidate candidate : candidates) {
       PartitionId id = candidate.id();
       SegmentSummary segment = candidate.segment();
@@ -244,6 +262,7 @@ public final class Offloader {
       if (object.isEmpty()) {
         notUploaded.add(candidate);
       } else if (isReadable(candidate, object.get())) {
+        offloadedBytes += segment.sizeBytes();
         commands.add(
             new DataCommand.OffloadSegment(
                 id.topicId(), id.partition(), segment.baseOffset(), object.get()));
@@ -254,8 +273,17 @@ public final class Offloader {
       }
     }
     submit(group, commands);
+    onOffloaded(group.number(), new OffloadedPart(snapshot.get().checkpoint(), offloadedBytes));
     if (!notUploaded.isEmpty()) {
       requestSnapshot(notUploaded.getFirst(), needsSpace);
+    }
+  }
+
+  private void onOffloaded(int group, OffloadedPart part) {
+    if (offloadedParts.merge(group, part, OffloadedPart::plus).sizeBytes()
+        > MAX_OFFLOADED_SNAPSHOT_BYTES) {
+      offloadedParts.remove(group);
+      backup.requestSnapshot(group);
     }
   }
 
