@@ -23,10 +23,14 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -46,6 +50,9 @@ final class BackupBench implements Callable<Integer> {
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
   private static final Duration WARM_UP = Duration.ofSeconds(1);
   private static final Duration SAMPLE_INTERVAL = Duration.ofMillis(200);
+  private static final Duration BARRIER_INTERVAL = Duration.ofMillis(20);
+  private static final String BARRIER_METRIC = "ottla_backup_barrier_seconds";
+  private static final Pattern FINITE_BOUND = Pattern.compile("le=\"(\\d[^\"]*)\"");
 
   @Option(names = "--three-nodes", description = "Use three local nodes instead of one server.")
   private boolean usesThreeNodes;
@@ -96,14 +103,14 @@ final class BackupBench implements Callable<Integer> {
         baseline.publish(rounds * seconds); // the other side warms up in the next step
         measureDataAtRisk(backedUp);
         compare("with a bucket", baseline, backedUp, true);
-        printBarrier(backedUp);
+        measureBarrier(backedUp);
         if (bucketUrl == null) {
           Path unmounted = Files.move(bucket, directory.resolve("unmounted"));
           Files.createFile(bucket);
           compare("during an outage", baseline, backedUp, false);
           Files.move(unmounted, bucket, StandardCopyOption.REPLACE_EXISTING);
         }
-        measureIdle(backedUp);
+        measureIdle(baseline, backedUp);
         endOffsets = backedUp.endOffsets();
       }
       return measureRestore(bucketOption, endOffsets) ? 0 : 1;
@@ -140,41 +147,65 @@ final class BackupBench implements Callable<Integer> {
       throws IOException, InterruptedException {
     List<Double> rates = new ArrayList<>();
     List<Double> latencies = new ArrayList<>();
+    List<Double> cpuTimes = new ArrayList<>();
     for (int round = 0; round < rounds; round++) {
+      double startCpuSeconds = backedUp.cpuSeconds();
       LoadResult with = backedUp.publish(seconds);
       if (isBucketAvailable) {
         backedUp.backUp(); // so that no upload slows down the baseline
       }
+      double cpuWith = (backedUp.cpuSeconds() - startCpuSeconds) / with.eventsPerSecond();
+      startCpuSeconds = baseline.cpuSeconds();
       LoadResult without = baseline.publish(seconds);
+      double cpuWithout = (baseline.cpuSeconds() - startCpuSeconds) / without.eventsPerSecond();
+      cpuTimes.add(cpuWith / cpuWithout);
       rates.add(with.eventsPerSecond() / without.eventsPerSecond());
       latencies.add(with.latencyMillis(99) / without.latencyMillis(99));
     }
     System.out.printf(
-        "%-18s %.2f of the publish rate (%.2f to %.2f), %.2f of the p99 latency%n",
+        "%-18s %.2f of the publish rate (%.2f to %.2f), %.2f of the p99 latency, %.2f of the CPU"
+            + " time per event%n",
         label,
         Median.of(rates),
         Collections.min(rates),
         Collections.max(rates),
-        Median.of(latencies));
+        Median.of(latencies),
+        Median.of(cpuTimes));
   }
 
-  /** Prints the mean, because a run has too few barriers for a percentile. */
-  private static void printBarrier(Servers servers) throws IOException, InterruptedException {
-    double count = servers.sumOfMetric("ottla_backup_barrier_seconds_count");
+  /** Requests restore points under load, because the periodic ones are too few for a percentile. */
+  private void measureBarrier(Servers servers)
+      throws IOException, InterruptedException, ExecutionException {
+    FutureTask<LoadResult> load = new FutureTask<>(() -> servers.publish(seconds));
+    Thread publisher = Thread.ofPlatform().daemon().start(load);
+    while (!publisher.join(BARRIER_INTERVAL)) {
+      servers.backUp();
+    }
+    load.get();
+    double count = servers.sumOfMetric(BARRIER_METRIC + "_count");
     System.out.printf(
-        "barrier            %.2f ms on average, in %.0f restore points%n",
-        1e3 * servers.sumOfMetric("ottla_backup_barrier_seconds_sum") / count, count);
+        "barrier            mean %.2f ms, p99 at most %.2f ms, in %.0f holds%n",
+        1e3 * servers.sumOfMetric(BARRIER_METRIC + "_sum") / count,
+        1e3 * servers.upperBoundOfRank(BARRIER_METRIC, 0.99 * count),
+        count);
   }
 
-  private void measureIdle(Servers servers) throws IOException, InterruptedException {
+  private void measureIdle(Servers baseline, Servers backedUp)
+      throws IOException, InterruptedException {
     String metric = "ottla_bucket_requests_total";
-    servers.backUp();
+    backedUp.backUp();
     LoadPause.pause(Duration.ofSeconds(seconds)); // for snapshots in progress
-    double before = servers.sumOfMetric(metric);
-    LoadPause.pause(Duration.ofSeconds((long) rounds * seconds));
+    double requestsBefore = backedUp.sumOfMetric(metric);
+    double cpuBefore = backedUp.cpuSeconds();
+    double baselineCpuBefore = baseline.cpuSeconds();
+    int idleSeconds = rounds * seconds;
+    LoadPause.pause(Duration.ofSeconds(idleSeconds));
     System.out.printf(
-        "idle               %.0f requests in %d s%n",
-        servers.sumOfMetric(metric) - before, rounds * seconds);
+        "idle               %.2f%% of a core (%.2f%% without a bucket), %.0f requests in %d s%n",
+        100 * (backedUp.cpuSeconds() - cpuBefore) / idleSeconds,
+        100 * (baseline.cpuSeconds() - baselineCpuBefore) / idleSeconds,
+        backedUp.sumOfMetric(metric) - requestsBefore,
+        idleSeconds);
   }
 
   private boolean measureRestore(String bucketOption, String expectedEndOffsets)
@@ -258,13 +289,45 @@ final class BackupBench implements Callable<Integer> {
           .toString();
     }
 
-    double sumOfMetric(String name) throws IOException, InterruptedException {
+    double cpuSeconds() {
+      return processes.stream()
+          .map(process -> ProcessHandle.of(process.pid()).orElseThrow())
+          .mapToDouble(process -> process.info().totalCpuDuration().orElseThrow().toMillis() / 1e3)
+          .sum();
+    }
+
+    private List<String> samples(String name) throws IOException, InterruptedException {
       List<String> lines = new ArrayList<>();
       for (Api node : apis) {
         node.text("/metrics").lines().filter(line -> line.startsWith(name)).forEach(lines::add);
       }
-      return lines.stream()
-          .map(line -> Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1)))
+      return lines;
+    }
+
+    private static double valueOf(String sample) {
+      return Double.parseDouble(sample.substring(sample.lastIndexOf(' ') + 1));
+    }
+
+    /** Returns the lowest bound of a histogram that includes this many values of all nodes. */
+    double upperBoundOfRank(String histogram, double rank)
+        throws IOException, InterruptedException {
+      Map<Double, Double> counts = new TreeMap<>();
+      for (String sample : samples(histogram + "_bucket")) {
+        Matcher bound = FINITE_BOUND.matcher(sample);
+        if (bound.find()) {
+          counts.merge(Double.valueOf(bound.group(1)), valueOf(sample), Double::sum);
+        }
+      }
+      return counts.entrySet().stream()
+          .filter(count -> count.getValue() >= rank)
+          .map(Map.Entry::getKey)
+          .findFirst()
+          .orElse(Double.POSITIVE_INFINITY);
+    }
+
+    double sumOfMetric(String name) throws IOException, InterruptedException {
+      return samples(name).stream()
+          .map(Servers::valueOf)
           .reduce(Double::sum)
           .orElseThrow(() -> new IOException("there is no metric " + name));
     }
