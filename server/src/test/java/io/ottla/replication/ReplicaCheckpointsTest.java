@@ -227,6 +227,44 @@ class ReplicaCheckpointsTest {
     assertThat(ratis.journal.firstKey()).isEqualTo(1_199);
   }
 
+  /** Pins a checkpoint for a backup, and then makes some of its files obsolete. */
+  private Checkpoint pinForBackupAndAdvance() throws Exception {
+    apply(10);
+    Checkpoint pinned = checkpoints.pinFiles();
+    for (int i = 0; i < 2; i++) {
+      apply(10);
+      checkpoints.take();
+    }
+    assertThat(state.hasAllFilesOf(pinned)).isTrue();
+    assertThat(ratis.journal.firstKey()).isGreaterThan(pinned.index());
+    return pinned;
+  }
+
+  @Test
+  void backupPinsFilesUntilTheDiskIsLow() throws Exception {
+    Checkpoint pinned = pinForBackupAndAdvance();
+    checkpoints.takeIfDue();
+    assertThat(state.hasAllFilesOf(pinned)).isTrue();
+
+    network.setLowDiskCheck(_ -> true);
+    checkpoints.takeIfDue();
+
+    assertThat(state.hasAllFilesOf(pinned)).isFalse();
+  }
+
+  @Test
+  void backupPinsFilesOnlyWithinTheErasureDeadline() throws Exception {
+    var deadline = new ErasureDeadline(Duration.ofNanos(16));
+    checkpoints =
+        createCheckpoints(
+            new SystemDisk(), TestCluster.withManualCheckpoints().withErasureDeadline(deadline));
+    Checkpoint pinned = pinForBackupAndAdvance();
+
+    checkpoints.takeIfDue();
+
+    assertThat(state.hasAllFilesOf(pinned)).isFalse();
+  }
+
   @Test
   void shortReplayDoesNotTriggerCheckpoint() throws Exception {
     replica.onLeaderContact(9);

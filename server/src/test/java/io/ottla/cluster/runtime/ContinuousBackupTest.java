@@ -13,11 +13,16 @@ import io.ottla.cluster.archive.Snapshot;
 import io.ottla.cluster.archive.Snapshot.StoredFile;
 import io.ottla.cluster.archive.SnapshotDownload;
 import io.ottla.cluster.backup.BackupNames;
+import io.ottla.cluster.backup.BackupStatus;
+import io.ottla.cluster.directory.identity.ClusterFiles;
+import io.ottla.cluster.directory.identity.DeploymentFiles;
+import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.DiskFile;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.replication.api.Checkpoint;
+import io.ottla.service.admin.AdministerFeatures;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.produce.ProduceEvents;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
@@ -44,6 +49,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -104,8 +110,9 @@ class ContinuousBackupTest {
 
   private static StoredFile storedSegment(ObjectStore source, Cluster cluster, Manifest manifest)
       throws IOException {
+    int group = cluster.view().topic("t").orElseThrow().groupOfPartition().getFirst();
     return ClusterArchive.of(source, cluster.identity())
-        .snapshot(manifest.groups().get(1))
+        .snapshot(manifest.groups().get(group))
         .partitions()
         .stream()
         .filter(partition -> partition.directory().endsWith("t-0"))
@@ -133,6 +140,7 @@ class ContinuousBackupTest {
   }
 
   @Test
+  @Tag("slow")
   void journalIsRetainedDuringAnOutageButOnlyUpToItsLimit() throws IOException {
     try (TestDeployment server = open("data")) {
       Cluster cluster = createCluster(server);
@@ -162,6 +170,7 @@ class ContinuousBackupTest {
   }
 
   @Test
+  @Tag("slow")
   void backupContinuesAfterARestartAndReservesItsNameUntilTheClusterIsDeleted() throws IOException {
     Manifest first;
     try (TestDeployment server = open("data")) {
@@ -190,6 +199,7 @@ class ContinuousBackupTest {
   }
 
   @Test
+  @Tag("slow")
   void unchangedFileIsUploadedAgainOnlyIfItsObjectIsLost() throws IOException {
     Path target = directory.resolve("backup");
     try (TestDeployment server = TestDeployment.open(directory.resolve("data"));
@@ -208,17 +218,106 @@ class ContinuousBackupTest {
   }
 
   @Test
+  void restorePointReplaysToTheSameSegmentAndAnOutageDelaysNoPublish() throws IOException {
+    try (TestDeployment server = open("data")) {
+      Cluster cluster = createCluster(server);
+      value(cluster.backup().backUpNow(false));
+      store.inject(Fault.STALL);
+      var stalled =
+          CompletableFuture.supplyAsync(
+              () -> cluster.backup().backUpNow(false), Thread::startVirtualThread);
+      await().atMost(Duration.ofSeconds(30)).until(() -> store.stalledCount() > 0);
+
+      events.publish(server, 3);
+
+      store.heal();
+      value(stalled.join());
+      assertRestorable(objects, cluster, value(cluster.backup().backUpNow(false)));
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void cleanStopWritesARestorePoint() throws IOException {
+    Cluster cluster;
+    try (TestDeployment server = open("data")) {
+      cluster = createCluster(server);
+      value(cluster.backup().backUpNow(false));
+      events.publish(server, 1);
+    }
+
+    assertRestorable(
+        objects, cluster, ClusterArchive.of(objects, cluster.identity()).newest().orElseThrow());
+  }
+
+  @Test
+  @Tag("slow")
+  void backupFailsVisiblyAtFeatureLevelOneAndStartsAfterTheUpgrade() throws IOException {
+    Disk disk = new SystemDisk();
+    List<Path> data = List.of(Files.createDirectory(directory.resolve("data")));
+    DeploymentFiles.open(disk, data, new ClusterFiles(disk, data))
+        .setFeatureLevel(FeatureLevel.V1_0);
+    try (TestDeployment server = open("data")) {
+      Cluster cluster = createCluster(server);
+      assertThat(error(cluster.backup().backUpNow(false)).detail()).contains("feature upgrade");
+      assertThat(cluster.backup().status().state()).isEqualTo(BackupStatus.State.FAILING);
+      assertThat(cluster.backup().retainedIndex(1)).isEqualTo(Long.MAX_VALUE);
+      assertThat(ClusterArchive.list(objects)).isEmpty();
+
+      value(new AdministerFeatures(server.deployment()).upgrade(FeatureLevel.BUCKET));
+
+      await()
+          .atMost(Duration.ofSeconds(30))
+          .until(() -> cluster.backup().status().state() == BackupStatus.State.ACTIVE);
+    }
+  }
+
+  private static void corruptLastBytes(Path path) throws IOException {
+    try (DiskFile file = new SystemDisk().open(path, Disk.OpenMode.READ_WRITE)) {
+      file.write(ByteBuffer.wrap(new byte[] {-1, -1}), file.sizeBytes() - 4);
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void corruptSegmentIsRepairedFromAnotherReplicaBeforeItsUpload() throws IOException {
+    Path target = directory.resolve("backup");
+    try (TestDeployment server = TestDeployment.open(directory.resolve("data"));
+        ObjectStore source = new DirectoryStore(target)) {
+      server.createCluster("c", 3);
+      server.createTopic("t", 1);
+      server.awaitPreferredLeaders();
+      events.publish(server, 3);
+      Cluster cluster = server.deployment().find("c").orElseThrow();
+      int group = cluster.view().topic("t").orElseThrow().groupOfPartition().getFirst();
+      int leader = TestDeployment.awaitLeader(cluster.dataGroup(group));
+      Path segment = segmentIn(cluster.broker(leader).orElseThrow().directory());
+      byte[] intact = Files.readAllBytes(segment);
+      for (Broker broker : cluster.brokers()) {
+        await()
+            .atMost(Duration.ofSeconds(30))
+            .untilAsserted(
+                () -> assertThat(segmentIn(broker.directory())).hasBinaryContent(intact));
+      }
+      corruptLastBytes(segment);
+
+      Manifest manifest = value(cluster.backup().backUpTo(target.toString()));
+
+      StoredFile stored = storedSegment(source, cluster, manifest);
+      assertThat(stored.isCorrupt()).isFalse();
+      assertThat(ClusterArchive.of(source, cluster.identity()).read(stored.object()))
+          .startsWith(intact);
+    }
+  }
+
+  @Test
+  @Tag("slow")
   void corruptSegmentWithoutAnotherReplicaIsMarkedAndDoesNotPreventTheBackup() throws IOException {
     Path target = directory.resolve("backup");
     try (TestDeployment server = TestDeployment.open(directory.resolve("data"));
         ObjectStore source = new DirectoryStore(target)) {
       Cluster cluster = createCluster(server);
-      try (DiskFile file =
-          new SystemDisk()
-              .open(
-                  segmentIn(cluster.brokers().getFirst().directory()), Disk.OpenMode.READ_WRITE)) {
-        file.write(ByteBuffer.wrap(new byte[] {-1, -1}), file.sizeBytes() - 4);
-      }
+      corruptLastBytes(segmentIn(cluster.brokers().getFirst().directory()));
 
       Manifest manifest = value(cluster.backup().backUpTo(target.toString()));
 

@@ -114,6 +114,19 @@ class AbortIndexTest {
   }
 
   @Test
+  void checkBeforeABackupFindsCorruptionUntilAScrubRepairsIt() throws IOException {
+    PartitionLog log = withOddOffsetsAborted(DIRECTORY);
+    var summary = checkpoint(log).abortIndexes().getFirst();
+    corruptIndex();
+    assertThat(OfflineSegments.isIntact(disk, INDEX, summary)).isFalse();
+
+    log.repair().setSource(sourceOf(withOddOffsetsAborted(OTHER_DIRECTORY)));
+    var _ = log.repair().scrub(Optional.empty(), Long.MAX_VALUE);
+
+    assertThat(OfflineSegments.isIntact(disk, INDEX, summary)).isTrue();
+  }
+
+  @Test
   void lostFileFailsReadsUntilAnotherReplicaSuppliesIt() throws IOException {
     LogCheckpoint checkpoint = checkpoint(withOddOffsetsAborted(DIRECTORY));
     byte[] original = disk.readAll(INDEX);
