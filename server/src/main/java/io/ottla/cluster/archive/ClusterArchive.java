@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.function.LongConsumer;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -112,10 +113,19 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
 
   /**
    * Returns the last intact manifest whose time is at or before {@code timeMs}, or empty if all
-   * that have not expired are later.
+   * that have not expired are later. If the wall clock was set back, it may return an earlier one.
    */
   public Optional<Manifest> findAt(Manifest newest, long timeMs) throws IOException {
-    if (newest.timeMs() <= timeMs) {
+    return findLast(newest, manifest -> manifest.timeMs() <= timeMs);
+  }
+
+  /**
+   * Returns the last intact, unexpired manifest that satisfies a condition, by binary search. The
+   * condition must hold for all earlier ones too.
+   */
+  public Optional<Manifest> findLast(Manifest newest, Predicate<Manifest> condition)
+      throws IOException {
+    if (condition.test(newest)) {
       return Optional.of(newest);
     }
     Optional<Manifest> found = Optional.empty();
@@ -124,7 +134,7 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
     while (low <= high) {
       long middle = (low + high) >>> 1;
       Optional<Manifest> candidate = firstIntact(middle, high);
-      if (candidate.isPresent() && candidate.get().timeMs() <= timeMs) {
+      if (candidate.isPresent() && condition.test(candidate.get())) {
         found = candidate;
         low = candidate.get().number() + 1;
       } else {
@@ -163,25 +173,17 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
 
   /** Uploads an object under an unused key from {@link ObjectKeys}. */
   public ObjectRef upload(String key, Content content) throws IOException {
-    ObjectRef object = ObjectRef.of(key, content);
-    create(object, content);
-    return object;
-  }
-
-  /** Uploads the content from which the reference was computed, unless the object exists. */
-  public void create(ObjectRef object, Content content) throws IOException {
-    // Checked again while it is sent, because a file can be repaired or replaced in between.
-    var _ =
-        store.create(
-            absolute(object.key()),
-            new Content(
-                object.sizeBytes(), () -> new VerifyingInputStream(content.open(), object)));
+    HashedContent hashed = HashedContent.of(key, content);
+    var _ = store.create(absolute(key), hashed.content());
+    return hashed.object();
   }
 
   /** Copies an object to another archive, unless it exists there. */
   public void copyTo(ClusterArchive target, ObjectRef object) throws IOException {
     if (!target.contains(object)) {
-      target.create(object, new Content(object.sizeBytes(), () -> openUnverified(object.key())));
+      var _ =
+          target.store.create(
+              target.absolute(object.key()), new Content(object.sizeBytes(), () -> open(object)));
     }
   }
 

@@ -1,6 +1,9 @@
 package io.ottla.cluster.archive;
 
+import com.fasterxml.jackson.annotation.JacksonInject;
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.OptBoolean;
 import java.util.List;
 import java.util.UUID;
 
@@ -9,17 +12,19 @@ import java.util.UUID;
  * cluster. Immutable.
  *
  * <p>Invariants: manifests are numbered consecutively from 1, and each is created only if its key
- * is absent, after every object that it references. The time, the low-water mark and the counters
- * never decrease from one number to the next.
+ * is absent, after every object that it references. The guarded time, the low-water mark and the
+ * counters never decrease from one number to the next.
  *
  * @param parent the manifest whose history this one continues, or 0. Only a restore makes it differ
  *     from the preceding number
  * @param writer the random id of the coordinator, restore or copy that wrote the manifest
  * @param isFirstOfWriter whether the preceding manifest has another writer. Such a manifest is
  *     never collected, because it occupies the key that the other writer would create next
- * @param timeMs in epoch milliseconds. The cut contains everything acknowledged before this time
+ * @param timeMs by the wall clock, in epoch milliseconds. The cut contains everything acknowledged
+ *     before this time
+ * @param clockSkewMs how far that is ahead of {@link #guardedTimeMs}
  * @param lowWaterMark the number of the oldest manifest that can be restored
- * @param collectedAtMs when the latest garbage collection began, in epoch milliseconds
+ * @param collectedAtMs when the latest garbage collection began, by the guarded clock
  * @param groups group k is at index k, so the metadata group is first
  * @param wal the entries since the parent, in journal order for each group
  */
@@ -30,6 +35,10 @@ public record Manifest(
     @JsonProperty("writer") UUID writer,
     @JsonProperty("first_of_writer") boolean isFirstOfWriter,
     @JsonProperty("time_ms") long timeMs,
+    @JsonProperty("clock_skew_ms")
+        @JacksonInject(value = "zero", useInput = OptBoolean.TRUE)
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT)
+        long clockSkewMs,
     @JsonProperty("low_water_mark") long lowWaterMark,
     @JsonProperty("collected_at_ms") long collectedAtMs,
     @JsonProperty("counters") Counters counters,
@@ -77,6 +86,11 @@ public record Manifest(
     }
   }
 
+  /** Returns the time by the cluster's {@code GuardedClock}, which decides about expiry. */
+  public long guardedTimeMs() {
+    return timeMs - clockSkewMs;
+  }
+
   /** Returns whether a cluster may still be writing to the backup that ends with this manifest. */
   public boolean isLive() {
     return kind == Kind.CONTINUOUS || kind == Kind.TAKE_OVER;
@@ -109,6 +123,7 @@ public record Manifest(
         newWriter,
         true,
         Math.max(nowMs, newest.timeMs + 1),
+        newest.clockSkewMs,
         newest.lowWaterMark,
         newest.collectedAtMs,
         newest.counters.max(raised),

@@ -1,11 +1,6 @@
 package io.ottla.cluster.archive;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
-import io.ottla.storage.bucket.Content;
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
-import java.security.DigestInputStream;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
@@ -20,15 +15,6 @@ public record ObjectRef(
     @JsonProperty("key") String key,
     @JsonProperty("size_bytes") long sizeBytes,
     @JsonProperty("sha256") String sha256) {
-  /** Reads the content once to compute its reference. */
-  public static ObjectRef of(String key, Content content) throws IOException {
-    MessageDigest digest = newDigest();
-    try (InputStream in = new DigestInputStream(content.open(), digest)) {
-      long sizeBytes = in.transferTo(OutputStream.nullOutputStream());
-      return new ObjectRef(key, sizeBytes, HexFormat.of().formatHex(digest.digest()));
-    }
-  }
-
   static String sha256Of(byte[] bytes) {
     return HexFormat.of().formatHex(newDigest().digest(bytes));
   }

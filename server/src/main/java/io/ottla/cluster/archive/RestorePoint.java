@@ -168,6 +168,7 @@ public record RestorePoint(
         UUID.randomUUID(),
         true,
         manifest.timeMs(),
+        manifest.clockSkewMs(),
         newest.map(Manifest::lowWaterMark).orElse(number),
         manifest.collectedAtMs(),
         newest.orElse(manifest).counters().max(manifest.counters()),

@@ -35,6 +35,9 @@ final class BackupCoordinator {
   /** Elections and failed cuts are routine, so they are reported only after this many rounds. */
   private static final int QUIET_FAILURES = 5;
 
+  /** A round that takes longer counts as lag, even if it has not found new entries. */
+  private static final Duration SLOW_ROUND = Duration.ofSeconds(10);
+
   private final BackupHost host;
   private final Participants participants;
   private final BucketSettings settings;
@@ -59,6 +62,9 @@ final class BackupCoordinator {
 
   /** The newest restore point contains everything that was acknowledged before this time. */
   private volatile long caughtUpAtMs;
+
+  /** When the current round becomes slow, or {@link Long#MAX_VALUE} between rounds. */
+  private volatile long slowAtMs = Long.MAX_VALUE;
 
   private volatile boolean isBehind = true;
   private volatile boolean isClosed;
@@ -94,7 +100,8 @@ final class BackupCoordinator {
   }
 
   BackupStatus status() {
-    return status.withLagMs(isBehind ? Math.max(1, host.clock().millis() - caughtUpAtMs) : 0);
+    long nowMs = host.clock().millis();
+    return status.withLagMs(isBehind || nowMs > slowAtMs ? Math.max(1, nowMs - caughtUpAtMs) : 0);
   }
 
   boolean isUploading() {
@@ -114,13 +121,10 @@ final class BackupCoordinator {
    * @return the new restore point, or empty if nothing has changed or snapshots are still needed
    */
   Optional<Manifest> runRound(boolean isForced, boolean takesOver) throws IOException {
+    slowAtMs = host.clock().millis() + SLOW_ROUND.toMillis();
     try {
       if (session == null) {
-        session =
-            new BackupSession(
-                participants,
-                ManifestWriter.open(host, settings.bucket(), term, takesOver),
-                Optional.empty());
+        session = openSession(takesOver);
       }
       if (takesOver) {
         recollectAtMs = 0; // The other writer may have collected offloaded segments.
@@ -128,9 +132,7 @@ final class BackupCoordinator {
       BackupSession current = session;
       Optional<Manifest> manifest = advance(current, isForced);
       consecutiveFailures = 0;
-      report(
-          current.isReady() ? BackupStatus.State.ACTIVE : BackupStatus.State.STARTING,
-          collectionError.or(current::snapshotError));
+      report(stateOf(current), collectionError.or(current::snapshotError));
       return manifest;
     } catch (IOException | RuntimeException e) {
       onFailure(Failure.of(e));
@@ -138,11 +140,33 @@ final class BackupCoordinator {
     }
   }
 
+  private BackupSession openSession(boolean takesOver) throws IOException {
+    ManifestWriter writer = ManifestWriter.open(host, settings.bucket(), term, takesOver);
+    long recentMs = host.clock().millis() - period.toMillis() / COLLECTION_RETRIES;
+    if (writer
+        .base()
+        .filter(newest -> newest.lowWaterMark() > 1 && newest.collectedAtMs() > recentMs)
+        .isPresent()) {
+      recollectAtMs = 0; // The previous coordinator may not have finished its collection.
+    }
+    return new BackupSession(participants, writer, Optional.empty());
+  }
+
+  /** A backup that is failing for lack of a snapshot remains so during the next attempt. */
+  private BackupStatus.State stateOf(BackupSession current) {
+    if (current.isReady()) {
+      return BackupStatus.State.ACTIVE;
+    }
+    return status.state() == BackupStatus.State.FAILING && current.snapshotError().isPresent()
+        ? BackupStatus.State.FAILING
+        : BackupStatus.State.STARTING;
+  }
+
   private Optional<Manifest> advance(BackupSession current, boolean isForced) throws IOException {
     long startMs = host.clock().millis();
     current.settle();
     finishCollection(current);
-    current.prepare(period);
+    current.prepare(period, isForced);
     isBehind = current.hasNewEntries();
     if (!current.isReady()) {
       return Optional.empty();
@@ -181,7 +205,12 @@ final class BackupCoordinator {
     if (clock.ageMs(cutoffMs) < retentionMs) {
       return OptionalLong.empty(); // The clock may have jumped forward.
     }
-    long mark = writer.archive().findAt(newest, cutoffMs).map(Manifest::number).orElse(0L);
+    long mark =
+        writer
+            .archive()
+            .findLast(newest, manifest -> manifest.guardedTimeMs() <= cutoffMs)
+            .map(Manifest::number)
+            .orElse(0L);
     // Otherwise a snapshot that takes longer than the retention could never be committed.
     mark = Math.min(mark, current.oldestRunningGeneration());
     return OptionalLong.of(Math.max(mark, newest.lowWaterMark()));
@@ -235,6 +264,7 @@ final class BackupCoordinator {
   }
 
   private void report(BackupStatus.State state, Optional<String> error) {
+    slowAtMs = Long.MAX_VALUE;
     String name = host.identity().name();
     if (error.isPresent() && (state != status.state() || status.error().isEmpty())) {
       LOG.warn("backup needs attention: cluster={} state={} reason={}", name, state, error.get());

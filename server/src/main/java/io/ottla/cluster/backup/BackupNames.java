@@ -42,8 +42,10 @@ public final class BackupNames {
       return Optional.empty();
     }
     String detail =
-        "bucket %s has a backup of cluster %s: restore it with 'ottla restore %2$s', delete it with 'ottla backup delete %2$s', or use another name or bucket"
-            .formatted(bucket.location(), name);
+        "bucket %s has a backup of cluster %s: ".formatted(bucket.location(), name)
+            + "restore it with 'ottla restore %1$s', delete it with 'ottla backup delete %1$s'"
+                .formatted(name)
+            + ", or use another name or bucket";
     return Optional.of(ServiceError.of(ErrorCode.CLUSTER_EXISTS, detail).inField("name"));
   }
 

@@ -22,7 +22,6 @@ import io.ottla.cluster.backup.BackupRequest.UploadedSnapshot;
 import io.ottla.cluster.backup.BackupRequest.UploadedWal;
 import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.platform.concurrent.ParallelIo;
-import io.ottla.platform.metrics.Histogram;
 import io.ottla.replication.api.LeaderJournal;
 import io.ottla.replication.api.MissingEntryException;
 import io.ottla.storage.bucket.Bucket;
@@ -57,15 +56,12 @@ final class BackupParticipant {
   private final PolledTasks<UploadedSnapshot> snapshotUploads = new PolledTasks<>();
   private final PolledTasks<Manifest> demands = new PolledTasks<>();
 
-  private final Histogram barrierDurations = Histogram.ofNanos();
-
   /** By group, when a snapshot was last requested, in epoch milliseconds. */
   private final Map<Integer, Long> wantedSnapshots = new ConcurrentHashMap<>();
 
   /** The latest position of each group that is known to be committed, so it is not read again. */
   private final Map<Integer, Position> verified = new ConcurrentHashMap<>();
 
-  private volatile long heldAtNanos;
   private volatile Optional<Announcement> announcement = Optional.empty();
 
   /** A request for a restore point. */
@@ -128,7 +124,6 @@ final class BackupParticipant {
   }
 
   Positions hold(Hold request) throws IOException {
-    heldAtNanos = System.nanoTime();
     host.writeBarrier().hold(request.cut(), Duration.ofMillis(request.timeoutMs()));
     List<Position> ends = new ArrayList<>();
     for (int group : request.groups()) {
@@ -149,7 +144,6 @@ final class BackupParticipant {
           .ifPresent(leader -> valid.put(held, leader));
     }
     host.writeBarrier().release(request.cut());
-    barrierDurations.addSince(heldAtNanos);
 
     List<Position> confirmed = new ArrayList<>();
     for (var entry : valid.entrySet()) {
@@ -274,9 +268,5 @@ final class BackupParticipant {
         bucket.isEmpty()
             && host.clock().millis() - latest.receivedAtMs() > ONE_OFF_RETENTION.toMillis();
     return hasExpired || group >= indexes.size() ? Long.MAX_VALUE : indexes.get(group);
-  }
-
-  Histogram barrierDurations() {
-    return barrierDurations;
   }
 }

@@ -16,10 +16,12 @@ import io.ottla.platform.concurrent.ParallelIo;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import org.slf4j.Logger;
@@ -42,8 +44,13 @@ final class BackupSession {
   private final List<GroupBackup> groups = new ArrayList<>();
   private List<Participants.Leader> leaders = List.of();
 
-  /** By group, why its latest snapshot failed while its WAL was still being archived. */
-  private final Map<Integer, String> snapshotErrors = new TreeMap<>();
+  private final UploadBackoff walBackoff = new UploadBackoff();
+
+  /** Whether a caller is waiting for the current round, which then ignores all backoffs. */
+  private boolean isDemanded;
+
+  /** The groups whose snapshots began for that caller. Older failures are not reported to it. */
+  private final Set<Integer> demandedSnapshots = new HashSet<>();
 
   /**
    * Creates a session.
@@ -90,8 +97,10 @@ final class BackupSession {
    * nothing has changed.
    *
    * @param maxSnapshotAge the age at which the snapshot of a group that has changed is replaced
+   * @param isDemanded whether a caller is waiting for a restore point
    */
-  void prepare(Duration maxSnapshotAge) throws IOException {
+  void prepare(Duration maxSnapshotAge, boolean isDemanded) throws IOException {
+    this.isDemanded = isDemanded;
     settle();
     List<Position> previous =
         continuedCut().stream()
@@ -107,12 +116,26 @@ final class BackupSession {
     while (groups.size() < leaders.size()) {
       groups.add(new GroupBackup(groups.size(), Optional.empty()));
     }
+    List<Failure> failures = new ArrayList<>();
     for (Participants.Leader leader : leaders) {
-      advanceSnapshot(leader, maxSnapshotAge);
+      Optional<Failure> failure = advanceSnapshot(leader, maxSnapshotAge);
+      if (!groups.get(leader.report().group()).hasUnbrokenWal()) {
+        failure.ifPresent(failures::add);
+      }
+    }
+    if (!failures.isEmpty()) {
+      demandedSnapshots.clear();
+      throw failures.getFirst().toException();
     }
   }
 
-  private void advanceSnapshot(Participants.Leader leader, Duration maxAge) throws IOException {
+  private Optional<Failure> delayingFailure(UploadBackoff backoff) {
+    return isDemanded ? Optional.empty() : backoff.delayingFailure(host.clock().millis());
+  }
+
+  /** Starts or polls a group's snapshot, and returns its failure if there is one to report. */
+  private Optional<Failure> advanceSnapshot(Participants.Leader leader, Duration maxAge)
+      throws IOException {
     int number = leader.report().group();
     GroupBackup group = groups.get(number);
     if (group.hasUnbrokenWal() && leader.report().continuity() != Continuity.CONTINUES) {
@@ -124,7 +147,16 @@ final class BackupSession {
       group.onGap();
     }
     if (group.needsSnapshot(leader, host.clock().millis(), maxAge)) {
+      Optional<Failure> delaying = delayingFailure(group.backoff());
+      if (delaying.isPresent()) {
+        return delaying;
+      }
       writer.requireNewestIntact();
+      if (isDemanded) {
+        demandedSnapshots.add(number);
+      } else {
+        demandedSnapshots.remove(number);
+      }
       group.beginSnapshot(
           leader,
           new UploadSnapshot(
@@ -138,16 +170,12 @@ final class BackupSession {
     try {
       group.pollSnapshot(participants, writer.archive());
     } catch (IOException e) {
-      if (!group.hasUnbrokenWal()) {
-        throw e;
-      }
-      snapshotErrors.put(
-          number, "the snapshot of group " + number + " failed: " + Failure.of(e).message());
+      Failure failure = Failure.of(e);
+      group.backoff().onFailure(failure, host.clock().millis());
+      return Optional.of(failure).filter(_ -> !isDemanded || demandedSnapshots.contains(number));
     }
     group.discardUploadBelow(destination().lowWaterMark());
-    if (group.hasNewSnapshot()) {
-      snapshotErrors.remove(number);
-    }
+    return Optional.empty();
   }
 
   /** A group that a split has created since the newest manifest reuses its parent's objects. */
@@ -188,7 +216,7 @@ final class BackupSession {
   }
 
   Optional<String> snapshotError() {
-    return snapshotErrors.values().stream().findFirst();
+    return groups.stream().flatMap(group -> group.snapshotError().stream()).findFirst();
   }
 
   List<Long> retainedIndexes() {
@@ -206,6 +234,10 @@ final class BackupSession {
    * @param newLowWaterMark present if a garbage collection is to follow
    */
   Manifest commit(OptionalLong newLowWaterMark) throws IOException {
+    Optional<Failure> delaying = delayingFailure(walBackoff);
+    if (delaying.isPresent()) {
+      throw delaying.get().toException();
+    }
     writer.requireNewestIntact(); // Also keeps proposals from being delayed during an outage.
     long timeMs = host.clock().millis();
     List<Position> cut = cuts.take(leaders);
@@ -233,11 +265,21 @@ final class BackupSession {
             .add(new EntryRange(position.group(), afterIndex, position.index()));
       }
     }
-    List<UploadedWal> uploads =
-        ParallelIo.map(
-            List.copyOf(rangesByNode.entrySet()),
-            rangesByNode.size(),
-            node -> uploadWal(node.getKey(), node.getValue()));
+    List<UploadedWal> uploads;
+    try {
+      uploads =
+          ParallelIo.map(
+              List.copyOf(rangesByNode.entrySet()),
+              rangesByNode.size(),
+              node -> uploadWal(node.getKey(), node.getValue()));
+    } catch (IOException e) {
+      Failure failure = Failure.of(e);
+      if (failure.cause() == BackupException.Cause.BUCKET) {
+        walBackoff.onFailure(failure, host.clock().millis());
+      }
+      throw e;
+    }
+    walBackoff.onSuccess();
     List<Integer> incomplete =
         uploads.stream().flatMap(upload -> upload.incompleteGroups().stream()).toList();
     if (!incomplete.isEmpty()) {

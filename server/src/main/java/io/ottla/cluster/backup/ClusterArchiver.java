@@ -25,7 +25,6 @@ import io.ottla.replication.api.LeaderJournal;
 import io.ottla.state.metadata.BackupWriters;
 import io.ottla.state.metadata.ClusterPhase;
 import io.ottla.state.metadata.ClusterView;
-import io.ottla.state.metadata.Topic;
 import io.ottla.storage.bucket.Bucket;
 import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.BucketUrl;
@@ -258,8 +257,7 @@ public final class ClusterArchiver implements AutoCloseable {
     boolean isNew =
         host.clock().millis() - host.identity().createdAtMs() < EMPTY_CLUSTER_DELAY.toMillis();
     return view.backupWriters().equals(BackupWriters.NONE)
-        && (view.phase() != ClusterPhase.PERMANENT
-            || (isNew && view.topics().stream().allMatch(Topic::internal)));
+        && (view.phase() != ClusterPhase.PERMANENT || (isNew && !view.hasUserObjects()));
   }
 
   /** Returns the status as of the coordinator's latest round. Never blocks. */
@@ -301,7 +299,7 @@ public final class ClusterArchiver implements AutoCloseable {
 
   /** Returns for how long cuts have delayed the proposals of this node, in nanoseconds. */
   public Histogram barrierDurations() {
-    return participant.barrierDurations();
+    return host.writeBarrier().durations();
   }
 
   /**

@@ -29,6 +29,7 @@ final class GroupBackup {
   private static final long MIN_WAL_BYTES_PER_MANIFEST = 64L << 10;
 
   private final int group;
+  private final UploadBackoff backoff = new UploadBackoff();
 
   /** The cut that the WAL continues, or empty if the group must start again from a snapshot. */
   private Optional<GroupCut> previous;
@@ -56,6 +57,17 @@ final class GroupBackup {
     previous = Optional.empty();
     running = Optional.empty();
     uploaded = Optional.empty();
+  }
+
+  UploadBackoff backoff() {
+    return backoff;
+  }
+
+  /** Describes why the latest snapshot failed, unless one has succeeded since. */
+  Optional<String> snapshotError() {
+    return backoff
+        .failure()
+        .map(failure -> "the snapshot of group " + group + " failed: " + failure.message());
   }
 
   boolean hasUnbrokenWal() {
@@ -99,6 +111,7 @@ final class GroupBackup {
     }
     SnapshotRef snapshot = result.get().snapshot();
     Participants.requireVisible(archive, upload.node(), snapshot.object());
+    backoff.onSuccess();
     // A deposed leader's snapshot may be older than the current one.
     uploaded =
         result.filter(

@@ -32,6 +32,9 @@ final class ManifestWriter {
 
   private static final Duration CONFIRMATION_TIMEOUT = Duration.ofSeconds(2);
 
+  /** A smaller difference between the wall clock and the guarded clock is ignored. */
+  private static final long MIN_CLOCK_SKEW_MS = 1_000;
+
   private final BackupHost host;
   private final ClusterArchive archive;
   private final UUID id = UUID.randomUUID();
@@ -97,6 +100,9 @@ final class ManifestWriter {
    */
   static ManifestWriter open(BackupHost host, Bucket bucket, long term, boolean takesOver)
       throws IOException {
+    if (!host.awaitCurrentView()) {
+      throw BackupException.noLeader(0); // Stale metadata would fence the cluster.
+    }
     BackupWriters known = host.view().backupWriters();
     if (known.knownManifest() == 0 || takesOver) {
       bucket.probe(); // Otherwise a missing directory is unmounted, and must not be created.
@@ -164,8 +170,9 @@ final class ManifestWriter {
   private BackupException fenced(String reason) {
     return new BackupException(
         BackupException.Cause.FENCED,
-        "cluster %s does not continue the backup in %s, because %s. If this cluster is to be backed up there, run: ottla backup now --take-over"
-            .formatted(archive.name(), archive.store().location(), reason));
+        "cluster %s does not continue the backup in %s, because %s."
+                .formatted(archive.name(), archive.store().location(), reason)
+            + " If this cluster is to be backed up there, run: ottla backup now --take-over");
   }
 
   /**
@@ -215,6 +222,7 @@ final class ManifestWriter {
   /**
    * Creates the next manifest. After a failure, {@link #settle} must succeed before the next call.
    *
+   * @param timeMs when the cut began, by the guarded clock
    * @param newLowWaterMark present if a garbage collection is to follow
    */
   Manifest append(
@@ -226,6 +234,9 @@ final class ManifestWriter {
             groups.stream().mapToLong(GroupCut::term).max().orElseThrow(),
             view.consumersRegistered(),
             view.producersRegistered());
+    long guardedMs = Math.max(timeMs, newest.map(last -> last.guardedTimeMs() + 1).orElse(timeMs));
+    long wallMs = timeMs + host.clock().wallClockSkew().toMillis();
+    long skewMs = Math.abs(wallMs - guardedMs) < MIN_CLOCK_SKEW_MS ? 0 : wallMs - guardedMs;
     var manifest =
         new Manifest(
             newestNumber + 1,
@@ -233,7 +244,8 @@ final class ManifestWriter {
             term.isPresent() ? Manifest.Kind.CONTINUOUS : Manifest.Kind.STANDALONE,
             id,
             own().isEmpty(),
-            Math.max(timeMs, newest.map(last -> last.timeMs() + 1).orElse(timeMs)),
+            guardedMs + skewMs,
+            skewMs,
             newLowWaterMark.orElse(newest.map(Manifest::lowWaterMark).orElse(newestNumber + 1)),
             newLowWaterMark.isPresent()
                 ? timeMs

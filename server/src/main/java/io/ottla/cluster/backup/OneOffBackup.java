@@ -40,7 +40,7 @@ final class OneOffBackup implements AutoCloseable {
               ManifestWriter.openOneOff(participants.host(), store),
               Optional.of(url));
     }
-    session.prepare(Duration.ZERO);
+    session.prepare(Duration.ZERO, /* isDemanded= */ true);
     participants.announce(STATUS, session.retainedIndexes(), List.of());
     return session.isReady() ? Optional.of(session.commit(OptionalLong.empty())) : Optional.empty();
   }

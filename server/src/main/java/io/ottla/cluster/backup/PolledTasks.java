@@ -16,9 +16,13 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Work that outlasts the request that starts it, by the id that the caller chose. Thread-safe. */
 final class PolledTasks<T> {
+  private static final Logger LOG = LoggerFactory.getLogger(PolledTasks.class);
+
   /** Outcomes are kept in case a response is lost. A task that was forgotten is only run again. */
   private static final int MAX_TASKS = 128;
 
@@ -66,7 +70,11 @@ final class PolledTasks<T> {
         () -> {
           try {
             future.complete(task.call());
-          } catch (Exception | Error e) {
+          } catch (RuntimeException | Error e) {
+            // Only the message reaches the coordinator.
+            LOG.warn("backup task failed unexpectedly", e);
+            future.completeExceptionally(e);
+          } catch (Exception e) {
             future.completeExceptionally(e);
           }
         });

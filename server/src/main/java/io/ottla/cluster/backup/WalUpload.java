@@ -42,12 +42,19 @@ final class WalUpload {
   }
 
   UploadedWal run(BackupHost host, List<EntryRange> requested) throws IOException {
+    // All gaps are reported at once, so that their snapshots are repeated together.
+    List<Integer> incomplete = new ArrayList<>();
+    for (EntryRange range : requested) {
+      if (!leaderOf(host, range).contains(range.afterIndex() + 1)) {
+        incomplete.add(range.group());
+      }
+    }
+    if (!incomplete.isEmpty()) {
+      return new UploadedWal(List.of(), incomplete);
+    }
     for (EntryRange range : requested) {
       int group = range.group();
-      LeaderJournal leader =
-          host.localLeader(group)
-              .filter(journal -> journal.commitIndex() >= range.lastIndex())
-              .orElseThrow(() -> BackupException.noLeader(group));
+      LeaderJournal leader = leaderOf(host, range);
       afterIndex = range.afterIndex();
       try {
         leader.read(range.afterIndex(), range.lastIndex(), entry -> add(group, entry));
@@ -59,6 +66,12 @@ final class WalUpload {
     seal();
     flush();
     return new UploadedWal(uploaded, List.of());
+  }
+
+  private static LeaderJournal leaderOf(BackupHost host, EntryRange range) throws BackupException {
+    return host.localLeader(range.group())
+        .filter(journal -> journal.commitIndex() >= range.lastIndex())
+        .orElseThrow(() -> BackupException.noLeader(range.group()));
   }
 
   private void add(int group, Entry entry) throws IOException {

@@ -162,7 +162,7 @@ final class Replay implements AutoCloseable {
   }
 
   private Entry closingEntry(int group, ByteBuffer payload) {
-    return new Entry(++lastIndexes[group], term, point.manifest().timeMs(), payload);
+    return new Entry(++lastIndexes[group], term, point.manifest().guardedTimeMs(), payload);
   }
 
   long lastIndex(int group) {

@@ -134,6 +134,7 @@ public record SelectedBackup(RestorePoint point, Manifest newest, List<ObjectRef
               intact.writer(),
               false,
               intact.timeMs() + 1,
+              intact.clockSkewMs(),
               intact.lowWaterMark(),
               intact.collectedAtMs(),
               intact.counters(),

@@ -591,7 +591,7 @@ final class ClusterProvisioner {
         .bucket()
         .ifPresent(
             settings ->
-                BackupNames.release(settings.bucket(), cluster.view(), cluster.clock().millis()));
+                BackupNames.release(settings.bucket(), cluster.view(), cluster.clock().wallMs()));
     remove(cluster.identity().logDirectory());
     LOG.info("cluster deleted: cluster={}", cluster.name());
   }

@@ -1,5 +1,6 @@
 package io.ottla.replication.api;
 
+import io.ottla.platform.metrics.Histogram;
 import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
@@ -16,21 +17,38 @@ import org.jspecify.annotations.Nullable;
  */
 public final class WriteBarrier {
   private final AtomicReference<@Nullable Hold> current = new AtomicReference<>();
+  private final Histogram durations = Histogram.ofNanos();
 
-  private record Hold(UUID id, long deadlineNanos, CountDownLatch released) {}
+  private record Hold(UUID id, long startNanos, long deadlineNanos, CountDownLatch released) {}
 
   /** Delays proposals until {@link #release} or the timeout. Replaces any earlier hold. */
   public void hold(UUID id, Duration timeout) {
-    current.set(new Hold(id, System.nanoTime() + timeout.toNanos(), new CountDownLatch(1)));
+    long nowNanos = System.nanoTime();
+    Hold replaced =
+        current.getAndSet(
+            new Hold(id, nowNanos, nowNanos + timeout.toNanos(), new CountDownLatch(1)));
+    if (replaced != null) {
+      end(replaced);
+    }
   }
 
   /** Ends the hold with this id, if it is the current one. */
   public void release(UUID id) {
     Hold hold = current.get();
-    if (hold != null && hold.id().equals(id)) {
-      current.compareAndSet(hold, null);
-      hold.released().countDown();
+    if (hold != null && hold.id().equals(id) && current.compareAndSet(hold, null)) {
+      end(hold);
     }
+  }
+
+  private void end(Hold hold) {
+    durations.add(
+        Math.min(System.nanoTime() - hold.startNanos(), hold.deadlineNanos() - hold.startNanos()));
+    hold.released().countDown();
+  }
+
+  /** Returns the durations of the holds, including those that expired, in nanoseconds. */
+  public Histogram durations() {
+    return durations;
   }
 
   /** Blocks until the current hold has ended. Without one, this is a single volatile read. */

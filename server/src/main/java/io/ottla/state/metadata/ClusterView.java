@@ -180,7 +180,7 @@ public final class ClusterView {
    * Returns whether there is a user topic, a queue, a webhook, or a registered producer or
    * consumer, or whether the schema registry has been used.
    */
-  boolean hasUserObjects() {
+  public boolean hasUserObjects() {
     return !topics().stream().allMatch(Topic::internal)
         || !restoringTopics().isEmpty()
         || !queues().isEmpty()

@@ -26,6 +26,7 @@ class ArchiveFormatsTest {
           ID,
           false,
           3,
+          14,
           1,
           4,
           new Manifest.Counters(5, 6, 7),

@@ -3,6 +3,7 @@ package io.ottla.cluster.backup;
 import static io.ottla.cluster.backup.SimulatedCluster.DAY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.GroupCut;
@@ -21,13 +22,16 @@ import io.ottla.storage.bucket.FaultyStore.Request;
 import io.ottla.storage.bucket.MemoryStore;
 import io.ottla.storage.bucket.ObjectInfo;
 import io.ottla.storage.bucket.Operation;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -184,6 +188,141 @@ class BackupCoordinatorTest {
     assertThat(after.groups().get(1).snapshot()).isNotEqualTo(before.groups().get(1).snapshot());
     assertThat(after.groups().get(2).snapshot()).isEqualTo(before.groups().get(2).snapshot());
     assertBackedUp(cluster);
+  }
+
+  @Test
+  void hangingRoundCountsAsLag() throws IOException {
+    cluster.writeToAll();
+    cluster.participant(1).requestSnapshot(1);
+    store.inject(Fault.STALL);
+    var round = CompletableFuture.supplyAsync(cluster::tryRound, Thread::startVirtualThread);
+    await().atMost(Duration.ofSeconds(30)).until(() -> store.stalledCount() > 0);
+
+    cluster.advance(Duration.ofMinutes(1));
+    long lagMs = cluster.coordinator().status().lagMs();
+    store.heal();
+
+    assertThat(lagMs).isEqualTo(65_000);
+    assertThat(round.join()).isPresent();
+    assertBackedUp(cluster);
+  }
+
+  /** Otherwise, under load, each group's snapshot could expire while the next one is repeated. */
+  @Test
+  void allSnapshotsThatTheJournalsHaveOutrunAreRepeatedInOneRound() throws IOException {
+    cluster.writeToAll();
+    cluster.journals.forEach(SimulatedCluster.Journal::purge);
+    cluster.journals.get(1).isDeposed = true;
+    assertThatThrownBy(cluster::round).hasMessageContaining("no consistent cut");
+    cluster.journals.get(1).isDeposed = false;
+    cluster.writeToAll();
+    cluster.writeToAll();
+    cluster.journals.forEach(SimulatedCluster.Journal::purge);
+    assertThatThrownBy(cluster::round).hasMessageContaining("left the journal");
+
+    cluster.round();
+
+    assertBackedUp(cluster);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"/wal/", "/snapshot/"})
+  void refusedUploadIsRepeatedOnceAMinuteOrOnDemand(String refused) throws IOException {
+    store.inject(
+        Fault.UNAVAILABLE,
+        request -> request.operation() == Operation.CREATE && request.key().contains(refused));
+    cluster.write(1);
+    if (refused.equals("/snapshot/")) {
+      cluster.journals.get(1).purge();
+    }
+    IntStream.range(0, 24).forEach(_ -> cluster.tryRound());
+    int before = store.requests().size();
+
+    IntStream.range(0, 24).forEach(_ -> cluster.tryRound());
+
+    assertThat(store.requests().stream().skip(before))
+        .filteredOn(request -> request.operation() == Operation.CREATE)
+        .hasSize(2);
+    assertThat(cluster.coordinator().status().state()).isEqualTo(State.FAILING);
+    store.heal();
+    assertThat(cluster.coordinator().runRound(true, false)).isPresent();
+    assertBackedUp(cluster);
+  }
+
+  /** Lets the snapshots that all groups need fail after the round that has started them. */
+  private void failSnapshotsInTheBackground() throws IOException {
+    List<Runnable> uploads = new ArrayList<>();
+    cluster.executor = uploads::add;
+    cluster.writeToAll();
+    cluster.journals.forEach(SimulatedCluster.Journal::purge);
+    cluster.round();
+    store.inject(Fault.UNAVAILABLE);
+    uploads.forEach(Runnable::run);
+    store.heal();
+  }
+
+  @Test
+  void backupIsFailingUntilARequiredSnapshotSucceeds() throws IOException {
+    failSnapshotsInTheBackground();
+
+    for (int round = 0; round < 6; round++) {
+      cluster.tryRound();
+      assertThat(cluster.coordinator().status().state()).isEqualTo(State.FAILING);
+    }
+  }
+
+  @Test
+  void demandIsNotAnsweredWithTheFailureOfAnEarlierUpload() throws IOException {
+    failSnapshotsInTheBackground();
+    cluster.executor = Runnable::run;
+
+    cluster.coordinator().runRound(true, false);
+    cluster.coordinator().runRound(true, false);
+
+    assertBackedUp(cluster);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {-365, 365})
+  void restorePointsFollowTheWallClockButDoNotExpireByIt(int stepDays) throws IOException {
+    cluster.wallClockStepMs = stepDays * DAY.toMillis();
+    Manifest stepped = cluster.writeAndBackUp();
+    assertThat(stepped.timeMs()).isEqualTo(cluster.nowMs.get() + cluster.wallClockStepMs);
+    runForDays(cluster, 2);
+    assertThat(archive.newest().orElseThrow().lowWaterMark()).isOne();
+
+    cluster.wallClockStepMs = 0;
+    runForDays(cluster, 3);
+
+    Manifest newest = archive.newest().orElseThrow();
+    assertThat(newest.timeMs()).isEqualTo(cluster.nowMs.get());
+    assertThat(newest.lowWaterMark()).isGreaterThan(stepped.number());
+  }
+
+  @Test
+  void nextCoordinatorRepeatsAnInterruptedCollection() throws IOException {
+    ObjectRef orphan = archive.upload(ObjectKeys.newWal(1), Content.of(new byte[1]));
+    store.inject(Fault.UNAVAILABLE, request -> request.operation() == Operation.DELETE);
+    runForDays(cluster, 4);
+    store.heal();
+
+    cluster.failOver();
+    cluster.writeAndBackUp();
+
+    assertThat(archive.contains(orphan)).isFalse();
+  }
+
+  @Test
+  void contentThatChangesDuringItsUploadIsNotStored() throws IOException {
+    AtomicLong reads = new AtomicLong();
+    var changing =
+        new Content(1, () -> new ByteArrayInputStream(new byte[] {(byte) reads.incrementAndGet()}));
+    List<ObjectInfo> before = objects.list("");
+
+    assertThatThrownBy(() -> archive.upload(ObjectKeys.newWal(2), changing))
+        .hasMessageContaining("changed during its upload");
+
+    assertThat(objects.list("")).isEqualTo(before);
   }
 
   @Test
@@ -403,6 +542,7 @@ class BackupCoordinatorTest {
 
     cluster.onRequest = _ -> {};
     store.heal();
+    cluster.advance(Duration.ofMinutes(1)); // The longest backoff.
     IntStream.range(0, 4).forEach(_ -> cluster.tryRound());
     assertBackedUp(cluster);
   }

@@ -6,7 +6,6 @@ import io.ottla.cluster.archive.GroupCut;
 import io.ottla.cluster.archive.Manifest;
 import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.directory.identity.FeatureLevel;
-import io.ottla.cluster.runtime.TestTime;
 import io.ottla.platform.concurrent.ParallelIo;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceResult;
@@ -28,6 +27,7 @@ import io.ottla.storage.bucket.ObjectStore;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -38,14 +38,16 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /**
  * A cluster whose journals are lists, with the real coordinator and participants. Uploads and
- * collections run on the calling thread. Each entry holds one number, and depends on all earlier
- * entries of all groups, so a consistent cut is exactly a prefix of {@link #history}.
+ * collections run on the calling thread by default. Each entry holds one number, and depends on all
+ * earlier entries of all groups, so a consistent cut is exactly a prefix of {@link #history}.
  *
  * <p>The coordinator is on node 1, and the groups' leaders are spread over the nodes. Writes ignore
  * the barrier, as if every hold had expired.
@@ -57,6 +59,12 @@ final class SimulatedCluster {
   final List<Journal> journals = new ArrayList<>();
   final List<Long> history = new ArrayList<>();
   final AtomicLong nowMs;
+
+  /** How far the wall clock has been set ahead of the monotonic clock. */
+  volatile long wallClockStepMs;
+
+  /** Runs the uploads and collections. */
+  volatile Executor executor = Runnable::run;
 
   /** Called before and after each request to another node. */
   volatile Consumer<Object> onRequest = _ -> {};
@@ -70,7 +78,7 @@ final class SimulatedCluster {
   /** Creates a cluster of three data groups, with one node for each store. */
   SimulatedCluster(AtomicLong nowMs, ObjectStore... stores) {
     this.nowMs = nowMs;
-    this.clock = GuardedClock.start(new TestTime(nowMs::get), Optional.empty());
+    this.clock = GuardedClock.start(new Time(), Optional.empty());
     this.settings = BucketSettings.of(stores[0]);
     var brokers =
         IntStream.rangeClosed(1, 3)
@@ -96,7 +104,9 @@ final class SimulatedCluster {
       Host host = new Host(nodes.size() + 1);
       nodes.add(
           new Participants(
-              host, new BackupParticipant(host, Optional.of(store), Runnable::run, _ -> {})));
+              host,
+              new BackupParticipant(
+                  host, Optional.of(store), task -> executor.execute(task), _ -> {})));
     }
     addJournals();
     failOver();
@@ -142,7 +152,7 @@ final class SimulatedCluster {
             nodes.getFirst(),
             settings,
             journals.getFirst().term,
-            Runnable::run,
+            task -> executor.execute(task),
             BackupStatus.of(BackupStatus.State.STARTING));
     return deposed;
   }
@@ -282,6 +292,18 @@ final class SimulatedCluster {
       var checkpoint =
           new Checkpoint(new UUID(3, 3), term, captured.size(), List.of(), state.flip());
       return new PinnedCheckpoint(checkpoint, null, null, null, () -> {});
+    }
+  }
+
+  private final class Time implements GuardedClock.TimeSource {
+    @Override
+    public Instant instant() {
+      return Instant.ofEpochMilli(nowMs.get() + wallClockStepMs);
+    }
+
+    @Override
+    public long nanoTime() {
+      return TimeUnit.MILLISECONDS.toNanos(nowMs.get());
     }
   }
 

@@ -175,6 +175,7 @@ final class ScriptedBackup {
             archive.id(),
             number == 1,
             number * 1000,
+            0,
             1,
             0,
             new Manifest.Counters(1, 0, 0),

@@ -28,5 +28,7 @@ class WriteBarrierTest {
     barrier.hold(id, Duration.ofMillis(1));
 
     assertThat(Thread.startVirtualThread(barrier::pass).join(Duration.ofMinutes(1))).isTrue();
+    barrier.release(id);
+    assertThat(barrier.durations().snapshot().sum()).isEqualTo(1_000_000);
   }
 }

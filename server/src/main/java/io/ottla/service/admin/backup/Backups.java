@@ -72,7 +72,7 @@ public final class Backups {
     return deployment.onlineClusters().stream()
         .filter(cluster -> cluster.name().equals(name))
         .findAny()
-        .map(cluster -> new BackupDurability(cluster.backup().status(), cluster.clock().millis()))
+        .map(cluster -> new BackupDurability(cluster.backup().status(), cluster.clock().wallMs()))
         .filter(backup -> backup.status().state() != BackupStatus.State.DISABLED);
   }
 

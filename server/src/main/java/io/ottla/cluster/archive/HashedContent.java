@@ -1,0 +1,59 @@
+package io.ottla.cluster.archive;
+
+import io.ottla.storage.bucket.Content;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.security.DigestInputStream;
+import java.security.MessageDigest;
+import java.util.HexFormat;
+import java.util.zip.CRC32C;
+import java.util.zip.CheckedInputStream;
+
+/**
+ * The content of an upload, with its hash. A file can be repaired or replaced after it was hashed,
+ * so each later read is compared with the first. That uses CRC-32C, which costs far less than
+ * SHA-256. Immutable.
+ *
+ * @param content fails the read of its last byte if it has changed
+ */
+record HashedContent(ObjectRef object, Content content) {
+  /** Reads the source once. */
+  static HashedContent of(String key, Content source) throws IOException {
+    MessageDigest digest = ObjectRef.newDigest();
+    CRC32C checksum = new CRC32C();
+    try (InputStream in =
+        new DigestInputStream(new CheckedInputStream(source.open(), checksum), digest)) {
+      in.transferTo(OutputStream.nullOutputStream());
+    }
+    var object = new ObjectRef(key, source.sizeBytes(), HexFormat.of().formatHex(digest.digest()));
+    return new HashedContent(
+        object,
+        new Content(
+            source.sizeBytes(),
+            () -> new ComparingStream(source.open(), object, checksum.getValue())));
+  }
+
+  /** Counts only bulk reads, because {@link Content#open} makes no others. */
+  private static final class ComparingStream extends CheckedInputStream {
+    private final ObjectRef object;
+    private final long expectedChecksum;
+    private long positionBytes;
+
+    ComparingStream(InputStream source, ObjectRef object, long expectedChecksum) {
+      super(source, new CRC32C());
+      this.object = object;
+      this.expectedChecksum = expectedChecksum;
+    }
+
+    @Override
+    public int read(byte[] target, int offset, int length) throws IOException {
+      int count = super.read(target, offset, length);
+      positionBytes += Math.max(0, count);
+      if (positionBytes == object.sizeBytes() && getChecksum().getValue() != expectedChecksum) {
+        throw new IOException("the source of " + object.key() + " changed during its upload");
+      }
+      return count;
+    }
+  }
+}
