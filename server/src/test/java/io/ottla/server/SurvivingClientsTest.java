@@ -11,24 +11,29 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.InvalidPidMappingException;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Clients that have seen writes after a restore point keep running while it is restored. */
 class SurvivingClientsTest {
-  @TempDir Path directory;
-  private InProcessServer server;
+  private static InProcessServer server;
 
-  @BeforeEach
-  void start() throws Exception {
+  @BeforeAll
+  static void start(@TempDir Path directory) throws Exception {
     server =
         InProcessServer.start(
             directory.resolve("data"),
@@ -38,8 +43,8 @@ class SurvivingClientsTest {
     server.post("/topic", "{'name':'t','partitions':1}").expect(201);
   }
 
-  @AfterEach
-  void stop() throws IOException {
+  @AfterAll
+  static void stop() throws IOException {
     server.close();
   }
 
@@ -82,6 +87,7 @@ class SurvivingClientsTest {
 
   @Test
   void newEventDoesNotGetTheWebhookIdOfALostOne() throws Exception {
+    server.post("/topic", "{'name':'hooked','partitions':1}").expect(201);
     Map<String, String> offsetsById = new ConcurrentHashMap<>();
     HttpServer receiver =
         HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
@@ -100,15 +106,15 @@ class SurvivingClientsTest {
       server
           .post(
               "/webhook",
-              "{'name':'w','topics':['t'],'url':'http://127.0.0.1:%s'}"
+              "{'name':'w','topics':['hooked'],'url':'http://127.0.0.1:%s'}"
                   .formatted(receiver.getAddress().getPort()))
           .expect(201);
       String time = backUp();
-      server.post("/events", "{'topic':'t','value':1}").expect(201);
+      server.post("/events", "{'topic':'hooked','value':1}").expect(201);
       await().atMost(Duration.ofSeconds(50)).until(() -> offsetsById.size() == 1);
 
       restore(time);
-      server.post("/events", "{'topic':'t','value':1}").expect(201);
+      server.post("/events", "{'topic':'hooked','value':1}").expect(201);
 
       await()
           .atMost(Duration.ofSeconds(50))
@@ -116,6 +122,61 @@ class SurvivingClientsTest {
     } finally {
       receiver.stop(0);
     }
+  }
+
+  @Test
+  void serverForgetsTheLostEventsThatItHasCached() throws Exception {
+    server.post("/topic", "{'name':'cached','partitions':1}").expect(201);
+    server.post("/queue", "{'name':'q','topics':['cached']}").expect(201);
+    String time = backUp();
+    assertThat(publishAndReadBack("lost")).containsExactly("lost", "lost", "lost");
+
+    restore(time);
+
+    assertThat(publishAndReadBack("new")).containsExactly("new", "new", "new");
+  }
+
+  private static List<String> publishAndReadBack(String id) throws Exception {
+    server.post("/events", "{'topic':'cached','id':'%s','value':'%1$s'}".formatted(id)).expect(201);
+    List<String> values = new ArrayList<>();
+    for (var reply :
+        List.of(
+            server.api().get("/events?topic=cached&partition=0"),
+            server.post("/queue/q/take", "{'wait_ms':20000}"),
+            server.api().get("/queue/q/job?id=" + id))) {
+      values.addAll(reply.expect(200).findValuesAsString("value"));
+    }
+    return values;
+  }
+
+  @Test
+  @Tag("slow")
+  void consumerThatHasReadLostEventsSkipsNoNewOnes() throws Exception {
+    server.post("/topic", "{'name':'read','partitions':1}").expect(201);
+    Map<String, Object> config =
+        Map.of("bootstrap.servers", server.bootstrap(), "auto.offset.reset", "earliest");
+    List<String> values = new ArrayList<>();
+    try (var producer = server.producer(Map.of());
+        var consumer =
+            new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
+      Callable<List<String>> poll =
+          () -> {
+            consumer.poll(Duration.ofMillis(100)).forEach(event -> values.add(event.value()));
+            return values;
+          };
+      consumer.assign(List.of(new TopicPartition("read", 0)));
+      producer.send(new ProducerRecord<>("read", "kept")).get();
+      String time = backUp();
+      producer.send(new ProducerRecord<>("read", "lost")).get();
+      await().atMost(Duration.ofSeconds(50)).until(poll, read -> read.contains("lost"));
+
+      restore(time);
+      producer.send(new ProducerRecord<>("read", "new")).get();
+      producer.send(new ProducerRecord<>("read", "last")).get();
+
+      await().atMost(Duration.ofSeconds(50)).until(poll, read -> read.contains("last"));
+    }
+    assertThat(values).containsExactly("kept", "lost", "new", "last");
   }
 
   private String backUp() throws Exception {

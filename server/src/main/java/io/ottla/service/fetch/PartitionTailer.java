@@ -277,7 +277,7 @@ public final class PartitionTailer implements AutoCloseable {
   private ReadAttempt readOnce(ReadSource source, long offset, RecordCollector collector) {
     try {
       return switch (batchReader.read(
-          source.reader(), topic.id(), request.partition(), offset, collector)) {
+          source.reader(), cluster.id(), topic.id(), request.partition(), offset, collector)) {
         case RecordRead.Records _ when collector.error().isPresent() ->
             new ReadAttempt.Failed(collector.error().map(ServiceResult::rejected));
         case RecordRead.Records records -> new ReadAttempt.Records(records);

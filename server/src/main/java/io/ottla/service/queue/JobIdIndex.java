@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -37,23 +38,26 @@ final class JobIdIndex {
   /** The age from which a full index is rebuilt, which drops the jobs that have finished. */
   private static final long REBUILD_AFTER_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-  private final Cache<QueueKey, PartitionIndex> cache =
+  private final Cache<CacheKey, PartitionIndex> cache =
       Caffeine.newBuilder()
           .softValues()
           .maximumWeight(MAX_CACHE_BYTES)
-          .<QueueKey, PartitionIndex>weigher((_, index) -> index.heapBytes())
+          .<CacheKey, PartitionIndex>weigher((_, index) -> index.heapBytes())
           .executor(Runnable::run)
           .build();
 
+  /** A restored cluster has the same queues, but other jobs after its restore point. */
+  private record CacheKey(UUID clusterId, QueueKey queue) {}
+
   /**
-   * Returns the offsets of the jobs with an id, in ascending order. Some may have finished, and
+   * * Returns the offsets of the jobs with an id, in ascending order. Some may have finished, and
    * corrupt ones are left out.
    *
    * @param id the id in UTF-8
    * @param limit the number of offsets at which the search may stop
    */
   SortedSet<Long> find(JobReader reader, byte[] id, int limit) throws IOException {
-    QueueKey key = reader.partition.key();
+    var key = new CacheKey(reader.partition.cluster().id(), reader.partition.key());
     long epoch = reader.page(Optional.empty(), 0, 0).epoch();
     PartitionIndex index =
         cache

@@ -72,7 +72,9 @@ final class JobReader {
   /** Returns null if the record was deleted or its transaction was aborted. */
   @Nullable StoredRecord recordAt(long offset) throws IOException {
     if (batch == null || offset < batch.baseOffset() || offset >= batch.nextOffset()) {
-      batch = batchCache.batchAt(partition.reader(offset), partition.id(), offset, false);
+      batch =
+          batchCache.batchAt(
+              partition.reader(offset), partition.cluster().id(), partition.id(), offset, false);
     }
     if (batch == null) {
       return null;

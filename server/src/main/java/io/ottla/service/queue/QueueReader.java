@@ -90,7 +90,8 @@ public final class QueueReader {
 
   private @Nullable DecodedBatch batchAt(QueuePartition partition, long offset) throws IOException {
     boolean isScattered = partition.queue().settings().orderedByKey();
-    return batchCache.batchAt(partition.reader(offset), partition.id(), offset, isScattered);
+    return batchCache.batchAt(
+        partition.reader(offset), partition.cluster().id(), partition.id(), offset, isScattered);
   }
 
   /** Returns the key of an event, or empty if it has none or cannot be read. */

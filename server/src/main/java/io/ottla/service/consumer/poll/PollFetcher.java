@@ -218,7 +218,12 @@ final class PollFetcher {
     long position = positions.get(partition);
     try {
       return switch (batchReader.read(
-          leader.get(), partition.topicId(), partition.partition(), position, collector)) {
+          leader.get(),
+          cluster.id(),
+          partition.topicId(),
+          partition.partition(),
+          position,
+          collector)) {
         case RecordRead.Records records -> {
           if (!records.runs().isEmpty()) {
             topics.put(partition.topicId(), topic.get());

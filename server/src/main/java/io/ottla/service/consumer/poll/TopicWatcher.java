@@ -214,7 +214,8 @@ final class TopicWatcher {
             cluster, new ReadLimits(Integer.MAX_VALUE, MAX_READ_BYTES, Duration.ZERO));
     try {
       RecordRead read =
-          batchReader.readUncounted(leader.get(), topic.id(), partition, offset, collector);
+          batchReader.readUncounted(
+              leader.get(), cluster.id(), topic.id(), partition, offset, collector);
       if (read instanceof RecordRead.Records records) {
         if (records.nextOffset() == offset) {
           return collector.error().isPresent() ? RETRY_BACKOFF : MAX_WAIT;

@@ -17,7 +17,7 @@ public final class TopicWatchers {
   private final BatchReader batchReader;
   private final Map<WatchedTopic, TopicWatcher> watchers = new ConcurrentHashMap<>();
 
-  private record WatchedTopic(UUID id, int partitions) {}
+  private record WatchedTopic(UUID clusterId, UUID id, int partitions) {}
 
   public TopicWatchers(TopicResolver resolver, BatchReader batchReader) {
     this.resolver = resolver;
@@ -30,7 +30,7 @@ public final class TopicWatchers {
    * @param offsets the reader's position in each partition, at which a new watcher starts
    */
   TopicWatcher.Subscriber subscribe(ReadableTopic source, long[] offsets, Waiter waiter) {
-    var key = new WatchedTopic(source.topic().id(), offsets.length);
+    var key = new WatchedTopic(source.cluster().id(), source.topic().id(), offsets.length);
     while (true) {
       TopicWatcher watcher =
           watchers.computeIfAbsent(

@@ -68,10 +68,13 @@ public final class BatchReader {
 
   private final FilteredScans scans = new FilteredScans();
 
-  /** The partition and offset at which a read of a cached batch starts. */
-  private record CacheKey(UUID topicId, int partition, long offset) {
+  /**
+   * The partition and offset at which a read of a cached batch starts. It includes the cluster,
+   * because a restored one has the same topic ids, but other events after its restore point.
+   */
+  private record CacheKey(UUID clusterId, UUID topicId, int partition, long offset) {
     CacheKey withOffset(long otherOffset) {
-      return new CacheKey(topicId, partition, otherOffset);
+      return new CacheKey(clusterId, topicId, partition, otherOffset);
     }
   }
 
@@ -146,11 +149,16 @@ public final class BatchReader {
    * @throws IOException if the replica is unavailable
    */
   public RecordRead read(
-      PartitionReader reader, UUID topicId, int partition, long offset, RecordCollector collector)
+      PartitionReader reader,
+      UUID clusterId,
+      UUID topicId,
+      int partition,
+      long offset,
+      RecordCollector collector)
       throws IOException {
     long eventsBefore = collector.collectedEvents();
     long bytesBefore = collector.collectedBytes();
-    RecordRead read = readUncounted(reader, topicId, partition, offset, collector);
+    RecordRead read = readUncounted(reader, clusterId, topicId, partition, offset, collector);
     long events = collector.collectedEvents() - eventsBefore;
     if (events > 0) {
       traffic.add(topicId, events, collector.collectedBytes() - bytesBefore);
@@ -160,7 +168,12 @@ public final class BatchReader {
 
   /** Like {@link #read}, but for records that are not returned to a client. */
   public RecordRead readUncounted(
-      PartitionReader reader, UUID topicId, int partition, long offset, RecordCollector collector)
+      PartitionReader reader,
+      UUID clusterId,
+      UUID topicId,
+      int partition,
+      long offset,
+      RecordCollector collector)
       throws IOException {
     LogOffsets offsets = reader.offsets(topicId, partition).orElse(null);
     if (offsets == null) {
@@ -170,7 +183,7 @@ public final class BatchReader {
       return new RecordRead.OutOfRange(offsets);
     }
     ReadProgress progress =
-        new ReadProgress(new CacheKey(topicId, partition, offset), offsets, collector);
+        new ReadProgress(new CacheKey(clusterId, topicId, partition, offset), offsets, collector);
     if (offset >= offsets.lastStableOffset()) {
       return progress.toResult();
     }

@@ -13,6 +13,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,15 +36,18 @@ public final class RecentBatches {
       Math.min(Runtime.getRuntime().maxMemory() / 8, 1 << 30);
 
   /** The latest reads of each partition, newest first. */
-  private final Cache<PartitionId, List<Read>> cache =
+  private final Cache<CacheKey, List<Read>> cache =
       Caffeine.newBuilder()
           .softValues()
           .maximumWeight(MAX_SCATTERED_BYTES)
-          .weigher((PartitionId _, List<Read> reads) -> weightOf(reads))
+          .weigher((CacheKey _, List<Read> reads) -> weightOf(reads))
           .expireAfterWrite(Duration.ofSeconds(30))
           .scheduler(Scheduler.systemScheduler())
           .executor(Runnable::run)
           .build();
+
+  /** A restored cluster has the same partitions, but other events after its restore point. */
+  private record CacheKey(UUID clusterId, PartitionId partition) {}
 
   /** Consecutive batches that cover the offsets {@code [baseOffset, nextOffset)}. */
   private record Read(
@@ -63,8 +67,10 @@ public final class RecentBatches {
    * @throws IOException if the read fails or the replica does not have the offset yet
    */
   public @Nullable DecodedBatch batchAt(
-      PartitionReader reader, PartitionId id, long offset, boolean isScattered) throws IOException {
-    for (Read read : cache.asMap().getOrDefault(id, List.of())) {
+      PartitionReader reader, UUID clusterId, PartitionId id, long offset, boolean isScattered)
+      throws IOException {
+    var key = new CacheKey(clusterId, id);
+    for (Read read : cache.asMap().getOrDefault(key, List.of())) {
       if (read.baseOffset() <= offset && offset < read.nextOffset()) {
         for (DecodedBatch batch : read.batches()) {
           if (offset < batch.nextOffset()) {
@@ -92,7 +98,7 @@ public final class RecentBatches {
     Read read =
         new Read(
             batches.getFirst().baseOffset(), batches.getLast().nextOffset(), decodedBytes, batches);
-    cache.asMap().merge(id, List.of(read), (older, _) -> prepend(read, older, isScattered));
+    cache.asMap().merge(key, List.of(read), (older, _) -> prepend(read, older, isScattered));
     return batches.getFirst();
   }
 
