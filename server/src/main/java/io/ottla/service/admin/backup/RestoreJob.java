@@ -96,6 +96,9 @@ final class RestoreJob {
   RestoreBackup.RestoreResult run(GroupCoordinators coordinators) throws IOException {
     RestorePlan plan = RestorePlan.of(cluster, backup, request);
     totalBytes = plan.topics().stream().mapToLong(copy -> backup.sizeBytes(copy.source())).sum();
+    boolean includesAllTopics = request.topics().isEmpty() && request.newName().isEmpty();
+    var schemas = new SchemaRestorer(cluster, backup.view().schemas(), plan, includesAllTopics);
+    schemas.check();
     cluster.setRestoreRunning(true);
     try {
       var _ =
@@ -105,9 +108,10 @@ final class RestoreJob {
       LOG.info("restore started: cluster={} topics={}", cluster.name(), plan.topics().size());
       for (RestorePlan.TopicCopy copy : plan.topics()) {
         for (int partition = 0; partition < copy.ranges().size(); partition++) {
-          copyPartition(copy, partition);
+          copyPartition(copy, partition, schemas);
         }
       }
+      schemas.restore();
       OffsetRestorer offsets = new OffsetRestorer(cluster, coordinators, plan);
       if (request.restoresCommits()) {
         for (Group group : backup.namedGroups()) {
@@ -127,13 +131,16 @@ final class RestoreJob {
     }
   }
 
-  private void copyPartition(RestorePlan.TopicCopy copy, int partition) throws IOException {
+  private void copyPartition(RestorePlan.TopicCopy copy, int partition, SchemaRestorer schemas)
+      throws IOException {
     Topic topic = copy.target();
     LogBounds.Bounds range = copy.ranges().get(partition);
     long offset = range.startOffset();
     while (offset < range.endOffset()) {
       ByteBuffer batches = backup.readCommitted(copy.source(), partition, offset, READ_BYTES);
       for (RecordBatch batch : RecordBatches.iterate(batches)) {
+        requireCodec(topic, batch);
+        schemas.collectIds(batch);
         offset = batch.nextOffset();
       }
       copiedBytes += batches.remaining();
@@ -147,6 +154,16 @@ final class RestoreJob {
             topic.groupOfPartition().get(partition),
             List.of(new RestoreIds(topic.id(), partition, chunk)));
       }
+    }
+  }
+
+  private static void requireCodec(Topic topic, RecordBatch batch) throws RestoreRejectedException {
+    if (!batch.compression().isAvailable()) {
+      throw new RestoreRejectedException(
+          ServiceError.of(
+              ErrorCode.COMPRESSION_UNAVAILABLE,
+              "topic %s has events compressed with %s, which this server cannot load"
+                  .formatted(topic.name(), batch.compression().configName())));
     }
   }
 
@@ -192,13 +209,6 @@ final class RestoreJob {
    */
   private List<Delay> pendingDelays(Topic topic, RecordBatch batch)
       throws RestoreRejectedException {
-    if (!batch.compression().isAvailable()) {
-      throw new RestoreRejectedException(
-          ServiceError.of(
-              ErrorCode.COMPRESSION_UNAVAILABLE,
-              "topic %s has events compressed with %s, which this server cannot load"
-                  .formatted(topic.name(), batch.compression().configName())));
-    }
     try {
       return Delay.pendingIn(batch, topic.createdAtMs());
     } catch (CorruptBatchException e) {
