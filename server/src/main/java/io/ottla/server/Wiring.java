@@ -70,9 +70,13 @@ final class Wiring {
     this.bucket = bucket;
   }
 
+  Deployment deployment() {
+    return deployment;
+  }
+
   /**
-   * Binds the HTTP port and starts the brokers. Until they have started, responses report that the
-   * server is starting.
+   * * Binds the HTTP port and starts the brokers. Until they have started, responses report that
+   * the server is starting.
    *
    * <p>The port is bound first because it is part of the brokers' addresses, and because a server
    * that cannot be reached should not touch its data.

@@ -138,7 +138,8 @@ public record RestorePoint(
     }
   }
 
-  private boolean isReplayed(Set<Integer> groups, int group, long index) {
+  /** Returns whether {@link #replay} passes this entry. */
+  public boolean isReplayed(Set<Integer> groups, int group, long index) {
     return groups.contains(group) && index > manifest.groups().get(group).snapshot().index();
   }
 
@@ -157,8 +158,9 @@ public record RestorePoint(
    * Returns a manifest without a parent for a copy of {@link #objects} in another archive.
    *
    * @param newest the newest manifest of that archive, which must not be later than this point
+   * @param used the counters of the source, which may have risen since this point
    */
-  public Manifest standaloneManifest(Optional<Manifest> newest) {
+  public Manifest standaloneManifest(Optional<Manifest> newest, Manifest.Counters used) {
     // A first copy keeps its number, so that the generations of its objects are in the past.
     long number = newest.map(last -> last.number() + 1).orElse(manifest.number());
     return new Manifest(
@@ -171,7 +173,7 @@ public record RestorePoint(
         manifest.clockSkewMs(),
         newest.map(Manifest::lowWaterMark).orElse(number),
         manifest.collectedAtMs(),
-        newest.orElse(manifest).counters().max(manifest.counters()),
+        newest.orElse(manifest).counters().max(used),
         manifest.groups(),
         wal);
   }

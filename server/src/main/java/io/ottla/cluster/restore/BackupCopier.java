@@ -57,7 +57,7 @@ public final class BackupCopier {
                 copied.add(object.sizeBytes());
               });
           copied.finish();
-          Manifest manifest = backup.point().standaloneManifest(newest);
+          Manifest manifest = backup.point().standaloneManifest(newest, backup.newest().counters());
           boolean isRepeated =
               newest.isPresent()
                   && newest.get().timeMs() == manifest.timeMs()

@@ -42,13 +42,15 @@ public final class BackupVerifier {
       Path scratchDirectory,
       RestoreProgress progress) {
     var scratch = new ScratchDirectory(new SystemDisk(), DiskReserve.automatic(), scratchDirectory);
+    long maxStateBytes = Runtime.getRuntime().maxMemory() / 2;
     return SelectedBackup.use(
         store,
         cluster,
         at,
         backup -> {
           Set<ObjectRef> offloaded = new LinkedHashSet<>();
-          try (ReplayedCluster replayed = ReplayedCluster.open(backup, scratch, progress)) {
+          try (ReplayedCluster replayed =
+              ReplayedCluster.open(backup, scratch, maxStateBytes, progress)) {
             Replay replay = replayed.replay();
             verifyBatches(replay, progress);
             for (int group : replay.dataGroupNumbers()) {

@@ -2,9 +2,9 @@ package io.ottla.cluster.restore;
 
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Counts the bytes of one phase. Thread-safe, but reports only on the thread that created it. */
+/** Counts the bytes of one phase. Thread-safe. */
 final class ProgressCounter {
-  private final Thread owner = Thread.currentThread();
+
   private final AtomicLong doneBytes = new AtomicLong();
   private final RestoreProgress progress;
   private final String phase;
@@ -17,10 +17,7 @@ final class ProgressCounter {
   }
 
   void add(long bytes) {
-    long sumBytes = doneBytes.addAndGet(bytes);
-    if (Thread.currentThread().equals(owner)) {
-      progress.report(phase, Math.min(sumBytes, totalBytes), totalBytes);
-    }
+    progress.report(phase, Math.min(doneBytes.addAndGet(bytes), totalBytes), totalBytes);
   }
 
   void finish() {

@@ -5,10 +5,13 @@ import io.ottla.cluster.archive.GroupCut;
 import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.Snapshot;
 import io.ottla.cluster.archive.SnapshotDownload;
+import io.ottla.cluster.archive.WalObject;
 import io.ottla.platform.disk.Disk;
+import io.ottla.platform.result.ErrorCode;
 import io.ottla.replication.api.Checkpoint;
 import io.ottla.replication.api.Entry;
 import io.ottla.replication.api.ReplicatedState;
+import io.ottla.state.limit.StateUsage;
 import io.ottla.state.metadata.MetadataCodec;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataResult;
@@ -47,27 +50,34 @@ import java.util.TreeMap;
 final class Replay implements AutoCloseable {
   private static final int MAX_OPEN_FILES = 256;
 
+  /** How much WAL is applied between two checks of the memory. */
+  private static final long MEMORY_CHECK_INTERVAL_BYTES = 16 << 20;
+
   private final RestorePoint point;
   private final ScratchDirectory scratch;
   private final long term;
+  private final long maxStateBytes;
   private final MetadataStateMachine metadata = new MetadataStateMachine(_ -> {});
   private final SortedMap<Integer, DataGroupStateMachine> dataGroups = new TreeMap<>();
   private final long[] lastIndexes;
+  private long uncheckedWalBytes;
 
   /**
    * Creates a replay without groups.
    *
    * @param scratch an unused directory, which {@link #close} deletes
    * @param term the term of the closing entries
+   * @param maxStateBytes the heap that the state of the data groups may use
    */
-  Replay(RestorePoint point, ScratchDirectory scratch, long term) {
+  Replay(RestorePoint point, ScratchDirectory scratch, long term, long maxStateBytes) {
     this.point = point;
     this.scratch = scratch;
     this.term = term;
+    this.maxStateBytes = maxStateBytes;
     this.lastIndexes = point.manifest().groups().stream().mapToLong(GroupCut::index).toArray();
   }
 
-  /** Brings these groups to the cut, and fences their transactional ids. Called once. */
+  /** Brings these groups to the cut. Called once. */
   void load(Set<Integer> groups, RestoreProgress progress) throws IOException {
     ClusterArchive archive = point.archive();
     Map<Integer, Snapshot> snapshots = new TreeMap<>();
@@ -81,13 +91,19 @@ final class Replay implements AutoCloseable {
             .mapToLong(Snapshot.StoredFile::sizeBytes)
             .sum();
     long walBytes =
-        groups.stream().mapToLong(group -> point.manifest().groups().get(group).walBytes()).sum();
+        point.wal().stream()
+            .flatMap(object -> object.ranges().stream())
+            .filter(range -> point.isReplayed(groups, range.group(), range.lastIndex()))
+            .mapToLong(WalObject.Range::sizeBytes)
+            .sum();
     scratch.requireSpace(snapshotBytes + walBytes);
 
     var downloaded = new ProgressCounter(progress, "downloading snapshots", snapshotBytes);
     var openFiles = new OpenFileCache(MAX_OPEN_FILES, RemoteLogStore.uncached(archive::open));
     for (Map.Entry<Integer, Snapshot> entry : snapshots.entrySet()) {
+      requireMemory(entry.getValue().checkpoint().sizeBytes());
       loadSnapshot(entry.getKey(), entry.getValue(), openFiles, downloaded);
+      requireMemory(stateBytes());
     }
     downloaded.finish();
 
@@ -96,11 +112,37 @@ final class Replay implements AutoCloseable {
         groups,
         (group, entry) -> {
           replayed.add(entry.payload().remaining());
-          stateMachine(group).apply(entry);
+          applyWalEntry(group, entry);
         });
+    requireMemory(stateBytes());
     replayed.finish();
-    for (int group : dataGroups.keySet()) {
-      fenceTransactionalIds(group);
+  }
+
+  private void applyWalEntry(int group, Entry entry) throws IOException {
+    uncheckedWalBytes += entry.payload().remaining();
+    stateMachine(group).apply(entry);
+    if (uncheckedWalBytes >= MEMORY_CHECK_INTERVAL_BYTES) {
+      uncheckedWalBytes = 0;
+      requireMemory(stateBytes());
+    }
+  }
+
+  /** Returns the heap that one replica of all open data groups needs. */
+  long stateBytes() {
+    return dataGroups.values().stream()
+        .mapToLong(group -> StateUsage.bytesPerReplica(group.usage()))
+        .sum();
+  }
+
+  /**
+   * The limits in the backup are those of the original servers, and do not protect this process.
+   */
+  private void requireMemory(long sizeBytes) throws RestoreRejectedException {
+    if (sizeBytes > maxStateBytes) {
+      throw new RestoreRejectedException(
+          ErrorCode.RESTORE_FAILED,
+          "the state in the backup needs more than the %s MiB of memory that are available: use a server with more --memory"
+              .formatted(maxStateBytes >> 20));
     }
   }
 
@@ -131,6 +173,12 @@ final class Replay implements AutoCloseable {
    * written after the cut, and could otherwise commit what is left of its transaction. A higher
    * epoch would not stop it, because it may have obtained that epoch after the cut.
    */
+  void fenceTransactionalIds() throws IOException {
+    for (int group : dataGroups.keySet()) {
+      fenceTransactionalIds(group);
+    }
+  }
+
   private void fenceTransactionalIds(int group) throws IOException {
     TransactionTable table = dataGroup(group).transactions().table();
     for (TransactionalId id : table.all()) {

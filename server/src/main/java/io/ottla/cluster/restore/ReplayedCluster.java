@@ -44,20 +44,22 @@ public final class ReplayedCluster implements LogBounds, AutoCloseable {
   }
 
   /** Replays a backup in a new subdirectory of {@code scratch}. Offloaded segments stay remote. */
-  public static ReplayedCluster open(
-      SelectedBackup backup, ScratchDirectory scratch, RestoreProgress progress)
+  static ReplayedCluster open(
+      SelectedBackup backup, ScratchDirectory scratch, long maxStateBytes, RestoreProgress progress)
       throws IOException {
     Replay replay =
         new Replay(
             backup.point(),
             scratch.resolve("replay-" + UUID.randomUUID()),
-            backup.raisedCounters().term());
+            backup.raisedCounters().term(),
+            maxStateBytes);
     try {
       replay.load(
           backup.point().manifest().groups().stream()
               .map(GroupCut::group)
               .collect(Collectors.toSet()),
           progress);
+      replay.fenceTransactionalIds();
       deliverOutboxes(replay);
       abortOrphanedTransactions(replay);
       return new ReplayedCluster(replay, backup.summary());

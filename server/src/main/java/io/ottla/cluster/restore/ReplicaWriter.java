@@ -54,15 +54,22 @@ final class ReplicaWriter {
     this.progress = progress;
   }
 
-  /** Blocks until the contents of the broker directories are durable. */
-  void write() throws IOException {
+  /**
+   * Blocks until the contents of the broker directories are durable.
+   *
+   * @param freeStateBytes the heap that the state of all the new replicas may use
+   */
+  void write(long freeStateBytes) throws IOException {
     List<GroupSpec> groups =
         ClusterLayout.groups(request.identity()).stream()
             .filter(group -> !localMembers(group).isEmpty())
             .toList();
     RestorePoint point = RestorePoint.load(archive, archive.manifest(request.restorePoint()));
-    try (Replay replay = new Replay(point, scratch, request.counters().term())) {
+    int replicasPerGroup = localMembers(groups.getLast()).size();
+    try (Replay replay =
+        new Replay(point, scratch, request.counters().term(), freeStateBytes / replicasPerGroup)) {
       replay.load(groups.stream().map(GroupSpec::number).collect(Collectors.toSet()), progress);
+      replay.fenceTransactionalIds();
       for (GroupSpec group : groups) {
         if (group.number() == 0) {
           writeMetadataGroup(group, replay);

@@ -1,6 +1,6 @@
 package io.ottla.cluster.restore;
 
-/** Receives the progress of a restore, verification or copy, on the thread that called it. */
+/** Receives the progress of a restore, verification or copy. Must be thread-safe. */
 @FunctionalInterface
 public interface RestoreProgress {
   RestoreProgress NONE = (_, _, _) -> {};

@@ -28,6 +28,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntPredicate;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -58,20 +59,31 @@ public final class RestoreStaging implements AutoCloseable {
   private final Disk disk;
   private final List<ScratchDirectory> roots;
   private final Optional<Bucket> bucket;
+  private final LongSupplier freeStateBytes;
 
   /** By cluster id. Ended tasks remain, so that a delayed request cannot start them again. */
   private final Map<UUID, StagingTask> tasks = new HashMap<>();
 
   private boolean closed;
 
+  /**
+   * Creates an unstarted instance.
+   *
+   * @param freeStateBytes returns the heap that is available for the state of further data groups
+   */
   public RestoreStaging(
-      Disk disk, DiskReserve reserve, List<Path> dataDirectories, Optional<Bucket> bucket) {
+      Disk disk,
+      DiskReserve reserve,
+      List<Path> dataDirectories,
+      Optional<Bucket> bucket,
+      LongSupplier freeStateBytes) {
     this.disk = disk;
     this.roots =
         dataDirectories.stream()
             .map(directory -> new ScratchDirectory(disk, reserve, directory.resolve(DIRECTORY)))
             .toList();
     this.bucket = bucket;
+    this.freeStateBytes = freeStateBytes;
   }
 
   /** Deletes the files of interrupted restores, and accepts requests from the controller. */
@@ -95,9 +107,10 @@ public final class RestoreStaging implements AutoCloseable {
                 "the server has no bucket: start it with --bucket, or restore with --from"));
   }
 
-  /** Returns a directory that the next startup empties. */
-  public ScratchDirectory scratch() {
-    return roots.getFirst();
+  /** Replays a whole backup, in a directory that the next startup empties. */
+  public ReplayedCluster replay(SelectedBackup backup, RestoreProgress progress)
+      throws IOException {
+    return ReplayedCluster.open(backup, roots.getFirst(), freeStateBytes.getAsLong(), progress);
   }
 
   /** Starts the work for a request unless it is known, and waits briefly for it to end. */
@@ -239,7 +252,7 @@ public final class RestoreStaging implements AutoCloseable {
     private void write() throws IOException {
       try (ObjectStore external =
           request.from().map(url -> BucketUrl.parse(url).open()).orElse(null)) {
-        ScratchDirectory scratch = scratch().resolve(directoryName).resolve("replay");
+        ScratchDirectory scratch = roots.getFirst().resolve(directoryName).resolve("replay");
         ObjectStore store = external == null ? bucket() : external;
         if (new ClusterArchive(store, request.identity().name(), request.archiveId()).newestNumber()
             < request.restorePoint()) {
@@ -247,7 +260,8 @@ public final class RestoreStaging implements AutoCloseable {
               ErrorCode.BACKUP_NOT_FOUND,
               store.location() + " does not have the backup: all nodes must see the same store");
         }
-        new ReplicaWriter(request, store, scratch, this::brokerDirectory, this::report).write();
+        new ReplicaWriter(request, store, scratch, this::brokerDirectory, this::report)
+            .write(freeStateBytes.getAsLong());
       }
     }
 

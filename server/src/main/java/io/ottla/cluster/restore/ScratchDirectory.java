@@ -11,7 +11,7 @@ import java.nio.file.Path;
  *
  * @param reserve the space that those files must leave free
  */
-public record ScratchDirectory(Disk disk, DiskReserve reserve, Path path) {
+record ScratchDirectory(Disk disk, DiskReserve reserve, Path path) {
   /** Creates the directory if necessary, and throws unless this many further bytes fit into it. */
   void requireSpace(long sizeBytes) throws IOException {
     disk.createDirectories(path);

@@ -12,10 +12,11 @@ import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.ClusterIdentity;
-import io.ottla.state.metadata.MetadataCommand;
+import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataStateMachine;
 import io.ottla.storage.bucket.ObjectStore;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,6 +24,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Predicate;
+import java.util.random.RandomGenerator;
 
 /**
  * The restore point that a request has selected, by cluster and time. Immutable.
@@ -36,6 +38,12 @@ public record SelectedBackup(RestorePoint point, Manifest newest, List<ObjectRef
 
   /** Exceeds the number of ids that can have been allocated since the newest manifest. */
   private static final long ID_GAP = 1_000_000;
+
+  /** The range of the random part of {@link #unrecordedCounters}: 1/128 of all ids. */
+  private static final long RANDOM_ID_RANGE = 1 << 24;
+
+  /** Keeps terms far below 2^31, the limit of leader epochs, even if a clock is wrong. */
+  private static final Duration MAX_BACKUP_AGE = Duration.ofDays(3650);
 
   /** Bounds the search for an intact manifest, because numbers reach millions. */
   private static final long MAX_DAMAGED_MANIFESTS = 1_000;
@@ -219,13 +227,25 @@ public record SelectedBackup(RestorePoint point, Manifest newest, List<ObjectRef
         objects.stream().mapToLong(ObjectRef::sizeBytes).sum());
   }
 
+  /** Reads the metadata at the restore point, without downloading any segment. */
+  public ClusterView readMetadata() throws IOException {
+    MetadataStateMachine metadata = readMetadataSnapshot();
+    point.replay(Set.of(0), (_, entry) -> metadata.apply(entry));
+    return metadata.view();
+  }
+
+  private MetadataStateMachine readMetadataSnapshot() throws IOException {
+    ClusterArchive archive = point.archive();
+    GroupCut group = point.manifest().groups().getFirst();
+    MetadataStateMachine metadata = new MetadataStateMachine(_ -> {});
+    metadata.restore(Optional.of(archive.checkpoint(archive.snapshot(group)).stateBytes()));
+    return metadata;
+  }
+
   /** Reads the cluster's identity. Needs the WAL only if the snapshot precedes its last change. */
   public ClusterIdentity readIdentity() throws IOException {
-    MetadataStateMachine metadata = new MetadataStateMachine(_ -> {});
+    MetadataStateMachine metadata = readMetadataSnapshot();
     List<GroupCut> groups = point.manifest().groups();
-    ClusterArchive archive = point.archive();
-    metadata.restore(
-        Optional.of(archive.checkpoint(archive.snapshot(groups.getFirst())).stateBytes()));
     Predicate<ClusterIdentity> matchesCut =
         identity -> identity.dataGroupCount() == groups.size() - 1;
     if (metadata.view().identity().filter(matchesCut).isEmpty()) {
@@ -251,9 +271,19 @@ public record SelectedBackup(RestorePoint point, Manifest newest, List<ObjectRef
         Math.min(used.producers() + ID_GAP, Integer.MAX_VALUE));
   }
 
-  /** Returns the command that advances a cluster to the {@link #raisedCounters}. */
-  public MetadataCommand.SkipIds skipIds() {
-    return new MetadataCommand.SkipIds(raisedCounters().consumers(), raisedCounters().producers());
+  /**
+   * Like {@link #raisedCounters}, for a restore that does not take the backup over. The original
+   * cluster may have continued, and other such restores leave no trace. The term therefore also
+   * rises by one per second since the newest manifest, and the ids start at a random position.
+   */
+  public Manifest.Counters unrecordedCounters(long nowMs, RandomGenerator random) {
+    Manifest.Counters raised = raisedCounters();
+    long ageSeconds = Math.clamp((nowMs - newest.timeMs()) / 1000, 0, MAX_BACKUP_AGE.toSeconds());
+    long skippedIds = random.nextLong(RANDOM_ID_RANGE);
+    return new Manifest.Counters(
+        raised.term() + ageSeconds,
+        Math.min(raised.consumers() + skippedIds, Integer.MAX_VALUE),
+        Math.min(raised.producers() + skippedIds, Integer.MAX_VALUE));
   }
 
   /** Throws if a manifest has appeared since this backup was selected. */

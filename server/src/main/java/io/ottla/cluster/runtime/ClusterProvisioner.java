@@ -106,7 +106,8 @@ final class ClusterProvisioner {
             disk,
             config.reserve(),
             directories.dataDirectories(),
-            config.settings().bucket().map(BucketSettings::bucket));
+            config.settings().bucket().map(BucketSettings::bucket),
+            stateBudget::freeStateBytes);
   }
 
   static ClusterProvisioner open(

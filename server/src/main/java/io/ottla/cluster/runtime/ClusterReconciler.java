@@ -286,7 +286,10 @@ final class ClusterReconciler implements ClusterRegistry {
     return ServiceResult.rejected(
         ErrorCode.NOT_READY,
         "cluster %s was created, but is not ready yet: see GET /health/ready for the reason"
-            .formatted(identity.name()));
+                .formatted(identity.name())
+            + (identity.restore().isPresent()
+                ? ". If several nodes have just restarted, delete it and repeat the restore"
+                : ""));
   }
 
   /**

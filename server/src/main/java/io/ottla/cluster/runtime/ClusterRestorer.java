@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -87,7 +88,7 @@ public final class ClusterRestorer {
   /** Replays a backup in this node's data directory, without creating a cluster. */
   public ReplayedCluster replay(SelectedBackup backup, RestoreProgress progress)
       throws IOException {
-    return ReplayedCluster.open(backup, staging.scratch(), progress);
+    return staging.replay(backup, progress);
   }
 
   /** Keeps other clusters from taking the name, number or memory of the one being restored. */
@@ -225,6 +226,10 @@ public final class ClusterRestorer {
         requireNoWriter(backup, progress);
       }
     }
+    var counters =
+        options.continuesBackup()
+            ? backup.raisedCounters()
+            : backup.unrecordedCounters(config.clock().millis(), new Random());
     Map<Integer, StageRestore> requests = new TreeMap<>();
     for (int node : Set.copyOf(nodes)) {
       List<Integer> brokers =
@@ -240,7 +245,7 @@ public final class ClusterRestorer {
               options.from().map(BucketUrl::toString),
               backup.point().archive().id(),
               backup.point().manifest().number(),
-              backup.raisedCounters(),
+              counters,
               writers));
     }
     try {

@@ -156,6 +156,16 @@ final class StateBudget {
         brokerCount, load().plusCluster(brokerCount, ClusterLayout.replicationFactor(brokerCount)));
   }
 
+  /** Returns the part of the memory for the state of data groups that no local replica uses now. */
+  long freeStateBytes() {
+    long usedBytes =
+        clusters.stream()
+            .flatMap(cluster -> cluster.localStateMachines().stream())
+            .mapToLong(replica -> StateUsage.bytesPerReplica(replica.usage()))
+            .sum();
+    return Math.max(0, budget.stateBytesFor(load().dataGroups()) - usedBytes);
+  }
+
   private Load load() {
     Load load = new Load(0, 0, 0);
     for (Cluster cluster : clusters) {

@@ -30,4 +30,15 @@ public record StateUsage(
   public boolean exceedsHalf() {
     return used > limit / 2;
   }
+
+  /**
+   * Sums the heap that each replica of a data group needs. Replicas in one process share the
+   * outbox.
+   */
+  public static long bytesPerReplica(List<StateUsage> usages) {
+    return usages.stream()
+        .filter(usage -> usage.kind != StateKind.TRANSACTION_OUTBOX)
+        .mapToLong(StateUsage::used)
+        .sum();
+  }
 }

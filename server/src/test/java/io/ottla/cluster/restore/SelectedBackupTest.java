@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -177,6 +178,42 @@ class SelectedBackupTest {
   }
 
   @Test
+  void restoresThatLeaveNoTraceStartInLaterTermsAndWithOtherIds() {
+    SelectedBackup selected = select(NEWEST);
+    Random random = new Random(1);
+
+    var first = selected.unrecordedCounters(3_000, random);
+    var second = selected.unrecordedCounters(63_000, random);
+
+    assertThat(first.max(selected.raisedCounters())).isEqualTo(first);
+    assertThat(second.term()).isEqualTo(first.term() + 60);
+    assertThat(Math.abs(second.producers() - first.producers())).isGreaterThan(10_000);
+    assertThat(selected.unrecordedCounters(Long.MAX_VALUE, random).term()).isLessThan(1 << 30);
+  }
+
+  @Test
+  void copyKeepsTheCountersOfALaterRestore() throws IOException {
+    select(NEWEST).takeOver(UUID.randomUUID(), 9000, true);
+    MemoryStore target = new MemoryStore();
+
+    value(copy(backup.store, target, at(1)));
+
+    assertThat(
+            value(SelectedBackup.use(target, ONLY_CLUSTER, NEWEST, SelectedBackup::raisedCounters)))
+        .isEqualTo(select(NEWEST).raisedCounters());
+  }
+
+  @Test
+  void downloadThreadsReportProgress() throws InterruptedException {
+    AtomicLong reported = new AtomicLong();
+    var counter = new ProgressCounter((_, doneBytes, _) -> reported.set(doneBytes), "phase", 10);
+
+    Thread.startVirtualThread(() -> counter.add(3)).join();
+
+    assertThat(reported).hasValue(3);
+  }
+
+  @Test
   void copiesAreIndependentIncrementalAndRepeatable() throws IOException {
     FaultyStore target = new FaultyStore(new MemoryStore());
     target.injectOnce(Fault.LOST_RESPONSE, request -> request.key().contains("/wal/"));
@@ -224,7 +261,8 @@ class SelectedBackupTest {
             ONLY_CLUSTER,
             at,
             selected -> {
-              try (var cluster = ReplayedCluster.open(selected, directory, RestoreProgress.NONE)) {
+              try (var cluster =
+                  ReplayedCluster.open(selected, directory, Long.MAX_VALUE, RestoreProgress.NONE)) {
                 Topic topic = cluster.view().topic(ScriptedBackup.TOPIC).orElseThrow();
                 return cluster.offsetRanges(topic).stream()
                     .map(LogBounds.Bounds::endOffset)

@@ -39,6 +39,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -49,6 +50,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
 /** Restores clusters and topics from one backup, of which each test gets a copy. */
+@Tag("slow")
+@Timeout(value = 5, unit = TimeUnit.MINUTES)
 class RestoreTest {
   private static final BackupSelector NEWEST =
       new BackupSelector(Optional.empty(), Optional.empty(), Optional.empty());
@@ -81,6 +84,7 @@ class RestoreTest {
       post(api, "/topic", "{'name':'empty','partitions':1}").ok(201);
       post(api, "/queue", "{'name':'q','topics':['t']}").ok(201);
       post(api, "/webhook", "{'name':'w','topics':['empty'],'url':'http://127.0.0.1:9'}").ok(201);
+      createTopicsWithSchemas(api);
       producerId = registerProducer(api);
       post(api, "/events", NUMBERED_PUBLISH.formatted(producerId)).ok(201);
       api.delete("/topic/t/events?partition=0&before=1").ok(200);
@@ -100,6 +104,40 @@ class RestoreTest {
     }
   }
 
+  /** The schema of sales has a reference. That of the event in mixed is in an unrelated subject. */
+  private static void createTopicsWithSchemas(Api api) {
+    register(api, "c", "money", record("Money", "cents", "long"), "");
+    register(
+        api,
+        "c",
+        "sales-value",
+        record("Sale", "price", "Money"),
+        "{'name':'Money','subject':'money','version':1}");
+    register(api, "c", "unused", "'int'", "");
+    int noteId = register(api, "c", "Note", record("Note", "text", "string"), "");
+    api.send("PUT", "/registry/c/config/sales-value", "{\"compatibility\":\"FULL\"}").ok(200);
+    post(api, "/topic", "{'name':'sales','partitions':1,'schema_validation':'framed'}").ok(201);
+    post(api, "/topic", "{'name':'mixed','partitions':1}").ok(201);
+    post(api, "/events", "{'topic':'sales','value':{'price':{'cents':5}}}").ok(201);
+    post(api, "/events", "{'topic':'mixed','value':{'text':'hi'},'schema_id':" + noteId + "}")
+        .ok(201);
+  }
+
+  private static String record(String name, String field, String type) {
+    return "{'type':'record','name':'%s','fields':[{'name':'%s','type':'%s'}]}"
+        .formatted(name, field, type);
+  }
+
+  private static int register(
+      Api api, String cluster, String subject, String schema, String references) {
+    String body =
+        "{'schema':'%s','references':[%s]}".formatted(schema.replace("'", "\\'"), references);
+    return post(api, "/registry/" + cluster + "/subjects/" + subject + "/versions", body)
+        .ok(200)
+        .required("id")
+        .asInt();
+  }
+
   @Test
   void clusterKeepsItsStateThroughARestoreAndARestart() throws IOException {
     try (var server = open()) {
@@ -109,12 +147,13 @@ class RestoreTest {
     try (var server = open()) {
       Api api = server.api();
       eventually(() -> api.get("/health/ready").ok(200));
-      post(api, "/events", NUMBERED_PUBLISH.formatted(producerId)).ok(200);
+      post(api, "/events", NUMBERED_PUBLISH.formatted(producerId)).ok(201);
       publish(api, 4);
       assertThat(events(api, "t")).isEqualTo(originalEvents);
       assertThat(committed(api, "t")).containsExactly("3");
       assertThat(api.get("/queue/q/dead").ok(200).findValuesAsString("value")).containsExactly("2");
       assertThat(api.get("/webhook/w").ok(200).get("paused").asBoolean()).isFalse();
+      assertThat(events(api, "sales").findValuesAsString("cents")).containsExactly("5");
       assertThat(registerProducer(api)).isGreaterThan(lostProducerId);
       assertThat(cluster(server.deployment()).publicId()).isEqualTo(originalId);
       assertThat(error(restore(server.services(), NEWEST)).code())
@@ -242,8 +281,86 @@ class RestoreTest {
   }
 
   @Test
-  @Tag("slow")
-  @Timeout(value = 5, unit = TimeUnit.MINUTES)
+  void topicBringsItsSchemasIntoAnotherCluster() throws IOException {
+    try (var server = open()) {
+      Api api = server.api();
+      post(api, "/cluster", "{'name':'d','num_brokers':1}").ok(201);
+      register(api, "d", "money", record("Money", "euros", "string"), "");
+
+      post(api, "/restore", "{'cluster':'c','into':'d','topics':'sales','as':'old'}").ok(201);
+      post(api, "/restore", "{'cluster':'c','into':'d','topics':'mixed'}").ok(201);
+
+      post(api, "/events", "{'topic':'old','value':{'price':{'cents':6}}}").ok(201);
+      post(api, "/events", "{'topic':'old','value':{'price':6}}").problem(422, "schema_violation");
+      assertThat(events(api, "old").findValuesAsString("cents")).containsExactly("5", "6");
+      assertThat(events(api, "mixed").findValuesAsString("text")).containsExactly("hi");
+      assertThat(api.get("/registry/d/config/old-value").text()).contains("FULL");
+      assertThat(api.get("/registry/d/subjects/money/versions/latest").text()).contains("euros");
+      assertThat(api.get("/registry/d/subjects").text()).doesNotContain("unused", "sales-value");
+
+      post(api, "/restore", "{'cluster':'c','into':'all'}").ok(201);
+
+      assertThat(api.get("/registry/all/subjects").ok(200).valueStream().map(JsonNode::asString))
+          .containsExactly("Note", "money", "sales-value", "unused");
+    }
+  }
+
+  @Test
+  void wrongTopicNameIsRejectedBeforeTheDataGroupsAreDownloaded() throws IOException {
+    try (var server = open()) {
+      value(restore(server.services(), NEWEST));
+      RestoreProgress noReplay =
+          (phase, _, _) -> {
+            throw new AssertionError(phase);
+          };
+      BiFunction<String, String, ErrorCode> restoreAs =
+          (topic, newName) -> {
+            var request =
+                new RestoreBackup.RestoreRequest(
+                    Optional.empty(), List.of(topic), Optional.of(newName));
+            return error(server.services().restoreBackup().restoreTopics(NEWEST, request, noReplay))
+                .code();
+          };
+
+      assertThat(restoreAs.apply("typo", "u")).isEqualTo(ErrorCode.TOPIC_NOT_FOUND);
+      assertThat(restoreAs.apply("t", "empty")).isEqualTo(ErrorCode.TOPIC_EXISTS);
+      assertThat(restoreAs.apply("t", "a b")).isEqualTo(ErrorCode.INVALID_REQUEST);
+    }
+  }
+
+  @Test
+  void restartDiscardsAnIncompleteTopic() throws IOException {
+    var request =
+        new RestoreBackup.RestoreRequest(Optional.of("d"), List.of("t"), Optional.empty());
+    EmbeddedDeployment stopped = open();
+    RestoreProgress stopWhileCopying =
+        (phase, _, _) -> {
+          if (phase.equals("copying events")) {
+            assertThatCode(stopped::close).doesNotThrowAnyException();
+            throw new CancellationException();
+          }
+        };
+    assertThatThrownBy(
+            () ->
+                stopped.services().restoreBackup().restoreTopics(NEWEST, request, stopWhileCopying))
+        .isInstanceOf(CancellationException.class);
+
+    try (var server = open()) {
+      eventually(() -> server.api().get("/health/ready").ok(200));
+      eventually(
+          () ->
+              assertThat(
+                      TestDeployment.awaitLeaderReplica(cluster(server.deployment()).dataGroup(1))
+                          .partitions())
+                  .noneMatch(partition -> partition.topicName().equals("t")));
+
+      post(server.api(), "/restore", "{'cluster':'c','into':'d','topics':'t'}").ok(201);
+
+      assertThat(events(server.api(), "t")).isEqualTo(originalEvents);
+    }
+  }
+
+  @Test
   void offloadedSegmentsAreReadFromTheBucketOrDownloadedFromACopy() throws IOException {
     MemoryStore bucket = new MemoryStore();
     var tiered =
@@ -307,8 +424,6 @@ class RestoreTest {
 
   @ParameterizedTest
   @ValueSource(ints = {3, 6})
-  @Tag("slow")
-  @Timeout(value = 5, unit = TimeUnit.MINUTES)
   void nodesRestoreTheirDeletedClusterAndRebuildWhatARestartDiscards(int brokers) throws Exception {
     InstantSource clock = InstantSource.system();
     try (var nodes =
@@ -364,6 +479,48 @@ class RestoreTest {
                       value(cluster(nodes.deployment(controller)).backup().backUpNow(false))
                           .groups())
                   .hasSize(brokers + 1));
+    }
+  }
+
+  @Test
+  void restoreThatTwoNodesHaveLostServesNothingAndCanBeRepeated() throws Exception {
+    BrokerSettings settings = settings(BucketSettings.of(new MemoryStore()));
+    try (var single = EmbeddedDeployment.open(directory.resolve("single"), settings)) {
+      post(single.api(), "/cluster", "{'name':'c','num_brokers':3}").ok(201);
+      post(single.api(), "/topic", "{'name':'t','partitions':1}").ok(201);
+      publish(single.api(), 1);
+      backUpNow(single.deployment());
+    }
+    InstantSource clock = InstantSource.system();
+    try (var nodes =
+        EmbeddedNodes.bootstrap(directory, settings, Build.CURRENT, clock, clock, clock)) {
+      nodes.ids().forEach(node -> eventually(() -> nodes.api(node).get("/health/ready").ok(200)));
+      int controller = nodes.controllerId();
+      RestoreProgress restartOthers =
+          (phase, _, _) -> {
+            for (int node : nodes.ids()) {
+              if (phase.equals("starting the cluster") && node != controller) {
+                assertThatCode(() -> nodes.stop(node)).doesNotThrowAnyException();
+                assertThatCode(() -> nodes.start(node)).doesNotThrowAnyException();
+                eventually(() -> nodes.api(node).get("/health/ready?scope=node").ok(200));
+              }
+            }
+          };
+
+      var failed =
+          nodes
+              .services(controller)
+              .restoreBackup()
+              .restoreCluster(NEWEST, true, false, restartOthers);
+
+      assertThat(error(failed).detail()).endsWith("delete it and repeat the restore");
+      Api api = nodes.api(controller);
+      assertThat(api.get("/events?partition=0&topic=t").status()).isEqualTo(503);
+
+      api.delete("/cluster/c").ok(204);
+      post(api, "/restore", "{}").ok(201);
+
+      assertThat(events(api, "t").findValuesAsString("value")).containsExactly("1");
     }
   }
 

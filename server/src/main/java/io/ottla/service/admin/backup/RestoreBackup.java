@@ -17,14 +17,17 @@ import io.ottla.service.admin.Clusters;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterPhase;
+import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.Topic;
 import io.ottla.storage.bucket.BucketUrl;
 import io.ottla.storage.bucket.ObjectStore;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.OptionalInt;
+import java.util.Random;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
@@ -125,16 +128,29 @@ public final class RestoreBackup {
     return run(
         selector,
         point -> {
+          checkTopicNames(point, request);
           try (ReplayedCluster backup = deployment.restorer().replay(point, progress)) {
-            var _ = RestorePlan.select(backup.view(), request);
             Cluster cluster = findOrCreateCluster(request, backup.view().identity().orElseThrow());
             // A cluster without topics may stem from a restore that failed before this step.
             if (cluster.view().topics().stream().allMatch(Topic::internal)) {
-              var _ = valueOrThrow(cluster.submit(point.skipIds(), SUBMIT_TIMEOUT));
+              var counters = point.unrecordedCounters(cluster.clock().millis(), new Random());
+              var skip = new MetadataCommand.SkipIds(counters.consumers(), counters.producers());
+              var _ = valueOrThrow(cluster.submit(skip, SUBMIT_TIMEOUT));
             }
             return new RestoreJob(cluster, backup, request, progress).run(coordinators);
           }
         });
+  }
+
+  /** Rejects the usual mistakes before the replay, which can take hours. */
+  private void checkTopicNames(SelectedBackup backup, RestoreRequest request) throws IOException {
+    String name = request.cluster().orElse(backup.summary().cluster());
+    Optional<Cluster> target = deployment.resolveCluster(Optional.of(name)).toOptional();
+    for (Topic topic : RestorePlan.select(backup.readMetadata(), request)) {
+      if (target.isPresent()) {
+        RestorePlan.requireUnused(target.get(), request.newName().orElse(topic.name()));
+      }
+    }
   }
 
   private <T> ServiceResult<T> run(BackupSelector selector, SelectedBackup.Operation<T> operation) {

@@ -75,6 +75,15 @@ record RestorePlan(List<TopicCopy> topics) {
               .formatted(selected.size()),
           "as");
     }
+    for (Topic topic : selected) {
+      String name = request.newName().orElse(topic.name());
+      if (!Names.isTopicName(name) || Names.isReserved(name)) {
+        throw rejection(
+            ErrorCode.INVALID_REQUEST,
+            "invalid topic name: " + ServiceError.abbreviate(name),
+            "as");
+      }
+    }
     return selected;
   }
 
@@ -94,13 +103,7 @@ record RestorePlan(List<TopicCopy> topics) {
       Topic topic =
           planTopic(
               cluster, source, ranges, request.newName().orElse(source.name()), partitionCount);
-      if (cluster.view().topic(topic.name()).isPresent()) {
-        throw rejection(
-            ErrorCode.TOPIC_EXISTS,
-            "cluster %s already has a topic %s: restore it under another name"
-                .formatted(cluster.name(), topic.name()),
-            "topics");
-      }
+      requireUnused(cluster, topic.name());
       Optional<ServiceError> conflict =
           QueueConstraints.checkCompaction(cluster.view(), topic.name(), topic.config());
       if (conflict.isPresent()) {
@@ -112,6 +115,17 @@ record RestorePlan(List<TopicCopy> topics) {
     RestorePlan plan = new RestorePlan(topics);
     plan.checkSize();
     return plan;
+  }
+
+  /** Throws if the cluster has a topic with this name. */
+  static void requireUnused(Cluster cluster, String name) throws RestoreRejectedException {
+    if (cluster.view().topic(name).isPresent()) {
+      throw rejection(
+          ErrorCode.TOPIC_EXISTS,
+          "cluster %s already has a topic %s: restore it under another name"
+              .formatted(cluster.name(), name),
+          "topics");
+    }
   }
 
   /** Checks that all topics fit in one Raft entry. */
@@ -131,10 +145,6 @@ record RestorePlan(List<TopicCopy> topics) {
       String name,
       long existingPartitions)
       throws RestoreRejectedException {
-    if (!Names.isTopicName(name) || Names.isReserved(name)) {
-      throw rejection(
-          ErrorCode.INVALID_REQUEST, "invalid topic name: " + ServiceError.abbreviate(name), "as");
-    }
     int replicas = ClusterLayout.replicationFactor(cluster.identity().brokers().size());
     TopicConfig config =
         source
