@@ -15,6 +15,8 @@ import io.ottla.state.partition.DataCommand.OfTransaction;
 import io.ottla.state.partition.LeaderReplica;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionReader;
+import io.ottla.state.queue.QueueTable.QueueKey;
+import io.ottla.state.queue.ScanTable.ScanProgress;
 import io.ottla.state.transaction.TransactionCommand;
 import java.util.ArrayList;
 import java.util.List;
@@ -136,6 +138,15 @@ public interface DataGroup {
         return ServiceResult.ok(result);
       }
     }
+  }
+
+  /**
+   * Replicates the leader's scan position before a trim, so that filtered queues do not count the
+   * events that they have just passed over as expired. Blocks. A failure affects only that count,
+   * so it does not prevent the trim.
+   */
+  default void replicateScanProgress(QueueKey partitionKey, ScanProgress progress) {
+    var _ = execute(List.of(new DataCommand.OfQueue(partitionKey, progress.toCommand())));
   }
 
   /**

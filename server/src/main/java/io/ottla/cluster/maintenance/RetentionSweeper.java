@@ -14,6 +14,7 @@ import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionReader;
 import io.ottla.state.partition.PartitionReplica;
 import io.ottla.state.partition.TrimPlanner;
+import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.storage.log.Retention;
 import io.ottla.storage.segment.SegmentSummary;
 import java.time.Duration;
@@ -107,6 +108,13 @@ public final class RetentionSweeper {
           if (!mayRemove && !needsSpace) {
             continue;
           }
+          QueueKey key = new QueueKey(id.topicId(), id.partition(), 0);
+          leader
+              .queues()
+              .scans()
+              .unreplicatedProgress(key)
+              .filter(progress -> progress.fromOffset() < offset.getAsLong())
+              .ifPresent(progress -> group.replicateScanProgress(key, progress));
           if (TrimPlanner.needsScan(leader, id, offset.getAsLong())) {
             trimsWithScan.put(id, offset.getAsLong());
           } else {

@@ -11,12 +11,10 @@ import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.CleanupPolicy;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.CommandResult;
-import io.ottla.state.partition.DataCommand;
 import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionReader;
 import io.ottla.state.queue.QueueTable.QueueKey;
-import io.ottla.state.queue.ScanTable.ScanProgress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -206,26 +204,15 @@ public final class TrimTopic {
     }
   }
 
-  /**
-   * Keeps filtered queues from counting the events that they have just passed over as expired. A
-   * failure affects only that count, so it does not prevent the deletion.
-   */
-  private static void replicateScanProgress(DataGroup group, QueueKey partitionKey) {
-    Optional<ScanProgress> progress =
-        group
-            .queryLeader(new LeaderQuery.UnreplicatedScan(partitionKey))
-            .toOptional()
-            .flatMap(found -> found);
-    if (progress.isPresent()) {
-      var _ =
-          group.execute(List.of(new DataCommand.OfQueue(partitionKey, progress.get().toCommand())));
-    }
-  }
-
   private static ServiceResult<LogOffsets> trim(
       Cluster cluster, DataGroup group, Topic topic, int partition, long newStartOffset) {
     if (cluster.view().scannedTopics().contains(topic.name())) {
-      replicateScanProgress(group, new QueueKey(topic.id(), partition, 0));
+      QueueKey key = new QueueKey(topic.id(), partition, 0);
+      group
+          .queryLeader(new LeaderQuery.UnreplicatedScan(key))
+          .toOptional()
+          .flatMap(found -> found)
+          .ifPresent(progress -> group.replicateScanProgress(key, progress));
     }
     ServiceResult<CommandResult> result =
         group.trim(new PartitionId(topic.id(), partition), newStartOffset);

@@ -124,6 +124,25 @@ class ScannedQueuesTest {
   }
 
   @Test
+  void filteredEventDoesNotCountAsExpiredWhenRetentionRemovesItAtOnce() {
+    createQueue("'filter':'value > 1'").ok(201);
+
+    for (int count = 1; count <= 3; count++) {
+      send("PATCH", "/topic/" + name, "{'retention_ms':-1}").ok(200);
+      publish("{'value':0}");
+      awaitCounts("filtered=" + count);
+      send("PATCH", "/topic/" + name, "{'retention_ms':1}").ok(200);
+      await()
+          .atMost(EmbeddedNodes.TIMEOUT)
+          .until(
+              () -> api.get("/topic/" + name).ok(200).findValue("start_offset").asInt(),
+              Integer.valueOf(count)::equals);
+
+      assertThat(api.get(path).ok(200).get("expired").asLong()).isZero();
+    }
+  }
+
+  @Test
   void rejectsInvalidRequests() {
     Api.Response badFilter = createQueue("'filter':'value >'");
     assertThat(badFilter.status()).isEqualTo(422);
