@@ -178,12 +178,7 @@ class MetadataStateMachineRandomTest {
         case MetadataCommand.CreateTopic create -> create(create, nowMs);
         case MetadataCommand.AlterTopic alter -> alter(alter, nowMs);
         case MetadataCommand.DeleteTopic delete -> delete(delete);
-        case MetadataCommand.RegisterConsumer register -> {
-          long id = identity.number() * 4294967296L + ++consumerCounter;
-          groupOfConsumer.put(id, register.group().orElse("consumer-" + id));
-          yield new MetadataResult.ConsumerRegistered(
-              new Consumer(id, groupOfConsumer.get(id), nowMs, Owner.ANONYMOUS));
-        }
+        case MetadataCommand.RegisterConsumer register -> registerConsumer(register, nowMs);
         case MetadataCommand.UnregisterConsumer forget -> {
           groupOfConsumer.remove(forget.id());
           yield new MetadataResult.ConsumerUnregistered();
@@ -216,6 +211,13 @@ class MetadataStateMachineRandomTest {
           yield new MetadataResult.IdsSkipped();
         }
       };
+    }
+
+    private MetadataResult registerConsumer(MetadataCommand.RegisterConsumer register, long nowMs) {
+      long id = identity.number() * 4294967296L + ++consumerCounter;
+      groupOfConsumer.put(id, register.group().orElse("consumer-" + id));
+      return new MetadataResult.ConsumerRegistered(
+          new Consumer(id, groupOfConsumer.get(id), nowMs, Owner.ANONYMOUS));
     }
 
     private MetadataResult abandonRestore(MetadataCommand.AbandonRestore abandon) {
