@@ -86,7 +86,12 @@ public final class Bucket implements ObjectStore {
     String key = "probe-" + UUID.randomUUID();
     byte[] original = {1, 2, 3};
     // First, so that repeated probes leave no objects in a store that denies deletions.
-    deleteObject(key);
+    try {
+      deleteObject(key);
+    } catch (BucketException e) {
+      // Most wrong settings fail here, and a bare "cannot delete" would suggest a deletion of data.
+      throw new BucketException("a test with a temporary object failed: " + e.getMessage(), e);
+    }
     try (Closeable _ = () -> deleteObject(key)) {
       createObject(key, Content.of(original));
       require(
