@@ -43,6 +43,10 @@ import software.amazon.awssdk.services.s3.model.S3Exception;
  * <p>An object is created by one PUT with {@code If-None-Match: *}, so it has at most 5 GiB. The
  * PUT carries a precomputed {@code Content-MD5}, because several compatible services reject the
  * trailing checksums that the SDK sends by default. The SDK retries transient failures.
+ *
+ * <p>Even a small PUT sends {@code Expect: 100-continue}. Otherwise MinIO closes the connection of
+ * a rejected PUT without saying so, and a few such connections in the pool use up the retries of
+ * the next request.
  */
 final class S3Store implements ObjectStore {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
@@ -104,7 +108,8 @@ final class S3Store implements ObjectStore {
                     .socketTimeout(options.timeout()))
             .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
             .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
-            .serviceConfiguration(service -> service.chunkedEncodingEnabled(false))
+            .serviceConfiguration(
+                service -> service.chunkedEncodingEnabled(false).expectContinueThresholdInBytes(0L))
             .overrideConfiguration(calls -> calls.apiCallTimeout(options.timeout()));
     url.endpoint().ifPresent(endpoint -> builder.endpointOverride(endpoint).forcePathStyle(true));
     options.credentials().ifPresent(builder::credentialsProvider);

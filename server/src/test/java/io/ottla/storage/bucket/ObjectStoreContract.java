@@ -68,13 +68,7 @@ abstract class ObjectStoreContract {
               .toList();
     }
 
-    // A loser may also fail, because some services close its connection.
-    assertThat(
-            IntStream.range(0, 8)
-                .filter(
-                    writer ->
-                        results.get(writer).state() == Future.State.SUCCESS
-                            && results.get(writer).resultNow()))
+    assertThat(IntStream.range(0, 8).filter(writer -> results.get(writer).resultNow()))
         .containsExactly((int) store.get("manifest/1")[0]);
   }
 

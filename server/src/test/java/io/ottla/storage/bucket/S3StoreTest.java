@@ -85,6 +85,7 @@ class S3StoreTest {
           requests.add(
               String.join(
                   " ",
+                  headers.getFirst("Expect"),
                   headers.getFirst("If-None-Match"),
                   headers.getFirst("Content-MD5"),
                   new String(exchange.getRequestBody().readAllBytes(), UTF_8)));
@@ -97,7 +98,7 @@ class S3StoreTest {
 
     assertThat(store.create("a", "abc".getBytes(UTF_8))).isFalse();
     // The digest is from the test suite of RFC 1321.
-    assertThat(requests).hasSize(2).containsOnly("* kAFQmDzST7DWlj99KOF/cg== abc");
+    assertThat(requests).hasSize(2).containsOnly("100-continue * kAFQmDzST7DWlj99KOF/cg== abc");
   }
 
   @Test
