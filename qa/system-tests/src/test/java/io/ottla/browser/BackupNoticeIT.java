@@ -7,12 +7,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests what the console says about a cluster's backup. */
-@Tag("slow")
 class BackupNoticeIT {
   @RegisterExtension
   static final ConsoleExtension console =
@@ -21,6 +19,7 @@ class BackupNoticeIT {
 
   @Test
   void warnsWhileTheBucketIsUnavailable() throws IOException, InterruptedException {
+    console.page().navigate("about:blank"); // The overview's polls fail while a cluster starts.
     console.post("/cluster", "{'name':'c1'}", 201);
     console.post("/cluster/c1/backup", "{}", 200);
     console.open("cluster/c1");

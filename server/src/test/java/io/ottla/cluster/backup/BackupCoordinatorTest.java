@@ -15,6 +15,7 @@ import io.ottla.cluster.backup.BackupRequest.Hold;
 import io.ottla.cluster.backup.BackupRequest.UploadSnapshot;
 import io.ottla.cluster.backup.BackupStatus.State;
 import io.ottla.storage.bucket.BucketException;
+import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.Content;
 import io.ottla.storage.bucket.FaultyStore;
 import io.ottla.storage.bucket.FaultyStore.Fault;
@@ -478,6 +479,29 @@ class BackupCoordinatorTest {
     assertThat(archive.contains(orphan)).isFalse();
     assertThat(archive.contains(foreign)).isTrue();
     assertBackedUp(cluster);
+  }
+
+  /** Checks the deadline for deleted data that docs/backup.md states. */
+  @ParameterizedTest
+  @ValueSource(ints = {1, 23, 25})
+  void supersededDataLeavesTheBucketWithinTheRetentionPlusTwoDays(int hoursBefore)
+      throws IOException {
+    runIdleFor(Duration.ofHours(hoursBefore));
+    cluster.writeAndBackUp();
+    List<ObjectInfo> superseded =
+        objects.list("").stream().filter(object -> !object.key().contains("/manifest/")).toList();
+    cluster.writeAndBackUp();
+
+    runIdleFor(BucketSettings.of(store).backupRetention().plusDays(2));
+
+    assertThat(objects.list("")).doesNotContainAnyElementsOf(superseded);
+  }
+
+  private void runIdleFor(Duration time) throws IOException {
+    for (int hour = 0; hour < time.toHours(); hour++) {
+      cluster.advance(Duration.ofHours(1));
+      cluster.round();
+    }
   }
 
   @Test
