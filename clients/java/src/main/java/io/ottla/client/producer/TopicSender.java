@@ -274,6 +274,7 @@ final class TopicSender {
             .filter(record -> record.maybeAppended)
             .forEach(record -> record.fail(failure));
       } else if (failure.attributes().get("index") instanceof Long index
+          && !isTransient(failure)
           && appendedNothing(failure)
           && !mustResendUnchanged()) {
         records.get(index.intValue()).fail(failure);

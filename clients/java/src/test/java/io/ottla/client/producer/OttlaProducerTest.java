@@ -334,6 +334,18 @@ class OttlaProducerTest {
   }
 
   @Test
+  void retriableErrorDoesNotFailTheRecordThatItNames() throws Exception {
+    Map<String, Object> problem = InMemoryServer.error("not_ready", true, false);
+    problem.put("index", 0);
+    server.stub(
+        POST_EVENTS,
+        (request, number) -> number == 1 ? Reply.of(503, problem) : server.append(request));
+    openProducer(config());
+
+    assertThat(await(send(0, "1")).offset()).isZero();
+  }
+
+  @Test
   void invalidRecordDoesNotFailRestOfBatch() throws Exception {
     server.stub(
         POST_EVENTS,
