@@ -45,7 +45,8 @@ class SchemaCommandsIT {
     run("", "topic create prices --schema-validation framed --cluster c2");
     run("{'cents':21}\n", "produce prices");
 
-    assertThat(attempt("{'cents':true}\n", "produce prices").err()).contains("/cents");
+    assertThat(attempt("{'cents':1}\n{'cents':true}\n", "produce prices").err())
+        .contains("line 2", "/cents");
     assertThat(run("", "schema rejections prices --cluster c2")).contains("/cents");
     assertThat(run("", "consume prices")).contains("{\"cents\":21}");
     assertThat(run("", "consume prices --raw --json")).contains("value_base64");

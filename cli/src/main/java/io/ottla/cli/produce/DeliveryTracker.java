@@ -1,24 +1,21 @@
 package io.ottla.cli.produce;
 
 import io.ottla.client.OttlaException;
-import io.ottla.client.producer.Callback;
 import io.ottla.client.producer.RecordMetadata;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Producer callback that aggregates the results of all sends. Thread-safe; the monitor guards all
- * fields.
- */
-final class DeliveryTracker implements Callback {
+/** Aggregates the results of all sends. Thread-safe; the monitor guards all fields. */
+final class DeliveryTracker {
   private final Map<Integer, Range> partitions = new TreeMap<>();
   private long sent;
   private long committed;
   private long failed;
   private boolean inDoubt;
   private @Nullable OttlaException firstFailure;
+  private long firstFailedLine;
 
   /**
    * The first and last offset (both inclusive) and the number of events committed to a partition.
@@ -38,9 +35,9 @@ final class DeliveryTracker implements Callback {
     sent++;
   }
 
-  @Override
-  public synchronized void onCompletion(
-      @Nullable RecordMetadata metadata, @Nullable OttlaException e) {
+  /** Counts the result of the event from an input line. */
+  synchronized void onCompletion(
+      long lineNumber, @Nullable RecordMetadata metadata, @Nullable OttlaException e) {
     if (metadata != null) {
       committed++;
       long offset = metadata.offset();
@@ -50,7 +47,10 @@ final class DeliveryTracker implements Callback {
     if (e != null) {
       failed++;
       inDoubt |= e.appended().filter(OttlaException.Appended.UNKNOWN::equals).isPresent();
-      firstFailure = firstFailure == null ? e : firstFailure;
+      if (firstFailure == null) {
+        firstFailure = e;
+        firstFailedLine = lineNumber;
+      }
     }
   }
 
@@ -75,6 +75,11 @@ final class DeliveryTracker implements Callback {
   /** Returns whether any failed event may have been appended anyway. */
   synchronized boolean isInDoubt() {
     return inDoubt;
+  }
+
+  /** Returns the input line of the {@link #firstFailure}, from 1. */
+  synchronized long firstFailedLine() {
+    return firstFailedLine;
   }
 
   /** Returns the first failure, or null if no event has failed. */

@@ -47,9 +47,9 @@ record EventSender(
                   id(lineNumber))
               .withSchemaId(event.schemaId())
               .withDelay(Duration.ofMillis(template.delayMs())),
-          tracker);
+          (metadata, failure) -> tracker.onCompletion(lineNumber, metadata, failure));
     } catch (OttlaException e) {
-      tracker.onCompletion(null, e);
+      tracker.onCompletion(lineNumber, null, e);
     }
   }
 

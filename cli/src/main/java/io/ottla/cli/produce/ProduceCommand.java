@@ -369,10 +369,12 @@ public final class ProduceCommand extends ServerCommand {
   private static CommandFailure deliveryFailure(
       DeliveryTracker tracker, OttlaException firstFailure) {
     boolean nothingAppended = tracker.committed() == 0 && !tracker.isInDoubt();
+    boolean concernsOneEvent = firstFailure.attributes().containsKey("index");
     String message =
         tracker.failed()
             + " events were not committed"
-            + (tracker.isInDoubt() ? ", though some may be in the log" : "");
+            + (tracker.isInDoubt() ? ", though some may be in the log" : "")
+            + (concernsOneEvent ? ": line " + tracker.firstFailedLine() : "");
     return CommandFailure.of(
         nothingAppended ? ExitCode.of(firstFailure) : ExitCode.NOT_COMMITTED,
         message,
