@@ -7,6 +7,8 @@ import { OttlaError, type Transport } from './transport.js';
 export interface WorkOptions {
   /** The number of events processed at the same time, 1 to 1,000. Each uses one connection. Default: 1. */
   concurrency?: number;
+  /** Whether values with a schema id are delivered as stored, in `value_base64`, instead of as JSON. Default: false. */
+  raw?: boolean;
   /** Stops the worker. No handler starts afterwards, and a failure of a running one uses no attempt. */
   signal?: AbortSignal;
 }
@@ -23,13 +25,14 @@ const MAX_LOGGED_CAUSES = 5;
 const MAX_CONCURRENCY = 1000;
 
 /** See `Ottla.work`. An error of one loop stops the others, and is thrown when their handlers have ended. */
-export async function work<T>(transport: Transport, queue: string, handle: Handler<Job<T>>, { concurrency = 1, signal }: WorkOptions) {
+export async function work<T>(transport: Transport, queue: string, handle: Handler<Job<T>>, options: WorkOptions) {
+  const { concurrency = 1, raw, signal } = options;
   if (!Number.isInteger(concurrency) || concurrency < 1 || concurrency > MAX_CONCURRENCY) {
     throw new RangeError(`The concurrency must be an integer from 1 to ${MAX_CONCURRENCY}, not ${concurrency}.`);
   }
   const errors: unknown[] = [];
   const isStopped = () => errors.length > 0 || signal?.aborted === true;
-  const loops = Array.from({ length: concurrency }, () => new WorkerLoop(new QueueClient(transport, queue), handle, isStopped));
+  const loops = Array.from({ length: concurrency }, () => new WorkerLoop(new QueueClient(transport, queue), handle, isStopped, raw));
   await Promise.all(loops.map((loop) => loop.run().catch((error) => errors.push(error))));
   if (errors.length > 0) throw errors[0];
 }
@@ -39,15 +42,17 @@ class WorkerLoop<T> {
   readonly #queue: QueueClient;
   readonly #handle: Handler<Job<T>>;
   readonly #isStopped: () => boolean;
+  readonly #raw: boolean | undefined;
   /** The lease of a finished event. It is accepted with the next take, which saves a request. */
   #finished: Lease | undefined;
   /** Whether `run` is about to end, which an error can cause without a stop. */
   #exiting = false;
 
-  constructor(queue: QueueClient, handle: Handler<Job<T>>, isStopped: () => boolean) {
+  constructor(queue: QueueClient, handle: Handler<Job<T>>, isStopped: () => boolean, raw?: boolean) {
     this.#queue = queue;
     this.#handle = handle;
     this.#isStopped = isStopped;
+    this.#raw = raw;
   }
 
   async run(): Promise<void> {
@@ -75,7 +80,7 @@ class WorkerLoop<T> {
 
   /** Polls until there is a response or the worker is stopped. Retries have the same id, so they get the event of a lost response. */
   async #take(): Promise<TakeResponse<T> | undefined> {
-    const request = { id: crypto.randomUUID(), wait_ms: POLL_WAIT_MS, accept: this.#finished?.token };
+    const request = { id: crypto.randomUUID(), wait_ms: POLL_WAIT_MS, raw: this.#raw, accept: this.#finished?.token };
     for (let failures = 0; !this.#isStopped(); failures++) {
       try {
         const response = await this.#queue.post<TakeResponse<T>>('take', request);

@@ -31,8 +31,8 @@ test('the Node client in a backend', async (suite) => {
       await body({ t, name, results, proxy, warnings, stop, ottla });
     });
 
-  await it('publishes and reads values with a schema', async ({ ottla, name }) => {
-    await ottla.apply(`schemas: [{name: ${name}-value, versions: [{schema: '"int"'}]}]`);
+  await it('publishes and reads values with a schema', async ({ ottla, name, stop }) => {
+    await ottla.apply(`schemas: [{subject: ${name}-value, schema: '"int"'}]`);
     await ottla.topics.alter(name, { schema_validation: 'framed' });
 
     await assert.rejects(ottla.publish(name, { value: 'text' }), { code: 'schema_violation', pointer: '' });
@@ -42,6 +42,15 @@ test('the Node client in a backend', async (suite) => {
     const [raw] = (await ottla.read(name, { raw: true })).events;
     assert.equal(decoded.value, 21);
     assert.equal(Buffer.from(raw.value_base64, 'base64').readInt32BE(1), decoded.schema_id);
+
+    let taken;
+    const handle = (job) => {
+      taken = job.value_base64;
+      stop.abort();
+    };
+    await ottla.queues.create(`${name}-raw`, { topics: [name], from: 'earliest' });
+    await ottla.work(`${name}-raw`, handle, { raw: true, signal: stop.signal });
+    assert.equal(taken, raw.value_base64);
   });
 
   await it('manages each kind of resource', async ({ ottla, name, proxy }) => {

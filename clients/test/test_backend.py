@@ -77,7 +77,7 @@ class BackendTest(unittest.IsolatedAsyncioTestCase):
             self.assertEqual(public_names(getattr(self.ottla, name)), public_names(getattr(server.client, name)))
 
     async def test_values_are_encoded_and_decoded_with_a_schema(self):
-        await self.ottla.apply(json.dumps({"schemas": [{"name": f"{self.name}-value", "versions": [{"schema": '"int"'}]}]}))
+        await self.ottla.apply(json.dumps({"schemas": [{"subject": f"{self.name}-value", "schema": '"int"'}]}))
         await self.ottla.topics.alter(self.name, schema_validation="framed")
 
         with self.assertRaises(OttlaError) as raised:
@@ -89,6 +89,16 @@ class BackendTest(unittest.IsolatedAsyncioTestCase):
         [raw] = (await self.ottla.read(self.results, raw=True)).events
         self.assertEqual((raised.exception.code, raised.exception.pointer), ("schema_violation", ""))
         self.assertEqual(raw.value, decoded.schema_id.to_bytes(5) + bytes([42]))
+
+        taken = []
+
+        async def handle(job):
+            taken.append(job.value)
+            self.stop.set()
+
+        await self.ottla.queues.create(f"{self.name}-raw", topics=[self.name], start="earliest")
+        await self.ottla.work(f"{self.name}-raw", handle, raw=True, stop=self.stop)
+        self.assertEqual(taken, [raw.value])
 
     async def test_manages_each_kind_of_resource(self):
         for resources, settings, field, value in [

@@ -180,7 +180,13 @@ class AsyncOttla:
         return AsyncProducer(self._client.producer(topic, linger=linger, batch_bytes=batch_bytes, buffer_bytes=buffer_bytes))
 
     async def work(
-        self, queue: str, handle: Callable[[AsyncJob], Awaitable[object]], *, concurrency: int = 1, stop: asyncio.Event | None = None
+        self,
+        queue: str,
+        handle: Callable[[AsyncJob], Awaitable[object]],
+        *,
+        concurrency: int = 1,
+        raw: bool = False,
+        stop: asyncio.Event | None = None,
     ) -> None:
         """See `Ottla.work`. After `stop` is set, running handlers may finish. Cancelling this call cancels them, and uses no attempts."""
         require_callable(handle)
@@ -191,7 +197,7 @@ class AsyncOttla:
             async_job = AsyncJob(**event, delivery=job.delivery, _job=job, _pool=self._pool)
             tasks.call(lambda: handle(async_job), cancel_when=job._lease.loss)
 
-        await tasks.run(lambda: self._client.work(queue, call_handler, concurrency=concurrency, stop=tasks.stop))
+        await tasks.run(lambda: self._client.work(queue, call_handler, concurrency=concurrency, raw=raw, stop=tasks.stop))
 
     async def consume(
         self,

@@ -163,7 +163,9 @@ class Ottla:
         """
         Consumer(self._transport, topic, group, options, stop or threading.Event()).transform(convert)
 
-    def work(self, queue: str, handle: Callable[[Job], object], *, concurrency: int = 1, stop: threading.Event | None = None) -> None:
+    def work(
+        self, queue: str, handle: Callable[[Job], object], *, concurrency: int = 1, raw: bool = False, stop: threading.Event | None = None
+    ) -> None:
         """Processes the events of a queue, until `stop` is set. A lease is renewed while its handler runs. See docs/workers.md.
 
         The event is accepted if the handler returns, dead-lettered if it raises `Rejected`, and delayed if it raises `Postpone`. After any
@@ -173,13 +175,14 @@ class Ottla:
         Args:
             handle: Runs on the calling thread only if the concurrency is 1 and the queue has no time limit.
             concurrency: The number of events processed at the same time, 1 to 1000.
+            raw: Whether values with a schema id are delivered as the stored bytes, instead of as JSON.
             stop: After it is set, no handler starts, and a failure of a running one uses no attempt.
 
         Raises:
             OttlaError: On a non-retriable error, such as `queue_not_found`.
             TypeError: If the handler is a coroutine or generator function.
         """
-        Worker(QueueClient(self._transport, queue), handle, concurrency, stop or threading.Event()).run()
+        Worker(QueueClient(self._transport, queue), handle, concurrency, raw, stop or threading.Event()).run()
 
     def stream(
         self,

@@ -28,12 +28,13 @@ _MAX_CONCURRENCY = 1000
 class Worker:
     """Runs one loop per concurrent job, once. An error of one loop stops the others, and is raised when their handlers have ended."""
 
-    def __init__(self, queue: QueueClient, handle: Callable[[Job], object], concurrency: int, stop: threading.Event) -> None:
+    def __init__(self, queue: QueueClient, handle: Callable[[Job], object], concurrency: int, raw: bool, stop: threading.Event) -> None:
         if not 1 <= concurrency <= _MAX_CONCURRENCY:
             raise ValueError(f"The concurrency must be from 1 to {_MAX_CONCURRENCY}, not {concurrency}.")
         self.queue = queue
         self.handle = handle
         self.concurrency = concurrency
+        self.raw = raw
         self.stop = stop
         #: Whether `run` is about to end. `stop` cannot record that, because other workers may share it.
         self.exiting = False
@@ -89,6 +90,8 @@ class _WorkerLoop:
     def _take(self) -> Any:
         """Polls once, or returns None if the worker is stopped. Retries have the same id, so they get the event of a lost response."""
         request = {"id": str(uuid.uuid4()), "wait_ms": _POLL_WAIT_MS}
+        if self._worker.raw:
+            request["raw"] = True
         if self._finished:
             request["accept"] = self._finished.token
         failures = 0

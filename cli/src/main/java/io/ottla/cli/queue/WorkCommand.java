@@ -84,6 +84,11 @@ public final class WorkCommand extends ServerCommand {
               + " attempt. Default: 75 is a failure like any other.")
   private @Nullable Long postponeMs;
 
+  @Option(
+      names = "--raw",
+      description = "Pass the stored bytes of values with a schema id, instead of JSON.")
+  private boolean raw;
+
   @Mixin private ClusterOption cluster;
 
   private final Set<CommandProcess> running = ConcurrentHashMap.newKeySet();
@@ -106,7 +111,8 @@ public final class WorkCommand extends ServerCommand {
     if (postponeMs != null && (postponeMs < 1 || postponeMs > MAX_POSTPONE_MS)) {
       throw CommandFailure.usage("--postpone-ms must be from 1 to " + MAX_POSTPONE_MS);
     }
-    OttlaWorker worker = OttlaWorker.of(server(), queue).cluster(cluster.name()).parallel(parallel);
+    OttlaWorker worker =
+        OttlaWorker.of(server(), queue).cluster(cluster.name()).parallel(parallel).raw(raw);
     console().onStopSignals(() -> stop(worker), () -> killCommands(worker));
     worker.onWarning(this::printWarning).run(job -> handle(worker, job));
     if (fatalError != null) {

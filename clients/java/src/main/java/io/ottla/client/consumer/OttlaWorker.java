@@ -34,6 +34,7 @@ public final class OttlaWorker implements AutoCloseable {
   private final AtomicBoolean closed = new AtomicBoolean();
   private @Nullable String cluster;
   private int parallel = 1;
+  private boolean raw;
   private BiConsumer<String, @Nullable Throwable> warnings =
       (message, failure) -> LOG.log(System.Logger.Level.WARNING, message, failure);
 
@@ -178,6 +179,17 @@ public final class OttlaWorker implements AutoCloseable {
   }
 
   /**
+   * Sets whether values with a schema id are delivered as stored, instead of as JSON.
+   *
+   * @param isRaw false by default
+   * @return this worker
+   */
+  public OttlaWorker raw(boolean isRaw) {
+    raw = isRaw;
+    return this;
+  }
+
+  /**
    * Redirects the warnings about failed jobs, lost leases and retried requests. By default, they go
    * to the {@link System.Logger} named after this class.
    *
@@ -206,7 +218,7 @@ public final class OttlaWorker implements AutoCloseable {
             2 * parallel + 1, Transport.daemonThreadFactory("ottla-worker"));
     executor.setRemoveOnCancelPolicy(true);
     try (Transport transport = new Transport(server)) {
-      var client = new QueueClient(transport, cluster, queue, warnings);
+      var client = new QueueClient(transport, cluster, queue, raw, warnings);
       List<WorkerLoop> loops = new ArrayList<>();
       for (int i = 0; i < parallel; i++) {
         loops.add(new WorkerLoop(client, executor, handler, closed));

@@ -10,6 +10,7 @@ record QueueClient(
     Transport transport,
     @Nullable String cluster,
     String name,
+    boolean raw,
     BiConsumer<String, @Nullable Throwable> warnings) {
   /** Starts a request for the action {@code take} or {@code ack}. */
   Request request(String action) {

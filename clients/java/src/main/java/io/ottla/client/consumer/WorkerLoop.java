@@ -99,6 +99,7 @@ final class WorkerLoop implements Runnable {
             .request("take")
             .field("id", UUID.randomUUID().toString())
             .field("wait_ms", LONG_POLL_MS)
+            .field("raw", queue.raw() ? true : null)
             .field("accept", finished == null ? null : finished.token());
     for (int failures = 0; !closed.get(); failures++) {
       try {
