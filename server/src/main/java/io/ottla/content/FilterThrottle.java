@@ -24,13 +24,9 @@ public final class FilterThrottle {
   /** Added to the size of each event, so that at most 32 evaluations need no permit. */
   private static final int EVALUATION_OVERHEAD_BYTES = 512;
 
-  /** About two milliseconds of decoding or validation. */
-  private static final int CONVERSION_SLICE_BYTES = 512 * 1024;
-
   private long evaluatedBytes;
-  private long convertedBytes;
   private boolean hasPermit;
-  private long acquiredNanos;
+  private long sliceStartNanos = System.nanoTime();
 
   /** Blocks until the caller may evaluate a filter on the event. */
   public void beforeEvaluating(EventContent event) {
@@ -40,31 +36,33 @@ public final class FilterThrottle {
   /** Blocks until the caller may evaluate a filter on an event of the given size. */
   public void beforeEvaluating(long eventBytes) {
     evaluatedBytes += EVALUATION_OVERHEAD_BYTES + eventBytes;
-    if (hasPermit && System.nanoTime() - acquiredNanos > TIME_SLICE_NANOS) {
-      release();
-      yieldIfVirtual();
+    if (hasPermit) {
+      yieldIfSliceEnded();
     }
     if (!hasPermit && evaluatedBytes > UNTHROTTLED_BYTES) {
       PERMITS.acquireUninterruptibly();
       hasPermit = true;
-      acquiredNanos = System.nanoTime();
+      sliceStartNanos = System.nanoTime();
     }
   }
 
   /**
    * Blocks until the caller may decode or validate a value with a schema. Small values need no
    * permit, so that ordinary reads and publishes do not wait behind scans. Their caller only yields
-   * regularly.
+   * after each time slice.
    */
   public void beforeConverting(int valueBytes) {
-    convertedBytes += EVALUATION_OVERHEAD_BYTES + valueBytes;
-    if (convertedBytes > CONVERSION_SLICE_BYTES) {
-      convertedBytes = 0;
-      release();
-      yieldIfVirtual();
-    }
+    yieldIfSliceEnded();
     if (valueBytes > UNTHROTTLED_BYTES) {
       beforeEvaluating(valueBytes);
+    }
+  }
+
+  private void yieldIfSliceEnded() {
+    if (System.nanoTime() - sliceStartNanos > TIME_SLICE_NANOS) {
+      release();
+      yieldIfVirtual();
+      sliceStartNanos = System.nanoTime();
     }
   }
 

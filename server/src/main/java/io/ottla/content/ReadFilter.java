@@ -30,6 +30,12 @@ public record ReadFilter(Optional<List<Filter>> granted, Optional<Filter> reques
     return requested.map(Filter::memoryBytes).orElse(0);
   }
 
+  /** Returns whether any of the filters refers to the event's value. */
+  public boolean usesValue() {
+    return requested.filter(Filter::usesValue).isPresent()
+        || granted.orElse(List.of()).stream().anyMatch(Filter::usesValue);
+  }
+
   /** Returns whether there is nothing to evaluate. */
   public boolean selectsAll() {
     return granted.isEmpty() && requested.isEmpty();

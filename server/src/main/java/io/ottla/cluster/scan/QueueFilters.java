@@ -27,8 +27,13 @@ final class QueueFilters {
   private final FilterIndex<CompiledRules> index = new FilterIndex<>();
   private final Set<CompiledRules> unfiltered = new HashSet<>();
   private final Map<Long, Integer> queueCountByOwner = new HashMap<>();
+  private int valueFilterCount;
 
-  record CompiledRules(long sourceId, long owner, ScanRules rules, @Nullable Filter filter) {}
+  record CompiledRules(long sourceId, long owner, ScanRules rules, @Nullable Filter filter) {
+    boolean usesValue() {
+      return filter != null && filter.usesValue();
+    }
+  }
 
   /** Adds a queue, or replaces its rules. */
   void put(ScannedQueue scanned) {
@@ -43,6 +48,7 @@ final class QueueFilters {
     CompiledRules queue = new CompiledRules(sourceId, scanned.owner(), rules, filter);
     queueCountByOwner.merge(queue.owner(), 1, Integer::sum);
     bySourceId.put(sourceId, queue);
+    valueFilterCount += queue.usesValue() ? 1 : 0;
     if (filter == null) {
       unfiltered.add(queue);
     } else {
@@ -55,6 +61,7 @@ final class QueueFilters {
     if (queue != null) {
       index.remove(queue);
       unfiltered.remove(queue);
+      valueFilterCount -= queue.usesValue() ? 1 : 0;
       queueCountByOwner.computeIfPresent(
           queue.owner(), (_, count) -> count == 1 ? null : count - 1);
     }
@@ -66,6 +73,11 @@ final class QueueFilters {
         remove(sourceId);
       }
     }
+  }
+
+  /** Returns whether any filter refers to the event's value. */
+  boolean usesValue() {
+    return valueFilterCount > 0;
   }
 
   boolean hasSeveralOwners() {

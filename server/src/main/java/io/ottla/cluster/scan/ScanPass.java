@@ -148,7 +148,7 @@ final class ScanPass {
       for (StoredRecord record : decoder.recordsOf(batch)) {
         if (record.offset() >= nextOffset && record.offset() < endOffset) {
           throttle.beforeEvaluating(new EventContent(topic, record));
-          examine(record.offset(), valueDecoder.decode(record));
+          examine(record.offset(), filters.usesValue() ? valueDecoder.decode(record) : record);
           if (isDone()) {
             return;
           }
@@ -180,7 +180,7 @@ final class ScanPass {
       Filter.Verdict verdict = evaluate(queue, event);
       if (verdict == Filter.Verdict.MATCH) {
         add(queue.sourceId(), toMatch(offset, record, queue.rules().orderedByKey()));
-      } else if (verdict == Filter.Verdict.ERROR && isUndecodable && usesValue(queue)) {
+      } else if (verdict == Filter.Verdict.ERROR && isUndecodable && queue.usesValue()) {
         add(queue.sourceId(), new Match(offset, Scan.NO_KEY, Scan.UNDECODABLE));
       }
     }
@@ -212,11 +212,6 @@ final class ScanPass {
     return request != null
         ? offset >= request.fromOffset()
         : offset >= attachedFrom && attached.computeIfAbsent(sourceId, isAttached::test);
-  }
-
-  private static boolean usesValue(CompiledRules queue) {
-    Filter filter = queue.filter();
-    return filter != null && filter.usesValue();
   }
 
   private Filter.Verdict evaluate(CompiledRules queue, @Nullable EventContent event) {

@@ -1,6 +1,5 @@
 package io.ottla.service.search;
 
-import io.ottla.content.schema.ParsedSchema;
 import io.ottla.service.fetch.reader.RecordCollector;
 import io.ottla.storage.record.StoredRecord;
 import java.io.IOException;
@@ -19,10 +18,10 @@ final class TopicSearch {
   private static final long MAX_RESULT_BYTES = 1024 * 1024;
 
   /**
-   * The maximum total size of the events buffered across all partitions. It exceeds the largest
-   * decoded event, which would otherwise be evicted forever.
+   * The maximum total size of the events buffered across all partitions. A single buffer may exceed
+   * it.
    */
-  private static final long MAX_BUFFERED_BYTES = ParsedSchema.MAX_JSON_BYTES + 4 * MAX_RESULT_BYTES;
+  private static final long MAX_BUFFERED_BYTES = 8 * MAX_RESULT_BYTES;
 
   /** The number of corrupt ranges after which the search returns early. */
   private static final int MAX_CORRUPT_RANGES = 1_000;
@@ -169,6 +168,9 @@ final class TopicSearch {
     while (bufferedBytes > MAX_BUFFERED_BYTES) {
       PartitionSearch oldest =
           unfinished.stream().filter(PartitionSearch::hasEvent).max(NEWEST_FIRST).orElseThrow();
+      if (oldest.bufferedBytes() == bufferedBytes) {
+        return; // A decoded event of this size would be evicted every time.
+      }
       bufferedBytes -= oldest.bufferedBytes();
       unfinished.remove(oldest);
       oldest.evictBuffer();

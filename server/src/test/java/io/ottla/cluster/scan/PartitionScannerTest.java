@@ -2,7 +2,9 @@ package io.ottla.cluster.scan;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.cluster.api.LeaderCallException;
 import io.ottla.state.queue.AbortedRange;
 import io.ottla.state.queue.QueueCommand;
 import io.ottla.state.queue.QueueCommand.AckType;
@@ -56,6 +58,21 @@ class PartitionScannerTest {
     assertThat(partition.drain(3)).containsExactly(0L);
     partition.unavailableOffsets.clear();
     assertThat(partition.drain(2)).containsExactly(1L, 2L);
+  }
+
+  @Test
+  void onlyAFilterOnTheValueWaitsForSchemas() throws IOException {
+    partition.schemas.isPartitioned = true;
+    partition.value = "\0\0\0\0\1";
+    partition.open(1, "key == 'a'", true);
+    partition.publish("a");
+
+    partition.scan();
+    assertThat(partition.take(1, 1)).containsExactly(0L);
+
+    partition.open(2, "value.a == 1", false);
+    partition.publish("a");
+    assertThatThrownBy(partition::scan).isInstanceOf(LeaderCallException.class);
   }
 
   @Test

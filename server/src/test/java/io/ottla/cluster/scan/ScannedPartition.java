@@ -54,6 +54,10 @@ final class ScannedPartition {
 
   final List<Event> log = new ArrayList<>();
   final Set<Long> corruptOffsets = new HashSet<>();
+  final LaggingSchemas schemas = new LaggingSchemas();
+
+  /** The value of all events; may be null. */
+  String value;
 
   /** The offloaded offsets that cannot be read. */
   final Set<Long> unavailableOffsets = new HashSet<>();
@@ -76,8 +80,7 @@ final class ScannedPartition {
   private long clockNanos;
   private QueueTable leader;
   private QueueTable follower;
-  private PartitionScanner scanner =
-      new PartitionScanner("t", new LaggingSchemas(), ID, this::readClock);
+  private PartitionScanner scanner = new PartitionScanner("t", schemas, ID, this::readClock);
 
   /** The key may be null, and the due time is 0 if there is none. */
   record Event(String key, long dueMs) {}
@@ -196,7 +199,7 @@ final class ScannedPartition {
     follower = leader;
     leader = new QueueTable(() -> limits, () -> 1);
     leader.load(checkpoint);
-    scanner = new PartitionScanner("t", new LaggingSchemas(), ID, this::readClock);
+    scanner = new PartitionScanner("t", schemas, ID, this::readClock);
     assertThat(leader.heapBytes()).isEqualTo(follower.heapBytes());
   }
 
@@ -241,7 +244,7 @@ final class ScannedPartition {
     batch.append(
         nowMs,
         event.key() == null ? null : UTF_8.encode(event.key()),
-        null,
+        value == null ? null : UTF_8.encode(value),
         event.dueMs() == 0 ? List.of() : DueTime.set(List.of(), event.dueMs()));
     return batch.build().putLong(0, offset);
   }

@@ -5,11 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import java.io.BufferedReader;
+import java.io.InputStreamReader;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.URLConnection;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Collections;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
@@ -18,6 +23,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -118,7 +124,7 @@ class TopicSchemasTest {
   void retryIsRecognizedAcrossANewVersion() {
     int first = register("AVRO", AVRO.formatted(""));
     validate("framed").ok(200);
-    long producer = post("/producer", "{}").ok(201).get("producer_id").asLong();
+    long producer = post("/producer", "{'name':'$'}").ok(201).get("producer_id").asLong();
     List<String> requests =
         List.of(
             "{'id':'a','value':{'cents':21}}",
@@ -134,6 +140,56 @@ class TopicSchemasTest {
     assertThat(events(READ).findValues("schema_id"))
         .map(JsonNode::asInt)
         .containsExactly(first, first, second, first);
+  }
+
+  @Test
+  @Tag("slow")
+  void requestThatDefaultsEnlargeIsRejectedOrStoredInChunks() {
+    register(
+        "AVRO",
+        AVRO.formatted(",{'name':'s','type':'string','default':'" + "x".repeat(50_000) + "'}"));
+    validate("framed").ok(200);
+    api.send("PATCH", "/topic/" + name, "{\"compression\":\"none\"}").ok(200);
+
+    for (int count : List.of(500, 800)) {
+      post(
+              "/events?topic=$",
+              "{'events':%s}".formatted(Collections.nCopies(count, "{'value':{'cents':1}}")))
+          .problem(413, "batch_too_large");
+      post(
+              "/transaction",
+              "{'events':%s}"
+                  .formatted(Collections.nCopies(count, "{'topic':'$','value':{'cents':1}}")))
+          .problem(413, "batch_too_large");
+    }
+    assertThat(events(READ)).isEmpty();
+    post("/events?topic=$&items=value", Collections.nCopies(500, VALUE).toString()).ok(201);
+    postAs("x-ndjson", "/events?topic=$&lines=value", (VALUE + "\n").repeat(800)).ok(201);
+  }
+
+  @Test
+  @Tag("slow")
+  void largestDecodedValueReachesEveryReader() {
+    int id =
+        register(
+            "AVRO",
+            "{'type':'array','items':%s}"
+                .formatted(AVRO.formatted("").replace("cents", "n".repeat(247))));
+    // 32,768 elements, each with 255 bytes of JSON. The key takes the event above 8 MiB.
+    byte[] payload = HexFormat.of().parseHex("808004" + "8001".repeat(32_768) + "00");
+    post(
+            "/events?topic=$",
+            "{'key':'%s','value_base64':'%s'}".formatted("k".repeat(40_000), framed(id, payload)))
+        .ok(201);
+    post("/queue", "{'name':'$','topics':['$'],'from':'earliest'}").ok(201);
+
+    for (Api.Response response :
+        List.of(
+            get(READ),
+            get("/search?topic=$&text=nn"),
+            post("/queue/$/take", "{'wait_ms':20000}"))) {
+      assertThat(response.ok(200).at("/events/0/value").size()).isEqualTo(32_768);
+    }
   }
 
   @Test
@@ -165,7 +221,7 @@ class TopicSchemasTest {
   @Test
   void manifestRegistersASchemaAndValidatesWithIt() {
     String topics = "topics: [{name: $2, partitions: 1, schema_validation: plain}]\\n";
-    String schemas = "schemas: [{name: $2-value, type: JSON, versions: [{schema: \\'false\\'}]}]";
+    String schemas = "schemas: [{subject: $2-value, type: JSON, schema: false}]";
 
     assertThat(post("/manifest?dry_run=true", "{'yaml':'" + topics + "'}").text())
         .contains("register a schema first");
@@ -223,6 +279,36 @@ class TopicSchemasTest {
     } while (page.has("cursor"));
 
     assertThat(offsets).map(JsonNode::asInt).containsExactly(4993, 3);
+  }
+
+  @Test
+  void streamSendsJson() throws Exception {
+    int id = register("AVRO", AVRO.formatted(""));
+    URLConnection connection =
+        DEPLOYMENT.url().resolve(expand(READ + FILTER)).toURL().openConnection();
+    connection.setRequestProperty("Accept", "text/event-stream");
+
+    try (var stream =
+        new BufferedReader(new InputStreamReader(connection.getInputStream(), UTF_8))) {
+      publishBytes(id, (byte) 2).ok(201);
+      publishBytes(id, (byte) 42).ok(201);
+
+      assertThat(stream.lines().filter(line -> line.contains("uid")).findFirst().orElseThrow())
+          .contains(VALUE, "schema_id");
+    }
+  }
+
+  @Test
+  void resendFiltersOnTheDecodedValue() {
+    int id = register("AVRO", AVRO.formatted(""));
+    publishBytes(id, (byte) 2).ok(201);
+    publishBytes(id, (byte) 42).ok(201);
+    post(
+            "/webhook",
+            "{'name':'$','topics':['$'],'url':'http://127.0.0.1:1','filter':'value.cents==21'}")
+        .ok(201);
+
+    assertThat(post("/webhook/$/resend", "{'since':0}").ok(200).get("count").asInt()).isEqualTo(1);
   }
 
   @Test

@@ -3,6 +3,7 @@ package io.ottla.service.search;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.api.LaggingSchemas;
+import io.ottla.cluster.api.TestSchemas;
 import io.ottla.content.ReadFilter;
 import io.ottla.security.authentication.QuotaTracker;
 import io.ottla.security.authorization.Permissions;
@@ -18,6 +19,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -120,6 +124,46 @@ class TopicSearchTest {
       }
 
       assertThat(timestamps).hasSize(50).doesNotHaveDuplicates();
+    }
+  }
+
+  @Test
+  void findsEachDecodedMatchOnceInBatchesThatAreDecodedInParts() throws IOException {
+    var schemas = new LaggingSchemas();
+    schemas.committed = TestSchemas.with(schemas.committed, 1, "'int'");
+    var filter =
+        new EventFilter(
+            Optional.empty(),
+            Optional.of(StandardCharsets.UTF_8.encode("21")),
+            Optional.empty(),
+            Optional.empty(),
+            OptionalLong.empty(),
+            OptionalLong.empty());
+    try (TestPartitionLogs logs = new TestPartitionLogs(directory, 1, LARGE_SEGMENTS)) {
+      RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE);
+      List<Long> expected = new ArrayList<>();
+      Random random = new Random(1);
+      for (long i = 0; i < 10_000; i++) {
+        int number = random.nextInt(64);
+        String value =
+            random.nextInt(10) == 0 ? Integer.toString(number) : "\0\0\0\0\1" + (char) (2 * number);
+        batch.append(i, null, StandardCharsets.UTF_8.encode(value), List.of());
+        if (number == 21) {
+          expected.addFirst(i);
+        }
+      }
+      logs.log(0).append(batch.build(), 1, 0);
+
+      List<Long> found = new ArrayList<>();
+      SearchPlan plan = SearchPlan.create(logs.sources(), filter, unfiltered(), schemas);
+      while (!plan.searches().getFirst().isDone()) {
+        TopicSearch search = new TopicSearch(plan.searches(), 100, Long.MAX_VALUE);
+        search.run();
+        found.addAll(timestampsOf(search));
+        plan = SearchPlan.resume(logs.sources(), filter, unfiltered(), schemas, plan.offsets());
+      }
+
+      assertThat(found).isEqualTo(expected);
     }
   }
 

@@ -28,6 +28,7 @@ public final class FilteredScan {
 
   private final FilteredScans shared;
   private final ReadFilter filter;
+  private final boolean usesValue;
   private final Function<UUID, String> topicNames;
   private final Semaphore endUserPermit;
   private final QuotaTracker quota;
@@ -50,6 +51,7 @@ public final class FilteredScan {
       QuotaTracker quota) {
     this.shared = shared;
     this.filter = filter;
+    this.usesValue = filter.usesValue();
     this.topicNames = topicNames;
     this.endUserPermit = endUserPermit;
     this.quota = quota;
@@ -75,20 +77,24 @@ public final class FilteredScan {
     resumedNanos = System.nanoTime();
   }
 
+  boolean usesValue() {
+    return usesValue;
+  }
+
   /** Returns the throttle, which a decoder that is used during the scan must share. */
   public FilterThrottle throttle() {
     return throttle;
   }
 
   /**
-   * Decodes a record and evaluates the filter. May block until a processor is available.
+   * Evaluates the filter. May block until a processor is available.
    *
-   * @return the decoded record, or null if it does not match
+   * @return the record, decoded if the filter needs that, or null if it does not match
    */
   public @Nullable StoredRecord select(StoredRecord stored, ValueDecoder decoder)
       throws LeaderCallException {
     throttle.beforeEvaluating(RecordCollector.sizeBytes(stored));
-    StoredRecord record = decoder.decode(stored);
+    StoredRecord record = usesValue ? decoder.decode(stored) : stored;
     var event = new EventContent(topic, record);
     Verdict verdict = evaluate(event);
     shared.record(verdict);

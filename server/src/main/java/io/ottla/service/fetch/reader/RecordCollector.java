@@ -160,6 +160,9 @@ public final class RecordCollector {
     if (scan == null && (raw || !batch.hasFramedValues())) {
       return collectRun(batch, from, runs);
     }
+    if (scan != null && !scan.usesValue()) {
+      return collectCopies(batch.records(), from, runs);
+    }
     try {
       DecodedBatch decoded = batch.withDecodedValues(decoder);
       return scan == null && decoded != batch
@@ -211,8 +214,11 @@ public final class RecordCollector {
 
   /** A filter sees the decoded value even if the response has the stored one. */
   private @Nullable StoredRecord select(StoredRecord stored) throws LeaderCallException {
-    StoredRecord match = scan == null ? decoder.decode(stored) : scan.select(stored, decoder);
-    return raw && match != null ? match.withDecoded(null) : match;
+    StoredRecord match = scan == null ? stored : scan.select(stored, decoder);
+    if (match == null) {
+      return null;
+    }
+    return raw ? match.withDecoded(null) : decoder.decode(match);
   }
 
   /**

@@ -5,6 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.api.LaggingSchemas;
 import io.ottla.cluster.api.TestSchemas;
+import io.ottla.content.Filter;
+import io.ottla.content.ReadFilter;
+import io.ottla.security.authentication.QuotaTracker;
+import io.ottla.security.authorization.Permissions;
 import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
 import io.ottla.state.partition.KafkaBatches;
 import io.ottla.storage.record.CorruptBatchException;
@@ -15,6 +19,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 /** Tests how {@link RecordCollector} decodes values on a node whose metadata lags. */
@@ -27,6 +32,8 @@ class DecodingTest {
   @Test
   void readersShareDecodedValuesUntilTheRegistryChanges() throws Exception {
     register(1, "n");
+    schemas.awaitCurrentSchemas();
+    schemas.barrierCount = 0;
     DecodedBatch batch = batchOf(value(1, 5), value(2, 6), value(3, 7));
 
     RecordRun first = readAll(batch);
@@ -49,6 +56,21 @@ class DecodingTest {
     var collector = new RecordCollector(schemas, limits(10, 1000).withRaw(true));
 
     assertThat(collector.collect(batchOf(value(1, 5)), 0, new ArrayList<>())).isEqualTo(1);
+  }
+
+  @Test
+  void filterOnTheKeyDoesNotDecodeWhatItSkips() throws Exception {
+    schemas.isPartitioned = true;
+    ReadFilter filter = ReadFilter.of(Filter.compile("key == 'other'").toOptional());
+    FilteredScan scan =
+        new FilteredScans().start(filter, _ -> "t", Permissions.ALL, QuotaTracker.UNLIMITED);
+    var collector = new RecordCollector(schemas, limits(10, 1000), scan);
+
+    scan.resume(UUID.randomUUID());
+    int position = collector.collect(batchOf(value(1, 5)), 0, new ArrayList<>());
+    scan.pause();
+
+    assertThat(position).isEqualTo(1);
   }
 
   @Test
