@@ -7,19 +7,27 @@ import io.ottla.system.SharedServer;
 import io.ottla.testkit.Api;
 import io.ottla.testkit.KafkaCluster;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.InvalidRecordException;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeader;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests a validating topic with Kafka's Java clients. */
+@Tag("slow")
+@Timeout(300)
 class SchemaValidationIT {
   private static final String TOPIC = "validated";
 
@@ -59,6 +67,26 @@ class SchemaValidationIT {
         .containsExactly(valid, valid, null, valid, null);
     assertThat(api.get("/topic/validated/rejections").expect(200).findValuesAsString("protocol"))
         .containsExactly("kafka", "kafka");
+    assertThat(firstValueOfShareGroup(cluster)).isEqualTo(valid);
+  }
+
+  private static byte[] firstValueOfShareGroup(KafkaCluster cluster) throws Exception {
+    var queue =
+        Api.object().put("name", TOPIC).put("from", "earliest").put("filter", "value == 21");
+    queue.putArray("topics").add(TOPIC);
+    cluster.api().post("/queue", queue).expect(201);
+    Map<String, Object> settings =
+        Map.of("bootstrap.servers", cluster.bootstrapServers(), "group.id", TOPIC);
+    try (var consumer =
+        new KafkaShareConsumer<>(
+            settings, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
+      consumer.subscribe(List.of(TOPIC));
+      ConsumerRecords<byte[], byte[]> records = ConsumerRecords.empty();
+      while (records.isEmpty()) {
+        records = consumer.poll(Duration.ofSeconds(1));
+      }
+      return records.iterator().next().value();
+    }
   }
 
   /** The registry client of KafkaJS writes such values. */
