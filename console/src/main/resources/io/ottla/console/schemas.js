@@ -10,7 +10,7 @@ import { canOperate, canRegisterSchemas } from './permissions.js';
 import { h } from './preact.js';
 import { link, navigate, updateQuery, useRoute } from './route.js';
 import { clusterColumn, Rows, Table } from './table.js';
-import { CopyButton, Field, Loaded, PropertyList, Section, View } from './ui.js';
+import { CopyButton, ErrorNotice, Field, Loaded, PropertyList, Section, View } from './ui.js';
 
 const FORMATS = [
   { value: 'AVRO', label: 'Avro' },
@@ -31,7 +31,14 @@ const typeOf = (version) => version.schemaType ?? 'AVRO';
 const subjectPath = (cluster, subject, ...rest) => pathOf('registry', cluster, 'subjects', subject, ...rest);
 
 /** Returns a schema with one member per line, because serializers register JSON on a single line. */
-const textOf = (version) => (typeOf(version) === 'PROTOBUF' ? version.schema : prettyPrint(version.schema));
+function textOf({ schema }) {
+  try {
+    JSON.parse(schema);
+  } catch {
+    return schema; // Protobuf, or Avro with comments
+  }
+  return prettyPrint(schema);
+}
 
 /** Returns the command that adds a version. `nameFields` ask for the cluster and subject, unless `defaults` determine them. */
 function registerCommand(title, nameFields, defaults) {
@@ -63,10 +70,17 @@ function registerCommand(title, nameFields, defaults) {
   };
 }
 
+/** An unavailable cluster does not hide the subjects of the others. */
 async function loadSubjects(signal) {
   const clusters = (await get('/cluster', {}, signal)).clusters.map((cluster) => cluster.name);
   const latestOf = async (cluster) => (await get(pathOf('registry', cluster, 'schemas'), { latestOnly: true }, signal)).map((version) => ({ ...version, cluster }));
-  return { clusters, rows: (await Promise.all(clusters.map(latestOf))).flat() };
+  let problem = null;
+  const skip = (error) => {
+    problem = error;
+    return [];
+  };
+  const rows = (await Promise.all(clusters.map((cluster) => latestOf(cluster).catch(skip)))).flat();
+  return { clusters, rows, problem };
 }
 
 /** Lists the subjects of all clusters. */
@@ -89,6 +103,7 @@ export function Schemas() {
     View,
     { title: 'Schemas', actions: live.value && canRegisterSchemas() && commands.button(register.title, register, { class: 'main' }) },
     commands.output,
+    h(ErrorNotice, { problem: live.value?.problem, retry: live.reload }),
     h(Loaded, { live }, ({ rows }) =>
       h(Table, {
         label: 'Subjects',
