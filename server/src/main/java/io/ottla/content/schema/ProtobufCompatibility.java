@@ -3,7 +3,6 @@ package io.ottla.content.schema;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.EnumDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
-import com.google.protobuf.Descriptors.FieldDescriptor.Type;
 import com.google.protobuf.Descriptors.FileDescriptor;
 import com.google.protobuf.Descriptors.OneofDescriptor;
 import java.util.ArrayDeque;
@@ -102,31 +101,47 @@ final class ProtobufCompatibility {
               + ProtobufPrinter.typeName(reader)
               + " cannot hold each value of the writer's "
               + ProtobufPrinter.typeName(writer));
-    } else if (writer.getType() == Type.MESSAGE) {
+    } else if (writer.getType() == FieldDescriptor.Type.MESSAGE) {
       pending.add(writer.getMessageType());
     }
   }
 
   private boolean holdsAllValues(FieldDescriptor reader, FieldDescriptor writer) {
-    Type written = writer.getType();
+    FieldDescriptor.Type written = writer.getType();
     return switch (reader.getType()) {
       case MESSAGE ->
-          written == Type.MESSAGE
+          written == FieldDescriptor.Type.MESSAGE
               && reader
                   .getMessageType()
                   .getFullName()
                   .equals(writer.getMessageType().getFullName());
       case ENUM ->
           reader.legacyEnumFieldTreatedAsClosed()
-              ? written == Type.ENUM && hasAllNumbers(reader.getEnumType(), writer.getEnumType())
-              : written == Type.ENUM || written == Type.INT32;
-      case INT32 -> EnumSet.of(Type.INT32, Type.ENUM, Type.BOOL).contains(written);
+              ? written == FieldDescriptor.Type.ENUM
+                  && hasAllNumbers(reader.getEnumType(), writer.getEnumType())
+              : written == FieldDescriptor.Type.ENUM || written == FieldDescriptor.Type.INT32;
+      case INT32 ->
+          EnumSet.of(
+                  FieldDescriptor.Type.INT32, FieldDescriptor.Type.ENUM, FieldDescriptor.Type.BOOL)
+              .contains(written);
       case INT64 ->
-          EnumSet.of(Type.INT64, Type.INT32, Type.UINT32, Type.ENUM, Type.BOOL).contains(written);
-      case UINT32 -> written == Type.UINT32 || written == Type.BOOL;
-      case UINT64 -> EnumSet.of(Type.UINT64, Type.UINT32, Type.BOOL).contains(written);
-      case SINT64 -> written == Type.SINT64 || written == Type.SINT32;
-      case BYTES -> written == Type.BYTES || written == Type.STRING;
+          EnumSet.of(
+                  FieldDescriptor.Type.INT64,
+                  FieldDescriptor.Type.INT32,
+                  FieldDescriptor.Type.UINT32,
+                  FieldDescriptor.Type.ENUM,
+                  FieldDescriptor.Type.BOOL)
+              .contains(written);
+      case UINT32 -> written == FieldDescriptor.Type.UINT32 || written == FieldDescriptor.Type.BOOL;
+      case UINT64 ->
+          EnumSet.of(
+                  FieldDescriptor.Type.UINT64,
+                  FieldDescriptor.Type.UINT32,
+                  FieldDescriptor.Type.BOOL)
+              .contains(written);
+      case SINT64 ->
+          written == FieldDescriptor.Type.SINT64 || written == FieldDescriptor.Type.SINT32;
+      case BYTES -> written == FieldDescriptor.Type.BYTES || written == FieldDescriptor.Type.STRING;
       default -> written == reader.getType();
     };
   }

@@ -1,59 +1,45 @@
 package io.ottla.content.schema;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static io.ottla.content.schema.WellKnownTypes.TYPE_FIELD;
 
 import com.google.protobuf.Any;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.EnumDescriptor;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.OneofDescriptor;
-import com.google.protobuf.Duration;
-import com.google.protobuf.DynamicMessage;
-import com.google.protobuf.FieldMask;
 import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.ListValue;
 import com.google.protobuf.Message;
 import com.google.protobuf.NullValue;
-import com.google.protobuf.Struct;
-import com.google.protobuf.Timestamp;
 import com.google.protobuf.Value;
-import com.google.protobuf.WrappersProto;
+import com.google.protobuf.WireFormat;
 import com.google.protobuf.util.JsonFormat;
 import java.math.BigDecimal;
 import java.math.BigInteger;
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.List;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.BooleanNode;
 import tools.jackson.databind.node.ObjectNode;
 import tools.jackson.databind.node.StringNode;
 
 /**
- * Builds a Protobuf message from its standard JSON mapping ("ProtoJSON Format"). The library's
+ * Encodes a Protobuf message from its standard JSON mapping ("ProtoJSON Format"). The library's
  * parser has no budget, and its errors quote values instead of naming fields, so it is used only
  * for the well-known types. Not thread-safe.
  */
 final class ProtobufEncoder {
-  private static final String TYPE_FIELD = "@type";
-  private static final int WELL_KNOWN_STEPS_PER_CHAR = 4;
 
-  private static final Map<Descriptor, Message> WELL_KNOWN =
-      Stream.<Message>of(
-              Duration.getDefaultInstance(),
-              FieldMask.getDefaultInstance(),
-              ListValue.getDefaultInstance(),
-              Struct.getDefaultInstance(),
-              Timestamp.getDefaultInstance(),
-              Value.getDefaultInstance())
-          .collect(
-              Collectors.toUnmodifiableMap(Message::getDescriptorForType, prototype -> prototype));
+  private static final int WIRE_TYPE_BITS = 3;
+  private static final int WELL_KNOWN_STEPS_PER_CHAR = 4;
 
   private final Map<String, Descriptor> messages;
   private final Budget budget;
@@ -66,15 +52,16 @@ final class ProtobufEncoder {
   }
 
   /** Converts a value, and may modify it. Does not check that required fields are present. */
-  Message toMessage(Descriptor type, JsonNode value) throws SchemaViolationException {
+  byte[] toMessage(Descriptor type, JsonNode value) throws SchemaViolationException {
     budget.charge(ProtobufValidator.steps(type));
-    if (WELL_KNOWN.containsKey(type)) {
-      return toWellKnown(type, value);
+    Message prototype = WellKnownTypes.prototype(type);
+    if (prototype != null) {
+      return toWellKnown(prototype, value);
     }
-    DynamicMessage.Builder message = DynamicMessage.newBuilder(type);
-    if (isWrapper(type)) {
-      FieldDescriptor field = type.getFields().getFirst();
-      return message.setField(field, toValue(field, value)).buildPartial();
+    var out = new BoundedOutput(budget);
+    if (WellKnownTypes.isWrapper(type)) {
+      writeField(out, type.getFields().getFirst(), value);
+      return out.toByteArray();
     }
     if (!(value instanceof ObjectNode object)) {
       throw JsonTrees.wrongType(type.getFullName(), value);
@@ -82,18 +69,42 @@ final class ProtobufEncoder {
     if (type.equals(Any.getDescriptor()) && !object.isEmpty()) {
       return toAny(object);
     }
-    for (var entry : object.properties()) {
+    for (var entry : presentFields(type, object).entrySet()) {
       try {
-        FieldDescriptor field = findField(type, entry.getKey());
-        if (!field.getName().equals(entry.getKey()) && object.has(field.getName())) {
-          throw new SchemaViolationException("the field also occurs as " + field.getName());
-        }
-        setField(message, field, entry.getValue());
+        writeField(out, entry.getKey(), object.get(entry.getValue()));
       } catch (SchemaViolationException e) {
-        throw e.within(entry.getKey());
+        throw e.within(entry.getValue());
       }
     }
-    return message.buildPartial();
+    return out.toByteArray();
+  }
+
+  /**
+   * Returns the fields that an object sets, in the order of their numbers, with their names in the
+   * object.
+   */
+  private Map<FieldDescriptor, String> presentFields(Descriptor type, ObjectNode object)
+      throws SchemaViolationException {
+    Map<FieldDescriptor, String> names = new TreeMap<>();
+    Set<OneofDescriptor> oneofs = new HashSet<>();
+    for (var entry : object.properties()) {
+      String name = entry.getKey();
+      FieldDescriptor field = findField(type, name);
+      if (entry.getValue().isNull() && (field.isRepeated() || !representsNull(field))) {
+        continue;
+      }
+      String otherName = names.put(field, name);
+      if (otherName != null) {
+        throw new SchemaViolationException("the field also occurs as " + otherName).within(name);
+      }
+      OneofDescriptor oneof = field.getRealContainingOneof();
+      if (oneof != null && !oneofs.add(oneof)) {
+        throw new SchemaViolationException(
+                "another field of the oneof " + oneof.getName() + " is set")
+            .within(name);
+      }
+    }
+    return names;
   }
 
   private FieldDescriptor findField(Descriptor type, String name) throws SchemaViolationException {
@@ -103,7 +114,7 @@ final class ProtobufEncoder {
       field = fieldsByJsonName.computeIfAbsent(type, ProtobufEncoder::indexByJsonName).get(name);
     }
     if (field == null) {
-      throw new SchemaViolationException(type.getFullName() + " has no such field");
+      throw new SchemaViolationException(type.getFullName() + " has no such field").within(name);
     }
     return field;
   }
@@ -114,87 +125,135 @@ final class ProtobufEncoder {
             Collectors.toMap(FieldDescriptor::getJsonName, field -> field, (first, _) -> first));
   }
 
-  private void setField(DynamicMessage.Builder message, FieldDescriptor field, JsonNode value)
+  private void writeField(BoundedOutput out, FieldDescriptor field, JsonNode value)
       throws SchemaViolationException {
-    if (value.isNull() && (field.isRepeated() || !representsNull(field))) {
-      return;
-    }
     if (field.isMapField()) {
-      message.setField(field, toEntries(field.getMessageType(), value));
+      writeEntries(out, field, require(value.isObject(), "object", value));
     } else if (field.isRepeated()) {
-      message.setField(field, toItems(field, value));
+      writeItems(out, field, require(value.isArray(), "array", value));
     } else {
-      OneofDescriptor oneof = field.getRealContainingOneof();
-      if (oneof != null && message.hasOneof(oneof)) {
-        throw new SchemaViolationException(
-            "another field of the oneof " + oneof.getName() + " is set");
+      int start = out.size();
+      writeTag(out, field, field.getLiteType().getWireType());
+      boolean isZero = writeValue(out, field, value);
+      if (isZero && !field.hasPresence()) {
+        out.truncateTo(start);
       }
-      message.setField(field, toValue(field, value));
     }
   }
 
-  private List<Object> toItems(FieldDescriptor field, JsonNode array)
+  private void writeItems(BoundedOutput out, FieldDescriptor field, JsonNode array)
       throws SchemaViolationException {
-    require(array.isArray(), "array", array);
-    List<Object> items = new ArrayList<>();
-    for (JsonNode item : array) {
+    boolean isPacked = field.isPacked() && !array.isEmpty();
+    BoundedOutput items = isPacked ? new BoundedOutput(budget) : out;
+    for (int i = 0; i < array.size(); i++) {
+      if (!isPacked) {
+        writeTag(items, field, field.getLiteType().getWireType());
+      }
       try {
-        items.add(toValue(field, item));
+        writeValue(items, field, array.get(i));
       } catch (SchemaViolationException e) {
-        throw e.within(items.size());
+        throw e.within(i);
       }
     }
-    return items;
+    if (isPacked) {
+      writeTag(out, field, WireFormat.WIRETYPE_LENGTH_DELIMITED);
+      writeWithLength(out, items.toByteArray());
+    }
   }
 
-  private List<Message> toEntries(Descriptor entryType, JsonNode object)
+  private void writeEntries(BoundedOutput out, FieldDescriptor field, JsonNode object)
       throws SchemaViolationException {
-    require(object.isObject(), "object", object);
+    Descriptor entryType = field.getMessageType();
     FieldDescriptor keyField = entryType.findFieldByNumber(1);
     FieldDescriptor valueField = entryType.findFieldByNumber(2);
-    List<Message> entries = new ArrayList<>();
     for (var entry : object.properties()) {
       budget.charge(ProtobufValidator.steps(entryType));
       String key = entry.getKey();
       boolean isBoolean =
           keyField.getType() == FieldDescriptor.Type.BOOL
               && (key.equals("true") || key.equals("false"));
+      var encoded = new BoundedOutput(budget);
       try {
-        entries.add(
-            DynamicMessage.newBuilder(entryType)
-                .setField(
-                    keyField,
-                    isBoolean ? Boolean.valueOf(key) : toValue(keyField, StringNode.valueOf(key)))
-                .setField(valueField, toValue(valueField, entry.getValue()))
-                .buildPartial());
+        writeTag(encoded, keyField, keyField.getLiteType().getWireType());
+        writeValue(
+            encoded,
+            keyField,
+            isBoolean ? BooleanNode.valueOf(key.equals("true")) : StringNode.valueOf(key));
+        writeTag(encoded, valueField, valueField.getLiteType().getWireType());
+        writeValue(encoded, valueField, entry.getValue());
       } catch (SchemaViolationException e) {
         throw e.within(key);
       }
+      writeTag(out, field, WireFormat.WIRETYPE_LENGTH_DELIMITED);
+      writeWithLength(out, encoded.toByteArray());
     }
-    return entries;
   }
 
-  private Object toValue(FieldDescriptor field, JsonNode value) throws SchemaViolationException {
+  /** Writes a value without its tag, and returns whether it is zero or empty. */
+  private boolean writeValue(BoundedOutput out, FieldDescriptor field, JsonNode value)
+      throws SchemaViolationException {
     budget.charge(1);
-    return switch (field.getJavaType()) {
-      case INT -> toInteger(field, value, Integer.SIZE).intValue();
-      case LONG -> toInteger(field, value, Long.SIZE).longValue();
-      case FLOAT -> toFloatingPoint(field, value, Float::valueOf);
-      case DOUBLE -> toFloatingPoint(field, value, Double::valueOf);
-      case BOOLEAN -> require(value.isBoolean(), "bool", value).booleanValue();
-      case STRING ->
-          new String(
-              JsonTrees.toUtf8(require(value.isString(), "string", value).stringValue()), UTF_8);
-      case BYTE_STRING ->
-          ByteString.copyFrom(
-              JsonTrees.fromBase64(require(value.isString(), "bytes", value).stringValue()));
-      case ENUM -> toEnum(field, value);
-      case MESSAGE -> toMessage(field.getMessageType(), value);
+    int wireType = field.getLiteType().getWireType();
+    if (wireType == WireFormat.WIRETYPE_LENGTH_DELIMITED) {
+      byte[] bytes = toBytes(field, value);
+      writeWithLength(out, bytes);
+      return bytes.length == 0;
+    }
+    long bits = toBits(field, value);
+    if (wireType == WireFormat.WIRETYPE_VARINT) {
+      writeVarint(out, bits);
+    } else {
+      int width = wireType == WireFormat.WIRETYPE_FIXED32 ? Integer.SIZE : Long.SIZE;
+      for (int shift = 0; shift < width; shift += Byte.SIZE) {
+        out.write((int) (bits >>> shift));
+      }
+    }
+    return bits == 0;
+  }
+
+  private byte[] toBytes(FieldDescriptor field, JsonNode value) throws SchemaViolationException {
+    return switch (field.getType()) {
+      case STRING -> JsonTrees.toUtf8(require(value.isString(), "string", value).stringValue());
+      case BYTES -> JsonTrees.fromBase64(require(value.isString(), "bytes", value).stringValue());
+      default -> toMessage(field.getMessageType(), value);
     };
   }
 
-  private static BigInteger toInteger(FieldDescriptor field, JsonNode value, int bits)
+  private static long toBits(FieldDescriptor field, JsonNode value)
       throws SchemaViolationException {
+    return switch (field.getType()) {
+      case BOOL -> require(value.isBoolean(), "bool", value).booleanValue() ? 1 : 0;
+      case ENUM -> toEnum(field, value);
+      case FLOAT ->
+          Float.floatToIntBits(toFloatingPoint(field, value, Float::valueOf).floatValue());
+      case DOUBLE ->
+          Double.doubleToLongBits(toFloatingPoint(field, value, Double::valueOf).doubleValue());
+      case SINT32, SINT64 -> CodedOutputStream.encodeZigZag64(toInteger(field, value));
+      default -> toInteger(field, value);
+    };
+  }
+
+  private static void writeTag(BoundedOutput out, FieldDescriptor field, int wireType) {
+    writeVarint(out, ((long) field.getNumber() << WIRE_TYPE_BITS) | wireType);
+  }
+
+  private static void writeWithLength(BoundedOutput out, byte[] bytes) {
+    writeVarint(out, bytes.length);
+    out.write(bytes, 0, bytes.length);
+  }
+
+  private static void writeVarint(BoundedOutput out, long value) {
+    long rest = value;
+    while ((rest >>> 7) != 0) {
+      out.write((int) rest | 0x80);
+      rest >>>= 7;
+    }
+    out.write((int) rest);
+  }
+
+  private static long toInteger(FieldDescriptor field, JsonNode value)
+      throws SchemaViolationException {
+    int bits = field.getJavaType() == FieldDescriptor.JavaType.INT ? Integer.SIZE : Long.SIZE;
     BigDecimal number = toNumber(field, value);
     BigInteger integer = number.toBigInteger();
     boolean isInRange =
@@ -206,7 +265,7 @@ final class ProtobufEncoder {
     if (number.scale() > 0 || !isInRange) {
       throw outOfRange(field);
     }
-    return integer;
+    return integer.longValue();
   }
 
   private static Number toFloatingPoint(
@@ -233,37 +292,37 @@ final class ProtobufEncoder {
         .orElseThrow(() -> JsonTrees.wrongType(ProtobufPrinter.typeName(field), value));
   }
 
-  private EnumValueDescriptor toEnum(FieldDescriptor field, JsonNode value)
-      throws SchemaViolationException {
+  private static int toEnum(FieldDescriptor field, JsonNode value) throws SchemaViolationException {
     EnumDescriptor type = field.getEnumType();
     EnumValueDescriptor constant = null;
     if (value.isString()) {
       constant = type.findValueByName(value.stringValue());
     } else if (value.isIntegralNumber() && value.canConvertToInt()) {
-      new ProtobufValidator(messages, budget).checkEnum(type, value.intValue());
-      constant = type.findValueByNumberCreatingIfUnknown(value.intValue());
+      ProtobufValidator.checkEnum(type, value.intValue());
+      return value.intValue();
     } else if (value.isNull() && representsNull(field)) {
       constant = type.getValues().getFirst();
     }
     if (constant == null) {
       throw new SchemaViolationException("expected a value of the enum " + type.getFullName());
     }
-    return constant;
+    return constant.getNumber();
   }
 
-  private Message toWellKnown(Descriptor type, JsonNode value) throws SchemaViolationException {
+  private byte[] toWellKnown(Message prototype, JsonNode value) throws SchemaViolationException {
     String json = JsonTrees.canonical(value);
     budget.charge((long) WELL_KNOWN_STEPS_PER_CHAR * json.length());
-    Message.Builder message = WELL_KNOWN.get(type).newBuilderForType();
+    Message.Builder message = prototype.newBuilderForType();
     try {
       JsonFormat.parser().merge(json, message);
-      return message.build();
+      return message.build().toByteArray();
     } catch (InvalidProtocolBufferException e) {
-      throw new SchemaViolationException("expected the JSON form of " + type.getFullName());
+      throw new SchemaViolationException(
+          "expected the JSON form of " + prototype.getDescriptorForType().getFullName());
     }
   }
 
-  private Message toAny(ObjectNode object) throws SchemaViolationException {
+  private byte[] toAny(ObjectNode object) throws SchemaViolationException {
     String url = object.path(TYPE_FIELD).stringValue("");
     Descriptor type =
         url != null && url.contains("/") ? messages.get(ProtobufValidator.typeName(url)) : null;
@@ -273,19 +332,14 @@ final class ProtobufEncoder {
           .within(TYPE_FIELD);
     }
     object.remove(TYPE_FIELD);
-    boolean hasSpecialForm =
-        WELL_KNOWN.containsKey(type) || isWrapper(type) || type.equals(Any.getDescriptor());
+    boolean hasSpecialForm = WellKnownTypes.hasSpecialForm(type);
     if (hasSpecialForm && (object.size() != 1 || !object.has("value"))) {
       throw new SchemaViolationException("expected only the fields @type and value");
     }
     ByteString contents =
-        toMessage(type, hasSpecialForm ? object.get("value") : object).toByteString();
+        ByteString.copyFrom(toMessage(type, hasSpecialForm ? object.get("value") : object));
     budget.chargeBytes(contents.size());
-    return Any.newBuilder().setTypeUrl(url).setValue(contents).build();
-  }
-
-  private static boolean isWrapper(Descriptor type) {
-    return type.getFile().equals(WrappersProto.getDescriptor());
+    return Any.newBuilder().setTypeUrl(url).setValue(contents).build().toByteArray();
   }
 
   private static boolean representsNull(FieldDescriptor field) {

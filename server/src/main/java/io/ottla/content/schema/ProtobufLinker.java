@@ -32,6 +32,7 @@ final class ProtobufLinker {
 
   private static final int MAX_DECLARATIONS = 30_000;
   private static final int ELEMENTS_PER_DECLARATION = 3;
+  private static final int DESCRIPTOR_CHARS_PER_ELEMENT = 8;
   private static final int MAX_NAME_CHARS = 255;
   private static final int MAX_NAME_PARTS = 32;
   private static final Pattern BASE64 = Pattern.compile("[A-Za-z0-9+/]++={0,2}");
@@ -42,7 +43,7 @@ final class ProtobufLinker {
   private final Map<String, FileDescriptor> files = new HashMap<>();
   private final Set<String> started = new HashSet<>();
   private final Map<String, Descriptor> messages = new HashMap<>();
-  private boolean redefinesWellKnownTypes;
+  private long descriptorChars;
 
   ProtobufLinker(Map<String, String> references) {
     this.references = references;
@@ -87,12 +88,10 @@ final class ProtobufLinker {
     return messages;
   }
 
-  boolean redefinesWellKnownTypes() {
-    return redefinesWellKnownTypes;
-  }
-
   long elements() {
-    return ELEMENTS_PER_DECLARATION * budget.steps();
+    // Options and unknown fields in a descriptor need memory, but are not declarations.
+    return Math.max(
+        ELEMENTS_PER_DECLARATION * budget.steps(), descriptorChars / DESCRIPTOR_CHARS_PER_ELEMENT);
   }
 
   private FileDescriptor link(String name, String text) throws InvalidSchemaException {
@@ -145,7 +144,8 @@ final class ProtobufLinker {
     return file;
   }
 
-  private static FileDescriptorProto.Builder decode(String text) throws InvalidSchemaException {
+  private FileDescriptorProto.Builder decode(String text) throws InvalidSchemaException {
+    descriptorChars += text.length();
     try {
       return FileDescriptorProto.parseFrom(Base64.getDecoder().decode(text.strip())).toBuilder();
     } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
@@ -201,7 +201,7 @@ final class ProtobufLinker {
       List<FieldDescriptorProto> extensions)
       throws InvalidSchemaException {
     for (DescriptorProto type : types) {
-      redefinesWellKnownTypes |= scope.equals("google.protobuf");
+
       String name = declare(scope, type.getName());
       for (var field : type.getFieldList()) {
         declare(name, field.getName());

@@ -6,7 +6,6 @@ import com.google.protobuf.DescriptorProtos.DescriptorProto;
 import com.google.protobuf.DescriptorProtos.EnumDescriptorProto;
 import com.google.protobuf.DescriptorProtos.FieldDescriptorProto;
 import com.google.protobuf.DescriptorProtos.FieldDescriptorProto.Label;
-import com.google.protobuf.DescriptorProtos.FieldDescriptorProto.Type;
 import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
 import com.google.protobuf.DescriptorProtos.ServiceDescriptorProto;
 import com.google.protobuf.Descriptors.FieldDescriptor;
@@ -27,6 +26,7 @@ import com.squareup.wire.schema.internal.parser.ReservedElement;
 import com.squareup.wire.schema.internal.parser.RpcElement;
 import com.squareup.wire.schema.internal.parser.ServiceElement;
 import com.squareup.wire.schema.internal.parser.TypeElement;
+import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumSet;
@@ -34,6 +34,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import kotlin.ranges.IntRange;
 
@@ -46,10 +48,13 @@ final class ProtobufParser {
   /** Wire takes quadratic time in the number of top-level types. */
   private static final int MAX_TOP_LEVEL_BLOCKS = 5_000;
 
+  private static final Pattern OCTAL =
+      Pattern.compile("(?<![\\w.]|[\\d.][eE][+-])0[0-7]{1,22}(?![\\w.])");
+  private static final String BYTE_ORDER_MARK = "\ufeff";
   private static final String MAP_PREFIX = "map<";
   private static final Comparator<Location> SOURCE_ORDER =
       Comparator.comparingInt(Location::getLine).thenComparingInt(Location::getColumn);
-  private static final Map<String, Type> SCALARS =
+  private static final Map<String, FieldDescriptorProto.Type> SCALARS =
       EnumSet.complementOf(
               EnumSet.of(
                   FieldDescriptor.Type.MESSAGE,
@@ -92,17 +97,21 @@ final class ProtobufParser {
 
   /**
    * Checks the depth of brackets, on which Wire recurses. Replaces comments with spaces, because
-   * Wire takes quadratic time to join them.
+   * Wire takes quadratic time to join them. Converts octal numbers, which Wire reads as decimal.
    */
   private static String prepare(String text) throws InvalidSchemaException {
     var brackets = new Budget("the schema", MAX_TOP_LEVEL_BLOCKS, SchemaSource.MAX_DEPTH);
     var result = new StringBuilder(text.length());
-    int position = 0;
+    Matcher octal = OCTAL.matcher(text).useTransparentBounds(true);
+    int position = text.startsWith(BYTE_ORDER_MARK) ? 1 : 0;
     while (position < text.length()) {
       char first = text.charAt(position);
       int end = tokenEnd(text, position);
       if (first == '/' && end > position + 1) {
         text.substring(position, end).chars().forEach(c -> result.append(c == '\n' ? '\n' : ' '));
+      } else if (first == '0' && octal.region(position, text.length()).lookingAt()) {
+        result.append(new BigInteger(octal.group(), 8));
+        end = octal.end();
       } else {
         result.append(text, position, end);
       }
@@ -252,7 +261,7 @@ final class ProtobufParser {
     String defaultValue = element.getDefaultValue();
     if (defaultValue != null) {
       field.setDefaultValue(
-          field.getType() == Type.TYPE_BYTES
+          field.getType() == FieldDescriptorProto.Type.TYPE_BYTES
               ? TextFormat.escapeBytes(defaultValue.getBytes(ISO_8859_1))
               : defaultValue);
     }

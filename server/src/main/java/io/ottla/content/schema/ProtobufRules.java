@@ -1,11 +1,15 @@
 package io.ottla.content.schema;
 
+import com.google.common.collect.Range;
+import com.google.common.collect.RangeSet;
+import com.google.common.collect.TreeRangeSet;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.EnumDescriptor;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.FileDescriptor;
 import com.google.protobuf.Descriptors.GenericDescriptor;
+import com.google.protobuf.Descriptors.OneofDescriptor;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -16,6 +20,8 @@ import java.util.Set;
  */
 final class ProtobufRules {
   static final int MAX_FIELD_NUMBER = (1 << 29) - 1;
+
+  private static final Range<Integer> RESERVED_BY_PROTOBUF = Range.closed(19_000, 19_999);
 
   private static final Set<FieldDescriptor.JavaType> MAP_KEYS =
       Set.of(
@@ -47,8 +53,17 @@ final class ProtobufRules {
           type.isClosed() || type.getValues().getFirst().getNumber() == 0,
           type,
           "the first value must be 0 in proto3");
+      Set<String> reservedNames = new HashSet<>(type.toProto().getReservedNameList());
+      RangeSet<Integer> reserved = TreeRangeSet.create();
+      type.toProto()
+          .getReservedRangeList()
+          .forEach(range -> reserved.add(Range.closed(range.getStart(), range.getEnd())));
       Set<Integer> numbers = new HashSet<>();
       for (EnumValueDescriptor value : type.getValues()) {
+        require(
+            !reserved.contains(value.getNumber()) && !reservedNames.contains(value.getName()),
+            value,
+            "the name or number is reserved");
         require(
             numbers.add(value.getNumber()) || type.getOptions().getAllowAlias(),
             value,
@@ -66,12 +81,26 @@ final class ProtobufRules {
 
   private static void checkMessage(Descriptor message) throws InvalidSchemaException {
     Set<String> reservedNames = new HashSet<>(message.toProto().getReservedNameList());
+    // The library's isReservedNumber searches linearly.
+    RangeSet<Integer> reserved = TreeRangeSet.create(List.of(RESERVED_BY_PROTOBUF));
+    message
+        .toProto()
+        .getReservedRangeList()
+        .forEach(range -> reserved.add(Range.closedOpen(range.getStart(), range.getEnd())));
+    Set<String> jsonNames = new HashSet<>();
     for (FieldDescriptor field : message.getFields()) {
       checkField(field);
       require(
-          !message.isReservedNumber(field.getNumber()) && !reservedNames.contains(field.getName()),
+          jsonNames.add(field.getJsonName()) || !isProto3(field.getFile()),
+          field,
+          "another field has the same JSON name");
+      require(
+          !reserved.contains(field.getNumber()) && !reservedNames.contains(field.getName()),
           field,
           "the name or number is reserved");
+    }
+    for (OneofDescriptor oneof : message.getOneofs()) {
+      require(oneof.getFieldCount() > 0, oneof, "a oneof must have a field");
     }
     if (message.getOptions().getMapEntry()) {
       List<String> fields =

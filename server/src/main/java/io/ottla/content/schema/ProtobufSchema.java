@@ -1,15 +1,11 @@
 package io.ottla.content.schema;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.FileDescriptor;
-import com.google.protobuf.DynamicMessage;
 import com.google.protobuf.UnknownFieldSet;
-import com.google.protobuf.util.JsonFormat;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Base64;
@@ -33,7 +29,7 @@ final class ProtobufSchema extends AbstractSchema {
   private final FileDescriptor file;
   private final Map<String, Descriptor> messages;
   private final Optional<String> obstacle;
-  private final JsonFormat.Printer printer;
+
   private final boolean isFromDescriptor;
 
   /** The type of a payload's message, and the position at which the message starts. */
@@ -45,21 +41,10 @@ final class ProtobufSchema extends AbstractSchema {
     this.file = file;
     this.messages = linker.messages();
     this.isFromDescriptor = ProtobufLinker.isDescriptor(source.text());
-    this.printer =
-        JsonFormat.printer()
-            .usingTypeRegistry(
-                JsonFormat.TypeRegistry.newBuilder().add(file.getMessageTypes()).build())
-            .preservingProtoFieldNames()
-            .alwaysPrintFieldsWithNoPresence()
-            .omittingInsignificantWhitespace();
-    if (file.getMessageTypes().isEmpty()) {
-      obstacle = Optional.of("the schema declares no message");
-    } else if (linker.redefinesWellKnownTypes()) {
-      // JsonFormat recognizes these types by name, and relies on their standard definitions.
-      obstacle = Optional.of("the schema declares its own messages in the package google.protobuf");
-    } else {
-      obstacle = Optional.empty();
-    }
+    this.obstacle =
+        file.getMessageTypes().isEmpty()
+            ? Optional.of("the schema declares no message")
+            : Optional.empty();
   }
 
   static ProtobufSchema of(SchemaSource source) throws InvalidSchemaException {
@@ -111,12 +96,7 @@ final class ProtobufSchema extends AbstractSchema {
     requireNoObstacle();
     Selection selection = checkAndSelect(payload, /* requiresIndexes= */ false);
     try {
-      var in =
-          CodedInputStream.newInstance(
-              payload, selection.start(), payload.length - selection.start());
-      var json = new BoundedText(Budget.forValue(payload.length));
-      printer.appendTo(DynamicMessage.parseFrom(selection.type(), in), json);
-      return json.text.toString().getBytes(UTF_8);
+      return ProtobufDecoder.toJson(messages, selection.type(), payload, selection.start());
     } catch (IOException | IllegalArgumentException | IllegalStateException e) {
       // The library's message can quote the value.
       throw new SchemaViolationException(
@@ -129,9 +109,8 @@ final class ProtobufSchema extends AbstractSchema {
   byte[] encode(byte[] json) throws SchemaViolationException {
     var encoder = new ProtobufEncoder(messages, Budget.forValue(json.length));
     ByteString message =
-        encoder
-            .toMessage(file.getMessageTypes().getFirst(), JsonTrees.parseValue(json))
-            .toByteString();
+        ByteString.copyFrom(
+            encoder.toMessage(file.getMessageTypes().getFirst(), JsonTrees.parseValue(json)));
     if (message.isEmpty()) {
       message = explicitDefault(file.getMessageTypes().getFirst());
     }
@@ -205,34 +184,6 @@ final class ProtobufSchema extends AbstractSchema {
       return count < 0 ? null : new Selection(type, in.getTotalBytesRead());
     } catch (IOException e) {
       return null;
-    }
-  }
-
-  /** Collects JSON within the same limits as {@link BoundedOutput}. */
-  private static final class BoundedText implements Appendable {
-    private final StringBuilder text = new StringBuilder();
-    private final Budget budget;
-
-    BoundedText(Budget budget) {
-      this.budget = budget;
-    }
-
-    @Override
-    public Appendable append(CharSequence part) {
-      budget.chargeBytes(part.length());
-      BoundedOutput.checkSize((long) text.length() + part.length());
-      text.append(part);
-      return this;
-    }
-
-    @Override
-    public Appendable append(CharSequence part, int start, int end) {
-      return append(part.subSequence(start, end));
-    }
-
-    @Override
-    public Appendable append(char c) {
-      return append(String.valueOf(c));
     }
   }
 }

@@ -14,7 +14,7 @@ import java.util.Map;
 /**
  * Checks the binary encoding of a Protobuf message without building it. Unlike the library's
  * parser, it names the invalid field, and rejects a known field with the wrong wire type. It also
- * charges the budget for the memory that the parser will need. Unknown fields are allowed. Not
+ * charges the budget for the memory that decoding will need. Unknown fields are allowed. Not
  * thread-safe.
  */
 final class ProtobufValidator {
@@ -32,8 +32,8 @@ final class ProtobufValidator {
     this.budget = budget;
   }
 
-  /** Returns the cost of an empty {@link DynamicMessage}. */
-  static long steps(Descriptor type) {
+  /** Returns the cost of an empty message. */
+  static int steps(Descriptor type) {
     return MESSAGE_STEPS + type.getFields().size() / DECLARED_FIELDS_PER_STEP;
   }
 
@@ -115,10 +115,7 @@ final class ProtobufValidator {
     Any any = Any.parseFrom(bytes);
     Descriptor type = messages.get(typeName(any.getTypeUrl()));
     budget.enter();
-    if (any.getTypeUrl().endsWith("/")) {
-      // JsonFormat would ignore the slash, and parse contents that were not checked.
-      throw new SchemaViolationException("the type URL must end with the name of a message");
-    } else if (Any.getDescriptor().equals(type)) {
+    if (Any.getDescriptor().equals(type)) {
       checkAny(any.getValue());
     } else if (type != null) {
       checkMessage(type, any.getValue().newCodedInput());
@@ -143,14 +140,9 @@ final class ProtobufValidator {
     }
   }
 
-  void checkEnum(EnumDescriptor type, int number) throws SchemaViolationException {
-    if (type.findValueByNumber(number) == null) {
-      if (type.isClosed()) {
-        throw new SchemaViolationException("expected a value of the enum " + type.getFullName());
-      }
-      // The parser creates a descriptor for each unknown number.
-      budget.charge(2 * MESSAGE_STEPS);
-      budget.chargeBytes(2L * type.getFullName().length());
+  static void checkEnum(EnumDescriptor type, int number) throws SchemaViolationException {
+    if (type.isClosed() && type.findValueByNumber(number) == null) {
+      throw new SchemaViolationException("expected a value of the enum " + type.getFullName());
     }
   }
 

@@ -40,7 +40,7 @@ class ProtobufSchemaTest {
           uint64                     | '18446744073709551615'               | -1
           float                      | 'NaN'                                | 1e39
           bytes                      | 'AAEC'                               | 'secret!'
-          string                     | 'é'                                  | 1
+          string                     | 'é<='                                | 1
           E                          | 'ONE'                                | 'secret'
           E                          | 7                                    | true
           repeated sint32            | [1,-1]                               | [null]
@@ -60,6 +60,14 @@ class ProtobufSchemaTest {
     assertThatThrownBy(() -> schema.fromJson(json("{'a_b':" + invalid + "}")))
         .hasMessageStartingWith("/a_b")
         .hasMessageNotContaining("secret");
+  }
+
+  @Test
+  void readsOctalNumbersAndAByteOrderMark() throws Exception {
+    assertThat(
+            parse("\ufeffmessage M { optional double a010 = 010 [default = 1e-010]; }")
+                .normalForm())
+        .contains("a010 = 8 [default = 1.0E-10]");
   }
 
   @Test
@@ -161,6 +169,10 @@ class ProtobufSchemaTest {
           message M { X a = 1; }                   | not defined
           message M { map<float, M> a = 1; }       | key must be
           message M { int32 a = 1 [(x) = 1]; }     | not declared
+          message M { int32 a = 19000; }           | reserved
+          message M { M a_b = 1; M aB = 2; }       | JSON name
+          message M { oneof o {} }                 | must have a field
+          enum E { reserved 1; A = 0; B = 1; }     | reserved
           enum E { A = 1; }                        | must be 0
           message M {                              | unexpected end
           """)
