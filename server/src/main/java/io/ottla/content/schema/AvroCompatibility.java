@@ -3,22 +3,24 @@ package io.ottla.content.schema;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Optional;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.apache.avro.LogicalType;
 import org.apache.avro.LogicalTypes;
 import org.apache.avro.Schema;
-import org.apache.avro.Schema.Type;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Checks the rules of "Schema Resolution" in the Avro specification. Each instance makes one
  * comparison.
  *
- * <p>Avro's {@code SchemaCompatibility} lists an incompatibility once for each path to it, so two
- * schemas of 4 kB can exhaust the heap. This class visits each pair of named types once, and
- * accepts no pair of schemas that Avro's class rejects.
+ * <p>Avro's {@code SchemaCompatibility} accepts changes after which Avro's own readers fail or
+ * return other values; {@code AvroCompatibilityTest} shows them. This class accepts no pair of
+ * schemas that Avro's class rejects, and visits each pair of named types once.
  */
 final class AvroCompatibility {
   private final AvroDeclarations readerDeclarations;
@@ -35,13 +37,69 @@ final class AvroCompatibility {
   }
 
   List<String> check(Schema reader, Schema writer) {
+    checkRenaming(writer);
     compare(reader, writer, "the top-level type");
     while (!pending.isEmpty()) {
       RecordPair pair = pending.remove();
       Set<String> matchedNames = new HashSet<>();
-      pair.reader().getFields().forEach(field -> compareField(pair, field, matchedNames));
+      Map<String, String> originalNames = originalFieldNames(pair.writer());
+      for (Schema.Field field : pair.reader().getFields()) {
+        compareField(pair, field, matchedNames, originalNames.get(field.name()));
+      }
     }
     return problems;
+  }
+
+  /**
+   * Java's readers first apply their aliases to all of the writer's types, even to those that they
+   * skip.
+   */
+  private void checkRenaming(Schema writer) {
+    Deque<Schema> types = new ArrayDeque<>(List.of(writer));
+    Set<String> records = new HashSet<>();
+    while (!types.isEmpty()) {
+      Schema type = types.remove();
+      if (readerDeclarations.typesWithAlias(type.getFullName()).size() > 1) {
+        report(type.getFullName(), "several of the reader's types have this alias");
+      }
+      switch (type.getType()) {
+        case ARRAY -> types.add(type.getElementType());
+        case MAP -> types.add(type.getValueType());
+        case UNION -> {
+          requireDistinct(
+              type.getTypes().stream().map(readerDeclarations::renamed), "branches of a union");
+          types.addAll(type.getTypes());
+        }
+        case RECORD -> {
+          if (records.add(type.getFullName())) {
+            requireDistinct(
+                type.getFields().stream().map(field -> readerDeclarations.renamed(type, field)),
+                "fields of " + type.getFullName());
+            type.getFields().forEach(field -> types.add(field.schema()));
+          }
+        }
+        default -> {}
+      }
+    }
+  }
+
+  private void requireDistinct(Stream<String> names, String owners) {
+    Set<String> distinct = new HashSet<>();
+    for (String name : names.toList()) {
+      if (!distinct.add(name)) {
+        report(name, "the reader's aliases give this name to several " + owners);
+      }
+    }
+  }
+
+  /** Returns the names of the writer's fields, by the names that the reader's aliases give them. */
+  private Map<String, String> originalFieldNames(Schema writer) {
+    budget.charge(writer.getFields().size());
+    Map<String, String> names = new HashMap<>();
+    writer
+        .getFields()
+        .forEach(field -> names.put(readerDeclarations.renamed(writer, field), field.name()));
+    return names;
   }
 
   private void compare(Schema reader, Schema writer, String location) {
@@ -49,20 +107,16 @@ final class AvroCompatibility {
     if (writer.isUnion()) {
       writer.getTypes().forEach(branch -> compare(reader, branch, location));
     } else if (reader.isUnion()) {
-      selectBranch(reader.getTypes(), writer)
-          .ifPresentOrElse(
-              branch -> compare(branch, writer, location),
-              () ->
-                  report(
-                      location, "the reader's union lacks the writer's " + writer.getFullName()));
+      List<Schema> branches = selectBranches(reader.getTypes(), writer);
+      if (branches.isEmpty()) {
+        report(location, "the reader's union lacks the writer's " + writer.getFullName());
+      }
+      branches.forEach(branch -> compare(branch, writer, location));
     } else if (!(matches(reader, writer) || isPromotion(reader, writer))
-        || changesDecimal(reader, writer)) {
+        || changesLogicalType(reader, writer)) {
       report(
           location,
-          "the reader's "
-              + AvroEncoder.describe(reader)
-              + " cannot read the writer's "
-              + AvroEncoder.describe(writer));
+          "the reader's " + describe(reader) + " cannot read the writer's " + describe(writer));
     } else {
       compareContents(reader, writer, location);
     }
@@ -99,7 +153,15 @@ final class AvroCompatibility {
     }
   }
 
-  private void compareField(RecordPair pair, Schema.Field field, Set<String> matchedNames) {
+  /**
+   * The specification must select the same field as Java's readers, which read {@code
+   * originalName}.
+   */
+  private void compareField(
+      RecordPair pair,
+      Schema.Field field,
+      Set<String> matchedNames,
+      @Nullable String originalName) {
     budget.charge(1L + field.aliases().size());
     String location = pair.reader().getFullName() + "." + field.name();
     List<String> written =
@@ -109,15 +171,16 @@ final class AvroCompatibility {
             .toList();
     if (written.size() > 1) {
       report(location, "the field's name and aliases match several of the writer's fields");
+    } else if (!written.equals(Stream.ofNullable(originalName).toList())) {
+      report(
+          location,
+          "readers differ in which field they read. A field's alias must be unique, and its record"
+              + " needs the name or alias "
+              + pair.writer().getFullName());
     } else if (written.size() == 1) {
       String name = written.getFirst();
       if (!matchedNames.add(name)) {
         report(location, "several of the reader's fields have the name or alias " + name);
-      } else if (!name.equals(field.name()) && !matchesFullName(pair.reader(), pair.writer())) {
-        report(
-            location,
-            "the field's alias applies only if its record has the alias "
-                + pair.writer().getFullName());
       }
       compare(field.schema(), pair.writer().getField(name).schema(), location);
     } else if (!new AvroEncoder(readerDeclarations, budget).writeDefault(pair.reader(), field)) {
@@ -127,15 +190,21 @@ final class AvroCompatibility {
     }
   }
 
-  /** Prefers an exact match, as Avro's readers do. Only records match across namespaces. */
-  private Optional<Schema> selectBranch(List<Schema> branches, Schema writer) {
+  /**
+   * Returns the branches of which a reader may select any. An exact match takes precedence, and
+   * only records match across namespaces.
+   */
+  private List<Schema> selectBranches(List<Schema> branches, Schema writer) {
     budget.charge(branches.size());
     List<Schema> matching = branches.stream().filter(branch -> matches(branch, writer)).toList();
-    return matching.stream()
-        .filter(branch -> matchesFullName(branch, writer))
-        .findFirst()
-        .or(() -> matching.stream().filter(branch -> branch.getType() == Type.RECORD).findFirst())
-        .or(() -> branches.stream().filter(branch -> isPromotion(branch, writer)).findFirst());
+    for (Schema branch : matching) {
+      if (branch.getFullName().equals(readerDeclarations.renamed(writer))) {
+        return List.of(branch);
+      }
+    }
+    return writer.getType() == Schema.Type.RECORD
+        ? matching
+        : branches.stream().filter(branch -> isPromotion(branch, writer)).limit(1).toList();
   }
 
   /** An alias renames the writer's type wherever it is used, so it takes precedence over names. */
@@ -147,28 +216,38 @@ final class AvroCompatibility {
             : renamedTo.equals(Set.of(reader.getFullName())));
   }
 
-  private boolean matchesFullName(Schema reader, Schema writer) {
-    return reader.getFullName().equals(writer.getFullName())
-        || readerDeclarations.typesWithAlias(writer.getFullName()).contains(reader.getFullName());
-  }
-
   private static boolean isPromotion(Schema reader, Schema writer) {
-    Type target = reader.getType();
+    Schema.Type target = reader.getType();
     return switch (writer.getType()) {
-      case INT -> target == Type.LONG || target == Type.FLOAT || target == Type.DOUBLE;
-      case LONG -> target == Type.FLOAT || target == Type.DOUBLE;
-      case FLOAT -> target == Type.DOUBLE;
-      case STRING -> target == Type.BYTES;
-      case BYTES -> target == Type.STRING;
+      case INT ->
+          target == Schema.Type.LONG || target == Schema.Type.FLOAT || target == Schema.Type.DOUBLE;
+      case LONG -> target == Schema.Type.FLOAT || target == Schema.Type.DOUBLE;
+      case FLOAT -> target == Schema.Type.DOUBLE;
+      case STRING -> target == Schema.Type.BYTES;
+      case BYTES -> target == Schema.Type.STRING;
       default -> false;
     };
   }
 
-  /** Readers apply their own scale, so another scale would turn 12.50 into 1.250. */
-  private static boolean changesDecimal(Schema reader, Schema writer) {
-    return reader.getLogicalType() instanceof LogicalTypes.Decimal read
-        && writer.getLogicalType() instanceof LogicalTypes.Decimal written
-        && (read.getScale() != written.getScale() || read.getPrecision() < written.getPrecision());
+  /** Readers apply their own scale or unit, and can fail on a value that is no decimal or UUID. */
+  private static boolean changesLogicalType(Schema reader, Schema writer) {
+    LogicalType written = writer.getLogicalType();
+    return switch (reader.getLogicalType()) {
+      case null -> false;
+      case LogicalTypes.Decimal read ->
+          !(written instanceof LogicalTypes.Decimal decimal)
+              || read.getScale() != decimal.getScale()
+              || read.getPrecision() < decimal.getPrecision();
+      case LogicalTypes.Uuid _ -> !(written instanceof LogicalTypes.Uuid);
+      case LogicalType read -> written != null && !read.getName().equals(written.getName());
+    };
+  }
+
+  private static String describe(Schema type) {
+    LogicalType logical = type.getLogicalType();
+    return logical == null || logical instanceof LogicalTypes.Decimal
+        ? AvroEncoder.describe(type)
+        : type.getFullName() + " (" + logical.getName() + ")";
   }
 
   private boolean isFirstVisit(Schema reader, Schema writer) {

@@ -34,19 +34,27 @@ final class AvroDecoder {
   private final ByteBuffer in;
   private final JsonGenerator out;
   private final Budget budget;
+  private final boolean checksLogicalTypes;
 
-  private AvroDecoder(byte[] bytes, JsonGenerator out, Budget budget) {
+  private AvroDecoder(byte[] bytes, JsonGenerator out, Budget budget, boolean checksLogicalTypes) {
     this.bytes = bytes;
     this.in = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
     this.out = out;
     this.budget = budget;
+    this.checksLogicalTypes = checksLogicalTypes;
   }
 
-  static byte[] toJson(Schema schema, byte[] payload) throws SchemaViolationException {
+  /**
+   * Converts a payload.
+   *
+   * @param checksLogicalTypes whether to reject malformed UUIDs, and decimals with too many digits
+   */
+  static byte[] toJson(Schema schema, byte[] payload, boolean checksLogicalTypes)
+      throws SchemaViolationException {
     Budget budget = Budget.forValue(payload.length);
     var json = new BoundedOutput(budget);
     try (JsonGenerator out = JsonTrees.FACTORY.createGenerator(ObjectWriteContext.empty(), json)) {
-      var decoder = new AvroDecoder(payload, out, budget);
+      var decoder = new AvroDecoder(payload, out, budget, checksLogicalTypes);
       decoder.read(schema);
       if (decoder.in.hasRemaining()) {
         throw new SchemaViolationException("the payload continues after the end of the value");
@@ -143,7 +151,12 @@ final class AvroDecoder {
       throw new SchemaViolationException(
           "a decimal must have 1 to " + MAX_DECIMAL_BYTES + " bytes");
     } else {
-      out.writeNumber(new BigDecimal(new BigInteger(bytes, start, length), decimal.getScale()));
+      var number = new BigDecimal(new BigInteger(bytes, start, length), decimal.getScale());
+      if (checksLogicalTypes && number.precision() > decimal.getPrecision()) {
+        throw new SchemaViolationException(
+            "the decimal exceeds " + decimal.getPrecision() + " digits");
+      }
+      out.writeNumber(number);
     }
   }
 
@@ -156,8 +169,10 @@ final class AvroDecoder {
     return new String(bytes, start, length, UTF_8);
   }
 
-  private static String checkUuid(Schema schema, String text) throws SchemaViolationException {
-    if (schema.getLogicalType() instanceof LogicalTypes.Uuid && !UUID.matcher(text).matches()) {
+  private String checkUuid(Schema schema, String text) throws SchemaViolationException {
+    if (checksLogicalTypes
+        && schema.getLogicalType() instanceof LogicalTypes.Uuid
+        && !UUID.matcher(text).matches()) {
       throw new SchemaViolationException("expected a UUID");
     }
     return text;

@@ -108,7 +108,7 @@ final class AvroEncoder {
       case FLOAT, DOUBLE -> value.isNumber() || JsonTrees.isNonFinite(value);
       case STRING, ENUM -> value.isString();
       case BYTES, FIXED ->
-          inDefault || AvroDecoder.decimalType(schema) == null
+          (inDefault || AvroDecoder.decimalType(schema) == null)
               ? value.isString()
               : value.isNumber();
       case RECORD, MAP -> value.isObject();
@@ -130,7 +130,7 @@ final class AvroEncoder {
         } catch (SchemaViolationException e) {
           budget.charge(VIOLATION_STEPS);
           out.truncateTo(start);
-          deepest = deepest == null || depth(e) > depth(deepest) ? e : deepest;
+          deepest = (deepest == null || e.depth() > deepest.depth()) ? e : deepest;
         }
       }
     }
@@ -147,12 +147,10 @@ final class AvroEncoder {
     if (deepest != null) {
       throw deepest;
     }
-    throw JsonTrees.wrongType(
-        branches.stream().map(AvroEncoder::describe).collect(Collectors.joining(" or ")), value);
-  }
-
-  private static long depth(SchemaViolationException violation) {
-    return violation.pointer().chars().filter(c -> c == '/').count();
+    String expected =
+        branches.stream().map(AvroEncoder::describe).collect(Collectors.joining(" or "));
+    budget.chargeBytes(expected.length());
+    throw JsonTrees.wrongType(expected, value);
   }
 
   private void writeRecord(Schema schema, JsonNode value) throws SchemaViolationException {

@@ -1,6 +1,7 @@
 package io.ottla.content.schema;
 
 import java.util.List;
+import org.apache.avro.NameValidator;
 import org.apache.avro.Schema;
 import tools.jackson.core.json.JsonFactory;
 import tools.jackson.core.json.JsonReadFeature;
@@ -29,9 +30,11 @@ final class AvroSchema extends AbstractSchema {
   static AvroSchema of(SchemaSource source) throws InvalidSchemaException {
     Budget nodes = JsonTrees.schemaBudget();
     var declarations = new AvroDeclarations();
+    // AvroDeclarations checks the names.
     // Avro's check of defaults can take exponential time, and schemas from other registries often
     // fail it. AvroEncoder checks a default when a value or a comparison depends on it.
-    Schema.Parser parser = new Schema.Parser().setValidateDefaults(false);
+    Schema.Parser parser =
+        new Schema.Parser(NameValidator.NO_VALIDATION).setValidateDefaults(false);
     for (String reference : source.references().values()) {
       declarations.add(JsonTrees.parseSchema(FACTORY, reference, nodes));
       // Unlike parse, this does not copy all types that were parsed before.
@@ -51,12 +54,12 @@ final class AvroSchema extends AbstractSchema {
 
   @Override
   void check(byte[] payload) throws SchemaViolationException {
-    decode(payload);
+    AvroDecoder.toJson(schema, payload, /* checksLogicalTypes= */ true);
   }
 
   @Override
   byte[] decode(byte[] payload) throws SchemaViolationException {
-    return AvroDecoder.toJson(schema, payload);
+    return AvroDecoder.toJson(schema, payload, /* checksLogicalTypes= */ false);
   }
 
   @Override

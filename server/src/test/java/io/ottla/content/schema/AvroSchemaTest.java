@@ -90,6 +90,27 @@ class AvroSchemaTest {
   }
 
   @Test
+  void logicalTypesRestrictValidationButNotDecoding() throws Exception {
+    ParsedSchema uuid = avro("{'type':'string','logicalType':'uuid'}");
+    ParsedSchema digit = avro("{'type':'bytes','logicalType':'decimal','precision':1}");
+
+    assertThat(isValid(uuid, hex("0261"))).isFalse();
+    assertThat(isValid(digit, hex("0261"))).isFalse();
+    assertThat(decode(uuid, hex("0261"))).isEqualTo("'a'");
+    assertThat(decode(digit, hex("0261"))).isEqualTo("97");
+  }
+
+  @Test
+  void onlyANamespaceMayHaveHyphens() throws Exception {
+    assertThat(roundTrip(avro(record("").replace("R", "my-shop.R")), "{}")).isEqualTo("{}");
+    assertThatThrownBy(() -> avro(record("").replace("R", "my-R"))).hasMessageContaining("my-R");
+    assertThatThrownBy(() -> avro(record("{'name':'a-b','type':'int'}")))
+        .hasMessageContaining("a-b");
+    assertThatThrownBy(() -> avro("{'type':'enum','name':'E','symbols':['a-b']}"))
+        .hasMessageContaining("a-b");
+  }
+
+  @Test
   void resolvesReferences() throws Exception {
     String inner =
         "{'type':'record','name':'x.Inner','fields':[{'name':'n','type':'int','default':7}]}";

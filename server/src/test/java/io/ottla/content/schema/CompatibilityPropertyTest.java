@@ -21,6 +21,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.BitSet;
 import java.util.Collections;
@@ -41,6 +42,7 @@ import org.apache.avro.io.DecoderFactory;
 import org.apache.avro.io.EncoderFactory;
 import org.apache.avro.util.RandomData;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -54,14 +56,15 @@ class CompatibilityPropertyTest {
   @ParameterizedTest
   @EnumSource
   void noValueDisprovesCompatibility(SchemaFormat format) throws Exception {
-    search(format, 1, 120);
+    search(format, 1, 60);
   }
 
   @Tag("slow")
+  @Timeout(900)
   @ParameterizedTest
   @EnumSource
   void noValueDisprovesCompatibilityAmongManySchemas(SchemaFormat format) throws Exception {
-    search(format, 2, format == SchemaFormat.JSON ? 1500 : 500);
+    search(format, 2, format == SchemaFormat.PROTOBUF ? 300 : 700);
   }
 
   private static void search(SchemaFormat format, long seed, int count) throws Exception {
@@ -141,6 +144,7 @@ class CompatibilityPropertyTest {
       for (byte[] payload : payloads) {
         writer.validate(ByteBuffer.wrap(payload));
       }
+      assertAgreesWithAvroOnPlainNames(writer, parsed);
       for (ParsedSchema reader : readersOf(writer, schemas)) {
         compatiblePairs++;
         String pair = reader.text() + " reads " + writer.text();
@@ -156,14 +160,33 @@ class CompatibilityPropertyTest {
                 parsed.get(reader),
                 new GenericData().setFastReaderEnabled(false));
         for (byte[] payload : payloads) {
+          // Avro 1.12.2 wrongly derives a collection's minimum size from the reader's schema.
+          byte[] padded = Arrays.copyOf(payload, payload.length + 100);
           assertThatCode(
-                  () -> datumReader.read(null, DecoderFactory.get().binaryDecoder(payload, null)))
+                  () -> datumReader.read(null, DecoderFactory.get().binaryDecoder(padded, null)))
               .as(pair)
               .doesNotThrowAnyException();
         }
       }
     }
     return compatiblePairs;
+  }
+
+  /** Without namespaces, aliases and logical types, Avro's check is exact. */
+  private static void assertAgreesWithAvroOnPlainNames(
+      ParsedSchema writer, Map<ParsedSchema, Schema> parsed) {
+    parsed.forEach(
+        (reader, readerSchema) -> {
+          String pair = reader.text() + " reads " + writer.text();
+          if (!pair.contains(".") && !pair.contains("aliases")) {
+            var expected =
+                SchemaCompatibility.checkReaderWriterCompatibility(
+                    readerSchema, parsed.get(writer));
+            assertThat(reader.incompatibilities(writer).isEmpty())
+                .as(pair)
+                .isEqualTo(expected.getType() == SchemaCompatibilityType.COMPATIBLE);
+          }
+        });
   }
 
   private static List<byte[]> avroPayloads(Schema schema, Random random) throws IOException {

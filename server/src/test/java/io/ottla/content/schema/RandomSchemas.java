@@ -116,7 +116,9 @@ final class RandomSchemas {
               "'string'",
               "'bytes'");
       case 2 ->
-          "{'type':'enum','name':'E','symbols':"
+          "{'type':'enum','name':"
+              + pick("'E'", "'E'", "'n.E'")
+              + ",'symbols':"
               + pick("['A']", "['B','A']")
               + pick("}", ",'default':'A'}");
       case 3 -> "{'type':'fixed','name':'F','size':" + pick("1}", "2}");
@@ -125,7 +127,7 @@ final class RandomSchemas {
       case 5 -> "[" + list(1, 3, () -> avroType(depth - 1)) + "]";
       default ->
           "{'type':'record','name':"
-              + pick("'R'", "'R'", "'S'", "'S','aliases':['R']")
+              + pick("'R'", "'R'", "'R'", "'n.R'", "'m.R'", "'S'", "'S','aliases':['R']")
               + ",'fields':["
               + subset(
                   ",", name -> avroField(name, depth), "'a'", pick("'b'", "'c','aliases':['b']"))
