@@ -18,6 +18,9 @@ abstract sealed class AbstractSchema implements ParsedSchema
   private static final int WEIGHT_PER_TEXT_BYTE = 4;
   private static final int WEIGHT_PER_ELEMENT_BYTES = 160;
 
+  /** A schema that does not fit into the cache of 16 MiB would be parsed again for each use. */
+  private static final int MAX_WEIGHT_BYTES = 15 << 20;
+
   /** Virtual threads are not preempted, and one operation can need tens of megabytes. */
   private static final Semaphore PERMITS =
       new Semaphore(Math.clamp(Runtime.getRuntime().availableProcessors() / 2, 1, 2), true);
@@ -42,11 +45,19 @@ abstract sealed class AbstractSchema implements ParsedSchema
     source.checkLimits();
     PERMITS.acquireUninterruptibly();
     try {
-      return switch (source.format()) {
-        case AVRO -> AvroSchema.of(source);
-        case JSON -> JsonSchema.of(source);
-        case PROTOBUF -> ProtobufSchema.of(source);
-      };
+      ParsedSchema schema =
+          switch (source.format()) {
+            case AVRO -> AvroSchema.of(source);
+            case JSON -> JsonSchema.of(source);
+            case PROTOBUF -> ProtobufSchema.of(source);
+          };
+      if (schema.weightBytes() > MAX_WEIGHT_BYTES) {
+        throw new InvalidSchemaException(
+            "the schema is too complex: with its references it needs more than "
+                + MAX_WEIGHT_BYTES
+                + " bytes of memory");
+      }
+      return schema;
     } catch (RuntimeException e) {
       // The libraries report malformed schemas with many kinds of unchecked exceptions.
       Throwable cause = Throwables.getRootCause(e);

@@ -39,7 +39,11 @@ final class EcmaPattern {
       java.util.regex.Pattern.compile("\\((?:\\?:|\\?<\\w+>|(?!\\?))");
   private static final java.util.regex.Pattern ESCAPE =
       java.util.regex.Pattern.compile(
-          "\\\\(?:[pPux]\\{\\w+}|u\\p{XDigit}{4}|c[a-zA-Z]|[^1-9QEpPuc])");
+          "\\\\(?:[pP]\\{[\\w=]+}|[ux]\\{\\w+}|u\\p{XDigit}{4}|c[a-zA-Z]|[^1-9QEpPuc])");
+
+  private static final java.util.regex.Pattern SURROGATE_PAIR =
+      java.util.regex.Pattern.compile(
+          "\\\\u([dD][89abAB]\\p{XDigit}{2})\\\\u([dD][c-fC-F]\\p{XDigit}{2})");
 
   private final Pattern pattern;
   private final long size;
@@ -161,6 +165,13 @@ final class EcmaPattern {
     }
 
     private String translateEscape(boolean inClass) {
+      Matcher pair = consume(SURROGATE_PAIR);
+      if (pair != null) {
+        return Character.toString(
+            Character.toCodePoint(
+                (char) Integer.parseInt(pair.group(1), 16),
+                (char) Integer.parseInt(pair.group(2), 16)));
+      }
       Matcher match = consume(ESCAPE);
       if (match == null) {
         throw new PatternSyntaxException("it has a backreference or an unsupported escape");
@@ -175,7 +186,10 @@ final class EcmaPattern {
             escape.endsWith("}") ? "\\x" + escape.substring(2) : "\\x{" + escape.substring(2) + "}";
         case 'p', 'P' -> {
           budget.charge(PROPERTY_ELEMENTS);
-          yield escape.replace("{Letter}", "{L}");
+          yield escape
+              .replaceFirst("(Script|sc|General_Category|gc)=", "")
+              .replace("{Letter}", "{L}")
+              .replace("{digit}", "{Nd}");
         }
         default -> escape;
       };

@@ -10,6 +10,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.concurrent.Semaphore;
 import tools.jackson.databind.JsonNode;
 
 /** The state and budgets of one validation by JSON Schema. Not thread-safe. */
@@ -23,7 +24,15 @@ final class JsonEvaluation extends ExecutionContext {
   // Patterns have their own budget, because their worst case is far above their usual cost.
   private static final long BASE_PATTERN_STEPS = 100_000;
   private static final long PATTERN_STEPS_PER_BYTE = EcmaPattern.MAX_SIZE;
-  private static final long MAX_PATTERN_STEPS = 40_000_000;
+  private static final long MAX_PATTERN_STEPS = 20_000_000;
+  private static final long UNTHROTTLED_PATTERN_STEPS = 500_000;
+
+  /**
+   * Callers throttle only large values, but a small one can keep a carrier thread busy with a large
+   * pattern.
+   */
+  private static final Semaphore PATTERN_PERMITS =
+      new Semaphore(Math.max(1, Runtime.getRuntime().availableProcessors() / 2), true);
 
   private static final ExecutionConfig CONFIG =
       ExecutionConfig.builder().locale(Locale.ROOT).build();
@@ -44,8 +53,17 @@ final class JsonEvaluation extends ExecutionContext {
 
   /** Matches a pattern on behalf of the current thread's validation. */
   static boolean find(EcmaPattern pattern, String text) {
-    PATTERN_BUDGET.get().charge(pattern.worstCaseSteps(text));
-    return pattern.find(text);
+    Budget budget = PATTERN_BUDGET.get();
+    budget.charge(pattern.worstCaseSteps(text));
+    if (budget.steps() <= UNTHROTTLED_PATTERN_STEPS) {
+      return pattern.find(text);
+    }
+    PATTERN_PERMITS.acquireUninterruptibly();
+    try {
+      return pattern.find(text);
+    } finally {
+      PATTERN_PERMITS.release();
+    }
   }
 
   Budget budget() {

@@ -51,7 +51,11 @@ final class JsonSchemaCompatibility {
 
   /** Returns the first incompatibility, if there is one. */
   List<String> check(Subschema reader, Subschema writer) {
-    if (includes(reader, writer)) {
+    boolean differOnlyInAnnotations =
+        reader != Subschema.NONE
+            && reader.keywords().equals(writer.keywords())
+            && relations.agreeIn(reader.keywords(), reader, writer);
+    if (differOnlyInAnnotations || includes(reader, writer)) {
       return List.of();
     }
     return List.of(

@@ -56,6 +56,7 @@ final class JsonSchemaCompiler {
   private static final String ROOT = BASE + "~";
   private static final SpecificationVersion DEFAULT_DRAFT = SpecificationVersion.DRAFT_7;
   private static final int MAX_ELEMENTS = 80_000;
+  private static final long ELEMENTS_PER_SUBSCHEMA = 3;
   private static final int MAX_ADDRESS_CHARS = 1_000;
   private static final int TEXT_BYTES_PER_ELEMENT = 64;
   private static final int ADDRESS_CHARS_PER_ELEMENT = 250;
@@ -105,12 +106,10 @@ final class JsonSchemaCompiler {
     JsonNode document = JsonTrees.parseSchema(JsonTrees.FACTORY, text, nodes);
     JsonNode declared = document.path("$schema");
     var evaluation = new JsonEvaluation("the schema", SchemaSource.MAX_TOTAL_BYTES);
-    checkSyntax(
-        document,
-        declared.isString() ? draft(declared.stringValue()) : DEFAULT_DRAFT,
-        "#",
-        evaluation);
-    Schema root = newRegistry().getSchema(SchemaLocation.of(ROOT), document);
+    SpecificationVersion draft =
+        declared.isString() ? draft(declared.stringValue()) : DEFAULT_DRAFT;
+    checkSyntax(document, draft, "#", evaluation);
+    Schema root = newRegistry(draft).getSchema(SchemaLocation.of(ROOT), document);
     // A reference can point to any part of a document, even one that the meta-schema ignores.
     for (Subschema target : resolveReferences()) {
       checkSyntax(target.node(), draft(target.validator()), target.location(), evaluation);
@@ -124,7 +123,7 @@ final class JsonSchemaCompiler {
 
   /** Returns an estimate of the number of objects that the compiled schema retains. */
   long elements() {
-    return budget.steps() + nodes.steps() / 2;
+    return budget.steps() + nodes.steps() / 2 + ELEMENTS_PER_SUBSCHEMA * compiled.size();
   }
 
   Optional<String> obstacle() {
@@ -145,9 +144,9 @@ final class JsonSchemaCompiler {
     return address.replace(ROOT, "").replace(BASE, "");
   }
 
-  private SchemaRegistry newRegistry() {
+  private SchemaRegistry newRegistry(SpecificationVersion defaultDraft) {
     return SchemaRegistry.builder()
-        .defaultDialectId(DEFAULT_DRAFT.getDialectId())
+        .defaultDialectId(defaultDraft.getDialectId())
         .dialectRegistry((id, _) -> dialect(draft(id)))
         .schemaLoader(new JsonSchemaLoader(references))
         .nodeReader(new ReferenceReader())
@@ -226,7 +225,7 @@ final class JsonSchemaCompiler {
 
   private static Schema compileMetaSchema(SpecificationVersion draft) {
     var compiler = new JsonSchemaCompiler(Map.of());
-    Schema schema = compiler.newRegistry().getSchema(SchemaLocation.of(draft.getDialectId()));
+    Schema schema = compiler.newRegistry(draft).getSchema(SchemaLocation.of(draft.getDialectId()));
     compiler.resolveReferences();
     return schema;
   }

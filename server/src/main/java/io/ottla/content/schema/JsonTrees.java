@@ -2,9 +2,11 @@ package io.ottla.content.schema;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.google.common.base.Utf8;
 import java.math.BigDecimal;
 import java.math.BigInteger;
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
+import java.nio.charset.CharacterCodingException;
 import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
@@ -103,11 +105,14 @@ final class JsonTrees {
 
   /** Encodes a JSON string, whose escapes can denote text that UTF-8 cannot represent. */
   static byte[] toUtf8(String text) throws SchemaViolationException {
-    byte[] bytes = text.getBytes(UTF_8);
-    if (!new String(bytes, UTF_8).equals(text)) {
-      throw new SchemaViolationException("the string contains an unpaired surrogate");
+    for (int i = 0; i < text.length(); ) {
+      int codePoint = text.codePointAt(i);
+      if (codePoint >= Character.MIN_SURROGATE && codePoint <= Character.MAX_SURROGATE) {
+        throw new SchemaViolationException("the string contains an unpaired surrogate");
+      }
+      i += Character.charCount(codePoint);
     }
-    return bytes;
+    return text.getBytes(UTF_8);
   }
 
   /** Decodes standard or URL-safe base64, with or without padding. */
@@ -180,10 +185,12 @@ final class JsonTrees {
 
   /** Decodes the text first, because Jackson would also accept UTF-16 and a byte order mark. */
   private static JsonParser open(byte[] json) throws SchemaViolationException {
-    if (!Utf8.isWellFormed(json)) {
+    try {
+      CharBuffer text = UTF_8.newDecoder().decode(ByteBuffer.wrap(json));
+      return FACTORY.createParser(ObjectReadContext.empty(), text.array(), 0, text.limit());
+    } catch (CharacterCodingException e) {
       throw new SchemaViolationException("the value is not valid JSON: it is not UTF-8");
     }
-    return FACTORY.createParser(ObjectReadContext.empty(), new String(json, UTF_8));
   }
 
   /** Omits Jackson's message, which quotes the input. */

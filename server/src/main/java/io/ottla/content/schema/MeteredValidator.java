@@ -12,6 +12,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiPredicate;
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.BigIntegerNode;
+import tools.jackson.databind.node.DecimalNode;
 
 /**
  * Evaluates one keyword within the budget of a {@link JsonEvaluation}. The library's own limit
@@ -37,6 +39,11 @@ final class MeteredValidator implements KeywordValidator {
 
   private static final int LOOKUPS_PER_STEP = 4;
 
+  /**
+   * The cost of formatting an error, which the library does at once for each invalid property name.
+   */
+  private static final long MESSAGE_STEPS = 64;
+
   /** How much more a keyword costs while annotations are retained for unevaluatedProperties. */
   private static final int ANNOTATION_FACTOR = 8;
 
@@ -46,6 +53,7 @@ final class MeteredValidator implements KeywordValidator {
   private final long fixedSteps;
   private final int errorBytes;
   private final boolean iterates;
+  private final boolean countsCharacters;
   private final int scopeBytesPerLevel;
   private final boolean readsAnnotations;
 
@@ -61,6 +69,7 @@ final class MeteredValidator implements KeywordValidator {
     this.check = check;
     this.fixedSteps = 1 + (keyword.equals("enum") ? 0 : entries(argument) / LOOKUPS_PER_STEP);
     this.errorBytes = QUOTED.contains(keyword) ? JsonTrees.canonical(argument).length() : 0;
+    this.countsCharacters = keyword.endsWith("Length");
     this.iterates = ITERATING.contains(keyword);
     // A dynamic reference builds an address for each enclosing schema.
     this.scopeBytesPerLevel =
@@ -168,9 +177,9 @@ final class MeteredValidator implements KeywordValidator {
     long steps = fixedSteps + (iterates ? value.size() : 0);
     budget.chargeBytes((long) scopeBytesPerLevel * budget.depth());
     budget.charge(annotates ? ANNOTATION_FACTOR * steps + budget.depth() : steps);
-    if (value.isString() && keyword.endsWith("Length")) {
+    if (countsCharacters && value.isString()) {
       budget.chargeBytes(value.stringValue().length());
-    } else if (value.isBigDecimal() || value.isBigInteger()) {
+    } else if (value instanceof DecimalNode || value instanceof BigIntegerNode) {
       budget.charge(value.decimalValue().precision());
     }
     budget.enter();
@@ -178,6 +187,9 @@ final class MeteredValidator implements KeywordValidator {
     budget.exit();
     if (evaluation.hasFailed()) {
       budget.chargeBytes(errorBytes);
+      if (keyword.equals("propertyNames")) {
+        budget.charge(MESSAGE_STEPS * evaluation.getErrors().size());
+      }
       evaluation.keepDeepestError();
     }
     if (readsAnnotations || evaluation.hasFailed()) {

@@ -54,7 +54,7 @@ class HostileSchemasTest {
         "http://127.0.0.1:1/a",
         "file:///etc/passwd",
         "classpath:draft-07/schema",
-        "http://json-schema.org/draft-07/../logback.xml"
+        "http://json-schema.org/../logback.xml"
       })
   void nothingOutsideTheReferencesIsLoaded(String address) {
     String modern = "{'$schema':'https://json-schema.org/draft/2020-12/schema',";
@@ -86,7 +86,9 @@ class HostileSchemasTest {
         "too complex");
     assertViolation(
         () -> jsonSchema(perLevel).validate(json("[".repeat(40) + "]".repeat(40))), "too complex");
-    assertViolation(() -> jsonSchema(dynamic).validate(json("1")), "levels deep");
+    assertViolation(() -> jsonSchema(dynamic).validate(json("1")), "too complex");
+    assertViolation(
+        () -> jsonSchema(dynamic).validate(json("1" + " ".repeat(100_000))), "levels deep");
     assertInvalid(
         () -> TestSchemas.parse(SchemaFormat.PROTOBUF, "import 'a';", "a", "import 'a';"),
         "imports itself");
@@ -110,7 +112,23 @@ class HostileSchemasTest {
         .singleElement()
         .asString()
         .contains("cannot be shown");
-    assertViolation(() -> avro(records).validate(hex("00")), "levels deep");
+    assertInvalid(() -> avro(records), "used before the end of their declarations");
+  }
+
+  @Test
+  void avroParserDoesNotTakeQuadraticTime() {
+    String chain =
+        joined(
+            2000,
+            i ->
+                "{'type':'record','name':'R%s','fields':[{'name':'a','type':'R%s'}]}"
+                    .formatted(i, Math.max(0, i - 1)));
+    String aliases = joined(101, i -> "'a" + i + "'");
+
+    assertInvalid(() -> avro("[" + chain + "]"), "too complex");
+    assertInvalid(
+        () -> avro("{'type':'fixed','name':'F','size':1,'aliases':[" + aliases + "]}"),
+        "100 aliases");
   }
 
   @Test
@@ -225,6 +243,16 @@ class HostileSchemasTest {
         () ->
             avro("{'type':'fixed','size':1,'name':'F','namespace':'" + "a".repeat(100_000) + "'}"),
         "name exceeds");
+  }
+
+  @Test
+  void schemaMustFitIntoTheCache() {
+    String fields = joined(12_000, i -> "'" + i + "':{'type':'null'}");
+    String reference = "{'properties':{" + fields + "}}" + " ".repeat(700_000);
+    String root = "{'allOf':[{'$ref':'r'}," + joined(20_000, _ -> "{}") + "]}";
+
+    assertInvalid(
+        () -> TestSchemas.parse(SchemaFormat.JSON, root, "r", reference), "bytes of memory");
   }
 
   /** Any exception other than a violation fails this test. */

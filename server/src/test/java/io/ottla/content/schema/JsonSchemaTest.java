@@ -30,6 +30,8 @@ class JsonSchemaTest {
           {'type':'string','maxLength':99999999999}   | 'a'              | 1
           {'pattern':'^\\\\u00e9\\\\s[^\\\\S]$'}      | 'é\\u00a0 '      | 'é a'
           {'pattern':'^([a-z]{1,63}[.]){1,9}[a-z]+$'} | 'a.b'            | 'a..b'
+          {'pattern':'^\\\\ud83d\\\\ude00$'}          | '😀'             | 'a'
+          {'pattern':'\\\\p{Script=Greek}'}           | 'α'              | 'a'
           {'items':{'$ref':'#'},'type':'array'}       | [[[]]]           | [[[1]]]
           {}                                          | 1                | 1 2
           """)
@@ -129,6 +131,24 @@ class JsonSchemaTest {
   void wideningIsCompatibleAndNarrowingIsNot(String wide, String narrow) throws Exception {
     assertThat(jsonSchema(wide).incompatibilities(jsonSchema(narrow))).isEmpty();
     assertThat(jsonSchema(narrow).incompatibilities(jsonSchema(wide))).hasSize(1);
+  }
+
+  @Test
+  void referenceWithoutADraftHasThatOfTheSchema() throws Exception {
+    String text = "{'$schema':'https://json-schema.org/draft/2020-12/schema','$ref':'r'}";
+
+    ParsedSchema schema =
+        TestSchemas.parse(SchemaFormat.JSON, text, "r", "{'prefixItems':[false]}");
+
+    assertThat(isValid(schema, json("[1]"))).isFalse();
+  }
+
+  @Test
+  void titleCanChangeDespiteAnUnsupportedPattern() throws Exception {
+    String text = "{'title':'old','properties':{'a':{}},'patternProperties':{'(?!x)':{}}}";
+
+    assertThat(jsonSchema(text.replace("old", "new")).incompatibilities(jsonSchema(text)))
+        .isEmpty();
   }
 
   @Test
