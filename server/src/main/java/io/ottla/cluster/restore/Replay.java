@@ -141,7 +141,7 @@ final class Replay implements AutoCloseable {
     if (sizeBytes > maxStateBytes) {
       throw new RestoreRejectedException(
           ErrorCode.RESTORE_FAILED,
-          "the state in the backup needs more than the %s MiB of memory that are available: use a server with more --memory"
+          "the state in the backup needs more than the %s MiB of memory that are available: restore it on a server with more --memory"
               .formatted(maxStateBytes >> 20));
     }
   }
