@@ -93,7 +93,10 @@ public final class RouteTable {
     if (method.equals(OPTIONS) && (rawPath.equals("*") || rawPath.equals("/"))) {
       return new Match.MethodNotAllowed(allowedMethods(routes));
     }
-    return search(method, decodeSegments(rawPath));
+    // Confluent's registry ignores a trailing slash, so the URLs in its tools can have one.
+    boolean hasIgnoredSlash = rawPath.startsWith("/registry/") && rawPath.endsWith("/");
+    String path = hasIgnoredSlash ? rawPath.substring(0, rawPath.length() - 1) : rawPath;
+    return search(method, decodeSegments(path));
   }
 
   private Match search(String method, List<String> path) {

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.json.JsonMapper;
 
 /** Tests the schema registry on several nodes, while its leader fails and while a node joins. */
 @Tag("slow")
@@ -82,6 +83,23 @@ class SchemaFailoverTest {
               version ->
                   Map.entry(version.required("subject").asString(), version.required("id").asInt()))
           .containsExactlyInAnyOrderElementsOf(winners.entrySet());
+    }
+  }
+
+  @Test
+  void schemaFromAnyNodeIsFoundOnEveryNodeAtOnce() {
+    for (int writer : nodes.ids()) {
+      String versions = SUBJECTS + "from-" + writer + "/versions";
+      String fixed = "{\"type\":\"fixed\",\"name\":\"F\",\"size\":" + writer + "}";
+      String body = JsonMapper.shared().writeValueAsString(Map.of("schema", fixed));
+      int id = send(writer, "POST", versions, body).ok(200).required("id").asInt();
+
+      for (int reader : nodes.ids()) {
+        for (String path : List.of("/registry/c1/schemas/ids/" + id, versions + "/latest")) {
+          assertThat(send(reader, "GET", path, null).ok(200).required("schema").asString())
+              .isEqualTo(fixed);
+        }
+      }
     }
   }
 

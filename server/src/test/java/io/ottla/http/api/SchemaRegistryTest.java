@@ -109,6 +109,8 @@ class SchemaRegistryTest {
         root GET subjects/v/versions/-1/schema => 200 'long'
         root GET subjects/v/versions?offset=1&limit=-1 => 200 [2]
         root GET schemas?subjectPrefix=v&latestOnly=true => 200 [{'subject':'v','version':2,
+        root GET subjects/v/versions/ => 200 [1,2]
+        root DELETE subjects/v/versions/ => 405
         root GET subjects/v/versions/3 => 40402
         root GET subjects/v/versions/0 => 42202
         root DELETE subjects/v/versions/2?permanent=true => 40407
