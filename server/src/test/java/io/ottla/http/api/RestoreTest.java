@@ -483,6 +483,24 @@ class RestoreTest {
   }
 
   @Test
+  void everyNodeDecodesATopicThatOneOfThemHasRestored() throws Exception {
+    InstantSource clock = InstantSource.system();
+    try (var nodes =
+        EmbeddedNodes.bootstrap(
+            directory, settings(BucketSettings.of(store)), Build.CURRENT, clock, clock, clock)) {
+      nodes.createCluster("d");
+      Api follower = nodes.api(nodes.controllerId() % 3 + 1);
+
+      post(follower, "/restore", "{'cluster':'c','into':'d','topics':'sales'}").ok(201);
+
+      for (int node : nodes.ids()) {
+        assertThat(events(nodes.api(node), "sales").findValuesAsString("cents"))
+            .containsExactly("5");
+      }
+    }
+  }
+
+  @Test
   void restoreThatTwoNodesHaveLostServesNothingAndCanBeRepeated() throws Exception {
     BrokerSettings settings = settings(BucketSettings.of(new MemoryStore()));
     try (var single = EmbeddedDeployment.open(directory.resolve("single"), settings)) {
