@@ -52,9 +52,7 @@ final class MatrixServer implements AutoCloseable {
     server.neighbor = server.createToken("neighbor", "produce:*@neighbor-* consume:*@neighbor-*");
     server.outsider = server.createToken("outsider", "produce:outside consume:outside");
     server.launch();
-    server.admin.ok(
-        "POST /cluster {'name':'main','num_brokers':%d,'kafka_port':%d}"
-            .formatted(BROKERS, server.admin.kafkaPort()));
+    server.admin.ok("POST /cluster {'name':'main','num_brokers':%d}".formatted(BROKERS));
     server.admin.ok("POST /topic {'name':'outside','partitions':%d}".formatted(BROKERS));
     return server;
   }
@@ -166,6 +164,7 @@ final class MatrixServer implements AutoCloseable {
       arguments.add("--tiering-local-retention=off");
     }
     arguments.addAll(List.of("--port", Integer.toString(httpPort)));
+    arguments.addAll(List.of("--kafka-port", Integer.toString(admin.kafkaPort())));
     arguments.addAll(List.of("--data-dir", "data", "--tokens", "tokens.json"));
     arguments.addAll(List.of("--bucket", directory.resolve("bucket").toString()));
     arguments.addAll(List.of("--kafka-advertised", "127.0.0.1"));

@@ -64,24 +64,20 @@ final class Deployment implements AutoCloseable {
   void start(int nodeCount, PackagedServer build, List<String> jvmOptions)
       throws IOException, InterruptedException {
     startNodes(nodeCount, build, jvmOptions);
-    kafkaPorts = FreePorts.find(BROKERS);
-    create(
-        "/cluster",
-        Api.object()
-            .put("name", CLUSTER)
-            .put("num_brokers", BROKERS)
-            .put("kafka_port", kafkaPorts.getFirst()));
+    create("/cluster", Api.object().put("name", CLUSTER).put("num_brokers", BROKERS));
   }
 
   /** Starts the nodes without a cluster. */
   void startNodes(int nodeCount, PackagedServer build, List<String> jvmOptions)
       throws IOException, InterruptedException {
     List<Machine> machines = Machine.onLoopback(nodeCount);
+    kafkaPorts = FreePorts.find(BROKERS);
     for (int id = 1; id <= nodeCount; id++) {
       NodeUnderTest node =
           new NodeUnderTest(id, machines, directory.resolve("node-" + id), jvmOptions);
       buildByNode.put(id, build);
       node.setBuild(build);
+      node.addArguments("--kafka-port=" + kafkaPorts.getFirst());
       serverArguments.forEach(node::addArguments);
       nodes.add(node);
       apis.add(new Api(node.url(), REQUEST_TIMEOUT));
