@@ -111,8 +111,20 @@ public final class CombinedScenario {
   /** Runs the workload with a bucket, and then verifies the given number of restores. */
   public void executeRestores(int count) throws IOException, InterruptedException {
     try (Workspace workspace = run.createWorkspace()) {
-      new Restores(run, this, ledger, coverage, workspace.directory()).execute(nodeCount, count);
+      executeRestores(count, workspace.directory(), List.of());
     }
+  }
+
+  /**
+   * Like {@link #executeRestores(int)}, but leaves each node's files in {@code
+   * directory/source/node-ID}.
+   *
+   * @param jvmOptions JVM options to append to the defaults of the nodes that run the workload
+   */
+  public void executeRestores(int count, Path directory, List<String> jvmOptions)
+      throws IOException, InterruptedException {
+    new Restores(run, this, ledger, coverage, directory.toAbsolutePath())
+        .execute(nodeCount, count, jvmOptions);
   }
 
   private void runWorkload(
