@@ -140,7 +140,7 @@ final class BackupParticipant {
     Map<Position, LeaderJournal> valid = new LinkedHashMap<>();
     for (Position held : request.held()) {
       host.localLeader(held.group())
-          .filter(leader -> leader.term() == held.term() && leader.commitIndex() <= held.index())
+          .filter(leader -> leader.term() == held.term() && hasNoCommitAfter(leader, held))
           .ifPresent(leader -> valid.put(held, leader));
     }
     host.writeBarrier().release(request.cut());
@@ -157,6 +157,10 @@ final class BackupParticipant {
       verified.put(held.group(), confirmed.getLast());
     }
     return new Positions(confirmed);
+  }
+
+  private static boolean hasNoCommitAfter(LeaderJournal leader, Position position) {
+    return leader.commitIndex() <= position.index();
   }
 
   Outcome<UploadedWal> uploadWal(UploadWal request) throws InterruptedException {

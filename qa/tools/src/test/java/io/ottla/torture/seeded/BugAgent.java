@@ -211,6 +211,18 @@ public final class BugAgent {
       }
       case LOST_RESPONSE_REPORTED_AS_FAILED ->
           advise(inst, LEADER_CLIENT, named("submit"), Advices.ReportUnknownAsNotAppended.class);
+      case CUT_WITHOUT_BARRIER -> {
+        advise(
+            inst,
+            "io.ottla.replication.api.WriteBarrier",
+            named("pass"),
+            Advices.SkipAndMarkFired.class);
+        advise(
+            inst,
+            "io.ottla.cluster.backup.BackupParticipant",
+            named("hasNoCommitAfter"),
+            Advices.ReturnTrue.class);
+      }
       case PUBLISH_FORWARDED_TWICE ->
           advise(inst, forwarder, named("isReadOnly"), Advices.ReturnTrue.class);
       default -> disableSafeguard(bug, inst);

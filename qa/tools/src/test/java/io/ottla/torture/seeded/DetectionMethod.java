@@ -11,6 +11,9 @@ sealed interface DetectionMethod {
   /** Seeds the bug into a single-node server, and runs one round of the combined scenario. */
   record Combined() implements DetectionMethod {}
 
+  /** Seeds the bug into three nodes, and runs the restore scenario. */
+  record Restores() implements DetectionMethod {}
+
   /**
    * Runs the test of the safeguard that the bug disables. Used when external fault injection cannot
    * trigger the bug reliably. The test must pass without the bug and fail with it.

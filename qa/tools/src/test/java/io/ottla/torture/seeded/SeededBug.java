@@ -47,6 +47,13 @@ enum SeededBug {
   /** A transaction commits although its lease has ended. */
   LEASE_NOT_CHECKED(new DetectionMethod.Combined(), Anomaly.DUPLICATE, Anomaly.NOT_EXACTLY_ONCE),
 
+  /** Groups keep committing while the nodes report their positions for a restore point. */
+  CUT_WITHOUT_BARRIER(
+      new DetectionMethod.Restores(),
+      Anomaly.CAUSAL_GAP,
+      Anomaly.PARTIAL_TRANSACTION,
+      Anomaly.NOT_EXACTLY_ONCE),
+
   /** A deposed leader serves reads without confirming its leadership. */
   LEADERSHIP_CONFIRMATION_SKIPPED(
       new DetectionMethod.DedicatedTest(

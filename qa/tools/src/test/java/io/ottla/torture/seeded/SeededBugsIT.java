@@ -35,6 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class SeededBugsIT {
   private static final String ALL = "all";
+  private static final int RESTORES = 80;
   private static final String DEFAULT_BUGS =
       "BATCH_DROPPED,KEY_LOST,COMMIT_LOWERED,APPEND_GATE_REMOVED,FORWARDING_LOOP";
 
@@ -100,6 +101,13 @@ class SeededBugsIT {
         new CombinedScenario(run, Duration.ZERO, 1)
             .execute(run.directory(), List.of(agentOption(agent, bug + ",")));
         String log = Files.readString(run.directory().resolve("node-1/server.log"));
+        yield DetectionResult.of(bug, new SeededRun.Result(run.findings(), log));
+      }
+      case DetectionMethod.Restores _ -> {
+        Run run = Run.of(seed, directory.resolve(bug.name()), false);
+        new CombinedScenario(run, Duration.ZERO, 3)
+            .executeRestores(RESTORES, run.directory(), List.of(agentOption(agent, bug + ",")));
+        String log = Files.readString(run.directory().resolve("source/node-1/server.log"));
         yield DetectionResult.of(bug, new SeededRun.Result(run.findings(), log));
       }
       case DetectionMethod.DedicatedTest(String test) -> {
