@@ -139,8 +139,15 @@ final class KafkaServerSetup implements AutoCloseable {
     return new KafkaAddress(host, advertised, defaultPort, extraListeners);
   }
 
-  /** Creates the default cluster unless a cluster exists, and opens its ports. */
+  /**
+   * Creates the default cluster unless a cluster exists or awaits a restore, and opens its ports.
+   */
   void createDefaultCluster() throws IOException {
+    Optional<ServiceError> obstacle = deployment.defaultCluster().checkNothingToRestore();
+    if (obstacle.isPresent()) {
+      LOG.warn("not creating the default cluster: {}", obstacle.get().detail());
+      return;
+    }
     if (deployment.defaultCluster().requestProvisional()
         instanceof ServiceResult.Rejected<?>(ServiceError error)) {
       throw new IOException("cannot create the default cluster: " + error.detail());

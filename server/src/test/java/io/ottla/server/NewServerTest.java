@@ -152,6 +152,25 @@ class NewServerTest {
 
   @Test
   @Tag("slow")
+  void serverThatLostItsDiskCreatesNoDefaultCluster(@TempDir Path bucket, @TempDir Path newDisk)
+      throws Exception {
+    try (var server = InProcessServer.start(directory, "--bucket=" + bucket)) {
+      server.post("/cluster", "{'name':'shop','num_brokers':1}").expect(201);
+      server.post("/topic", "{'name':'t'}").expect(201);
+      server.post("/cluster/shop/backup", "{}").expect(200);
+    }
+
+    try (var server = InProcessServer.start(newDisk, "--bucket=" + bucket, "--dev")) {
+      assertThat(server.post("/topic", "{'name':'t'}").expect(503).toString())
+          .contains("ottla restore");
+
+      server.post("/restore", "{'take_over':true}").expect(201);
+      server.api().get("/topic/t?cluster=shop").expect(200);
+    }
+  }
+
+  @Test
+  @Tag("slow")
   void restoreReplacesProvisionalClusterAfterDeletion(@TempDir Path backup) throws Exception {
     int port = FreePorts.find(3).getFirst();
     try (var server = InProcessServer.start(directory, "--kafka-port=" + port)) {

@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,17 +29,7 @@ public final class BackupNames {
 
   /** Returns an error if the bucket is known to have a live backup of a cluster with this name. */
   public static Optional<ServiceError> checkUnused(ObjectStore bucket, String name) {
-    Callable<Boolean> isLive =
-        () -> {
-          for (ClusterArchive archive : ClusterArchive.list(bucket)) {
-            if (archive.name().equals(name)
-                && archive.newest().filter(Manifest::isLive).isPresent()) {
-              return true;
-            }
-          }
-          return false;
-        };
-    if (!isTrueInTime(isLive)) {
+    if (!hasLiveBackup(bucket, name::equals)) {
       return Optional.empty();
     }
     String detail =
@@ -47,6 +38,34 @@ public final class BackupNames {
                 .formatted(name)
             + ", or use another name or bucket";
     return Optional.of(ServiceError.of(ErrorCode.CLUSTER_EXISTS, detail).inField("name"));
+  }
+
+  /**
+   * Returns an error if the bucket is known to have a live backup of any cluster. Its clients may
+   * still run, and a default cluster that was created for them would accept their writes and
+   * prevent the restore.
+   */
+  public static Optional<ServiceError> checkNothingToRestore(ObjectStore bucket) {
+    if (!hasLiveBackup(bucket, _ -> true)) {
+      return Optional.empty();
+    }
+    String detail =
+        "this server has no cluster, but bucket %s has a backup: run 'ottla restore', or start anew with 'ottla cluster create'"
+            .formatted(bucket.location());
+    return Optional.of(ServiceError.of(ErrorCode.NOT_READY, detail));
+  }
+
+  private static boolean hasLiveBackup(ObjectStore bucket, Predicate<String> matchesName) {
+    return isTrueInTime(
+        () -> {
+          for (ClusterArchive archive : ClusterArchive.list(bucket)) {
+            if (matchesName.test(archive.name())
+                && archive.newest().filter(Manifest::isLive).isPresent()) {
+              return true;
+            }
+          }
+          return false;
+        });
   }
 
   /**

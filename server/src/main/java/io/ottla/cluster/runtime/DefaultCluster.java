@@ -2,6 +2,7 @@ package io.ottla.cluster.runtime;
 
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.cluster.api.PeerQueries;
+import io.ottla.cluster.backup.BackupNames;
 import io.ottla.cluster.directory.identity.DeploymentFiles;
 import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.directory.layout.ClusterLayout;
@@ -20,6 +21,7 @@ import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataResult;
 import io.ottla.state.metadata.MetadataStateMachine;
 import io.ottla.state.metadata.Topic;
+import io.ottla.storage.bucket.BucketSettings;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -54,6 +56,7 @@ public final class DefaultCluster {
   private final Deployment deployment;
   private final DeploymentFiles files;
   private final StateBudget stateBudget;
+  private final Optional<BucketSettings> bucket;
   private final boolean isDev;
 
   /** Asks the controller to create the provisional cluster, unless a cluster exists. */
@@ -61,10 +64,15 @@ public final class DefaultCluster {
   record CreateProvisional() implements PeerQueries.NodeCommand {}
 
   DefaultCluster(
-      Deployment deployment, DeploymentFiles files, StateBudget stateBudget, boolean isDev) {
+      Deployment deployment,
+      DeploymentFiles files,
+      StateBudget stateBudget,
+      Optional<BucketSettings> bucket,
+      boolean isDev) {
     this.deployment = deployment;
     this.files = files;
     this.stateBudget = stateBudget;
+    this.bucket = bucket;
     this.isDev = isDev;
   }
 
@@ -103,8 +111,7 @@ public final class DefaultCluster {
   public ServiceResult<Done> createPermanent() {
     return deployment.ifNoCluster(
         () ->
-            deployment
-                .createCluster(spec())
+            create()
                 .map(
                     cluster -> {
                       cluster.locator().awaitPorts();
@@ -141,8 +148,7 @@ public final class DefaultCluster {
     }
     return deployment.ifNoCluster(
         () ->
-            deployment
-                .createCluster(spec())
+            create()
                 .then(
                     cluster ->
                         canBeProvisional()
@@ -194,6 +200,21 @@ public final class DefaultCluster {
             .view();
     return Optional.of(
         MetadataStateMachine.simulate(initialized, new MetadataCommand.SetLimits(limits)).view());
+  }
+
+  /** Returns an error if the operator should restore a cluster instead. May block on the bucket. */
+  public Optional<ServiceError> checkNothingToRestore() {
+    return bucket
+        .filter(_ -> deployment.hasNoCluster())
+        .map(BucketSettings::bucket)
+        .flatMap(BackupNames::checkNothingToRestore);
+  }
+
+  private ServiceResult<Cluster> create() {
+    Optional<ServiceError> error = checkNothingToRestore();
+    return error.isPresent()
+        ? ServiceResult.rejected(error.get())
+        : deployment.createCluster(spec());
   }
 
   private Deployment.ClusterSpec spec() {

@@ -78,7 +78,11 @@ public final class Deployment implements TopicResolver, AutoCloseable {
     this.restorer = new ClusterRestorer(this, config, provisioner.restoreStaging());
     this.defaultCluster =
         new DefaultCluster(
-            this, provisioner.deploymentFiles(), provisioner.stateBudget(), config.isDev());
+            this,
+            provisioner.deploymentFiles(),
+            provisioner.stateBudget(),
+            config.settings().bucket(),
+            config.isDev());
   }
 
   /**
