@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
+import io.ottla.testkit.Api;
 import io.ottla.testkit.FreePorts;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -27,6 +28,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.JsonNode;
 
 /** Clients that have seen writes after a restore point keep running while it is restored. */
 class SurvivingClientsTest {
@@ -177,6 +181,73 @@ class SurvivingClientsTest {
       await().atMost(Duration.ofSeconds(50)).until(poll, read -> read.contains("last"));
     }
     assertThat(values).containsExactly("kept", "lost", "new", "last");
+  }
+
+  @Test
+  @Tag("slow")
+  void httpConsumerRepeatsTheInputsOfItsLostTransactions() throws Exception {
+    server.post("/topic", "{'name':'input','partitions':1}").expect(201);
+    server.post("/topic", "{'name':'output','partitions':1}").expect(201);
+    server.post("/events?topic=input", "[{'value':1},{'value':2}]").expect(201);
+    JsonNode first = poll("topic=input&group=http&from=earliest&auto_commit=false");
+    String time = backUp();
+
+    for (int restores = 0; restores < 2; restores++) {
+      commit(first).expect(201);
+      JsonNode second = pollAfter(first);
+
+      restore(time);
+
+      assertThat(commit(second).expect(409).get("code").asString()).isEqualTo("not_assigned");
+      first = pollAfter(second);
+      assertThat(first.findValuesAsString("value")).containsExactly("1");
+    }
+  }
+
+  private static JsonNode poll(String query) throws Exception {
+    return server.api().get("/events?max_events=1&wait_ms=20000&" + query).expect(200);
+  }
+
+  private static JsonNode pollAfter(JsonNode previous) throws Exception {
+    return poll(
+        "consumer_id="
+            + previous.get("consumer_id")
+            + "&cursor="
+            + previous.get("cursor").asString());
+  }
+
+  private static Api.Reply commit(JsonNode polled) throws Exception {
+    return server.post(
+        "/transaction",
+        "{'consumer_id':%s,'cursor':%s,'events':[{'topic':'output','value':0}]}"
+            .formatted(polled.get("consumer_id"), polled.get("cursor")));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"classic", "consumer"})
+  @Tag("slow")
+  void kafkaMemberReturnsToTheRestoredOffsets(String protocol) throws Exception {
+    server.post("/topic", "{'name':'%s','partitions':1}".formatted(protocol)).expect(201);
+    server.post("/events?topic=" + protocol, "{'value':1}").expect(201);
+    Map<String, Object> config =
+        Map.ofEntries(
+            Map.entry("bootstrap.servers", server.bootstrap()),
+            Map.entry("group.id", protocol),
+            Map.entry("group.protocol", protocol),
+            Map.entry("enable.auto.commit", false),
+            Map.entry("auto.offset.reset", "earliest"));
+    try (var consumer =
+        new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
+      Callable<Boolean> receivesEvent = () -> !consumer.poll(Duration.ofMillis(100)).isEmpty();
+      consumer.subscribe(List.of(protocol));
+      await().atMost(Duration.ofSeconds(50)).until(receivesEvent);
+      String time = backUp();
+      consumer.commitSync();
+
+      restore(time);
+
+      await().atMost(Duration.ofSeconds(50)).until(receivesEvent);
+    }
   }
 
   private String backUp() throws Exception {

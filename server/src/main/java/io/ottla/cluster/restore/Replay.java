@@ -11,26 +11,35 @@ import io.ottla.platform.result.ErrorCode;
 import io.ottla.replication.api.Checkpoint;
 import io.ottla.replication.api.Entry;
 import io.ottla.replication.api.ReplicatedState;
+import io.ottla.state.group.model.Group;
+import io.ottla.state.group.model.GroupRecord;
+import io.ottla.state.group.model.GroupRecordJson;
 import io.ottla.state.limit.StateUsage;
 import io.ottla.state.metadata.MetadataCodec;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataResult;
 import io.ottla.state.metadata.MetadataStateMachine;
+import io.ottla.state.metadata.Names;
+import io.ottla.state.partition.CommandResult;
 import io.ottla.state.partition.DataCommand;
 import io.ottla.state.partition.DataEntryCodec;
 import io.ottla.state.partition.DataGroupStateMachine;
 import io.ottla.state.partition.OfflineDataGroup;
 import io.ottla.state.partition.PartitionDirectories;
 import io.ottla.state.partition.PartitionListener;
+import io.ottla.state.partition.PartitionReplica;
 import io.ottla.state.transaction.TransactionCommand;
 import io.ottla.state.transaction.TransactionStep;
 import io.ottla.state.transaction.TransactionTable;
 import io.ottla.state.transaction.TransactionalId;
+import io.ottla.storage.record.Compression;
+import io.ottla.storage.record.RecordBatchBuilder;
 import io.ottla.storage.segment.OpenFileCache;
 import io.ottla.storage.segment.RemoteLogStore;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -193,6 +202,43 @@ final class Replay implements AutoCloseable {
     }
     if (!table.all().isEmpty()) {
       apply(group, new TransactionCommand.DeleteIds("", true, Long.MAX_VALUE));
+    }
+  }
+
+  /** Applies the records of {@link ConsumerFencing} to all consumer groups. */
+  void fenceConsumers() throws IOException {
+    for (int group : dataGroups.keySet()) {
+      for (PartitionReplica partition : dataGroup(group).partitions()) {
+        if (partition.topicName().equals(Names.CONSUMER_OFFSETS)) {
+          fenceConsumers(group, partition);
+        }
+      }
+    }
+  }
+
+  private void fenceConsumers(int group, PartitionReplica offsets) throws IOException {
+    List<Group> consumerGroups =
+        dataGroup(group).groups().groups().stream()
+            .sorted(Comparator.comparing(Group::name))
+            .toList();
+    for (Group consumerGroup : consumerGroups) {
+      for (GroupRecord record : ConsumerFencing.recordsFor(consumerGroup, term)) {
+        var batch = new RecordBatchBuilder(Compression.NONE);
+        batch.append(
+            point.manifest().timeMs(),
+            GroupRecordJson.key(record),
+            GroupRecordJson.value(record).orElse(null),
+            List.of());
+        var append =
+            new DataCommand.Append(
+                offsets.topicId(), offsets.partition(), batch.build(), Optional.empty());
+        List<CommandResult> results =
+            dataGroup(group).apply(closingEntry(group, DataEntryCodec.encode(List.of(append))));
+        if (!(results.getFirst() instanceof CommandResult.Appended)) {
+          throw new IllegalStateException(
+              "failed to fence group " + consumerGroup.name() + ": " + results);
+        }
+      }
     }
   }
 

@@ -70,6 +70,7 @@ final class ReplicaWriter {
         new Replay(point, scratch, request.counters().term(), freeStateBytes / replicasPerGroup)) {
       replay.load(groups.stream().map(GroupSpec::number).collect(Collectors.toSet()), progress);
       replay.fenceTransactionalIds();
+      replay.fenceConsumers();
       for (GroupSpec group : groups) {
         if (group.number() == 0) {
           writeMetadataGroup(group, replay);

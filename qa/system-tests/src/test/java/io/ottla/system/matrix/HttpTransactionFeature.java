@@ -70,7 +70,15 @@ final class HttpTransactionFeature extends Feature {
               this::cursorIsStale,
               this::recognizesRetries,
               this::commitsNextSequence);
-      case ADD_PARTITIONS, RESTORE_CLUSTER, OFFLOAD, RESTART, CRASH_AND_REBUILD, STATE_LIMITS ->
+      case RESTORE_CLUSTER ->
+          List.of(
+              this::keepsEvents,
+              this::cursorIsFenced,
+              this::recognizesAcceptedLease,
+              this::recognizesRetries,
+              this::commitsHeldLease,
+              this::commitsNextSequence);
+      case ADD_PARTITIONS, OFFLOAD, RESTART, CRASH_AND_REBUILD, STATE_LIMITS ->
           List.of(
               this::keepsEvents,
               this::recognizesAcceptedLease,
@@ -135,6 +143,10 @@ final class HttpTransactionFeature extends Feature {
 
   private void leaseIsLost() throws Exception {
     assertProblem(admin.send(withLease(heldLease, "second result")), 409, "lease_lost");
+  }
+
+  private void cursorIsFenced() throws Exception {
+    assertProblem(admin.send(withCursor()), 409, "not_assigned");
   }
 
   private void cursorIsStale() throws Exception {
