@@ -21,7 +21,7 @@ import java.util.stream.Collectors;
  * Verifies restores of the combined workload, in three phases. Not thread-safe.
  *
  * <ol>
- *   <li>The workload runs through a round of faults, with up to five restore points per second.
+ *   <li>The workload runs through rounds of faults, with up to five restore points per second.
  *       Tiered storage causes frequent snapshots.
  *   <li>All disks are lost, and the cluster is restored to a few seconds earlier while its clients
  *       keep running. This is repeated.
@@ -31,6 +31,7 @@ import java.util.stream.Collectors;
  */
 final class Restores {
   private static final int RESTORES_PER_ROLLBACK = 40;
+  private static final int RESTORES_PER_FAULT_ROUND = 50;
   private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
 
   /** How long a restored cluster may take to complete the transactions that were decided. */
@@ -64,7 +65,9 @@ final class Restores {
       workload.start();
       scenario.awaitProgress("before the first fault");
       firstPoint = deployment.backUp();
-      scenario.injectFaults(deployment);
+      for (int round = 0; round < count / RESTORES_PER_FAULT_ROUND; round++) {
+        scenario.injectFaults(deployment);
+      }
       while (rollbacks.size() < Math.ceilDiv(count, RESTORES_PER_ROLLBACK)
           && !scenario.hasFailed()) {
         workload.expectRestore();

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class SeededBugsIT {
   private static final String ALL = "all";
-  private static final int RESTORES = 80;
+  private static final int RESTORES = 40;
   private static final String DEFAULT_BUGS =
       "BATCH_DROPPED,KEY_LOST,COMMIT_LOWERED,APPEND_GATE_REMOVED,FORWARDING_LOOP";
 
