@@ -27,6 +27,7 @@ final class SettingVariables {
           "OTTLA_CACERT",
           "OTTLA_CERT",
           "OTTLA_CERT_KEY",
+          "OTTLA_SOURCE_USER_INFO",
           "OTTLA_TOPIC",
           "OTTLA_PARTITION",
           "OTTLA_OFFSET",

@@ -1,15 +1,19 @@
 package io.ottla.state.metadata;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.ottla.state.schema.Subject;
 import java.util.Locale;
 
 /** How a topic validates values against the schemas of its {@link Topic#valueSubject}. */
 public enum SchemaValidation {
   /** Any value is accepted. */
+  @JsonProperty("off")
   OFF,
   /** A value is stored with a schema id in Confluent's wire format, and must match that schema. */
+  @JsonProperty("framed")
   FRAMED,
   /** A value is stored as plain JSON, and must match the latest version, a JSON Schema. */
+  @JsonProperty("plain")
   PLAIN;
 
   /** Returns whether a subject suits this mode, as far as that is known without a parser. */

@@ -128,7 +128,7 @@ class BodyCostTest {
   @ParameterizedTest
   @MethodSource("routes")
   void routeCpuTimeIsLinearInBodySize(Route route) {
-    List<String> parameters = List.of("7", "7");
+    List<String> parameters = List.of("7", "7", "7");
     RequestHeaders headers = RequestHeaders.of(Map.of());
     for (BodyHandler handling : route.handlers().values()) {
       if (handling instanceof BodyHandler.Buffered(RequestHandler handler, int _)) {
