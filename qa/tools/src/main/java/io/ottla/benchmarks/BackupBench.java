@@ -103,13 +103,14 @@ final class BackupBench implements Callable<Integer> {
         baseline.publish(rounds * seconds); // the other side warms up in the next step
         measureDataAtRisk(backedUp);
         compare("with a bucket", baseline, backedUp, true);
-        measureBarrier(backedUp);
         if (bucketUrl == null) {
           Path unmounted = Files.move(bucket, directory.resolve("unmounted"));
           Files.createFile(bucket);
           compare("during an outage", baseline, backedUp, false);
           Files.move(unmounted, bucket, StandardCopyOption.REPLACE_EXISTING);
         }
+        backedUp.backUp();
+        measureBarrier(backedUp); // after the comparisons, because it warms up only one side
         measureIdle(baseline, backedUp);
         endOffsets = backedUp.endOffsets();
       }
