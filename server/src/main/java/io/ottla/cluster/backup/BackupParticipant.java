@@ -37,6 +37,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 
 /** Executes the {@link BackupRequest}s of one cluster on this node. Thread-safe. */
@@ -49,6 +50,7 @@ final class BackupParticipant {
 
   private final BackupHost host;
   private final Optional<ObjectStore> bucket;
+  private final Semaphore walPermits;
   private final Executor executor;
   private final Consumer<Demand> onDemand;
   private final SnapshotUploader snapshotUploader;
@@ -73,13 +75,19 @@ final class BackupParticipant {
   /**
    * Creates a participant.
    *
+   * @param walPermits limits the concurrent WAL uploads of this process
    * @param executor runs the uploads
    * @param onDemand passes a request for a restore point to the coordinator; must not block
    */
   BackupParticipant(
-      BackupHost host, Optional<ObjectStore> bucket, Executor executor, Consumer<Demand> onDemand) {
+      BackupHost host,
+      Optional<ObjectStore> bucket,
+      Semaphore walPermits,
+      Executor executor,
+      Consumer<Demand> onDemand) {
     this.host = host;
     this.bucket = bucket;
+    this.walPermits = walPermits;
     this.executor = executor;
     this.onDemand = onDemand;
     this.snapshotUploader = new SnapshotUploader(host);
@@ -173,7 +181,8 @@ final class BackupParticipant {
                 task,
                 destination,
                 archive ->
-                    new WalUpload(archive, destination.generation()).run(host, request.ranges())));
+                    new WalUpload(archive, destination.generation())
+                        .run(host, request.ranges(), walPermits)));
   }
 
   Outcome<UploadedSnapshot> uploadSnapshot(UploadSnapshot request) throws InterruptedException {

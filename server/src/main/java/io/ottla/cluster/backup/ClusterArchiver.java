@@ -39,6 +39,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Phaser;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -106,7 +107,14 @@ public final class ClusterArchiver implements AutoCloseable {
     this.settings = bucket.filter(_ -> !host.identity().isDrill());
     this.participant =
         new BackupParticipant(
-            host, settings.map(BucketSettings::bucket), this::execute, this::onDemand);
+            host,
+            settings.map(BucketSettings::bucket),
+            settings
+                .map(BucketSettings::bucket)
+                .map(Bucket::bufferedUploads)
+                .orElseGet(() -> new Semaphore(1)),
+            this::execute,
+            this::onDemand);
     this.participants = new Participants(host, participant);
     this.unusedAtMs = host.clock().millis();
   }

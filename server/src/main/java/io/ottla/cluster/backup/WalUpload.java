@@ -14,9 +14,10 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Semaphore;
 
 /**
- * Copies ranges of the local leaders' journals into WAL objects. Buffers about 16 MiB, however long
+ * Copies ranges of the local leaders' journals into WAL objects. Holds about 32 MiB, however long
  * the ranges are. Single use; not thread-safe.
  */
 final class WalUpload {
@@ -41,7 +42,18 @@ final class WalUpload {
     this.generation = generation;
   }
 
-  UploadedWal run(BackupHost host, List<EntryRange> requested) throws IOException {
+  /** Waits for one of the permits, and holds it during the upload. */
+  UploadedWal run(BackupHost host, List<EntryRange> requested, Semaphore permits)
+      throws IOException {
+    permits.acquireUninterruptibly();
+    try {
+      return upload(host, requested);
+    } finally {
+      permits.release();
+    }
+  }
+
+  private UploadedWal upload(BackupHost host, List<EntryRange> requested) throws IOException {
     // All gaps are reported at once, so that their snapshots are repeated together.
     List<Integer> incomplete = new ArrayList<>();
     for (EntryRange range : requested) {

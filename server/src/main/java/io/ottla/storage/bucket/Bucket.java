@@ -8,6 +8,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
@@ -19,7 +20,16 @@ import java.util.concurrent.atomic.LongAdder;
  * they work with read-only credentials.
  */
 public final class Bucket implements ObjectStore {
+  private static final long HEAP_BYTES_PER_BUFFERED_UPLOAD = 256L << 20;
+
   private final ObjectStore store;
+  private final Semaphore bufferedUploads =
+      new Semaphore(
+          Math.max(
+              1,
+              Math.round(
+                  (float) Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_BUFFERED_UPLOAD)),
+          true);
   private final Map<Operation, Counters> counters = new EnumMap<>(Operation.class);
   private volatile boolean hasPassedProbe;
 
@@ -67,6 +77,14 @@ public final class Bucket implements ObjectStore {
   public InputStream open(String key, long positionBytes, long lengthBytes) throws IOException {
     return new CountingStream(
         count(Operation.GET, () -> store.open(key, positionBytes, lengthBytes)));
+  }
+
+  /**
+   * Returns the permits for uploads that buffer up to about 32 MiB each. All clusters share them,
+   * because all have a backlog when an outage ends.
+   */
+  public Semaphore bufferedUploads() {
+    return bufferedUploads;
   }
 
   /** Returns the live counters of each operation. */

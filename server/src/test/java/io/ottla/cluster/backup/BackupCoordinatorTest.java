@@ -38,6 +38,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -188,6 +189,19 @@ class BackupCoordinatorTest {
 
     assertThat(after.groups().get(1).snapshot()).isNotEqualTo(before.groups().get(1).snapshot());
     assertThat(after.groups().get(2).snapshot()).isEqualTo(before.groups().get(2).snapshot());
+    assertBackedUp(cluster);
+  }
+
+  @Test
+  void walUploadWaitsWhileOtherClustersUseAllBuffers() throws IOException {
+    cluster.walPermits.drainPermits();
+    cluster.writeToAll();
+    var round = CompletableFuture.supplyAsync(cluster::tryRound, Thread::startVirtualThread);
+    await().atMost(Duration.ofSeconds(30)).until(() -> cluster.walPermits.getQueueLength() == 3);
+
+    cluster.walPermits.release();
+
+    assertThat(round.join()).isPresent();
     assertBackedUp(cluster);
   }
 
@@ -540,6 +554,7 @@ class BackupCoordinatorTest {
   }
 
   @ParameterizedTest
+  @Tag("slow")
   @ValueSource(longs = {1, 2, 3, 4})
   void everyRetainedRestorePointIsAPrefixOfTheHistoryDespiteRandomFaults(long seed)
       throws IOException {

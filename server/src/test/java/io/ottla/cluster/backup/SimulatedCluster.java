@@ -39,6 +39,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -59,6 +60,7 @@ final class SimulatedCluster {
   final List<Journal> journals = new ArrayList<>();
   final List<Long> history = new ArrayList<>();
   final AtomicLong nowMs;
+  final Semaphore walPermits = new Semaphore(3);
 
   /** How far the wall clock has been set ahead of the monotonic clock. */
   volatile long wallClockStepMs;
@@ -106,7 +108,7 @@ final class SimulatedCluster {
           new Participants(
               host,
               new BackupParticipant(
-                  host, Optional.of(store), task -> executor.execute(task), _ -> {})));
+                  host, Optional.of(store), walPermits, task -> executor.execute(task), _ -> {})));
     }
     addJournals();
     failOver();
