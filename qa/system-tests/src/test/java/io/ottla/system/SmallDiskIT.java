@@ -52,7 +52,9 @@ class SmallDiskIT {
   @Timeout(value = 1, unit = TimeUnit.HOURS)
   void historyOutgrowsTheDisk() throws Exception {
     // Not a temporary directory, which may be in memory.
-    Path directory = Files.createTempDirectory(Path.of("target").toAbsolutePath(), "small-disk");
+    Path directory =
+        Files.createTempDirectory(
+            Files.createDirectories(Path.of("target").toAbsolutePath()), "small-disk");
     List<Integer> ports = FreePorts.find(4);
     try (TmpfsDisk disk =
             TmpfsDisk.mount(directory.resolve("disk"), DISK_BYTES)

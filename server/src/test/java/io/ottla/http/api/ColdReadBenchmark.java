@@ -6,12 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.storage.bucket.DirectoryStore;
 import io.ottla.storage.bucket.FaultyStore;
+import io.ottla.testkit.LoadPause;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Locale;
-import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -34,7 +34,11 @@ class ColdReadBenchmark {
       bucket.inject(
           FaultyStore.Fault.STALL,
           _ -> {
-            LockSupport.parkNanos(REQUEST_LATENCY.toNanos());
+            try {
+              LoadPause.pause(REQUEST_LATENCY);
+            } catch (InterruptedException e) {
+              Thread.currentThread().interrupt();
+            }
             return false;
           });
 

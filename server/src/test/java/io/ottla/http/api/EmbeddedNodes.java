@@ -286,6 +286,10 @@ final class EmbeddedNodes implements AutoCloseable {
   }
 
   int addNode(Path directory, MemoryBudget memory) throws Exception {
+    return addNode(directory, settingsWith(memory));
+  }
+
+  int addNode(Path directory, BrokerSettings settings) throws Exception {
     int node = launchers.size() + 1;
     String address = freeAddresses(1).getFirst();
     launchers.put(
@@ -296,7 +300,7 @@ final class EmbeddedNodes implements AutoCloseable {
                 joinAddresses,
                 address,
                 InstantSource.system(),
-                settingsWith(memory),
+                settings,
                 build,
                 disk));
     start(node);

@@ -30,12 +30,13 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests offloaded segments across disk pressure, erasure, restarts, rebuilds and nodes. */
+/** Tests offloaded segments across disk pressure, erasure, restarts, rebuilds, splits and moves. */
 @Tag("slow")
 class TieredStorageLifecycleTest {
   private static final String CLUSTER = "{\"name\":\"c1\",\"num_brokers\":3}";
@@ -75,6 +76,42 @@ class TieredStorageLifecycleTest {
       assertThat(topic.sizes("remote_bytes")).containsOnly(0L);
       bucket.heal();
       topic.awaitOffloaded();
+    }
+  }
+
+  @Test
+  void nearlyFullDiskRollsAndOffloadsALargeActiveSegment() throws IOException {
+    try (var server = open(eager.withLocalRetention(Optional.of(Duration.ofDays(1))))) {
+      Api api = server.api();
+      api.post("/cluster", "{\"name\":\"c1\",\"num_brokers\":1}").ok(201);
+      api.post("/topic", "{\"name\":\"t\",\"partitions\":1,\"compression\":\"none\"}").ok(201);
+      String value = "x".repeat(512 * 1024);
+      for (int i = 0; i < 32; i++) {
+        api.post("/events", "{\"topic\":\"t\",\"value\":\"" + value + "\"}").ok(201);
+      }
+
+      disk.setSpace(_ -> new DiskSpace(150L << 20, 1L << 30));
+
+      TieredTopic topic = new TieredTopic(api, "t").awaitOffloaded();
+      eventually(
+          () ->
+              assertThat(topic.read("offset=31").ok(200).findValuesAsString("value"))
+                  .containsExactly(value));
+    }
+  }
+
+  @Test
+  void unreadableObjectDoesNotKeepLaterSegmentsLocal() throws IOException {
+    bucket.inject(
+        Fault.SHORT_BODY,
+        request ->
+            request.key().contains("/segment/") && request.key().contains("/0/" + "0".repeat(20)));
+    try (var server = open(eager)) {
+      TieredTopic topic = createTopic(server);
+
+      eventually(() -> assertThat(topic.sizes("remote_bytes")).allMatch(bytes -> bytes > 2000));
+
+      assertThat(topic.sizes("local_bytes")).allMatch(bytes -> bytes > 1000);
     }
   }
 
@@ -186,6 +223,61 @@ class TieredStorageLifecycleTest {
         new TieredTopic(nodes.api(node), "t").awaitReadableFrom(0);
       }
       awaitEqualReplicas(nodes.api(1));
+    }
+  }
+
+  @Test
+  void splitAndMoveNeitherDownloadNorUploadOffloadedSegments() throws Exception {
+    InstantSource clock = InstantSource.system();
+    BrokerSettings settings = settings(ReplicationSettings.production());
+    try (var nodes =
+        EmbeddedNodes.bootstrap(directory, settings, Build.CURRENT, clock, clock, clock)) {
+      nodes.createCluster("c1");
+      Api api = nodes.api(1);
+      TieredTopic topic = TieredTopic.create(api, "t", 6).awaitOffloaded();
+      Pattern offloadedKey = Pattern.compile(topic.id() + "/\\d/0{18}[012]0");
+      Predicate<FaultyStore.Request> transfersOffloaded =
+          request ->
+              request.operation() != Operation.LIST && offloadedKey.matcher(request.key()).find();
+      long transfers = bucket.requests().stream().filter(transfersOffloaded).count();
+
+      eventually(
+          () ->
+              assertThat(
+                      api.send("PATCH", "/cluster/c1", "{\"num_brokers\":6}")
+                          .ok(200)
+                          .get("brokers"))
+                  .hasSize(6));
+      int added = nodes.addNode(directory, settings);
+      eventually(() -> api.post("/node/3/drain", "{}").ok(200));
+      eventually(
+          () ->
+              assertThat(nodes.deployment(added).onlineClusters())
+                  .anyMatch(cluster -> cluster.locator().localBrokers().size() == 2));
+      awaitEqualReplicas(api);
+      eventually(
+          () ->
+              assertThat(
+                      nodes
+                          .deployment(1)
+                          .onlineClusters()
+                          .getFirst()
+                          .backup()
+                          .backUpNow(false)
+                          .toOptional())
+                  .isPresent());
+
+      topic.awaitOffloaded();
+      assertThat(bucket.requests().stream().filter(transfersOffloaded).count())
+          .isPositive()
+          .isEqualTo(transfers);
+      for (int partition = 0; partition < 6; partition++) {
+        String path = "/events?topic=t&offset=0&partition=" + partition;
+        eventually(
+            () ->
+                assertThat(TieredTopic.valuesOf(nodes.api(added).get(path)))
+                    .isEqualTo(TieredTopic.range(0, TieredTopic.EVENTS)));
+      }
     }
   }
 

@@ -76,10 +76,18 @@ class TieredStorageTest {
         () ->
             assertThat(valuesOf(api.get("/search?topic=read")))
                 .isEqualTo(range(0, EVENTS).reversed()));
-    createQueue("read", ",\"filter\":\"value == 7\"");
-    assertThat(valuesOf(take("read"))).containsExactly(7);
+
     assertThat(findOffset("read", new OffsetSpec.EarliestLocal())).isEqualTo(CLOSED_EVENTS);
     assertThat(findOffset("read", new OffsetSpec.LatestTiered())).isEqualTo(CLOSED_EVENTS - 1);
+  }
+
+  @Test
+  void filteredQueueFindsAnEventThatIsNotCached() {
+    TieredTopic.create(api, "scan").awaitOffloaded();
+
+    createQueue("scan", ",\"filter\":\"value == 17\"");
+
+    assertThat(valuesOf(take("scan"))).containsExactly(17);
   }
 
   @Test

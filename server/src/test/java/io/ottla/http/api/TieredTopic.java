@@ -14,8 +14,8 @@ import org.awaitility.core.ThrowingRunnable;
 import tools.jackson.databind.JsonNode;
 
 /**
- * A topic with one partition, whose segments each hold two batches of five events. An event's value
- * is its offset, and its timestamp is 1000 more.
+ * A topic whose segments each hold two batches of five events. An event's value is its offset, and
+ * its timestamp is 1000 more.
  */
 record TieredTopic(Api api, String name) {
   static final int EVENTS = 35;
@@ -32,26 +32,34 @@ record TieredTopic(Api api, String name) {
 
   /** Creates the topic, and publishes {@link #EVENTS} events. */
   static TieredTopic create(Api api, String name) {
+    return create(api, name, 1);
+  }
+
+  /** Like {@link #create(Api, String)}, with the same events in each partition. */
+  static TieredTopic create(Api api, String name, int partitions) {
     api.post(
             "/topic",
             """
-            {"name":"%s","partitions":1,"segment_bytes":1500,"compression":"none"}
+            {"name":"%s","partitions":%s,"segment_bytes":1500,"compression":"none"}
             """
-                .formatted(name))
+                .formatted(name, partitions))
         .ok(201);
     for (int first = 0; first < EVENTS; first += 5) {
       String events =
           IntStream.range(first, first + 5)
-              .mapToObj(TieredTopic::event)
+              .boxed()
+              .flatMap(
+                  offset ->
+                      range(0, partitions).stream().map(partition -> event(partition, offset)))
               .collect(Collectors.joining(","));
       api.post("/events", "{\"topic\":\"%s\",\"events\":[%s]}".formatted(name, events)).ok(201);
     }
     return new TieredTopic(api, name);
   }
 
-  private static String event(int offset) {
-    return "{\"key\":\"%s\",\"value\":%s,\"timestamp\":%s}"
-        .formatted(keyAt(offset), offset, 1000 + offset);
+  private static String event(int partition, int offset) {
+    return "{\"partition\":%s,\"key\":\"%s\",\"value\":%s,\"timestamp\":%s}"
+        .formatted(partition, keyAt(offset), offset, 1000 + offset);
   }
 
   static String keyAt(int offset) {

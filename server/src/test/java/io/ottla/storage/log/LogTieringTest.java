@@ -94,6 +94,7 @@ class LogTieringTest {
       committed.keySet().removeIf(offset -> offset < leader.startOffset());
       assertThat(readCommitted(leader)).isEqualTo(committed);
       assertThat(follower.capture().checkpoint()).isEqualTo(leader.capture().checkpoint());
+      assertSizesAndRanges(leader);
     }
 
     while (leader.tiering().extent().sizeBytes() > 0) {
@@ -112,6 +113,19 @@ class LogTieringTest {
     for (long deleted = 0; deleted < leader.startOffset(); deleted++) {
       assertThat(content).doesNotContain(valueAt(deleted));
     }
+  }
+
+  private static void assertSizesAndRanges(PartitionLog log) {
+    long totalBytes = log.segments().stream().mapToLong(SegmentSummary::sizeBytes).sum();
+    long localBytes =
+        log.capture().checkpoint().localSegments().stream()
+            .mapToLong(SegmentSummary::sizeBytes)
+            .sum();
+    assertThat(log.sizeBytes()).isEqualTo(totalBytes);
+    assertThat(log.tiering().extent().sizeBytes()).isEqualTo(totalBytes - localBytes);
+    assertThat(log.segments(-1, Long.MAX_VALUE)).isEqualTo(log.segments());
+    assertThat(log.segments(log.startOffset(), log.startOffset()))
+        .containsExactly(log.segments().getFirst());
   }
 
   private interface Step {

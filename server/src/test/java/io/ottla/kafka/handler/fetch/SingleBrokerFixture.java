@@ -39,6 +39,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.OptionalInt;
+import java.util.function.UnaryOperator;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
@@ -54,6 +55,11 @@ public final class SingleBrokerFixture implements AutoCloseable {
   private @Nullable BrokerPorts ports;
 
   public SingleBrokerFixture(Path directory) throws IOException {
+    this(directory, settings -> settings);
+  }
+
+  public SingleBrokerFixture(Path directory, UnaryOperator<BrokerSettings> customize)
+      throws IOException {
     deployment =
         Deployment.open(
             new Deployment.Config(
@@ -62,12 +68,13 @@ public final class SingleBrokerFixture implements AutoCloseable {
                 8080,
                 new SystemDisk(),
                 InstantSource.system(),
-                new BrokerSettings(
-                    ReplicationSettings.forTests(),
-                    100,
-                    50,
-                    Duration.ofMillis(50),
-                    Duration.ofMillis(50))));
+                customize.apply(
+                    new BrokerSettings(
+                        ReplicationSettings.forTests(),
+                        100,
+                        50,
+                        Duration.ofMillis(50),
+                        Duration.ofMillis(50)))));
     services = Services.of(deployment, InstantSource.system());
     unwrap(
         services

@@ -557,8 +557,7 @@ class ProduceTest {
     return MemoryRecords.withRecords(Compression.NONE, records(values)).buffer();
   }
 
-  private static ByteBuffer idempotentBatch(
-      long producerId, int epoch, int sequence, String... values) {
+  static ByteBuffer idempotentBatch(long producerId, int epoch, int sequence, String... values) {
     return MemoryRecords.withIdempotentRecords(
             Compression.NONE, producerId, (short) epoch, sequence, records(values))
         .buffer();
@@ -583,8 +582,7 @@ class ProduceTest {
     return ByteBuffer.allocate(bytes.remaining()).put(bytes.duplicate()).flip();
   }
 
-  private static ProduceRequestData request(
-      int version, short acks, Topic topic, ByteBuffer batch) {
+  static ProduceRequestData request(int version, short acks, Topic topic, ByteBuffer batch) {
     PartitionProduceData partition = new PartitionProduceData().setIndex(0);
     if (batch != null) {
       Records.put(batch, partition);
@@ -630,12 +628,12 @@ class ProduceTest {
     return new ProduceResponseData(bytes, (short) version);
   }
 
-  private static ProduceResponseData body(Response reply) throws InterruptedException {
+  static ProduceResponseData body(Response reply) throws InterruptedException {
     return SingleBrokerFixture.body(
         ((Response.Pending) reply).response().await(), ProduceResponseData.class);
   }
 
-  private static PartitionProduceResponse onlyPartition(ProduceResponseData response) {
+  static PartitionProduceResponse onlyPartition(ProduceResponseData response) {
     assertThat(response.responses()).hasSize(1);
     assertThat(response.responses().iterator().next().partitionResponses()).hasSize(1);
     return response.responses().iterator().next().partitionResponses().getFirst();
