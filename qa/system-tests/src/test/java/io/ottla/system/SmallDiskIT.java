@@ -115,9 +115,10 @@ class SmallDiskIT {
     return server;
   }
 
+  /** Returns a JSON string, so that both protocols return the same text. */
   private static String valueAt(int partition, long offset) {
     String unit = "p" + partition + "o" + offset;
-    return unit.repeat(Math.ceilDiv(VALUE_BYTES, unit.length()));
+    return '"' + unit.repeat(Math.ceilDiv(VALUE_BYTES, unit.length())) + '"';
   }
 
   /** The producer retries while the disk is full, because it may be faster than the uploads. */
@@ -182,7 +183,7 @@ class SmallDiskIT {
               .required("events");
       assertThat(events.size()).isPositive();
       for (JsonNode event : events) {
-        assertThat(event.required("value").asString()).isEqualTo(valueAt(partition, offset++));
+        assertThat(event.required("value").toString()).isEqualTo(valueAt(partition, offset++));
       }
     }
   }
