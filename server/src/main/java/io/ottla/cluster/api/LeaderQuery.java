@@ -150,7 +150,8 @@ public sealed interface LeaderQuery<T> extends RpcRequest<T> {
   record TransactionReport(
       boolean isUsed,
       long outboxBytes,
-      @JacksonInject(value = "zero", useInput = OptBoolean.TRUE) long oldestEnqueuedAtMs,
+      @JacksonInject(value = "oldestEnqueuedAtMs", useInput = OptBoolean.TRUE)
+          long oldestEnqueuedAtMs,
       List<TransactionalId> coordinatedIds,
       Map<Long, List<FirstWrite>> firstWrites) {}
 

@@ -36,7 +36,7 @@ public record Manifest(
     @JsonProperty("first_of_writer") boolean isFirstOfWriter,
     @JsonProperty("time_ms") long timeMs,
     @JsonProperty("clock_skew_ms")
-        @JacksonInject(value = "zero", useInput = OptBoolean.TRUE)
+        @JacksonInject(value = "clockSkewMs", useInput = OptBoolean.TRUE)
         @JsonInclude(JsonInclude.Include.NON_DEFAULT)
         long clockSkewMs,
     @JsonProperty("low_water_mark") long lowWaterMark,

@@ -42,9 +42,9 @@ public record BrokersStatus(
       Map<Integer, LeaderStatus> leaders,
       Map<Integer, LocalBrokerStatus> brokers,
       Map<Long, Integer> copyProgress,
-      @JacksonInject(value = "none", useInput = OptBoolean.TRUE)
+      @JacksonInject(value = "extraBindings", useInput = OptBoolean.TRUE)
           List<ExtraListener.Binding> extraBindings,
-      @JacksonInject(value = "empty_optional", useInput = OptBoolean.TRUE)
+      @JacksonInject(value = "metadataIndex", useInput = OptBoolean.TRUE)
           Optional<Long> metadataIndex) {
     private ClusterStatus withoutSizes() {
       Map<Integer, LocalBrokerStatus> unsized = new HashMap<>();

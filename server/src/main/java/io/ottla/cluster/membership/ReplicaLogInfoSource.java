@@ -27,10 +27,10 @@ public interface ReplicaLogInfoSource {
       LogOffsets offsets,
       long sizeBytes,
       String directory,
-      @JacksonInject(value = "zero", useInput = OptBoolean.TRUE)
+      @JacksonInject(value = "remoteBytes", useInput = OptBoolean.TRUE)
           @JsonInclude(JsonInclude.Include.NON_DEFAULT)
           long remoteBytes,
-      @JacksonInject(value = "zero_offset", useInput = OptBoolean.TRUE)
+      @JacksonInject(value = "remoteEndOffset", useInput = OptBoolean.TRUE)
           @JsonInclude(JsonInclude.Include.NON_DEFAULT)
           long remoteEndOffset) {
     /** Creates an instance from the offset range and size of a partition's log. */

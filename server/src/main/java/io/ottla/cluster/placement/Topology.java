@@ -60,7 +60,7 @@ public record Topology(
     @JsonProperty("rebuilds") List<Rebuild> rebuilds,
     @JsonProperty("voter_moves") List<VoterMove> voterMoves,
     @JsonProperty("splits")
-        @JacksonInject(value = "none", useInput = OptBoolean.TRUE)
+        @JacksonInject(value = "splits", useInput = OptBoolean.TRUE)
         @JsonInclude(JsonInclude.Include.NON_EMPTY)
         List<Split> splits,
     @JsonProperty("feature_level") int featureLevel) {

@@ -2,7 +2,10 @@ package io.ottla.platform.json;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import tools.jackson.databind.BeanProperty;
+import tools.jackson.databind.DeserializationContext;
 import tools.jackson.databind.InjectableValues;
 import tools.jackson.databind.MapperFeature;
 import tools.jackson.databind.PropertyNamingStrategy;
@@ -18,25 +21,13 @@ public final class JsonMappers {
    * Returns a builder for mappers that serialize only the components of a record, never helper
    * methods such as {@code isEmpty()}.
    *
-   * <p>A component that may be absent selects its default with {@code @JacksonInject}: {@code
-   * "false"}, {@code "zero"}, {@code "empty_map"}, or {@code "none"} for an empty list.
+   * <p>A component that may be absent is annotated with {@code @JacksonInject}, with its own name
+   * as the id, because Jackson needs distinct ids. It then defaults to zero, false or empty.
    */
   public static JsonMapper.Builder forRecords() {
     return JsonMapper.builder()
         .enable(MapperFeature.INFER_RECORD_GETTERS_FROM_COMPONENTS_ONLY)
-        .injectableValues(
-            new InjectableValues.Std()
-                // A record can use each id only once.
-                .addValue("empty_optional", Optional.empty())
-                .addValue("absent", Optional.empty())
-                .addValue("empty_list", List.of())
-                .addValue("false", false)
-                .addValue("empty_map", Map.of())
-                .addValue("none", List.of())
-                .addValue("no_backup", Optional.empty())
-                .addValue("no_elements", List.of())
-                .addValue("zero_offset", 0)
-                .addValue("zero", 0));
+        .injectableValues(new DefaultsByType());
   }
 
   /**
@@ -46,6 +37,34 @@ public final class JsonMappers {
    */
   public static JsonMapper.Builder forPersistedRecords() {
     return forRecords().propertyNamingStrategy(new ExplicitNamesOnly());
+  }
+
+  private static final class DefaultsByType extends InjectableValues {
+    private static final Map<Class<?>, Object> DEFAULTS =
+        Map.ofEntries(
+            Map.entry(boolean.class, false),
+            Map.entry(int.class, 0),
+            Map.entry(long.class, 0L),
+            Map.entry(Optional.class, Optional.empty()),
+            Map.entry(List.class, List.of()),
+            Map.entry(Map.class, Map.of()));
+
+    @Override
+    public Object findInjectableValue(
+        DeserializationContext context,
+        Object id,
+        BeanProperty property,
+        Object bean,
+        Boolean optional,
+        Boolean useInput) {
+      return Objects.requireNonNull(
+          DEFAULTS.get(property.getType().getRawClass()), () -> "no default for the type of " + id);
+    }
+
+    @Override
+    public InjectableValues snapshot() {
+      return this;
+    }
   }
 
   /** Jackson consults the naming strategy only for properties without an explicit name. */

@@ -40,15 +40,15 @@ public record ClusterIdentity(
     @JsonProperty("brokers") List<BrokerIdentity> brokers,
     @JsonProperty("created_at_ms") long createdAtMs,
     @JsonProperty("uses_cells")
-        @JacksonInject(value = "false", useInput = OptBoolean.TRUE)
+        @JacksonInject(value = "usesCells", useInput = OptBoolean.TRUE)
         @JsonInclude(JsonInclude.Include.NON_DEFAULT)
         boolean usesCells,
     @JsonProperty("previous_broker_counts")
-        @JacksonInject(value = "none", useInput = OptBoolean.TRUE)
+        @JacksonInject(value = "previousBrokerCounts", useInput = OptBoolean.TRUE)
         @JsonInclude(JsonInclude.Include.NON_EMPTY)
         List<Integer> previousBrokerCounts,
     @JsonProperty("restore")
-        @JacksonInject(value = "empty_optional", useInput = OptBoolean.TRUE)
+        @JacksonInject(value = "restore", useInput = OptBoolean.TRUE)
         @JsonInclude(JsonInclude.Include.NON_ABSENT)
         Optional<RestoreInfo> restore) {
   /** The maximum number of brokers in a cluster. */

@@ -43,26 +43,26 @@ record ClusterState(
     @JsonProperty("restoring_topics") List<Topic> restoringTopics,
     @JsonProperty("deleted_topics") List<DeletedTopic> deletedTopics,
     @JsonProperty("queues")
-        @JacksonInject(value = "none", useInput = OptBoolean.TRUE)
+        @JacksonInject(value = "queues", useInput = OptBoolean.TRUE)
         @JsonInclude(JsonInclude.Include.NON_EMPTY)
         List<Queue> queues,
     @JsonProperty("rejected_topics")
-        @JacksonInject(value = "empty_list", useInput = OptBoolean.TRUE)
+        @JacksonInject(value = "rejectedTopics", useInput = OptBoolean.TRUE)
         @JsonInclude(JsonInclude.Include.NON_EMPTY)
         List<RejectedTopic> rejectedTopics,
     @JsonProperty("phase")
-        @JacksonInject(value = "empty_optional", useInput = OptBoolean.TRUE)
+        @JacksonInject(value = "phase", useInput = OptBoolean.TRUE)
         @JsonInclude(JsonInclude.Include.NON_ABSENT)
         Optional<ClusterPhase> phase,
     @JsonProperty("incoming_webhooks")
-        @JacksonInject(value = "no_elements", useInput = OptBoolean.TRUE)
+        @JacksonInject(value = "incomingWebhooks", useInput = OptBoolean.TRUE)
         @JsonInclude(JsonInclude.Include.NON_EMPTY)
         List<IncomingWebhook> incomingWebhooks,
     @JsonProperty("backup_writers")
-        @JacksonInject(value = "no_backup", useInput = OptBoolean.TRUE)
+        @JacksonInject(value = "backupWriters", useInput = OptBoolean.TRUE)
         @JsonInclude(JsonInclude.Include.NON_ABSENT)
         Optional<BackupWriters> backupWriters,
     @JsonProperty("schemas")
-        @JacksonInject(value = "absent", useInput = OptBoolean.TRUE)
+        @JacksonInject(value = "schemas", useInput = OptBoolean.TRUE)
         @JsonInclude(JsonInclude.Include.NON_ABSENT)
         Optional<SchemaRegistry.Snapshot> schemas) {}

@@ -86,15 +86,15 @@ public record Queue(
       @JsonProperty("ordered") boolean ordered,
       @JsonProperty("paused") boolean paused,
       @JsonProperty("filter")
-          @JacksonInject(value = "empty_optional", useInput = OptBoolean.TRUE)
+          @JacksonInject(value = "filter", useInput = OptBoolean.TRUE)
           @JsonInclude(JsonInclude.Include.NON_ABSENT)
           Optional<String> filter,
       @JsonProperty("ordered_by_key")
-          @JacksonInject(value = "false", useInput = OptBoolean.TRUE)
+          @JacksonInject(value = "orderedByKey", useInput = OptBoolean.TRUE)
           @JsonInclude(JsonInclude.Include.NON_DEFAULT)
           boolean orderedByKey,
       @JsonProperty("time_limit_ms")
-          @JacksonInject(value = "zero", useInput = OptBoolean.TRUE)
+          @JacksonInject(value = "timeLimitMs", useInput = OptBoolean.TRUE)
           @JsonInclude(JsonInclude.Include.NON_DEFAULT)
           int timeLimitMs) {
     public static final long EARLIEST = -2;

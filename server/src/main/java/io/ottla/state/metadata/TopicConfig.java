@@ -46,11 +46,11 @@ public record TopicConfig(
     @JsonProperty("max_record_bytes") int maxRecordBytes,
     @JsonProperty("timestamp_type") TimestampType timestampType,
     @JsonProperty("configs")
-        @JacksonInject(value = "empty_map", useInput = OptBoolean.TRUE)
+        @JacksonInject(value = "overrides", useInput = OptBoolean.TRUE)
         @JsonInclude(JsonInclude.Include.NON_EMPTY)
         Map<TopicSetting, String> overrides,
     @JsonProperty("replication_factor")
-        @JacksonInject(value = "zero", useInput = OptBoolean.TRUE)
+        @JacksonInject(value = "declaredReplicas", useInput = OptBoolean.TRUE)
         @JsonInclude(JsonInclude.Include.NON_DEFAULT)
         int declaredReplicas) {
   /** The value of {@link #declaredReplicas} if no replication factor was given. */

@@ -28,19 +28,19 @@ public record Webhook(
     @JsonProperty("secrets") List<String> secrets,
     @JsonProperty("rotated_at_ms") long rotatedAtMs,
     @JsonProperty("headers")
-        @JacksonInject(value = "empty_map", useInput = OptBoolean.TRUE)
+        @JacksonInject(value = "headers", useInput = OptBoolean.TRUE)
         @JsonInclude(JsonInclude.Include.NON_EMPTY)
         Map<String, String> headers,
     @JsonProperty("forward_headers")
-        @JacksonInject(value = "empty_list", useInput = OptBoolean.TRUE)
+        @JacksonInject(value = "forwardHeaders", useInput = OptBoolean.TRUE)
         @JsonInclude(JsonInclude.Include.NON_EMPTY)
         List<String> forwardHeaders,
     @JsonProperty("ca_certificate")
-        @JacksonInject(value = "empty_optional", useInput = OptBoolean.TRUE)
+        @JacksonInject(value = "caCertificate", useInput = OptBoolean.TRUE)
         @JsonInclude(JsonInclude.Include.NON_ABSENT)
         Optional<String> caCertificate,
     @JsonProperty("restricted")
-        @JacksonInject(value = "false", useInput = OptBoolean.TRUE)
+        @JacksonInject(value = "restricted", useInput = OptBoolean.TRUE)
         @JsonInclude(JsonInclude.Include.NON_DEFAULT)
         boolean restricted) {
   /** The feature level of attempt logs, resending, and the settings from {@code headers} on. */

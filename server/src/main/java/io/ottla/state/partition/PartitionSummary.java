@@ -22,10 +22,10 @@ public record PartitionSummary(
     long sizeBytes,
     String directory,
     LeaderEpochCache epochs,
-    @JacksonInject(value = "zero", useInput = OptBoolean.TRUE)
+    @JacksonInject(value = "remoteBytes", useInput = OptBoolean.TRUE)
         @JsonInclude(JsonInclude.Include.NON_DEFAULT)
         long remoteBytes,
-    @JacksonInject(value = "zero_offset", useInput = OptBoolean.TRUE)
+    @JacksonInject(value = "remoteEndOffset", useInput = OptBoolean.TRUE)
         @JsonInclude(JsonInclude.Include.NON_DEFAULT)
         long remoteEndOffset) {
   /** Returns the offsets, sizes and location of the leader's replica. */

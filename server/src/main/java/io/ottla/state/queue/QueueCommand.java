@@ -137,10 +137,10 @@ public sealed interface QueueCommand
       int leaseMs,
       RetryPolicy retry,
       boolean ordered,
-      @JacksonInject(value = "zero", useInput = OptBoolean.TRUE)
+      @JacksonInject(value = "timeLimitMs", useInput = OptBoolean.TRUE)
           @JsonInclude(JsonInclude.Include.NON_DEFAULT)
           int timeLimitMs,
-      @JacksonInject(value = "false", useInput = OptBoolean.TRUE)
+      @JacksonInject(value = "recordsHistory", useInput = OptBoolean.TRUE)
           @JsonInclude(JsonInclude.Include.NON_DEFAULT)
           boolean recordsHistory) {
     /** Creates rules of feature level 1. */

@@ -128,7 +128,7 @@ public final class QueueState {
       List<Long> settledCounts,
       List<Ack> staleAcks,
       List<DeliveryRange> delivered,
-      @JacksonInject(value = "empty_list", useInput = OptBoolean.TRUE)
+      @JacksonInject(value = "expedited", useInput = OptBoolean.TRUE)
           List<DeliveryRange> expedited) {
     /** Creates a result without expedited events. */
     public AckAndTakeResult(
@@ -171,9 +171,8 @@ public final class QueueState {
       long expired,
       long aborted,
       long dropped,
-      @JacksonInject(value = "zero", useInput = OptBoolean.TRUE) long cancelled,
-      @JacksonInject(value = "empty_optional", useInput = OptBoolean.TRUE)
-          Optional<ScanCounts> scan) {
+      @JacksonInject(value = "cancelled", useInput = OptBoolean.TRUE) long cancelled,
+      @JacksonInject(value = "scan", useInput = OptBoolean.TRUE) Optional<ScanCounts> scan) {
     public static final QueueCounts NONE =
         new QueueCounts(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, Optional.empty());
 

@@ -32,7 +32,7 @@ class RpcCodecTest {
   @JsonTypeName("echo")
   record LaterEchoRequest(
       ByteBuffer data,
-      @JacksonInject(value = "zero", useInput = OptBoolean.TRUE)
+      @JacksonInject(value = "repeats", useInput = OptBoolean.TRUE)
           @JsonInclude(JsonInclude.Include.NON_DEFAULT)
           int repeats)
       implements RpcRequest<Optional<ByteBuffer>> {}
