@@ -1,13 +1,22 @@
 package io.ottla.state.schema;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
+
 /** What a new version of a subject must guarantee. The names are persisted, and are Confluent's. */
 public enum Compatibility {
+  @JsonProperty("NONE")
   NONE,
+  @JsonProperty("BACKWARD")
   BACKWARD,
+  @JsonProperty("BACKWARD_TRANSITIVE")
   BACKWARD_TRANSITIVE,
+  @JsonProperty("FORWARD")
   FORWARD,
+  @JsonProperty("FORWARD_TRANSITIVE")
   FORWARD_TRANSITIVE,
+  @JsonProperty("FULL")
   FULL,
+  @JsonProperty("FULL_TRANSITIVE")
   FULL_TRANSITIVE;
 
   /** Returns whether the new version must be able to read data of earlier ones. */

@@ -35,6 +35,9 @@ class MetadataCodecTest {
     List<MetadataCommand> commands = new ArrayList<>(levelOneCommands());
     commands.add(
         new MetadataCommand.ReplaceIncomingWebhook("w", Optional.empty(), Optional.empty()));
+    commands.add(
+        MetadataCommand.ChangeSchemas.basedOn(
+            ClusterView.empty(), new SchemaChange.DeleteVersions("s", List.of(1), true)));
     return commands;
   }
 
@@ -59,8 +62,6 @@ class MetadataCodecTest {
         new MetadataCommand.BeginRestore(List.of()),
         new MetadataCommand.FinishRestore(List.of(ID), Map.of("liked", List.of(7L))),
         new MetadataCommand.AbandonRestore(ID),
-        MetadataCommand.ChangeSchemas.basedOn(
-            ClusterView.empty(), new SchemaChange.DeleteVersions("s", List.of(1), true)),
         new MetadataCommand.ReplaceQueue("q", Optional.empty(), Optional.empty()),
         new MetadataCommand.SplitCells(Fixtures.identity(7, 3).split(2, 200)));
   }
