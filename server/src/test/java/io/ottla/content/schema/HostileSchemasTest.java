@@ -20,6 +20,7 @@ import java.util.stream.IntStream;
 import org.apache.avro.Schema;
 import org.apache.avro.SchemaCompatibility;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -94,6 +95,7 @@ class HostileSchemasTest {
         "imports itself");
   }
 
+  @Tag("slow")
   @Test
   void longChainsOfNamesDoNotOverflowTheStack() throws Exception {
     String definitions =
@@ -115,6 +117,7 @@ class HostileSchemasTest {
     assertInvalid(() -> avro(records), "used before the end of their declarations");
   }
 
+  @Tag("slow")
   @Test
   void avroParserDoesNotTakeQuadraticTime() {
     String chain =
@@ -131,6 +134,7 @@ class HostileSchemasTest {
         "100 aliases");
   }
 
+  @Tag("slow")
   @Test
   void uniqueItemsWithstandsHashCollisions() {
     String colliding =
@@ -169,6 +173,7 @@ class HostileSchemasTest {
     assertViolation(() -> list.fromJson(json("{}")), "levels deep");
   }
 
+  @Tag("slow")
   @Test
   void decodedValueIsLimited() {
     String name = "n".repeat(200);
@@ -245,6 +250,7 @@ class HostileSchemasTest {
         "name exceeds");
   }
 
+  @Tag("slow")
   @Test
   void schemaMustFitIntoTheCache() {
     String fields = joined(12_000, i -> "'" + i + "':{'type':'null'}");
@@ -256,6 +262,7 @@ class HostileSchemasTest {
   }
 
   /** Any exception other than a violation fails this test. */
+  @Tag("slow")
   @ParameterizedTest
   @EnumSource
   void damagedPayloadIsEitherRejectedOrReadable(SchemaFormat format) throws Exception {

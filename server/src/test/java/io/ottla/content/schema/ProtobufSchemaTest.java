@@ -17,6 +17,7 @@ import com.google.type.DateTimeProto;
 import java.io.InputStream;
 import java.util.Base64;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -121,6 +122,7 @@ class ProtobufSchemaTest {
     assertThatThrownBy(() -> schema.validate(hex(bytes))).hasMessageStartingWith(message);
   }
 
+  @Tag("slow")
   @Test
   void textIsTheSameSchemaAsTheDescriptorFromProtoc() throws Exception {
     for (FileDescriptor file :
