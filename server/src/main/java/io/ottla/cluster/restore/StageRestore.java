@@ -1,6 +1,5 @@
 package io.ottla.cluster.restore;
 
-import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.cluster.api.PeerQueries;
 import io.ottla.cluster.archive.DamagedArchiveException;
@@ -28,32 +27,29 @@ import java.util.UUID;
  */
 @JsonTypeName("stage_restore")
 public record StageRestore(
-    @JsonProperty("identity") ClusterIdentity identity,
-    @JsonProperty("brokers") List<Integer> brokers,
-    @JsonProperty("from") Optional<String> from,
-    @JsonProperty("archive_id") UUID archiveId,
-    @JsonProperty("restore_point") long restorePoint,
-    @JsonProperty("counters") Manifest.Counters counters,
-    @JsonProperty("writers") BackupWriters writers)
+    ClusterIdentity identity,
+    List<Integer> brokers,
+    Optional<String> from,
+    UUID archiveId,
+    long restorePoint,
+    Manifest.Counters counters,
+    BackupWriters writers)
     implements PeerQueries.NodeQuery<StageRestore.StagingStatus> {
 
   /** A node's progress, as defined by {@link RestoreProgress}, or its outcome. */
   public record StagingStatus(
-      @JsonProperty("phase") String phase,
-      @JsonProperty("done_bytes") long doneBytes,
-      @JsonProperty("total_bytes") long totalBytes,
-      @JsonProperty("is_complete") boolean isComplete,
-      @JsonProperty("failure") Optional<StagingFailure> failure) {}
+      String phase,
+      long doneBytes,
+      long totalBytes,
+      boolean isComplete,
+      Optional<StagingFailure> failure) {}
 
   /**
    * Why a node has given up.
    *
    * @param damagedKey the key of the object that is missing or corrupt, if that is the reason
    */
-  public record StagingFailure(
-      @JsonProperty("code") ErrorCode code,
-      @JsonProperty("detail") String detail,
-      @JsonProperty("damaged_key") Optional<String> damagedKey) {
+  public record StagingFailure(ErrorCode code, String detail, Optional<String> damagedKey) {
     static StagingFailure of(IOException cause) {
       ServiceError error = RestoreRejectedException.errorOf(cause);
       return new StagingFailure(
@@ -67,6 +63,5 @@ public record StageRestore(
 
   /** Asks a node to stop working for a restore, and to delete its files. */
   @JsonTypeName("cancel_restore")
-  public record CancelRestore(@JsonProperty("cluster_id") UUID clusterId)
-      implements PeerQueries.NodeCommand {}
+  public record CancelRestore(UUID clusterId) implements PeerQueries.NodeCommand {}
 }
