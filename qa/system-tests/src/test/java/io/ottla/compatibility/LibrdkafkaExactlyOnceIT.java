@@ -7,6 +7,7 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Iterator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests librdkafka's idempotent producer under broker, server and connection failures. See {@link
  * ProducerFaultScenario} for the system properties that lengthen the run.
  */
+@Tag("own-nightly-step")
 class LibrdkafkaExactlyOnceIT {
   @TempDir private Path directory;
 

@@ -28,6 +28,7 @@ class ClockJumpScenarioIT {
   @TempDir private Path directory;
 
   @Test
+  @Tag("own-nightly-step")
   void clockJumpDeletesNoData() throws IOException, InterruptedException {
     Run run = Run.of(Long.getLong("ottla.seed", System.nanoTime()), directory, false);
 

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
  * permission to mount a file system; the server's {@code FullDiskTest} does not.
  */
 @Tag("slow")
+@Tag("own-nightly-step")
 class DiskFullScenarioIT {
   private static final int FAULT_COUNT = 1;
 

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A short run of {@code ./ottla torture --faults damage}, with about four server starts. */
 @Tag("slow")
+@Tag("own-nightly-step")
 class FileDamageScenarioIT {
   private static final int FAULT_COUNT = 24;
 

@@ -20,6 +20,7 @@ class KillScenarioIT {
   @TempDir private Path directory;
 
   @Test
+  @Tag("own-nightly-step")
   void killsUnderMixedLoadLoseNoData() throws IOException, InterruptedException {
     runScenario(3, new KillScenario.Goal(KILLS, EVENTS, MAX_DURATION));
   }

@@ -11,6 +11,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A short run of {@code ./ottla torture --faults requests}. */
 @Tag("slow")
+@Tag("own-nightly-step")
 class MalformedRequestsScenarioIT {
   private static final int REQUESTS = 3_000;
 

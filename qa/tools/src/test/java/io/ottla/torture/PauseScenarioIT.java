@@ -17,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
  * resumes it with SIGCONT.
  */
 @Tag("slow")
+@Tag("own-nightly-step")
 class PauseScenarioIT {
   private static final List<Duration> PAUSES = List.of(Duration.ofSeconds(4));
 

@@ -42,7 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Uses a new transactional id per subtask and checkpoint, as Flink's sink does, with the default
- * heap.
+ * heap. {@code ottla.transactionalIds} sets the number of ids, which must be a multiple of 400.
  */
 @Tag("slow")
 class ManyTransactionalIdsIT {
@@ -64,7 +64,7 @@ class ManyTransactionalIdsIT {
 
   @Test
   @Timeout(value = 30, unit = TimeUnit.MINUTES)
-  void halfAMillionIdsDisturbNoOtherProducer(@TempDir Path directory) throws Exception {
+  void manyIdsDisturbNoOtherProducer(@TempDir Path directory) throws Exception {
     cluster = KafkaCluster.start(directory);
     cluster.createTopic(TOPIC, 3);
     try (var idempotent = Clients.producer(cluster, Map.of());

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** One round of {@code ./ottla torture --faults combined} on a single server. */
 @Tag("slow")
+@Tag("own-nightly-step")
 class CombinedScenarioIT {
   @TempDir private Path directory;
 
