@@ -30,18 +30,8 @@ import tools.jackson.databind.JsonNode;
 public final class MalformedRequestsScenario {
   private static final String CANARY_TOPIC = "canary";
 
-  /** Operations whose examples need a backup, multiple nodes or a token file. */
-  private static final Set<String> SKIPPED_EXAMPLES =
-      Set.of(
-          "backUpCluster",
-          "listBackups",
-          "restoreBackup",
-          "replaceNode",
-          "drainNode",
-          "cancelDrain",
-          "removeNode",
-          "createToken",
-          "listTokens");
+  /** Operations whose examples fail on a server without authentication. */
+  private static final Set<String> NEED_TOKEN_FILE = Set.of("createToken", "listTokens");
 
   private static final int THREADS = 8;
   private static final long MAX_HEAP_GROWTH_BYTES = 16 << 20;
@@ -119,7 +109,9 @@ public final class MalformedRequestsScenario {
       throws IOException {
     RequestGenerator generator = new RequestGenerator(description, Set.of());
     for (Operation operation : description.operations()) {
-      if (!operation.method().equals("DELETE") && !SKIPPED_EXAMPLES.contains(operation.id())) {
+      if (!operation.method().equals("DELETE")
+          && !ApiDescription.NEED_BUCKET_OR_NODES.contains(operation.id())
+          && !NEED_TOKEN_FILE.contains(operation.id())) {
         for (ApiRequest example : generator.examples(operation)) {
           try (RawConnection connection = RawConnection.open(address, TIMEOUT)) {
             connection.send(example.bytes(address.getHostString()));

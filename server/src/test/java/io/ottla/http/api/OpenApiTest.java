@@ -39,19 +39,6 @@ class OpenApiTest {
   private static final String CONSUMER_ID = "consumer_id";
   private static final String POSITION_LOST = "\"code\":\"position_lost\"";
 
-  /** Operations whose examples are not run, because they need a bucket or additional nodes. */
-  private static final Set<String> SKIPPED_EXAMPLES =
-      Set.of(
-          "listBackups",
-          "backUpCluster",
-          "restoreBackup",
-          "deleteBackup",
-          "replaceNode",
-          "recoverQuorum",
-          "drainNode",
-          "cancelDrain",
-          "removeNode");
-
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   /** Fields for which other valid values would keep the server busy or stop a part of it. */
@@ -80,7 +67,9 @@ class OpenApiTest {
     validator = new OpenApiResponseValidator(api);
     for (Operation operation : api.operations()) {
       if (!operation.method().equals(DELETE)
-          && SKIPPED_EXAMPLES.stream().map(api::operation).noneMatch(operation::equals)) {
+          && ApiDescription.NEED_BUCKET_OR_NODES.stream()
+              .map(api::operation)
+              .noneMatch(operation::equals)) {
         for (ApiRequest example : generator.examples(operation)) {
           if (operation.equals(api.operation("isReady"))) {
             // Earlier examples restart a broker, and a group is leaderless while leadership returns

@@ -12,6 +12,19 @@ import tools.jackson.dataformat.yaml.YAMLMapper;
 
 /** A parsed OpenAPI 3.1 description. Immutable. */
 public final class ApiDescription {
+  /** The ids of the operations whose examples fail on a single server without a bucket. */
+  public static final Set<String> NEED_BUCKET_OR_NODES =
+      Set.of(
+          "listBackups",
+          "backUpCluster",
+          "restoreBackup",
+          "deleteBackup",
+          "replaceNode",
+          "recoverQuorum",
+          "drainNode",
+          "cancelDrain",
+          "removeNode");
+
   private static final Set<String> METHODS = Set.of("get", "post", "patch", "put", "delete");
 
   private final JsonNode root;
