@@ -1,8 +1,11 @@
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import org.apache.flink.avro.registry.confluent.shaded.io.confluent.kafka.schemaregistry.client.CachedSchemaRegistryClient;
 import org.apache.flink.avro.registry.confluent.shaded.io.confluent.kafka.schemaregistry.client.rest.exceptions.RestClientException;
 import org.apache.flink.avro.shaded.org.apache.avro.Schema;
@@ -31,8 +34,7 @@ public final class FlinkClient {
           "org.apache.kafka.common.security.plain.PlainLoginModule required" + " username='app' password='%s';".formatted(TOKEN));
 
   public static void main(String[] arguments) throws Exception {
-    var credentials = Map.of("basic.auth.credentials.source", "USER_INFO", "basic.auth.user.info", "app:" + TOKEN);
-    var registry = new CachedSchemaRegistryClient(System.getenv("REGISTRY"), 10, credentials);
+var registry = new CachedSchemaRegistryClient(System.getenv("REGISTRY"), 10, documentedCredentials());
     var coder = new ConfluentSchemaRegistryCoder(TOPIC + "-value", registry);
     if (arguments[0].equals("write")) {
       write(coder);
@@ -42,6 +44,10 @@ read(coder, topic);
 }
       checkErrorCode(registry);
     }
+  }
+
+  private static Map<String, String> documentedCredentials() throws Exception {
+    return Files.readAllLines(Path.of("docs/schema-registry.md")).stream().filter(line -> line.startsWith("basic.auth.")).map(line -> line.replace("TOKEN", TOKEN).split("=", 2)).collect(Collectors.toMap(pair -> pair[0], pair -> pair[1]));
   }
 
   private static void write(ConfluentSchemaRegistryCoder coder) throws Exception {

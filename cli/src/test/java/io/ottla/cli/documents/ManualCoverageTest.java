@@ -49,6 +49,10 @@ class ManualCoverageTest {
               "docs/migration.md",
               "qa/system-tests/src/test/java/io/ottla/compatibility/ecosystem/MirrorMakerIT.java"),
           entry("docs/queues.md", "clients/test/pages.test.mjs"),
+          entry(
+              "docs/manifests.md",
+              "server/src/test/java/io/ottla/http/api/SchemaRegistryTest.java"),
+          entry("docs/schema-registry.md", "qa/system-tests/registry/FlinkClient.java"),
           entry("docs/testing.md", "clients/test/testing.test.mjs"),
           entry("docs/tiered-storage.md", ".ci/sql"),
           entry("docs/recipes.md", "clients/test/pages.test.mjs"),

@@ -14,6 +14,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -263,6 +264,16 @@ class SchemaRegistryTest {
       assertThat(call("GET", "/registry/copy" + path, ""))
           .isEqualTo(call("GET", "/registry/source" + path, ""));
     }
+  }
+
+  @Test
+  void documentedManifestRegistersItsSchema() throws Exception {
+    String page = Files.readString(Path.of("../docs/manifests.md"));
+    int start = page.indexOf("schemas:", page.indexOf("```yaml"));
+
+    apply("main", page.substring(start, page.indexOf("```", start)));
+
+    run("root GET subjects/shipments-value/versions/1 => 200 PROTOBUF");
   }
 
   private static JsonNode apply(String cluster, String yaml) throws Exception {
