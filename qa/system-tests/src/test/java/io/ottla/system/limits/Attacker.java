@@ -173,11 +173,15 @@ final class Attacker implements AutoCloseable {
   private Attack attackOnSchemas() {
     return new Attack(this::registerSchema, 256)
         .rejectedWith("too_many_schemas")
-        .freedBy(
-            () -> {
-              delete(subjectPath(0));
-              delete(subjectPath(0) + "?permanent=true");
-            });
+        .freedBy(this::deleteSubjects);
+  }
+
+  /** Frees more than the bystander has registered since, which reduces the attacker's share. */
+  private void deleteSubjects() throws Exception {
+    for (int number = 0; number < 64; number++) {
+      delete(subjectPath(number));
+      delete(subjectPath(number) + "?permanent=true");
+    }
   }
 
   private Attack attackOnOpenTransactions() {
