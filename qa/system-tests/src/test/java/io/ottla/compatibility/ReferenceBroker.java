@@ -25,27 +25,6 @@ public final class ReferenceBroker implements AutoCloseable {
 
   private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
 
-  private static final String SETTINGS =
-      """
-      process.roles=broker,controller
-      node.id=1
-      listeners=PLAINTEXT://%1$s,CONTROLLER://%2$s
-      controller.listener.names=CONTROLLER
-      controller.quorum.bootstrap.servers=%2$s
-      log.dirs=%3$s
-      offsets.topic.replication.factor=1
-      share.coordinator.state.topic.replication.factor=1
-      share.coordinator.state.topic.min.isr=1
-      transaction.state.log.replication.factor=1
-      transaction.state.log.min.isr=1
-
-      # These only make tests faster.
-      group.initial.rebalance.delay.ms=0
-      offsets.topic.num.partitions=1
-      share.coordinator.state.topic.num.partitions=1
-      transaction.state.log.num.partitions=1
-      """;
-
   private final Process process;
   private final String address;
 
@@ -64,8 +43,26 @@ public final class ReferenceBroker implements AutoCloseable {
       throws IOException, InterruptedException {
     List<String> addresses = FreePorts.find(2).stream().map(port -> "127.0.0.1:" + port).toList();
     String settings =
-        SETTINGS.formatted(
-            addresses.getFirst(), addresses.getLast(), directory.resolve("kafka-data"));
+        """
+        process.roles=broker,controller
+        node.id=1
+        listeners=PLAINTEXT://%1$s,CONTROLLER://%2$s
+        controller.listener.names=CONTROLLER
+        controller.quorum.bootstrap.servers=%2$s
+        log.dirs=%3$s
+        offsets.topic.replication.factor=1
+        share.coordinator.state.topic.replication.factor=1
+        share.coordinator.state.topic.min.isr=1
+        transaction.state.log.replication.factor=1
+        transaction.state.log.min.isr=1
+
+        # These only make tests faster.
+        group.initial.rebalance.delay.ms=0
+        offsets.topic.num.partitions=1
+        share.coordinator.state.topic.num.partitions=1
+        transaction.state.log.num.partitions=1
+        """
+            .formatted(addresses.getFirst(), addresses.getLast(), directory.resolve("kafka-data"));
     Path file = directory.resolve("kafka.properties");
     Files.writeString(file, settings + String.join("\n", overrides));
     ReferenceClient.kafkaClass(RELEASE, "kafka.tools.StorageTool")

@@ -93,8 +93,10 @@ class WebhookSendersTest {
   }
 
   private void createWebhook(String webhook) {
-    String body = "{'name':'%s','topics':['$'],'url':'http://127.0.0.1:1','retry_backoff_ms':0}";
-    send("POST", "/webhook", body.formatted(webhook)).ok(201);
+    String body =
+        "{'name':'%s','topics':['$'],'url':'http://127.0.0.1:1','retry_backoff_ms':0}"
+            .formatted(webhook);
+    send("POST", "/webhook", body).ok(201);
   }
 
   private void publish(int partition) {

@@ -182,7 +182,7 @@ public final class FaultyStore implements ObjectStore {
   private Fault begin(Operation operation, String key) throws IOException {
     Request request = new Request(operation, key);
     requests.add(request);
-    for (Rule rule : rules) {
+    for (Rule rule : List.copyOf(rules)) {
       if (rule.fault().affects(operation)
           && rule.condition().test(request)
           && (!rule.isOnce() || rules.remove(rule))) {

@@ -11,20 +11,18 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Tests Spring Boot's topic declarations, transactions, listeners and retry topics. */
 @ExtendWith(Deployment.Resolver.class)
 class SpringBootIT {
-  private static final String SETTINGS =
-      """
-      spring.kafka.bootstrap-servers=%s
-      spring.kafka.consumer.group-id=shipping
-      spring.kafka.consumer.auto-offset-reset=earliest
-      spring.kafka.consumer.isolation-level=read-committed
-      """;
-
   @Test
   void processesCommittedOrdersAndRetriesFailures(Deployment deployment) throws Exception {
     Endpoint ottla = deployment.endpoint();
     Path directory = deployment.newDirectory("spring-boot");
     String settings =
-        SETTINGS.formatted(ottla.bootstrapServers())
+        """
+        spring.kafka.bootstrap-servers=%s
+        spring.kafka.consumer.group-id=shipping
+        spring.kafka.consumer.auto-offset-reset=earliest
+        spring.kafka.consumer.isolation-level=read-committed
+        """
+                .formatted(ottla.bootstrapServers())
             + ottla.clientSettings("spring.kafka.properties.");
 
     try (Program application =

@@ -118,9 +118,10 @@ final class OpenTransactionFeature extends KafkaTransactionFeature {
   }
 
   private void blockedJobIsNotReportedAsMissing() throws Exception {
-    String cancel = "POST %s/cancel {'topic':'%s','partition':0,'offset':3}";
-    assertProblem(
-        admin.send(cancel.formatted(queue.path(), topic.name())), 409, "transaction_open");
+    String cancel =
+        "POST %s/cancel {'topic':'%s','partition':0,'offset':3}"
+            .formatted(queue.path(), topic.name());
+    assertProblem(admin.send(cancel), 409, "transaction_open");
   }
 
   private void retentionStopsAtTransaction() throws Exception {
