@@ -12,18 +12,25 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Locale;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Measures a sequential read of offloaded events over HTTP, from a bucket that takes 30 ms per
  * request. Runs only if selected by name.
  */
+@Timeout(value = 5, unit = TimeUnit.MINUTES)
 class ColdReadBenchmark {
   private static final Duration REQUEST_LATENCY = Duration.ofMillis(30);
   private static final int EVENT_BYTES = 8192;
   private static final int EVENTS_PER_REQUEST = 64;
   private static final int EVENT_COUNT = 16_384;
+  private static final int WARM_UP_READS = 200;
+  private static final Pattern NEXT_OFFSET = Pattern.compile("next_offset\": ?(\\d+)");
 
   @Test
   void readSequentially(@TempDir Path directory) throws IOException {
@@ -72,15 +79,27 @@ class ColdReadBenchmark {
     }
     var topic = new TieredTopic(api, "t");
     eventually(() -> assertThat(topic.sizes("remote_bytes")).doesNotContain(0L));
-    topic.read("offset=" + (EVENT_COUNT - 1)).ok(200); // loads the classes of the read path
+    for (int i = 0; i < WARM_UP_READS; i++) {
+      // The last batch is in the active segment, so the cache stays empty.
+      assertThat(nextOffset(topic.read("offset=" + (EVENT_COUNT - EVENTS_PER_REQUEST))))
+          .isEqualTo(EVENT_COUNT);
+    }
     return topic;
+  }
+
+  /** Avoids parsing the events, which would cost as much as serving them. */
+  private static long nextOffset(Api.Response response) {
+    assertThat(response.status()).isEqualTo(200);
+    Matcher field = NEXT_OFFSET.matcher(response.text());
+    assertThat(field.find(response.text().indexOf("next_offset"))).isTrue();
+    return Long.parseLong(field.group(1));
   }
 
   private static double readMibPerSecond(TieredTopic topic) {
     long startNanos = System.nanoTime();
     long offset = 0;
     while (offset < EVENT_COUNT) {
-      offset = topic.read("offset=" + offset).ok(200).required("next_offset").asLong();
+      offset = nextOffset(topic.read("offset=" + offset));
     }
     return (double) EVENT_COUNT
         * EVENT_BYTES

@@ -29,15 +29,18 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests offloaded segments across disk pressure, erasure, restarts, rebuilds, splits and moves. */
 @Tag("slow")
+@Timeout(value = 5, unit = TimeUnit.MINUTES)
 class TieredStorageLifecycleTest {
   private static final String CLUSTER = "{\"name\":\"c1\",\"num_brokers\":3}";
 

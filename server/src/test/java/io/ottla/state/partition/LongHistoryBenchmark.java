@@ -23,7 +23,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -31,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
  * 50,000 offloaded segments in one partition. The segments are written into the checkpoints, and
  * have no objects. Runs only if selected by name.
  */
+@Timeout(value = 5, unit = TimeUnit.MINUTES)
 class LongHistoryBenchmark {
   private static final int SEGMENTS = 50_000;
   private static final long SEGMENT_BYTES = 128 << 20;

@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
@@ -33,10 +34,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests Kafka clients whose first two records are offloaded to a bucket that then fails. */
 @Tag("slow")
+@Timeout(value = 5, unit = TimeUnit.MINUTES)
 class BucketOutageTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
