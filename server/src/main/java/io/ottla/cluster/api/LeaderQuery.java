@@ -3,7 +3,6 @@ package io.ottla.cluster.api;
 import com.fasterxml.jackson.annotation.JacksonInject;
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import com.fasterxml.jackson.annotation.OptBoolean;
-import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.replication.rpc.RpcRequest;
 import io.ottla.state.group.model.GroupTable;
 import io.ottla.state.limit.LimitExceeded;
@@ -412,7 +411,7 @@ public sealed interface LeaderQuery<T> extends RpcRequest<T> {
      */
     public static ReaderQuery<List<SegmentSummary>> covering(
         PartitionId id, long firstOffset, long lastOffset, int featureLevel) {
-      return featureLevel >= FeatureLevel.TIERED_STORAGE
+      return featureLevel >= ListSegmentsInRange.FEATURE_LEVEL
           ? new ListSegmentsInRange(id, firstOffset, lastOffset)
           : new ListSegments(id);
     }
@@ -421,6 +420,8 @@ public sealed interface LeaderQuery<T> extends RpcRequest<T> {
   @JsonTypeName("list_segments_in_range")
   record ListSegmentsInRange(PartitionId id, long firstOffset, long lastOffset)
       implements ReaderQuery<List<SegmentSummary>> {
+    private static final int FEATURE_LEVEL = 2;
+
     @Override
     public List<SegmentSummary> execute(LeaderReplica leader) {
       return leader.reader().segmentsInRange(id.topicId(), id.partition(), firstOffset, lastOffset);
