@@ -46,12 +46,20 @@ public record Snapshot(
 
     /** Returns the object with a verified copy of the whole segment, if there is one. */
     public Optional<ObjectRef> objectOf(SegmentSummary segment) {
+      return fileOf(segment).filter(file -> !file.isCorrupt()).map(StoredFile::object);
+    }
+
+    /** Returns whether the segment failed verification when it was stored. */
+    public boolean isCorrupt(SegmentSummary segment) {
+      return fileOf(segment).filter(StoredFile::isCorrupt).isPresent();
+    }
+
+    private Optional<StoredFile> fileOf(SegmentSummary segment) {
       String name = SegmentNames.fileName(segment, SegmentNames.LOG_SUFFIX);
       return files.stream()
-          .filter(file -> file.name().equals(name) && !file.isCorrupt())
+          .filter(file -> file.name().equals(name))
           .filter(file -> file.sizeBytes() == segment.sizeBytes())
           .filter(file -> file.version() == segment.lastAppendTimeMs())
-          .map(StoredFile::object)
           .findFirst();
     }
   }

@@ -149,6 +149,9 @@ final class BackupCoordinator {
         .isPresent()) {
       recollectAtMs = 0; // The previous coordinator may not have finished its collection.
     }
+    if (writer.base().filter(newest -> newest.kind() != Manifest.Kind.CONTINUOUS).isPresent()) {
+      recollectAtMs = 0; // Finds missing offloaded segments, which a restore does not read.
+    }
     return new BackupSession(participants, writer, Optional.empty());
   }
 

@@ -8,7 +8,9 @@ import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.storage.bucket.ObjectStore;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -83,10 +85,7 @@ public final class BackupNames {
         () -> {
           Optional<Manifest> own;
           do { // The last coordinator may still have had a manifest in flight.
-            own =
-                archive
-                    .newest()
-                    .filter(newest -> view.backupWriters().ids().contains(newest.writer()));
+            own = archive.newest().filter(newest -> isOwn(newest, view.backupWriters().ids()));
           } while (own.isPresent() && !archive.commitFirst(own.get().deleted(nowMs)));
           return true;
         };
@@ -96,6 +95,16 @@ public final class BackupNames {
               + " deleted: cluster={}",
           identity.name());
     }
+  }
+
+  /**
+   * A clone knows the original's writer too. Only a manifest of the latest writer shows that the
+   * journals have been compared with the backup.
+   */
+  private static boolean isOwn(Manifest newest, List<UUID> writers) {
+    return newest.kind() == Manifest.Kind.TAKE_OVER
+        ? writers.contains(newest.writer())
+        : writers.getLast().equals(newest.writer());
   }
 
   private static boolean isTrueInTime(Callable<Boolean> task) {

@@ -4,6 +4,7 @@ import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.DamagedArchiveException;
 import io.ottla.cluster.archive.GroupCut;
 import io.ottla.cluster.archive.Manifest;
+import io.ottla.cluster.archive.SnapshotRef;
 import io.ottla.cluster.archive.WalObject;
 import io.ottla.replication.api.LeaderJournal;
 import io.ottla.state.metadata.BackupWriters;
@@ -122,8 +123,8 @@ final class ManifestWriter {
   private Optional<String> findObjection(BackupWriters known) {
     if (newestNumber < known.knownManifest()) {
       return Optional.of(
-          "it lacks restore points that this cluster wrote, so it may be the wrong bucket or an"
-              + " unmounted directory");
+          "it lacks restore points that this cluster wrote, so it may be the wrong bucket, an"
+              + " outdated copy or an unmounted directory");
     }
     if (newest.map(Manifest::number).orElse(0L) != newestNumber) {
       return Optional.of("its newest manifest is corrupt");
@@ -228,6 +229,9 @@ final class ManifestWriter {
   Manifest append(
       long timeMs, List<GroupCut> groups, List<WalObject> wal, OptionalLong newLowWaterMark)
       throws IOException {
+    if (isForeign) {
+      skipForeignManifests();
+    }
     ClusterView view = host.view();
     var counters =
         new Manifest.Counters(
@@ -258,6 +262,19 @@ final class ManifestWriter {
     return manifest;
   }
 
+  /**
+   * Continues after the manifests that the other writer has added during a take-over's uploads,
+   * unless it has begun a garbage collection that may delete those uploads.
+   */
+  private void skipForeignManifests() throws IOException {
+    Optional<Manifest> latest = archive.intactManifest(archive.newestNumber());
+    if (latest.isPresent()
+        && latest.map(Manifest::lowWaterMark).equals(newest.map(Manifest::lowWaterMark))) {
+      newest = latest;
+      newestNumber = latest.get().number();
+    }
+  }
+
   /** Completes an append whose outcome is unknown, and returns its manifest if there was one. */
   Optional<Manifest> settle() throws IOException {
     Manifest manifest = inDoubt.orElse(null);
@@ -268,7 +285,8 @@ final class ManifestWriter {
       hasEnded = true;
       throw BackupException.retriable("another writer has created manifest " + manifest.number());
     }
-    if (term.isPresent() && (newestNumber == 0 || isForeign)) {
+    if (term.isPresent() && hasNewDataSnapshot(manifest)) {
+      // Segments may now be offloaded to objects that an earlier copy of the bucket lacks.
       setWriters(BackupWriters.of(id, manifest.number()));
     }
     newestNumber = manifest.number();
@@ -276,6 +294,14 @@ final class ManifestWriter {
     isForeign = false;
     inDoubt = Optional.empty();
     return newest;
+  }
+
+  private boolean hasNewDataSnapshot(Manifest manifest) {
+    return base().isEmpty() || !dataSnapshots(base().get()).equals(dataSnapshots(manifest));
+  }
+
+  private static List<SnapshotRef> dataSnapshots(Manifest manifest) {
+    return manifest.groups().stream().skip(1).map(GroupCut::snapshot).toList();
   }
 
   private boolean commit(Manifest manifest) throws IOException {

@@ -80,7 +80,8 @@ public final class Offloader {
   private final Map<Integer, OffloadedPart> offloadedParts = new HashMap<>();
 
   /**
-   * When objects last failed to be read. Their segments must not keep others from being offloaded.
+   * When objects were last found unreadable or corrupt. Their segments must not keep others from
+   * being offloaded.
    */
   private final Map<Candidate, Long> unreadableAtNanos = new HashMap<>();
 
@@ -252,14 +253,17 @@ public final class Offloader {
     for (Candidate candidate : candidates) {
       PartitionId id = candidate.id();
       SegmentSummary segment = candidate.segment();
+      Optional<StoredPartition> uploaded = Optional.ofNullable(stored.get(id));
       Optional<RemoteSegment> object =
-          Optional.ofNullable(stored.get(id))
+          uploaded
               .flatMap(partition -> partition.objectOf(segment))
               .map(
                   ref ->
                       new RemoteSegment(
                           ref.key(), ref.sizeBytes(), ref.sha256(), segment.sizeBytes()));
-      if (object.isEmpty()) {
+      if (uploaded.filter(partition -> partition.isCorrupt(segment)).isPresent()) {
+        unreadableAtNanos.put(candidate, System.nanoTime());
+      } else if (object.isEmpty()) {
         notUploaded.add(candidate);
       } else if (isReadable(candidate, object.get())) {
         offloadedBytes += segment.sizeBytes();

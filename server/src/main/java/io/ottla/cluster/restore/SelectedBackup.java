@@ -14,11 +14,13 @@ import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataStateMachine;
+import io.ottla.storage.bucket.ObjectInfo;
 import io.ottla.storage.bucket.ObjectStore;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -284,6 +286,16 @@ public record SelectedBackup(RestorePoint point, Manifest newest, List<ObjectRef
         raised.term() + ageSeconds,
         Math.min(raised.consumers() + skippedIds, Integer.MAX_VALUE),
         Math.min(raised.producers() + skippedIds, Integer.MAX_VALUE));
+  }
+
+  /** Lists the archive, and throws if one of the {@link #objects} is missing or truncated. */
+  public void requireAllObjects() throws IOException {
+    Set<ObjectInfo> unseen = new LinkedHashSet<>();
+    objects.forEach(object -> unseen.add(new ObjectInfo(object.key(), object.sizeBytes())));
+    point.archive().forEachPage(page -> page.forEach(unseen::remove));
+    if (!unseen.isEmpty()) {
+      throw new DamagedArchiveException(unseen.iterator().next().key(), "is missing or truncated");
+    }
   }
 
   /** Throws if a manifest has appeared since this backup was selected. */

@@ -428,6 +428,48 @@ class BackupCoordinatorTest {
   }
 
   @Test
+  void copyOfTheBucketThatMayLackOffloadedSegmentsIsNotContinued() throws IOException {
+    MemoryStore outdated = new MemoryStore();
+    for (ObjectInfo object : objects.list("")) {
+      assertThat(outdated.create(object.key(), objects.get(object.key()))).isTrue();
+    }
+    cluster.participant(1).requestSnapshot(1);
+    cluster.writeAndBackUp();
+
+    assertFenced(cluster.copy(outdated));
+  }
+
+  @Test
+  void deletionOfACloneThatNeverComparedItsJournalsLeavesTheBackupLive() throws IOException {
+    SimulatedCluster clone = cluster.copy(store);
+    Manifest newest = cluster.writeAndBackUp();
+    clone.journals.get(1).hasLeader = false;
+    clone.tryRound();
+
+    BackupNames.release(store, clone.view(), clone.nowMs.get());
+
+    assertThat(archive.newest()).contains(newest);
+  }
+
+  @Test
+  void takeOverSucceedsAlthoughTheOtherWriterContinuesDuringItsUploads() throws IOException {
+    SimulatedCluster clone = cluster.copy(store);
+    clone.writeAndBackUp();
+    assertFenced(cluster);
+    List<Runnable> uploads = new ArrayList<>();
+    cluster.executor = uploads::add;
+    cluster.coordinator().runRound(true, true);
+    clone.writeAndBackUp();
+    uploads.forEach(Runnable::run);
+    cluster.executor = Runnable::run;
+
+    assertThat(cluster.coordinator().runRound(true, true)).isPresent();
+
+    assertBackedUp(cluster);
+    assertThatThrownBy(clone::writeAndBackUp).hasMessageContaining("another writer");
+  }
+
+  @Test
   void nothingIsWrittenToTheWrongBucket() throws IOException {
     MemoryStore wrong = new MemoryStore();
 

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.cluster.backup.ClusterArchiver;
 import io.ottla.cluster.membership.Build;
 import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.cluster.runtime.Cluster;
@@ -43,6 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 class TieredStorageLifecycleTest {
   private static final String CLUSTER = "{\"name\":\"c1\",\"num_brokers\":3}";
+  private static final String SINGLE_BROKER = "{\"name\":\"c1\",\"num_brokers\":1}";
 
   private final MemoryStore memory = new MemoryStore();
   private final FaultyStore bucket = new FaultyStore(memory);
@@ -86,7 +88,7 @@ class TieredStorageLifecycleTest {
   void nearlyFullDiskRollsAndOffloadsALargeActiveSegment() throws IOException {
     try (var server = open(eager.withLocalRetention(Optional.of(Duration.ofDays(1))))) {
       Api api = server.api();
-      api.post("/cluster", "{\"name\":\"c1\",\"num_brokers\":1}").ok(201);
+      api.post("/cluster", SINGLE_BROKER).ok(201);
       api.post("/topic", "{\"name\":\"t\",\"partitions\":1,\"compression\":\"none\"}").ok(201);
       String value = "x".repeat(512 * 1024);
       for (int i = 0; i < 32; i++) {
@@ -122,12 +124,7 @@ class TieredStorageLifecycleTest {
   void lostObjectFailsOnlyItsOffsetsAndIsNamed() throws IOException {
     try (var server = open(eager)) {
       TieredTopic topic = createTopic(server).awaitOffloaded();
-      for (ObjectInfo object : memory.list("")) {
-        if (object.key().contains("/segment/")
-            && new String(memory.get(object.key()), ISO_8859_1).contains(TieredTopic.keyAt(0))) {
-          memory.delete(object.key());
-        }
-      }
+      loseFirstSegment();
 
       assertThat(
               topic
@@ -137,6 +134,53 @@ class TieredStorageLifecycleTest {
                   .asString())
           .contains("segment/" + topic.id(), "missing");
       topic.awaitReadableFrom(10);
+    }
+  }
+
+  @Test
+  void lostObjectFailsADrillAndIsReportedAfterARestore() throws IOException {
+    try (var server = open(eager)) {
+      Api api = server.api();
+      api.post("/cluster", SINGLE_BROKER).ok(201);
+      TieredTopic.create(api, "t").awaitOffloaded();
+      ClusterArchiver original = backupOf(server);
+      original.requestSnapshot(1);
+      eventually(
+          () ->
+              assertThat(original.committedSnapshot(1).orElseThrow().partitions())
+                  .allMatch(partition -> partition.files().size() <= 1));
+      assertThat(server.deployment().deleteCluster("c1").toOptional()).isPresent();
+      loseFirstSegment();
+
+      assertThat(api.post("/restore?drill=true", "{}").text()).contains("damaged_backup");
+      assertThat(api.post("/restore", "{}").status()).isBetween(200, 201);
+
+      eventually(() -> assertThat(backupOf(server).status().damagedObjects()).isOne());
+      new TieredTopic(api, "t").awaitReadableFrom(10);
+    }
+  }
+
+  private static ClusterArchiver backupOf(EmbeddedDeployment server) {
+    return server.deployment().onlineClusters().getFirst().backup();
+  }
+
+  @Test
+  void corruptSegmentDoesNotCountAsSpaceThatWillBeFreed() throws IOException {
+    try (var server = EmbeddedDeployment.open(directory, disk, Optional.empty())) {
+      server.api().post("/cluster", SINGLE_BROKER).ok(201);
+      TieredTopic.create(server.api(), "t");
+    }
+    Path oldest = directory.resolve("c1/broker-1/topics/t-0/" + "0".repeat(20) + ".log");
+    byte[] bytes = Files.readAllBytes(oldest);
+    bytes[bytes.length - 4] ^= 1;
+    Files.write(oldest, bytes);
+    disk.setSpace(_ -> new DiskSpace(1_999, 10_000)); // One segment would free enough.
+
+    try (var server = open(eager.withLocalRetention(Optional.of(Duration.ofDays(1))))) {
+      var topic = new TieredTopic(server.api(), "t");
+
+      eventually(() -> assertThat(topic.sizes("remote_bytes")).anyMatch(size -> size > 0));
+      assertThat(oldest).hasBinaryContent(bytes);
     }
   }
 
@@ -280,6 +324,15 @@ class TieredStorageLifecycleTest {
             () ->
                 assertThat(TieredTopic.valuesOf(nodes.api(added).get(path)))
                     .isEqualTo(TieredTopic.range(0, TieredTopic.EVENTS)));
+      }
+    }
+  }
+
+  private void loseFirstSegment() throws IOException {
+    for (ObjectInfo object : memory.list("")) {
+      if (object.key().contains("/segment/")
+          && new String(memory.get(object.key()), ISO_8859_1).contains(TieredTopic.keyAt(0))) {
+        memory.delete(object.key());
       }
     }
   }
