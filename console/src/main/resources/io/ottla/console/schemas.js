@@ -144,7 +144,7 @@ function changeButtons(commands, cluster, { selected, level }) {
     kind: 'danger',
     perform: () => sendJson('DELETE', subjectPath(cluster, subject)).then(() => navigate(['schemas'])),
   };
-  return [...(canOperate() ? [remove, setLevel] : []), ...(canRegisterSchemas() ? [add] : [])].map((command) => commands.button(command.title, command));
+  return [...(canOperate() ? [remove, setLevel] : []), ...(canRegisterSchemas() ? [add] : [])].map((command) => commands.button(command.title, command, command === add ? { class: 'main' } : {}));
 }
 
 /** One subject, with the differences between two of its versions. */
