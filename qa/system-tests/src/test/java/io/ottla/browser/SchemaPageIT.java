@@ -35,5 +35,10 @@ class SchemaPageIT {
     assertThat(console.text("The setting was saved.")).isVisible();
     console.post("/events?topic=priced-refunds", "{'value':{'cents':true}}", 422);
     assertThat(console.rows("Recent rejections")).containsText("/cents");
+
+    console.post("/events?topic=priced-refunds", "{'value':{'cents':1250}}", 201);
+    console.open("topic/c1/priced-refunds");
+    console.page().locator(".events .value").getByText("1250").click();
+    assertThat(console.text("Decoded with schema")).isVisible();
   }
 }
