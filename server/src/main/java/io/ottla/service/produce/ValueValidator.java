@@ -6,7 +6,6 @@ import io.ottla.cluster.api.ValueDecoder;
 import io.ottla.cluster.append.Event;
 import io.ottla.content.FilterThrottle;
 import io.ottla.content.schema.ParsedSchema;
-import io.ottla.content.schema.SchemaFormat;
 import io.ottla.content.schema.SchemaViolationException;
 import io.ottla.content.schema.WireFormat;
 import io.ottla.platform.result.Done;
@@ -272,10 +271,6 @@ final class ValueValidator {
     return switch (lookup.get(registry, registry.schema(id).orElseThrow())) {
       case ServiceResult.Rejected<ParsedSchema>(ServiceError error) ->
           violation(error.detail(), "");
-      case ServiceResult.Ok<ParsedSchema>(ParsedSchema schema)
-          when mode == SchemaValidation.PLAIN && schema.format() != SchemaFormat.JSON ->
-          violation(
-              "the topic requires plain JSON, but schema " + id + " is not a JSON Schema", "");
       case ServiceResult.Ok<ParsedSchema>(ParsedSchema schema) -> {
         selected = new Selected(requestedId, id, schema);
         yield ServiceResult.ok(selected);
