@@ -100,6 +100,11 @@ final class CombinedWorkload implements AutoCloseable {
         "kafka-processor", context -> new KafkaProcessor(context, servers), () -> isRunning);
   }
 
+  /** Adds a {@link ChainPublisher} to the running workload. */
+  void startChainPublisher() {
+    publishers.add(startClient("chain-publisher", ChainPublisher::new, () -> isPublishing));
+  }
+
   private static ObjectNode settings(Subscriber queue) {
     ObjectNode settings =
         Api.object()

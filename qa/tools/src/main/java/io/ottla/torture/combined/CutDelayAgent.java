@@ -28,11 +28,11 @@ import java.util.function.Predicate;
  * consistent even without a barrier.
  */
 public final class CutDelayAgent {
-  private static final String TARGET_CLASS = "io.ottla.cluster.backup.BackupParticipant";
-  private static final String TARGET_METHOD = "hold";
+  private static final String TARGET_CLASS = "io.ottla.cluster.backup.BackupRequest$Hold";
+  private static final String TARGET_METHOD = "execute";
 
   /** Exceeds the initial timeout of the barrier, so that it expires in some cuts. */
-  private static final int MAX_DELAY_MS = 200;
+  private static final int MAX_DELAY_MS = 300;
 
   private CutDelayAgent() {}
 
@@ -48,7 +48,8 @@ public final class CutDelayAgent {
       throws IOException, ClassNotFoundException, UnmodifiableClassException {
     Class<?> target = Class.forName(TARGET_CLASS, false, ClassLoader.getSystemClassLoader());
     ClassModel model;
-    try (InputStream in = target.getResourceAsStream(target.getSimpleName() + ".class")) {
+    try (InputStream in =
+        target.getResourceAsStream("/" + TARGET_CLASS.replace('.', '/') + ".class")) {
       model = ClassFile.of().parse(in.readAllBytes());
     }
     Predicate<MethodModel> isTarget = method -> method.methodName().equalsString(TARGET_METHOD);

@@ -197,10 +197,15 @@ final class Deployment implements AutoCloseable {
     }
   }
 
-  /** Waits until all acknowledged writes are in the bucket, and returns the current time. */
-  Instant backUp() throws IOException, InterruptedException {
-    newClient().post("/cluster/" + CLUSTER + "/backup", Api.object()).expect(200);
-    return Instant.now();
+  /**
+   * Waits until all acknowledged writes are in the bucket, and returns the restore point's number.
+   */
+  long createRestorePoint() throws IOException, InterruptedException {
+    return newClient()
+        .post("/cluster/" + CLUSTER + "/backup", Api.object())
+        .expect(200)
+        .required("restore_point")
+        .asLong();
   }
 
   void deleteCluster() throws IOException, InterruptedException {

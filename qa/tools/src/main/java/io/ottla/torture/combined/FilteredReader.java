@@ -75,8 +75,12 @@ final class FilteredReader implements Client {
     int partition = event.required("partition").asInt();
     long offset = event.required("offset").asLong();
     long from = nextOffsets.getOrDefault(partition, offset);
-    if (!matches(event) || offset < from) {
-      throw new IOException("a filtered read returned an unexpected event: " + event);
+    if (!matches(event)) {
+      throw new IllegalStateException(
+          "a filtered read returned an event that does not match: " + event);
+    }
+    if (offset < from) {
+      throw new IOException("a filtered read went back from offset " + from + " to " + offset);
     }
     nextOffsets.put(partition, offset + 1);
     Api.Reply unfiltered = context.http.get(EVENTS + "&partition=" + partition + "&offset=" + from);

@@ -64,7 +64,11 @@ final class Restores {
       deployment.start(nodeCount, ServerUnderTest.packaged(), sourceOptions);
       workload.start();
       scenario.awaitProgress("before the first fault");
-      firstPoint = deployment.backUp();
+      if (nodeCount > 1) {
+        workload.startChainPublisher();
+      }
+      long firstNumber = deployment.createRestorePoint();
+      firstPoint = Instant.now();
       for (int round = 0; round < count / RESTORES_PER_FAULT_ROUND; round++) {
         scenario.injectFaults(deployment);
       }
@@ -76,10 +80,14 @@ final class Restores {
       if (scenario.hasFailed()) {
         return;
       }
+      // Each drill needs a restore point of its own.
+      while (deployment.createRestorePoint() < firstNumber + count * 3L / 2) {
+        LoadPause.pause(POLL_INTERVAL);
+      }
       workload.stopPublishers();
       FailoverClient client = deployment.newClient();
       scenario.await(() -> CombinedScenario.openTransactions(client));
-      requireDiscardedWrites(verify(client, deployment.backUp()));
+      requireDiscardedWrites(verify(client, Instant.now()));
       scenario.await(() -> scenario.compareState(client));
     }
     if (!scenario.hasFailed()) {
@@ -97,7 +105,8 @@ final class Restores {
   }
 
   private void rollBack(Deployment deployment) throws IOException, InterruptedException {
-    Instant at = deployment.backUp().plus(run.randomDuration(0, 1_000));
+    deployment.createRestorePoint();
+    Instant at = Instant.now().plus(run.randomDuration(0, 1_000));
     LoadPause.pause(run.randomDuration(2_000, 3_000));
     scenario.awaitCommits();
     deployment.loseAllDisks();

@@ -212,11 +212,7 @@ public final class BugAgent {
       case LOST_RESPONSE_REPORTED_AS_FAILED ->
           advise(inst, LEADER_CLIENT, named("submit"), Advices.ReportUnknownAsNotAppended.class);
       case CUT_WITHOUT_BARRIER -> {
-        advise(
-            inst,
-            "io.ottla.replication.api.WriteBarrier",
-            named("pass"),
-            Advices.SkipAndMarkFired.class);
+        advise(inst, "io.ottla.replication.api.WriteBarrier", named("pass"), Advices.Skip.class);
         advise(
             inst,
             "io.ottla.cluster.backup.BackupParticipant",

@@ -107,8 +107,12 @@ class SeededBugsIT {
         Run run = Run.of(seed, directory.resolve(bug.name()), false);
         new CombinedScenario(run, Duration.ZERO, 3)
             .executeRestores(RESTORES, run.directory(), List.of(agentOption(agent, bug + ",")));
-        String log = Files.readString(run.directory().resolve("source/node-1/server.log"));
-        yield DetectionResult.of(bug, new SeededRun.Result(run.findings(), log));
+        StringBuilder log = new StringBuilder();
+        for (int node = 1; node <= 3; node++) {
+          log.append(
+              Files.readString(run.directory().resolve("source/node-" + node + "/server.log")));
+        }
+        yield DetectionResult.of(bug, new SeededRun.Result(run.findings(), log.toString()));
       }
       case DetectionMethod.DedicatedTest(String test) -> {
         ForkedTestRunner runner = new ForkedTestRunner(Path.of("../.."), test);
