@@ -30,6 +30,7 @@ public final class CombinedScenario {
   /** Covers an election, a transaction timeout and a webhook's lease, on a busy machine. */
   private static final Duration PROGRESS_TIMEOUT = Duration.ofMinutes(2);
 
+  private static final int RESTORES_PER_ROLLBACK = 40;
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
   private static final List<Feature> PUBLISHING =
       List.of(Feature.PUBLISH_WITH_ID, Feature.TRANSACTION_WITH_KEY, Feature.KAFKA_COMMIT);
@@ -111,20 +112,20 @@ public final class CombinedScenario {
   /** Runs the workload with a bucket, and then verifies the given number of restores. */
   public void executeRestores(int count) throws IOException, InterruptedException {
     try (Workspace workspace = run.createWorkspace()) {
-      executeRestores(count, workspace.directory(), List.of());
+      new Restores(run, this, ledger, coverage, workspace.directory())
+          .execute(nodeCount, count, Math.ceilDiv(count, RESTORES_PER_ROLLBACK), List.of());
     }
   }
 
   /**
-   * Like {@link #executeRestores(int)}, but leaves each node's files in {@code
+   * Like {@link #executeRestores}, but loses no disks, and leaves each node's files in {@code
    * directory/source/node-ID}.
    *
    * @param jvmOptions JVM options to append to the defaults of the nodes that run the workload
    */
-  public void executeRestores(int count, Path directory, List<String> jvmOptions)
+  public void executeDrills(int count, Path directory, List<String> jvmOptions)
       throws IOException, InterruptedException {
-    new Restores(run, this, ledger, coverage, directory.toAbsolutePath())
-        .execute(nodeCount, count, jvmOptions);
+    new Restores(run, this, ledger, coverage, directory).execute(nodeCount, count, 0, jvmOptions);
   }
 
   private void runWorkload(

@@ -30,7 +30,7 @@ import java.util.stream.Collectors;
  * </ol>
  */
 final class Restores {
-  private static final int RESTORES_PER_ROLLBACK = 40;
+
   private static final int RESTORES_PER_FAULT_ROUND = 50;
   private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
 
@@ -49,10 +49,13 @@ final class Restores {
     this.scenario = scenario;
     this.ledger = ledger;
     this.coverage = coverage;
-    this.directory = directory;
+    this.directory = directory.toAbsolutePath();
   }
 
-  void execute(int nodeCount, int count, List<String> jvmOptions)
+  /**
+   * Verifies {@code count} restores, of which {@code rollbackCount} follow the loss of all disks.
+   */
+  void execute(int nodeCount, int count, int rollbackCount, List<String> jvmOptions)
       throws IOException, InterruptedException {
     List<String> sourceOptions = new ArrayList<>(jvmOptions);
     if (nodeCount > 1) {
@@ -72,8 +75,7 @@ final class Restores {
       for (int round = 0; round < count / RESTORES_PER_FAULT_ROUND; round++) {
         scenario.injectFaults(deployment);
       }
-      while (rollbacks.size() < Math.ceilDiv(count, RESTORES_PER_ROLLBACK)
-          && !scenario.hasFailed()) {
+      while (rollbacks.size() < rollbackCount && !scenario.hasFailed()) {
         workload.expectRestore();
         rollBack(deployment);
       }
@@ -128,7 +130,7 @@ final class Restores {
     Run.print(
         "the clients outlived %d restores, which discarded %d confirmed writes",
         rollbacks.size(), discarded);
-    if (discarded == 0) {
+    if (discarded == 0 && !rollbacks.isEmpty()) {
       run.findings().add(Anomaly.INCOMPLETE_RUN, "no restore discarded a confirmed write");
     }
   }

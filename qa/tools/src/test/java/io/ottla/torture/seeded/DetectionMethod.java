@@ -11,7 +11,7 @@ sealed interface DetectionMethod {
   /** Seeds the bug into a single-node server, and runs one round of the combined scenario. */
   record Combined() implements DetectionMethod {}
 
-  /** Seeds the bug into three nodes, and runs the restore scenario. */
+  /** Seeds the bug into three nodes, and runs the drills of the restore scenario. */
   record Restores() implements DetectionMethod {}
 
   /**

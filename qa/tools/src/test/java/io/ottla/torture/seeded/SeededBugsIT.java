@@ -35,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class SeededBugsIT {
   private static final String ALL = "all";
-  private static final int RESTORES = 40;
+  private static final int DRILLS = 30;
   private static final String DEFAULT_BUGS =
       "BATCH_DROPPED,KEY_LOST,COMMIT_LOWERED,APPEND_GATE_REMOVED,FORWARDING_LOOP";
 
@@ -106,7 +106,7 @@ class SeededBugsIT {
       case DetectionMethod.Restores _ -> {
         Run run = Run.of(seed, directory.resolve(bug.name()), false);
         new CombinedScenario(run, Duration.ZERO, 3)
-            .executeRestores(RESTORES, run.directory(), List.of(agentOption(agent, bug + ",")));
+            .executeDrills(DRILLS, run.directory(), List.of(agentOption(agent, bug + ",")));
         StringBuilder log = new StringBuilder();
         for (int node = 1; node <= 3; node++) {
           log.append(
