@@ -40,6 +40,16 @@ class SchemaCommandsIT {
   }
 
   @Test
+  void mistypedSubjectGetsAWarning() throws IOException {
+    for (String command : List.of("check full - --type avro", "compatibility full")) {
+      Result result = attempt("'int'", "schema " + command + " --cluster c2");
+
+      assertThat(result.exitCode()).isZero();
+      assertThat(result.err()).contains("subject full has no versions");
+    }
+  }
+
+  @Test
   void validatedTopicIsWrittenAndReadAsJson() throws IOException {
     run(MONEY, "schema register prices-value - --type avro --cluster c2");
     run("", "topic create prices --schema-validation framed --cluster c2");

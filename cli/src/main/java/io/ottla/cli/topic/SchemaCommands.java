@@ -103,6 +103,18 @@ public final class SchemaCommands {
 
     abstract int runOn(Schemas schemas);
 
+    /** A new subject is no error, but its name may be mistyped. */
+    void warnIfUnknown(Schemas schemas, String subject) {
+      try {
+        schemas.versions(subject);
+      } catch (OttlaException e) {
+        if (!e.code().equals("subject_not_found")) {
+          throw e;
+        }
+        console().printMessage("warning: subject " + subject + " has no versions");
+      }
+    }
+
     /** Prints a line that another user may have written. */
     void printEscaped(String line) {
       console().writeEscaped(line.getBytes(UTF_8));
@@ -199,6 +211,7 @@ public final class SchemaCommands {
     @Override
     int runOn(Schemas schemas) {
       List<String> reasons = schemas.findIncompatibilities(file.subject, file.read(console()));
+      warnIfUnknown(schemas, file.subject);
       if (json()) {
         console().printLine(jsonList("messages", reasons, Text::quoteJson));
       } else {
@@ -286,6 +299,9 @@ public final class SchemaCommands {
 
     @Override
     int runOn(Schemas schemas) {
+      if (subject != null) {
+        warnIfUnknown(schemas, subject);
+      }
       if (newLevel != null) {
         schemas.setCompatibility(subject, newLevel.toUpperCase(Locale.ROOT));
       }
