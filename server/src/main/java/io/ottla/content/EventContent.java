@@ -1,5 +1,6 @@
 package io.ottla.content;
 
+import io.ottla.storage.record.DecodedValue;
 import io.ottla.storage.record.Header;
 import io.ottla.storage.record.StoredRecord;
 import java.nio.ByteBuffer;
@@ -37,6 +38,11 @@ public final class EventContent {
   /** Returns the total size of the key, value and headers. */
   public long sizeBytes() {
     return keyAndHeaderBytes + valueBytes();
+  }
+
+  /** Returns whether the value has a schema id, but could not be decoded. */
+  public boolean isUndecodable() {
+    return record.decoded() instanceof DecodedValue.Failed;
   }
 
   private int valueBytes() {

@@ -122,7 +122,17 @@ public final class Filter implements EventPredicate {
     if (value.isEmpty()) {
       return Verdict.ERROR;
     }
-    CelVariableResolver variables = name -> resolve(name, event, value.get());
+    return run(name -> resolve(name, event, value));
+  }
+
+  /** Like {@link #evaluate}, but returns {@code ERROR} if the verdict depends on the value. */
+  public Verdict evaluateWithoutValue(EventContent event) {
+    return affordableValue(event).isEmpty()
+        ? Verdict.ERROR
+        : run(name -> resolve(name, event, Optional.empty()));
+  }
+
+  private Verdict run(CelVariableResolver variables) {
     if (analysis.missingFieldCheck().isError(variables)) {
       return Verdict.ERROR;
     }
@@ -160,9 +170,9 @@ public final class Filter implements EventPredicate {
     return current;
   }
 
-  private Optional<Object> resolve(String name, EventContent event, SizedValue value) {
+  private Optional<Object> resolve(String name, EventContent event, Optional<SizedValue> value) {
     return switch (name) {
-      case FieldPath.VALUE -> Optional.of(value.value());
+      case FieldPath.VALUE -> value.map(SizedValue::value);
       case FieldPath.AUTH -> Optional.of(claims);
       default -> event.attribute(name);
     };

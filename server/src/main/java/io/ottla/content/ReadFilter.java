@@ -43,7 +43,7 @@ public record ReadFilter(Optional<List<Filter>> granted, Optional<Filter> reques
 
   /**
    * Returns {@code MATCH} if the principal may see the event, and otherwise {@code ERROR} if the
-   * filter of any grant failed.
+   * filter of any grant failed. The bytes of an undecodable value never grant access.
    */
   public Verdict evaluateGranted(EventContent event) {
     if (granted.isEmpty()) {
@@ -51,7 +51,8 @@ public record ReadFilter(Optional<List<Filter>> granted, Optional<Filter> reques
     }
     boolean hasError = false;
     for (Filter filter : granted.get()) {
-      Verdict verdict = filter.evaluate(event);
+      Verdict verdict =
+          event.isUndecodable() ? filter.evaluateWithoutValue(event) : filter.evaluate(event);
       if (verdict == Verdict.MATCH) {
         return verdict;
       }

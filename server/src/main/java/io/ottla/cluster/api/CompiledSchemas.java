@@ -55,6 +55,15 @@ public final class CompiledSchemas {
     return cached.join();
   }
 
+  static boolean isCached(RegisteredSchema schema) {
+    return CACHE.asMap().containsKey(new CacheKey(schema.fingerprint(), schema.text()));
+  }
+
+  /** Removes a schema from the cache, for tests. */
+  static void evict(RegisteredSchema schema) {
+    CACHE.synchronous().invalidate(new CacheKey(schema.fingerprint(), schema.text()));
+  }
+
   private static int weightOf(CacheKey key, ServiceResult<ParsedSchema> result) {
     return key.text().length() + result.toOptional().map(ParsedSchema::weightBytes).orElse(0);
   }

@@ -5,37 +5,66 @@ import io.ottla.content.schema.ParsedSchema;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.schema.RegisteredSchema;
 import io.ottla.state.schema.SchemaRegistry;
+import java.lang.ref.WeakReference;
 import java.util.HashMap;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Remembers the parsed schemas that one request uses, so that few of its values need the shared
  * cache. Not thread-safe.
+ *
+ * <p>Invariant: a request that waits for its client or for a permit does not keep a schema in
+ * memory. Each can have megabytes, and only the shared cache accounts for them.
  */
 public final class SchemaLookup {
   private static final int MAX_SCHEMAS = 4;
 
   private final FilterThrottle throttle;
-  private final Map<String, ServiceResult<ParsedSchema>> byFingerprint = new HashMap<>();
+  private final Map<String, WeakReference<ServiceResult<ParsedSchema>>> byFingerprint =
+      new HashMap<>();
+  private long parsedBytes;
 
-  /**
-   * Creates a lookup that releases the caller's permit before it waits for a schema to be parsed.
-   */
+  /** Creates a lookup with the caller's only throttle. */
   public SchemaLookup(FilterThrottle throttle) {
     this.throttle = throttle;
   }
 
-  /** Returns the parsed form of a schema in the registry. May block. */
-  public ServiceResult<ParsedSchema> get(SchemaRegistry registry, RegisteredSchema schema) {
-    ServiceResult<ParsedSchema> parsed = byFingerprint.get(schema.fingerprint());
-    if (parsed == null) {
-      if (byFingerprint.size() == MAX_SCHEMAS) {
-        byFingerprint.clear();
-      }
+  /**
+   * Blocks until a value of the given size may be converted, and returns the parsed schema. The
+   * caller must not retain it, and must release the throttle.
+   */
+  public ServiceResult<ParsedSchema> acquire(
+      SchemaRegistry registry, RegisteredSchema schema, int valueBytes) {
+    if (find(schema) == null) {
       throttle.release();
-      parsed = CompiledSchemas.get(registry, schema);
-      byFingerprint.put(schema.fingerprint(), parsed);
+      load(registry, schema);
     }
+    throttle.beforeConverting(valueBytes);
+    ServiceResult<ParsedSchema> parsed = find(schema);
+    return parsed != null ? parsed : load(registry, schema);
+  }
+
+  /** Returns the total weight of the schemas that were not in the shared cache. */
+  long parsedBytes() {
+    return parsedBytes;
+  }
+
+  private @Nullable ServiceResult<ParsedSchema> find(RegisteredSchema schema) {
+    var reference = byFingerprint.get(schema.fingerprint());
+    return reference == null ? null : reference.get();
+  }
+
+  private ServiceResult<ParsedSchema> load(SchemaRegistry registry, RegisteredSchema schema) {
+    if (byFingerprint.size() == MAX_SCHEMAS) {
+      byFingerprint.clear();
+    }
+    boolean wasCached = CompiledSchemas.isCached(schema);
+    ServiceResult<ParsedSchema> parsed = CompiledSchemas.get(registry, schema);
+    if (!wasCached) {
+      parsedBytes += parsed.toOptional().map(ParsedSchema::weightBytes).orElse(0);
+    }
+    byFingerprint.put(schema.fingerprint(), new WeakReference<>(parsed));
     return parsed;
   }
 }

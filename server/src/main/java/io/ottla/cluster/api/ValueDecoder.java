@@ -22,6 +22,8 @@ import org.jspecify.annotations.Nullable;
  * waits only once, so it must not be used for records that were committed after its first use.
  */
 public final class ValueDecoder {
+  private static final long MAX_PARSED_BYTES = 32L << 20;
+
   private final SchemaProvider provider;
   private final FilterThrottle throttle;
   private final SchemaLookup lookup;
@@ -58,8 +60,16 @@ public final class ValueDecoder {
   }
 
   /**
+   * Returns whether the read should end with the events that it has. If they alternate between more
+   * schemas than the cache holds, a schema is parsed for each of them.
+   */
+  public boolean isParseLimitReached() {
+    return lookup.parsedBytes() > MAX_PARSED_BYTES;
+  }
+
+  /**
    * Returns the record with its {@link StoredRecord#decoded} value. Returns it unchanged if it is
-   * not framed or already decoded, or if the cluster has no schemas. May block.
+   * not framed or already decoded, or if the registry has never been used. May block.
    *
    * @throws LeaderCallException if the id is unknown and the metadata cannot be confirmed
    */
@@ -75,7 +85,7 @@ public final class ValueDecoder {
       isRegistryCurrent = true;
     }
     SchemaRegistry registry = provider.schemas();
-    return registry.isEmpty() ? record : record.withDecoded(decode(registry, id, value));
+    return registry.revision() == 0 ? record : record.withDecoded(decode(registry, id, value));
   }
 
   private DecodedValue decode(SchemaRegistry registry, int id, ByteBuffer value) {
@@ -83,15 +93,14 @@ public final class ValueDecoder {
     if (schema.isEmpty()) {
       return new DecodedValue.Failed("schema " + id + " is not registered");
     }
-    return switch (lookup.get(registry, schema.get())) {
+    return switch (lookup.acquire(registry, schema.get(), value.remaining())) {
       case ServiceResult.Ok<ParsedSchema>(ParsedSchema parsed) -> toJson(parsed, id, value);
       case ServiceResult.Rejected<ParsedSchema>(ServiceError error) ->
           new DecodedValue.Failed(ServiceError.abbreviate(error.detail()));
     };
   }
 
-  private DecodedValue toJson(ParsedSchema schema, int id, ByteBuffer value) {
-    throttle.beforeConverting(value.remaining());
+  private static DecodedValue toJson(ParsedSchema schema, int id, ByteBuffer value) {
     try {
       byte[] json = schema.toJson(WireFormat.payload(value));
       return new DecodedValue.AsJson(id, ByteBuffer.wrap(json).asReadOnlyBuffer());

@@ -14,7 +14,6 @@ import io.ottla.state.queue.Scan.Match;
 import io.ottla.state.queue.Scan.QueueMatches;
 import io.ottla.state.queue.ScanTable.Request;
 import io.ottla.storage.record.CorruptBatchException;
-import io.ottla.storage.record.DecodedValue;
 import io.ottla.storage.record.DueTime;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
@@ -167,7 +166,7 @@ final class ScanPass {
    */
   private void examine(long offset, @Nullable StoredRecord record) {
     EventContent event = record == null ? null : new EventContent(topic, record);
-    boolean isUndecodable = record != null && record.decoded() instanceof DecodedValue.Failed;
+    boolean isUndecodable = event != null && event.isUndecodable();
     int openBefore = openRequests.size();
     for (CompiledRules queue : filters.candidates(isUndecodable ? null : event)) {
       if (!takesPart(queue.sourceId(), offset)) {
@@ -222,6 +221,9 @@ final class ScanPass {
     throttle.beforeEvaluating(event);
     long startNanos = quota.nowNanos();
     Filter.Verdict verdict = filter.evaluate(event);
+    if (verdict == Filter.Verdict.NO_MATCH && event.isUndecodable()) {
+      verdict = filter.evaluateWithoutValue(event);
+    }
     quota.charge(queue.owner(), startNanos);
     return verdict;
   }

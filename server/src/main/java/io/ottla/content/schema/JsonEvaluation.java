@@ -10,7 +10,6 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.Semaphore;
 import tools.jackson.databind.JsonNode;
 
 /** The state and budgets of one validation by JSON Schema. Not thread-safe. */
@@ -25,14 +24,6 @@ final class JsonEvaluation extends ExecutionContext {
   private static final long BASE_PATTERN_STEPS = 100_000;
   private static final long PATTERN_STEPS_PER_BYTE = EcmaPattern.MAX_SIZE;
   private static final long MAX_PATTERN_STEPS = 20_000_000;
-  private static final long UNTHROTTLED_PATTERN_STEPS = 500_000;
-
-  /**
-   * Callers throttle only large values, but a small one can keep a carrier thread busy with a large
-   * pattern.
-   */
-  private static final Semaphore PATTERN_PERMITS =
-      new Semaphore(Math.max(1, Runtime.getRuntime().availableProcessors() / 2), true);
 
   private static final ExecutionConfig CONFIG =
       ExecutionConfig.builder().locale(Locale.ROOT).build();
@@ -55,15 +46,8 @@ final class JsonEvaluation extends ExecutionContext {
   static boolean find(EcmaPattern pattern, String text) {
     Budget budget = PATTERN_BUDGET.get();
     budget.charge(pattern.worstCaseSteps(text));
-    if (budget.steps() <= UNTHROTTLED_PATTERN_STEPS) {
-      return pattern.find(text);
-    }
-    PATTERN_PERMITS.acquireUninterruptibly();
-    try {
-      return pattern.find(text);
-    } finally {
-      PATTERN_PERMITS.release();
-    }
+    QuickValidation.checkPatternSteps(budget.steps());
+    return pattern.find(text);
   }
 
   Budget budget() {

@@ -8,9 +8,9 @@ import java.util.Optional;
  * A valid schema with its references resolved. Thread-safe.
  *
  * <p>A <em>payload</em> is a value without its {@link WireFormat} header. No method changes a
- * buffer's position. The methods for payloads block only for a permit to match expensive patterns,
- * and their cost is at most proportional to the size of their input. Callers limit how many of them
- * run at once.
+ * buffer's position. The methods for payloads never block (see {@link QuickValidation}), and their
+ * cost is at most proportional to the size of their input. Callers limit how many of them run at
+ * once.
  */
 public interface ParsedSchema {
   /** The maximum size of a converted value. */

@@ -6,9 +6,9 @@ import io.ottla.cluster.api.ValueDecoder;
 import io.ottla.cluster.append.Event;
 import io.ottla.content.FilterThrottle;
 import io.ottla.content.schema.ParsedSchema;
+import io.ottla.content.schema.QuickValidation;
 import io.ottla.content.schema.SchemaViolationException;
 import io.ottla.content.schema.WireFormat;
-import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
@@ -16,6 +16,7 @@ import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Owner;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.SchemaValidation;
+import io.ottla.state.schema.RegisteredSchema;
 import io.ottla.state.schema.SchemaRegistry;
 import io.ottla.storage.record.BatchPatch;
 import io.ottla.storage.record.Compression;
@@ -72,7 +73,15 @@ final class ValueValidator {
     WITH_MESSAGE_INDEX
   }
 
-  private record Selected(int requestedId, int id, ParsedSchema schema) {}
+  private record Selected(int requestedId, RegisteredSchema schema) {
+    int id() {
+      return schema.id();
+    }
+  }
+
+  private interface Conversion<T> {
+    T apply(ParsedSchema schema) throws SchemaViolationException;
+  }
 
   ValueValidator(TopicRef ref, Owner principal, SchemaRejections rejections) {
     this.ref = ref;
@@ -228,12 +237,11 @@ final class ValueValidator {
               ? violation(
                   "the value starts with a schema id, but the topic requires plain JSON", "")
               : select(Event.NO_SCHEMA)
-                  .then(schema -> checkPayload(schema, value))
-                  .map(_ -> Storage.UNCHANGED);
+                  .then(version -> convert(version, value, schema -> checkPlain(schema, value)));
       case FRAMED ->
           isFramed
               ? select(WireFormat.schemaId(value).orElseThrow())
-                  .then(schema -> checkFramed(schema, value))
+                  .then(version -> convert(version, value, schema -> checkFramed(schema, value)))
               : violation(
                   "the value does not start with a schema id: use a schema registry serializer",
                   "");
@@ -245,7 +253,12 @@ final class ValueValidator {
     if (selected != null && selected.requestedId() == requestedId) {
       return ServiceResult.ok(selected);
     }
-    return resolveId(requestedId).then(id -> load(requestedId, id));
+    return resolveId(requestedId)
+        .map(
+            id -> {
+              selected = new Selected(requestedId, registry.schema(id).orElseThrow());
+              return selected;
+            });
   }
 
   private ServiceResult<Integer> resolveId(int requestedId) {
@@ -267,42 +280,50 @@ final class ValueValidator {
         : violation("subject " + name + " has no version with schema " + requestedId, "");
   }
 
-  private ServiceResult<Selected> load(int requestedId, int id) {
-    return switch (lookup.get(registry, registry.schema(id).orElseThrow())) {
-      case ServiceResult.Rejected<ParsedSchema>(ServiceError error) ->
-          violation(error.detail(), "");
-      case ServiceResult.Ok<ParsedSchema>(ParsedSchema schema) -> {
-        selected = new Selected(requestedId, id, schema);
-        yield ServiceResult.ok(selected);
-      }
-    };
+  private static Storage checkPlain(ParsedSchema schema, ByteBuffer value)
+      throws SchemaViolationException {
+    schema.validate(value);
+    return Storage.UNCHANGED;
   }
 
-  private ServiceResult<Storage> checkFramed(Selected version, ByteBuffer value) {
+  private static Storage checkFramed(ParsedSchema schema, ByteBuffer value)
+      throws SchemaViolationException {
     ByteBuffer payload = WireFormat.payload(value);
-    return version.schema().lacksMessageIndexes(payload)
-        ? checkPayload(version, WireFormat.payload(WireFormat.withFirstMessageIndex(value)))
-            .map(_ -> Storage.WITH_MESSAGE_INDEX)
-        : checkPayload(version, payload).map(_ -> Storage.UNCHANGED);
-  }
-
-  private ServiceResult<Done> checkPayload(Selected version, ByteBuffer payload) {
-    throttle.beforeConverting(payload.remaining());
-    try {
-      version.schema().validate(payload);
-      return ServiceResult.ok(Done.DONE);
-    } catch (SchemaViolationException e) {
-      return violation(version, e);
-    } finally {
-      throttle.release();
+    if (schema.lacksMessageIndexes(payload)) {
+      schema.validate(WireFormat.payload(WireFormat.withFirstMessageIndex(value)));
+      return Storage.WITH_MESSAGE_INDEX;
     }
+    schema.validate(payload);
+    return Storage.UNCHANGED;
   }
 
   private ServiceResult<Event> encode(Selected version, Event event, ByteBuffer json) {
-    throttle.beforeConverting(json.remaining());
+    return convert(version, json, schema -> WireFormat.frame(version.id(), schema.fromJson(json)))
+        .then(framed -> withValue(event, ByteBuffer.wrap(framed)));
+  }
+
+  /** A value with expensive patterns is throttled like a large one. */
+  private <T> ServiceResult<T> convert(
+      Selected version, ByteBuffer value, Conversion<T> conversion) {
     try {
-      byte[] framed = WireFormat.frame(version.id(), version.schema().fromJson(json));
-      return withValue(event, ByteBuffer.wrap(framed));
+      return convertThrottled(
+          version,
+          value.remaining(),
+          schema -> QuickValidation.attempt(() -> conversion.apply(schema)));
+    } catch (QuickValidation.AbandonedException e) {
+      return convertThrottled(version, RecordBatch.MAX_BYTES, conversion);
+    }
+  }
+
+  private <T> ServiceResult<T> convertThrottled(
+      Selected version, int valueBytes, Conversion<T> conversion) {
+    try {
+      return switch (lookup.acquire(registry, version.schema(), valueBytes)) {
+        case ServiceResult.Ok<ParsedSchema>(ParsedSchema schema) ->
+            ServiceResult.ok(conversion.apply(schema));
+        case ServiceResult.Rejected<ParsedSchema>(ServiceError error) ->
+            violation(error.detail(), "");
+      };
     } catch (SchemaViolationException e) {
       return violation(version, e);
     } finally {

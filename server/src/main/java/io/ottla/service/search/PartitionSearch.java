@@ -349,6 +349,7 @@ final class PartitionSearch {
     for (StoredRecord candidate : candidates.reversed()) {
       if (buffered.size() >= maxEvents
           || bufferedBytes >= maxBytes
+          || (decodedValuesInChunk > 0 && decoder.isParseLimitReached())
           || decodedValuesInChunk >= MAX_DECODED_VALUES
           || decodedBytesInChunk >= MAX_DECODED_BYTES) {
         scannedFromOffset = candidate.offset() + 1;

@@ -1,14 +1,16 @@
 package io.ottla.cluster.api;
 
+import io.ottla.content.schema.ParsedSchema;
 import io.ottla.security.authorization.Owner;
 import io.ottla.state.schema.RegisteredSchema;
 import io.ottla.state.schema.SchemaChange;
 import io.ottla.state.schema.SchemaDefinition;
 import io.ottla.state.schema.SchemaRegistry;
+import java.lang.ref.WeakReference;
 import java.util.List;
 import java.util.Optional;
 
-/** Avro schemas for tests that have no server. */
+/** Schemas for tests that have no server. */
 public final class TestSchemas {
   private TestSchemas() {}
 
@@ -16,10 +18,23 @@ public final class TestSchemas {
    * Returns the change that adds a version to the subject of topic {@code t}. Its number is its id.
    */
   public static SchemaChange addVersion(int id, String avro) {
+    return addVersion(id, "AVRO", avro);
+  }
+
+  /** Like {@link #addVersion(int, String)}, for any format. */
+  public static SchemaChange addVersion(int id, String type, String text) {
     var definition =
-        new SchemaDefinition("AVRO", avro.replace('\'', '"'), List.of(), Optional.empty());
+        new SchemaDefinition(type, text.replace('\'', '"'), List.of(), Optional.empty());
     return new SchemaChange.AddVersion(
-        "t-value", id, new RegisteredSchema(id, avro, definition), Owner.ANONYMOUS);
+        "t-value", id, new RegisteredSchema(id, text, definition), Owner.ANONYMOUS);
+  }
+
+  /** Removes a schema from the shared cache, and returns a reference to its parsed form. */
+  public static WeakReference<ParsedSchema> evict(SchemaRegistry registry, int id) {
+    RegisteredSchema schema = registry.schema(id).orElseThrow();
+    ParsedSchema parsed = CompiledSchemas.get(registry, schema).toOptional().orElseThrow();
+    CompiledSchemas.evict(schema);
+    return new WeakReference<>(parsed);
   }
 
   /** Returns the registry with one more version. */

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.cluster.api.LeaderCallException;
+import io.ottla.cluster.api.TestSchemas;
 import io.ottla.state.queue.AbortedRange;
 import io.ottla.state.queue.QueueCommand;
 import io.ottla.state.queue.QueueCommand.AckType;
@@ -73,6 +74,19 @@ class PartitionScannerTest {
     partition.open(2, "value.a == 1", false);
     partition.publish("a");
     assertThatThrownBy(partition::scan).isInstanceOf(LeaderCallException.class);
+  }
+
+  @Test
+  void undecodableEventIsNotSkippedBecauseOfItsValue() throws IOException {
+    partition.schemas.committed = TestSchemas.with(partition.schemas.committed, 1, "'int'");
+    partition.value = "\0\0\0\0\2\10paid";
+    partition.open(1, "value == 'paid' && key == 'a'", false);
+    partition.publish("a", "b");
+
+    partition.scan();
+
+    assertThat(partition.counts(1).dead()).isEqualTo(1);
+    assertThat(partition.counts(1).scanOrNone().filtered()).isEqualTo(1);
   }
 
   @Test

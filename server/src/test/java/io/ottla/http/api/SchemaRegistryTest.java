@@ -136,6 +136,7 @@ class SchemaRegistryTest {
         root POST subjects/i/versions {'schema':'`float`','id':7} => 42205
         root PUT mode/i {'mode':'IMPORT'} => 200
         root POST subjects/i/versions {'schema':'`float`'} => 42205
+        root POST subjects/i/versions {'schema':'`float`','id':0} => 42205 id 0
         root POST subjects/i/versions {'schema':'`float`','id':7,'version':5} => 200 {'id':7,'version':5}
         root POST subjects/i/versions {'schema':'`float`','id':7,'version':5} => 200 {'id':7,'version':5}
         root POST subjects/i/versions {'schema':'{`type`:`float`}','id':6,'version':4} => 200 'id':6

@@ -2,11 +2,16 @@ package io.ottla.service.produce;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
+import io.ottla.cluster.api.CompiledSchemas;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TestSchemas;
 import io.ottla.cluster.api.TopicResolver.TopicRef;
 import io.ottla.cluster.append.Event;
+import io.ottla.content.schema.ParsedSchema;
+import io.ottla.content.schema.QuickValidation;
 import io.ottla.platform.memory.MemoryPool;
 import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.ErrorCode;
@@ -21,6 +26,7 @@ import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.partition.KafkaBatches;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.RecordBatch;
+import java.lang.ref.WeakReference;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
@@ -28,6 +34,7 @@ import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests validation on a node that learns of metadata changes only through a read barrier. */
@@ -114,6 +121,41 @@ class ValueValidatorTest {
     localView = leader.view();
 
     assertThat(validator.prepare(event("1")).toOptional()).contains(event("1"));
+  }
+
+  @Test
+  @Tag("slow")
+  void openUploadDoesNotRetainAnEvictedSchema() {
+    register(2, "{'type':'enum','name':'Evicted','symbols':['A']}");
+    assertThat(validator.prepare(event("\"A\"")).toOptional()).isPresent();
+
+    WeakReference<ParsedSchema> parsed = TestSchemas.evict(localView.schemas(), 2);
+
+    await()
+        .until(
+            () -> {
+              System.gc();
+              return parsed.refersTo(null);
+            });
+    assertThat(validator.prepare(event("\"A\"")).toOptional()).isPresent();
+  }
+
+  @Test
+  void valueWithAnExpensivePatternIsValidatedAgainWithAPermit() {
+    leader.applyCommand(
+        MetadataCommand.ChangeSchemas.basedOn(
+            leader.view(),
+            TestSchemas.addVersion(2, "JSON", "{'anyOf':[{'pattern':'^a{900}$'}]}")));
+    String valid = '"' + "a".repeat(900) + '"';
+    var registry = leader.view().schemas();
+    ParsedSchema schema =
+        CompiledSchemas.get(registry, registry.schema(2).orElseThrow()).toOptional().orElseThrow();
+
+    assertThatThrownBy(() -> QuickValidation.attempt(() -> schema.fromJson(UTF_8.encode(valid))))
+        .isInstanceOf(QuickValidation.AbandonedException.class);
+    assertThat(validator.prepare(event(valid)).toOptional()).isPresent();
+    assertThat(errorOf(validator.prepare(event(valid.replace('a', 'b')))).code())
+        .isEqualTo(ErrorCode.SCHEMA_VIOLATION);
   }
 
   @Test

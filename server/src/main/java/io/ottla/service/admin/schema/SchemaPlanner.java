@@ -167,6 +167,9 @@ public final class SchemaPlanner {
     if (request.id().isEmpty()) {
       return notAllowed("the mode is IMPORT, so a new version needs an id");
     }
+    if (schema.id() == 0) {
+      return notAllowed("id 0 is not supported, because values with it are never decoded");
+    }
     if (!registry.schema(schema.id()).orElse(schema).fingerprint().equals(schema.fingerprint())) {
       return notAllowed("id " + schema.id() + " belongs to another schema");
     }

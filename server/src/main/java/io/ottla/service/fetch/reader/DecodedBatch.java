@@ -163,8 +163,8 @@ public final class DecodedBatch {
    * Returns the same records with decoded values, and caches them for other readers until the
    * registry changes. Concurrent callers may each decode them.
    *
-   * @return this batch if the result would be too large to cache. The caller must then decode the
-   *     records that it needs
+   * @return this batch if the result would be too large to cache, or needs too many schemas. The
+   *     caller must then decode the records that it needs
    */
   DecodedBatch withDecodedValues(ValueDecoder decoder) throws LeaderCallException {
     if (!mayCacheValues()) {
@@ -187,7 +187,7 @@ public final class DecodedBatch {
     for (StoredRecord record : records) {
       decoded.add(decoder.decode(record));
       decodedBytes += RecordCollector.sizeBytes(decoded.getLast());
-      if (decodedBytes > maxBytes) {
+      if (decodedBytes > maxBytes || decoder.isParseLimitReached()) {
         return this;
       }
     }

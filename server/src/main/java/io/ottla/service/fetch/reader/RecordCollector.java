@@ -254,6 +254,9 @@ public final class RecordCollector {
     }
     if (empty) {
       throttle.release();
+    } else if (decoder.isParseLimitReached()) {
+      remainingBytes = 0;
+      return false;
     }
     boolean hasLargeJson = record.decoded() != null && contentBytes > LARGE_JSON_BYTES;
     if (!reserveMemory(maxJsonBytes(record), hasLargeJson ? LARGE_JSON_TIMEOUT : MEMORY_TIMEOUT)) {

@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.api.LaggingSchemas;
 import io.ottla.cluster.api.TestSchemas;
+import io.ottla.content.EventContent;
 import io.ottla.content.Filter;
 import io.ottla.content.ReadFilter;
 import io.ottla.security.authentication.QuotaTracker;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
 import io.ottla.state.partition.KafkaBatches;
+import io.ottla.state.schema.SchemaChange;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.DecodedValue;
 import io.ottla.storage.record.RecordBatch;
@@ -18,9 +20,13 @@ import io.ottla.storage.record.StoredRecord;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests how {@link RecordCollector} decodes values on a node whose metadata lags. */
 class DecodingTest {
@@ -76,6 +82,46 @@ class DecodingTest {
   @Test
   void clusterWithoutSchemasReportsNoDecodeErrors() throws Exception {
     assertThat(readAll(batchOf(value(1, 5))).records().getFirst().decoded()).isNull();
+  }
+
+  @Test
+  void valueOfTheLastDeletedSchemaHasADecodeError() throws Exception {
+    register(1, "n");
+    var deletion = new SchemaChange.DeleteVersions("t-value", List.of(1), true);
+    schemas.committed = schemas.committed.apply(1, deletion).orElseThrow();
+
+    assertThat(readAll(batchOf(value(1, 5))).records())
+        .map(DecodingTest::describe)
+        .containsExactly("failed");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "value != 'secret', ERROR",
+    "!value.startsWith('secret'), ERROR",
+    "!has(value.secret), ERROR",
+    "value != 'secret' || topic == 't', MATCH"
+  })
+  void undecodableValueGrantsNoAccess(String text, Filter.Verdict expected) throws Exception {
+    register(1, "n");
+    StoredRecord record = readAll(batchOf(value(2, 6) + "secret")).records().getFirst();
+    var grant =
+        new ReadFilter(Filter.compileForGrant(text).toOptional().map(List::of), Optional.empty());
+
+    assertThat(grant.evaluateGranted(new EventContent("t", record))).isEqualTo(expected);
+  }
+
+  @Test
+  @Tag("slow")
+  void readEndsEarlyIfItsSchemasDoNotFitIntoTheCache() throws Exception {
+    String[] values = new String[40];
+    for (int id = 1; id <= values.length; id++) {
+      schemas.committed =
+          TestSchemas.with(schemas.committed, id, "'int'" + " ".repeat(250_000 + id));
+      values[id - 1] = value(id, 5);
+    }
+
+    assertThat(readAll(batchOf(values)).records()).map(DecodingTest::describe).containsExactly("5");
   }
 
   @Test
