@@ -10,8 +10,10 @@ import io.ottla.storage.bucket.ObjectStore;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
@@ -35,6 +37,14 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
   public static final int PARALLEL_REQUESTS = 16;
 
   private static final int PAGE_KEYS = 1_000;
+
+  /** The limit for an object that is read into memory, which briefly takes twice its size. */
+  private static final int MAX_READ_BYTES =
+      (int) Math.min(Runtime.getRuntime().maxMemory() / 3, 1 << 30);
+
+  /** Most manifests have a few kilobytes, but that of a copy lists the whole WAL. */
+  private static final int MAX_MANIFEST_BYTES = MAX_READ_BYTES / 8;
+
   private static final Pattern DIRECTORY =
       Pattern.compile("(.+)-([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})");
 
@@ -90,7 +100,7 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
   /** Reads the manifest with this number. */
   public Manifest manifest(long number) throws IOException {
     String key = ObjectKeys.manifest(number);
-    Manifest manifest = ArchiveJson.decode(key, get(key), Manifest.class);
+    Manifest manifest = ArchiveJson.decode(key, readManifestBytes(key), Manifest.class);
     if (manifest.number() != number || manifest.parent() >= number) {
       throw new DamagedArchiveException(key, "has an invalid number or parent");
     }
@@ -144,12 +154,46 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
     return found;
   }
 
-  private Optional<Manifest> firstIntact(long first, long last) throws IOException {
-    Optional<Manifest> manifest = Optional.empty();
-    for (long number = first; number <= last && manifest.isEmpty(); number++) {
-      manifest = intactManifest(number);
+  /** Returns the last intact manifest whose number is at most {@code last}. */
+  public Optional<Manifest> lastIntact(long last) throws IOException {
+    if (last < 1) {
+      return Optional.empty();
     }
-    return manifest;
+    Optional<Manifest> manifest = intactManifest(last);
+    return manifest.isPresent() ? manifest : firstIntactOf(numbersBetween(1, last - 1).reversed());
+  }
+
+  private Optional<Manifest> firstIntact(long first, long last) throws IOException {
+    if (first > last) {
+      return Optional.empty();
+    }
+    Optional<Manifest> manifest = intactManifest(first);
+    return manifest.isPresent() ? manifest : firstIntactOf(numbersBetween(first + 1, last));
+  }
+
+  private Optional<Manifest> firstIntactOf(Iterable<Long> numbers) throws IOException {
+    for (long number : numbers) {
+      Optional<Manifest> manifest = intactManifest(number);
+      if (manifest.isPresent()) {
+        return manifest;
+      }
+    }
+    return Optional.empty();
+  }
+
+  /**
+   * Lists the numbers of the manifests in an inclusive range. A search must not try each number
+   * instead, because one stray key can leave a gap of billions.
+   */
+  public NavigableSet<Long> numbersBetween(long first, long last) throws IOException {
+    NavigableSet<Long> numbers = new TreeSet<>();
+    forEachPage(
+        ObjectKeys.MANIFESTS,
+        page ->
+            page.forEach(
+                object -> ObjectKeys.manifestNumber(object.key()).ifPresent(numbers::add)));
+    numbers.removeIf(number -> number < first || number > last);
+    return numbers;
   }
 
   /**
@@ -214,17 +258,28 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
 
   /** Reads a whole object into memory, and checks its hash. */
   public byte[] read(ObjectRef object) throws IOException {
-    byte[] bytes = get(object.key());
-    if (!ObjectRef.sha256Of(bytes).equals(object.sha256())) {
-      throw new DamagedArchiveException(object.key(), "does not match its checksum");
+    if (object.sizeBytes() > MAX_READ_BYTES) {
+      throw tooLarge(object.key());
     }
-    return bytes;
+    try (InputStream in = open(object)) {
+      return in.readAllBytes(); // The stream fails if it exceeds the expected size.
+    }
   }
 
-  private byte[] get(String key) throws IOException {
+  private byte[] readManifestBytes(String key) throws IOException {
     try (InputStream in = openUnverified(key)) {
-      return in.readAllBytes();
+      byte[] bytes = in.readNBytes(MAX_MANIFEST_BYTES);
+      if (in.read() >= 0) {
+        throw tooLarge(key);
+      }
+      return bytes;
     }
+  }
+
+  /** This is not reported as damage, because a server with more memory may have written it. */
+  private IOException tooLarge(String key) {
+    return new IOException(
+        "backup object " + absolute(key) + " is too large for the memory of this process");
   }
 
   /** Opens a whole object. The read that reaches its last byte checks the hash. */
@@ -247,9 +302,14 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
 
   /** Lists all objects in key order, a page at a time. The consumer may delete them. */
   public void forEachPage(ParallelIo.IoConsumer<List<ObjectInfo>> consumer) throws IOException {
+    forEachPage("", consumer);
+  }
+
+  private void forEachPage(String prefix, ParallelIo.IoConsumer<List<ObjectInfo>> consumer)
+      throws IOException {
     String startAfter = "";
     while (true) {
-      List<ObjectInfo> page = store.list(absolute(""), startAfter, PAGE_KEYS);
+      List<ObjectInfo> page = store.list(absolute(prefix), startAfter, PAGE_KEYS);
       consumer.accept(
           page.stream()
               .map(object -> new ObjectInfo(relative(object), object.sizeBytes()))

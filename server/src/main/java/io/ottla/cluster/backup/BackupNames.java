@@ -4,11 +4,8 @@ import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.Manifest;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.state.metadata.ClusterIdentity;
-import io.ottla.state.metadata.ClusterView;
 import io.ottla.storage.bucket.ObjectStore;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Callable;
@@ -73,19 +70,15 @@ public final class BackupNames {
   /**
    * Writes the last manifest of a deleted cluster, unless the backup is not its own.
    *
-   * @param view the cluster's last metadata
+   * @param writer a writer of this process. The writers in the metadata prove nothing, because a
+   *     clone has those of the original
    */
-  public static void release(ObjectStore bucket, ClusterView view, long nowMs) {
-    ClusterIdentity identity = view.identity().orElse(null);
-    if (identity == null || identity.isDrill() || view.backupWriters().ids().isEmpty()) {
-      return;
-    }
-    ClusterArchive archive = ClusterArchive.of(bucket, identity);
+  static void release(ClusterArchive archive, UUID writer, long nowMs) {
     Callable<Boolean> markDeleted =
         () -> {
           Optional<Manifest> own;
           do { // The last coordinator may still have had a manifest in flight.
-            own = archive.newest().filter(newest -> isOwn(newest, view.backupWriters().ids()));
+            own = archive.newest().filter(newest -> newest.writer().equals(writer));
           } while (own.isPresent() && !archive.commitFirst(own.get().deleted(nowMs)));
           return true;
         };
@@ -93,18 +86,8 @@ public final class BackupNames {
       LOG.warn(
           "the bucket did not record the deletion, so the name stays reserved until its backup is"
               + " deleted: cluster={}",
-          identity.name());
+          archive.name());
     }
-  }
-
-  /**
-   * A clone knows the original's writer too. Only a manifest of the latest writer shows that the
-   * journals have been compared with the backup.
-   */
-  private static boolean isOwn(Manifest newest, List<UUID> writers) {
-    return newest.kind() == Manifest.Kind.TAKE_OVER
-        ? writers.contains(newest.writer())
-        : writers.getLast().equals(newest.writer());
   }
 
   private static boolean isTrueInTime(Callable<Boolean> task) {

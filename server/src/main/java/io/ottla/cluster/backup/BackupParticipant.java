@@ -34,6 +34,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -65,6 +66,9 @@ final class BackupParticipant {
   private final Map<Integer, Position> verified = new ConcurrentHashMap<>();
 
   private volatile Optional<Announcement> announcement = Optional.empty();
+
+  /** The writer with which this process last tried to create a manifest. */
+  private volatile Optional<UUID> lastWriter = Optional.empty();
 
   /** A request for a restore point. */
   record Demand(boolean takesOver, CompletableFuture<Manifest> result) {}
@@ -247,6 +251,19 @@ final class BackupParticipant {
                     .filter(snapshot -> snapshot.timeMs() > wanted.getValue())
                     .isPresent());
     announcement = Optional.of(new Announcement(content, host.clock().millis()));
+  }
+
+  void beforeManifest(UUID writer) {
+    lastWriter = Optional.of(writer);
+  }
+
+  /** Ends the backup of a deleted cluster, if this process wrote its newest manifest. */
+  void recordDeletion() {
+    Optional<UUID> writer = lastWriter;
+    if (bucket.isPresent() && writer.isPresent()) {
+      BackupNames.release(
+          ClusterArchive.of(bucket.get(), host.identity()), writer.get(), host.clock().wallMs());
+    }
   }
 
   Optional<Announcement> announcement() {

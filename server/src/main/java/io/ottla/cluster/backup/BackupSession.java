@@ -250,6 +250,7 @@ final class BackupSession {
     List<WalObject> wal = uploadWal(cut);
     List<GroupCut> groupCuts =
         cut.stream().map(position -> groups.get(position.group()).cutAt(position, wal)).toList();
+    participants.local().beforeManifest(writer.id());
     Manifest manifest = writer.append(timeMs, groupCuts, wal, newLowWaterMark);
     groups.forEach(group -> group.onCommitted(manifest));
     return manifest;

@@ -460,6 +460,14 @@ public final class ClusterArchiver implements AutoCloseable {
     return participant.retainedIndex(group);
   }
 
+  /**
+   * Marks the backup as that of a deleted cluster, if this process wrote its newest manifest. Every
+   * node calls it after {@link #close}. Blocks for a few seconds at most.
+   */
+  public void recordDeletion() {
+    participant.recordDeletion();
+  }
+
   /** Prevents further rounds, and waits briefly for the requests in progress. */
   @Override
   public void close() {

@@ -4,6 +4,7 @@ import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.DamagedArchiveException;
 import io.ottla.cluster.archive.GroupCut;
 import io.ottla.cluster.archive.Manifest;
+import io.ottla.cluster.archive.ObjectKeys;
 import io.ottla.cluster.archive.SnapshotRef;
 import io.ottla.cluster.archive.WalObject;
 import io.ottla.replication.api.LeaderJournal;
@@ -74,11 +75,7 @@ final class ManifestWriter {
   private static ManifestWriter read(BackupHost host, ClusterArchive archive, OptionalLong term)
       throws IOException {
     long newestNumber = archive.newestNumber();
-    Optional<Manifest> newest = Optional.empty();
-    for (long number = newestNumber; number > 0 && newest.isEmpty(); number--) {
-      newest = archive.intactManifest(number);
-    }
-    return new ManifestWriter(host, archive, term, newestNumber, newest);
+    return new ManifestWriter(host, archive, term, newestNumber, archive.lastIntact(newestNumber));
   }
 
   /** Returns a writer for a one-off backup, which must not interfere with a continuous one. */
@@ -127,7 +124,8 @@ final class ManifestWriter {
               + " outdated copy or an unmounted directory");
     }
     if (newest.map(Manifest::number).orElse(0L) != newestNumber) {
-      return Optional.of("its newest manifest is corrupt");
+      return Optional.of(
+          "its newest manifest, " + ObjectKeys.manifest(newestNumber) + ", is corrupt");
     }
     return newest
         .filter(manifest -> manifest.kind() != Manifest.Kind.STANDALONE)
@@ -183,6 +181,10 @@ final class ManifestWriter {
   void renounce() throws IOException {
     hasEnded = true;
     setWriters(new BackupWriters(List.of(), newestNumber));
+  }
+
+  UUID id() {
+    return id;
   }
 
   boolean hasEnded() {

@@ -129,11 +129,24 @@ final class Replay implements AutoCloseable {
 
   private void applyWalEntry(int group, Entry entry) throws IOException {
     uncheckedWalBytes += entry.payload().remaining();
-    stateMachine(group).apply(entry);
+    try {
+      stateMachine(group).apply(entry);
+    } catch (IllegalArgumentException e) {
+      throw invalidState(group, e);
+    }
     if (uncheckedWalBytes >= MEMORY_CHECK_INTERVAL_BYTES) {
       uncheckedWalBytes = 0;
       requireMemory(stateBytes());
     }
+  }
+
+  private static IOException invalidState(int group, IllegalArgumentException cause) {
+    var rejected =
+        new RestoreRejectedException(
+            ErrorCode.DAMAGED_BACKUP,
+            "the backup of group %s is invalid: %s".formatted(group, cause.getMessage()));
+    rejected.initCause(cause);
+    return rejected;
   }
 
   /** Returns the heap that one replica of all open data groups needs. */
@@ -174,7 +187,11 @@ final class Replay implements AutoCloseable {
               openFiles,
               PartitionListener.NONE));
     }
-    stateMachine(group).restore(Optional.of(checkpoint.stateBytes()));
+    try {
+      stateMachine(group).restore(Optional.of(checkpoint.stateBytes()));
+    } catch (IllegalArgumentException e) {
+      throw invalidState(group, e);
+    }
   }
 
   /**

@@ -22,6 +22,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -46,9 +47,6 @@ public record SelectedBackup(RestorePoint point, Manifest newest, List<ObjectRef
 
   /** Keeps terms far below 2^31, the limit of leader epochs, even if a clock is wrong. */
   private static final Duration MAX_BACKUP_AGE = Duration.ofDays(3650);
-
-  /** Bounds the search for an intact manifest, because numbers reach millions. */
-  private static final long MAX_DAMAGED_MANIFESTS = 1_000;
 
   /** A blocking operation on a backup. */
   @FunctionalInterface
@@ -132,27 +130,20 @@ public record SelectedBackup(RestorePoint point, Manifest newest, List<ObjectRef
     try {
       return archive.manifest(newestNumber);
     } catch (DamagedArchiveException e) {
-      for (long number = newestNumber - 1;
-          number > Math.max(0, newestNumber - MAX_DAMAGED_MANIFESTS);
-          number--) {
-        Manifest intact = archive.intactManifest(number).orElse(null);
-        if (intact != null) {
-          return new Manifest(
-              newestNumber,
-              number,
-              intact.kind(),
-              intact.writer(),
-              false,
-              intact.timeMs() + 1,
-              intact.clockSkewMs(),
-              intact.lowWaterMark(),
-              intact.collectedAtMs(),
-              intact.counters(),
-              intact.groups(),
-              List.of());
-        }
-      }
-      throw e;
+      Manifest intact = archive.lastIntact(newestNumber - 1).orElseThrow(() -> e);
+      return new Manifest(
+          newestNumber,
+          intact.number(),
+          intact.kind(),
+          intact.writer(),
+          false,
+          intact.timeMs() + 1,
+          intact.clockSkewMs(),
+          intact.lowWaterMark(),
+          intact.collectedAtMs(),
+          intact.counters(),
+          intact.groups(),
+          List.of());
     }
   }
 
@@ -189,13 +180,16 @@ public record SelectedBackup(RestorePoint point, Manifest newest, List<ObjectRef
   private static String suggestEarlier(
       ClusterArchive archive, Manifest newest, long damagedNumber, String damagedKey)
       throws IOException {
+    NavigableSet<Long> candidates = archive.numbersBetween(newest.lowWaterMark(), damagedNumber);
     long number = damagedNumber;
     String key = damagedKey;
     while (true) {
-      number = Math.min(number - 1, ObjectKeys.generation(key).orElse(number));
-      if (number < Math.max(1, newest.lowWaterMark())) {
+      Long earlier =
+          candidates.floor(Math.min(number - 1, ObjectKeys.generation(key).orElse(number)));
+      if (earlier == null) {
         return "no earlier restore point is complete";
       }
+      number = earlier;
       try {
         Manifest manifest = archive.manifest(number);
         List<ObjectRef> objects = RestorePoint.load(archive, manifest).objects();

@@ -587,12 +587,7 @@ final class ClusterProvisioner {
       throw e;
     }
     cluster.close();
-    config
-        .settings()
-        .bucket()
-        .ifPresent(
-            settings ->
-                BackupNames.release(settings.bucket(), cluster.view(), cluster.clock().wallMs()));
+    cluster.backup().recordDeletion();
     remove(cluster.identity().logDirectory());
     LOG.info("cluster deleted: cluster={}", cluster.name());
   }

@@ -3,6 +3,7 @@ package io.ottla.http.server;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import java.io.StringWriter;
+import java.util.List;
 import java.util.Set;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonGenerator;
@@ -55,31 +56,52 @@ final class AuditFields {
           "compatibilityLevel",
           "mode");
 
+  /** The fields that name the location of a backup. They are logged from the query too. */
+  private static final List<String> LOCATION_FIELDS = List.of("from", "to");
+
+  private static final String HIDDEN = "(hidden)";
+
   private AuditFields() {}
 
   /** Returns an empty string if the body is streamed, or is not a JSON object. */
-  static String of(Route route, Request request) {
+  static String of(Route route, Request request, int status) {
     boolean isRegistry = route.segments().getFirst().equals("registry");
     if (isRegistry && route.method().equals("DELETE")) {
       return Boolean.parseBoolean(request.query().get("permanent")) ? "{\"permanent\":true}" : "";
     }
     boolean isConfidential = CONFIDENTIAL_RESOURCES.contains(route.segments().getFirst());
+    List<String> locations =
+        Set.of("backup", "restore").contains(route.segments().getLast())
+            ? LOCATION_FIELDS
+            : List.of();
+    // A location with credentials is rejected as invalid.
+    boolean isInvalid = status == 400 || status == 422;
     StringWriter text = new StringWriter();
     try (JsonParser in =
             JSON.createParser(
                 ObjectReadContext.empty(), request.body(), 0, request.bodyLengthBytes());
         JsonGenerator out = JSON.createGenerator(ObjectWriteContext.empty(), text)) {
-      if (in.nextToken() != JsonToken.START_OBJECT) {
+      JsonToken first = in.nextToken();
+      if (first == null ? locations.isEmpty() : first != JsonToken.START_OBJECT) {
         return "";
       }
       out.writeStartObject();
+      for (String name : locations) {
+        String location = request.query().get(name);
+        if (location != null) {
+          out.writeStringProperty(name, isInvalid ? HIDDEN : location);
+        }
+      }
       for (String name = in.nextName(); name != null; name = in.nextName()) {
         JsonToken value = in.nextToken();
         boolean mayContainText = value == JsonToken.VALUE_STRING || value.isStructStart();
         out.writeName(name);
-        if (isConfidential && mayContainText && !PUBLIC_FIELDS.contains(name)) {
+        boolean isSecret =
+            (isConfidential && !PUBLIC_FIELDS.contains(name))
+                || (isInvalid && locations.contains(name));
+        if (mayContainText && isSecret) {
           in.skipChildren();
-          out.writeString("(hidden)");
+          out.writeString(HIDDEN);
         } else {
           out.copyCurrentStructure(in);
         }

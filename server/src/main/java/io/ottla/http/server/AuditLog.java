@@ -76,7 +76,9 @@ public final class AuditLog {
               AccessLog.remoteAddress(client),
               AccessLog.sanitize(head.method()),
               AccessLog.sanitize(head.target().path()),
-              request != null && route != null && isChange ? AuditFields.of(route, request) : "",
+              request != null && route != null && isChange
+                  ? AuditFields.of(route, request, reply.status())
+                  : "",
               reply.status());
       entries.add(entry);
       log(entry);

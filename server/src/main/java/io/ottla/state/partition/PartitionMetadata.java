@@ -2,6 +2,7 @@ package io.ottla.state.partition;
 
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.DiskFile;
+import io.ottla.state.metadata.Names;
 import java.io.IOException;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
@@ -38,6 +39,14 @@ public record PartitionMetadata(
     UUID topicId, String topicName, int partition, int group, long incarnation) {
   /** The name of the file within a partition directory. */
   public static final String FILE_NAME = "partition.metadata";
+
+  public PartitionMetadata {
+    // The name becomes part of a path, and may come from a forged backup.
+    if (!Names.isTopicName(topicName)) {
+      throw new IllegalArgumentException(
+          "invalid topic name in partition " + partition + " of topic " + topicId);
+    }
+  }
 
   PartitionId id() {
     return new PartitionId(topicId, partition);

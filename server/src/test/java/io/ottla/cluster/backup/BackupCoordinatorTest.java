@@ -446,9 +446,30 @@ class BackupCoordinatorTest {
     clone.journals.get(1).hasLeader = false;
     clone.tryRound();
 
-    BackupNames.release(store, clone.view(), clone.nowMs.get());
+    clone.participant(1).recordDeletion();
 
     assertThat(archive.newest()).contains(newest);
+  }
+
+  @Test
+  void onlyTheProcessThatWroteTheNewestManifestEndsTheBackup() throws IOException {
+    Manifest newest = cluster.writeAndBackUp();
+
+    cluster.copy(store).participant(1).recordDeletion();
+    assertThat(archive.newest()).contains(newest);
+
+    cluster.failOver();
+    cluster.participant(1).recordDeletion();
+    await().atMost(Duration.ofMinutes(1)).until(() -> !archive.newest().orElseThrow().isLive());
+  }
+
+  @Test
+  void strayManifestWithAHugeNumberIsNamed() throws IOException {
+    String key = "manifest/000000000000.json";
+    assertThat(objects.create(archive.directory() + "/" + key, new byte[1])).isTrue();
+    cluster.failOver();
+
+    assertThatThrownBy(cluster::round).hasMessageContaining(key);
   }
 
   @Test

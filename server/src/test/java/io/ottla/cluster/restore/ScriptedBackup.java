@@ -127,6 +127,13 @@ final class ScriptedBackup {
     apply(group, DataEntryCodec.encode(List.of(DataCommand.OfTransaction.of(command))));
   }
 
+  /** Adds an entry to the WAL of the first data group, without applying it. */
+  void forge(DataCommand command) throws IOException {
+    wal.write(
+        WalObject.encode(
+            1, new Entry(++indexes[1], 1, 1, DataEntryCodec.encode(List.of(command)))));
+  }
+
   /** Commits one event to each partition. Two of them remain in the coordinator's outbox. */
   void commit(int coordinator) throws IOException {
     List<TransactionPart> parts = new ArrayList<>();

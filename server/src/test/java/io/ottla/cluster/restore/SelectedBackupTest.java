@@ -5,8 +5,10 @@ import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.Manifest;
 import io.ottla.cluster.archive.ObjectKeys;
+import io.ottla.cluster.archive.ObjectRef;
 import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ErrorCode;
@@ -14,6 +16,10 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.group.decision.LogBounds;
 import io.ottla.state.metadata.Topic;
+import io.ottla.state.metadata.TopicConfig;
+import io.ottla.state.partition.DataCommand;
+import io.ottla.state.partition.PartitionConfig;
+import io.ottla.storage.bucket.DirectoryStore;
 import io.ottla.storage.bucket.FaultyStore;
 import io.ottla.storage.bucket.FaultyStore.Fault;
 import io.ottla.storage.bucket.MemoryStore;
@@ -21,6 +27,8 @@ import io.ottla.storage.bucket.ObjectInfo;
 import io.ottla.storage.bucket.ObjectStore;
 import io.ottla.storage.bucket.Operation;
 import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -30,6 +38,7 @@ import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -148,6 +157,46 @@ class SelectedBackupTest {
           .as(object.key())
           .isEqualTo(ErrorCode.BUCKET_UNAVAILABLE);
     }
+  }
+
+  @Test
+  void forgedTopicNameCreatesNoFileOutsideTheReplay(@TempDir Path outside) throws IOException {
+    PartitionConfig config = PartitionConfig.of(TopicConfig.defaults(-1));
+    backup.forge(new DataCommand.CreatePartition(UUID.randomUUID(), outside + "/t", 0, config));
+    backup.cut();
+
+    var result = verify(backup.store, NEWEST);
+
+    assertThat(outside).isEmptyDirectory();
+    assertThat(error(result).code()).isEqualTo(ErrorCode.DAMAGED_BACKUP);
+  }
+
+  @Test
+  void strayManifestWithAHugeNumberDoesNotHideTheOthers() throws IOException {
+    String key = backup.archive.directory() + "/manifest/000000000000.json";
+    assertThat(backup.store.create(key, new byte[1])).isTrue();
+
+    assertThat(error(verify(backup.store, NEWEST)).detail()).endsWith("--at 1970-01-01T00:00:03Z");
+    assertThat(endOffsets(backup.store, at(3))).containsOnly(3L);
+  }
+
+  @Test
+  @Tag("slow")
+  void hugeObjectIsNotReadIntoMemory(@TempDir Path bucket) throws IOException {
+    var archive = new ClusterArchive(new DirectoryStore(bucket), "c", UUID.randomUUID());
+    String key = ObjectKeys.manifest(1);
+    Path file = bucket.resolve(archive.directory()).resolve(key);
+    Files.createDirectories(file.getParent());
+    long sizeBytes = 3L << 30;
+    try (var sparse = new RandomAccessFile(file.toFile(), "rw")) {
+      sparse.setLength(sizeBytes);
+    }
+
+    assertThatThrownBy(archive::newest).hasMessageContaining(key + " is too large");
+    assertThatThrownBy(() -> archive.read(new ObjectRef(key, sizeBytes, "")))
+        .hasMessageContaining("too large");
+    assertThatThrownBy(() -> archive.read(new ObjectRef(key, 10, "")))
+        .hasMessageContaining("expected 10 bytes");
   }
 
   @Test

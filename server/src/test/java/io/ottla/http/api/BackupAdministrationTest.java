@@ -181,6 +181,9 @@ class BackupAdministrationTest {
           () -> api.post("/cluster/c1/backup?to=" + directory.resolve("copy"), "{}").ok(200));
 
       assertThat(api.delete("/cluster/c1").status()).isEqualTo(204);
+      await()
+          .atMost(EmbeddedNodes.TIMEOUT)
+          .until(() -> backup(api).get("state").asString().equals("deleted"));
       store.inject(Fault.STALL, request -> request.key().contains("/segment/"));
       assertProgress(
           api,

@@ -61,6 +61,23 @@ class OneOffBackupTest {
   }
 
   @Test
+  void destinationThatTheServerWouldDeleteIsRejected() {
+    Path data = cluster().brokerDirectories().dataDirectories().getFirst();
+    for (String name : List.of("c1/backups", ".restore")) {
+      post("/cluster/c1/backup", "{'to':'" + data.resolve(name) + "'}").invalid("to");
+    }
+  }
+
+  @Test
+  void auditLogHasLocationsButNoCredentials() {
+    post("/cluster/none/backup?to=s3://elsewhere", "").problem(404, "cluster_not_found");
+    post("/cluster/c1/backup?to=s3://id:password@name", "{}").invalid("to");
+    post("/restore", "{'from':'s3://name?secret=password'}").invalid("from");
+
+    assertThat(api.get("/audit").text()).contains("s3://elsewhere").doesNotContain("password");
+  }
+
+  @Test
   void topicWithoutEventsKeepsItsEndOffsetAndValidCommits() throws IOException {
     createTopic("emptied");
     publish("emptied", 1);

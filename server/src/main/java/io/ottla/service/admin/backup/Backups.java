@@ -17,6 +17,7 @@ import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.BucketUrl;
 import io.ottla.storage.bucket.ObjectStore;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -103,6 +104,12 @@ public final class Backups {
 
   /** Blocks until a self-contained backup of the cluster is at the given location. */
   public ServiceResult<CompletedBackup> backUpTo(String name, BucketUrl to) {
+    if (to instanceof BucketUrl.Directory(Path path) && isManaged(path)) {
+      return ServiceResult.rejected(
+          ServiceError.invalid(
+              "to",
+              "the server may delete the files in " + path + "; use a directory on another disk"));
+    }
     return deployment
         .resolveCluster(Optional.of(name))
         .then(
@@ -115,6 +122,20 @@ public final class Backups {
               return upload(cluster, archiver -> archiver.backUpNow(false))
                   .then(_ -> copy(ClusterArchive.of(bucket.get(), cluster.identity()), to));
             });
+  }
+
+  /** Returns whether a path is in a cluster's log directory, or in a hidden, temporary one. */
+  private boolean isManaged(Path path) {
+    for (Cluster cluster : deployment.onlineClusters()) {
+      for (Path data : cluster.brokerDirectories().dataDirectories()) {
+        boolean isHidden =
+            path.startsWith(data) && data.relativize(path).toString().startsWith(".");
+        if (isHidden || path.startsWith(data.resolve(cluster.identity().logDirectory()))) {
+          return true;
+        }
+      }
+    }
+    return false;
   }
 
   private ServiceResult<CompletedBackup> upload(
