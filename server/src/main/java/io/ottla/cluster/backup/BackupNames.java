@@ -4,12 +4,16 @@ import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.Manifest;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.storage.bucket.Bucket;
+import io.ottla.storage.bucket.BucketException;
 import io.ottla.storage.bucket.ObjectStore;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
@@ -24,11 +28,14 @@ public final class BackupNames {
   private static final Logger LOG = LoggerFactory.getLogger(BackupNames.class);
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
+  /** Longer, because a timeout rejects the request, and the S3 client may still have to load. */
+  private static final Duration DEFAULT_CLUSTER_TIMEOUT = Duration.ofSeconds(15);
+
   private BackupNames() {}
 
   /** Returns an error if the bucket is known to have a live backup of a cluster with this name. */
   public static Optional<ServiceError> checkUnused(ObjectStore bucket, String name) {
-    if (!hasLiveBackup(bucket, name::equals)) {
+    if (!isTrueInTime(() -> hasLiveBackup(bucket, name::equals))) {
       return Optional.empty();
     }
     String detail =
@@ -40,31 +47,46 @@ public final class BackupNames {
   }
 
   /**
-   * Returns an error if the bucket is known to have a live backup of any cluster. Its clients may
-   * still run, and a default cluster that was created for them would accept their writes and
+   * Returns an error unless the bucket is known to have no live backup. Clients of a lost cluster
+   * may still run, and a default cluster that was created for them would accept their writes and
    * prevent the restore.
    */
-  public static Optional<ServiceError> checkNothingToRestore(ObjectStore bucket) {
-    if (!hasLiveBackup(bucket, _ -> true)) {
-      return Optional.empty();
+  public static Optional<ServiceError> checkNothingToRestore(Bucket bucket) {
+    String obstacle;
+    try {
+      if (!start(() -> hasAnyLiveBackup(bucket), DEFAULT_CLUSTER_TIMEOUT).join()) {
+        return Optional.empty();
+      }
+      obstacle = "bucket %s has a backup: run 'ottla restore'".formatted(bucket.location());
+    } catch (CompletionException e) {
+      LOG.debug("the bucket is unavailable", e);
+      obstacle = "its bucket cannot be read, and may have a backup: run 'ottla backup status'";
     }
     String detail =
-        "this server has no cluster, but bucket %s has a backup: run 'ottla restore', or start anew with 'ottla cluster create'"
-            .formatted(bucket.location());
+        "this server has no cluster, but "
+            + obstacle
+            + ", or start anew with 'ottla cluster create'";
     return Optional.of(ServiceError.of(ErrorCode.NOT_READY, detail));
   }
 
-  private static boolean hasLiveBackup(ObjectStore bucket, Predicate<String> matchesName) {
-    return isTrueInTime(
-        () -> {
-          for (ClusterArchive archive : ClusterArchive.list(bucket)) {
-            if (matchesName.test(archive.name())
-                && archive.newest().filter(Manifest::isLive).isPresent()) {
-              return true;
-            }
-          }
-          return false;
-        });
+  private static boolean hasAnyLiveBackup(Bucket bucket) throws IOException {
+    try {
+      return hasLiveBackup(bucket, _ -> true);
+    } catch (BucketException e) {
+      bucket.probe(); // A directory does not exist before its first write.
+      return hasLiveBackup(bucket, _ -> true);
+    }
+  }
+
+  private static boolean hasLiveBackup(ObjectStore bucket, Predicate<String> matchesName)
+      throws IOException {
+    for (ClusterArchive archive : ClusterArchive.list(bucket)) {
+      if (matchesName.test(archive.name())
+          && archive.newest().filter(Manifest::isLive).isPresent()) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /**
@@ -90,11 +112,14 @@ public final class BackupNames {
     }
   }
 
-  private static boolean isTrueInTime(Callable<Boolean> task) {
+  private static CompletableFuture<Boolean> start(Callable<Boolean> task, Duration timeout) {
     CompletableFuture<Boolean> result = new CompletableFuture<>();
     PolledTasks.run(Thread::startVirtualThread, result, task);
-    return result
-        .orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+    return result.orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS);
+  }
+
+  private static boolean isTrueInTime(Callable<Boolean> task) {
+    return start(task, TIMEOUT)
         .exceptionally(
             failure -> {
               LOG.debug("the bucket is unavailable", failure);

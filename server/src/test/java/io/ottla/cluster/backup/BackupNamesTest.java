@@ -1,0 +1,31 @@
+package io.ottla.cluster.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.storage.bucket.Bucket;
+import io.ottla.storage.bucket.DirectoryStore;
+import io.ottla.storage.bucket.FaultyStore;
+import io.ottla.storage.bucket.MemoryStore;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests when a server that has a bucket, but no cluster, may create one. */
+class BackupNamesTest {
+  @Test
+  void unreadableBucketPreventsOnlyTheDefaultCluster() {
+    FaultyStore store = new FaultyStore(new MemoryStore());
+    store.inject(FaultyStore.Fault.UNAVAILABLE);
+
+    assertThat(BackupNames.checkNothingToRestore(new Bucket(store)).orElseThrow().detail())
+        .contains("may have a backup");
+    assertThat(BackupNames.checkUnused(store, "main")).isEmpty();
+  }
+
+  @Test
+  void newDirectoryHasNothingToRestore(@TempDir Path parent) {
+    var bucket = new Bucket(new DirectoryStore(parent.resolve("new")));
+
+    assertThat(BackupNames.checkNothingToRestore(bucket)).isEmpty();
+  }
+}
