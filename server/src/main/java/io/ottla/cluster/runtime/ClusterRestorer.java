@@ -26,6 +26,7 @@ import io.ottla.storage.bucket.BucketUrl;
 import io.ottla.storage.bucket.ObjectStore;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -83,6 +84,23 @@ public final class ClusterRestorer {
   /** Returns the server's bucket, or throws {@code NO_BUCKET}. */
   public ObjectStore bucket() throws RestoreRejectedException {
     return staging.bucket();
+  }
+
+  /**
+   * Returns whether a backup at this path would be deleted with a cluster, or with the hidden,
+   * temporary directories.
+   */
+  public boolean isDeletedBeforeRestore(Path path) {
+    for (Cluster cluster : deployment.onlineClusters()) {
+      for (Path data : config.dataDirectories()) {
+        boolean isHidden =
+            path.startsWith(data) && data.relativize(path).toString().startsWith(".");
+        if (isHidden || path.startsWith(data.resolve(cluster.identity().logDirectory()))) {
+          return true;
+        }
+      }
+    }
+    return false;
   }
 
   /** Replays a backup in this node's data directory, without creating a cluster. */

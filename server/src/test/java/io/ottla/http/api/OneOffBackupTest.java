@@ -62,7 +62,7 @@ class OneOffBackupTest {
 
   @Test
   void destinationThatTheServerWouldDeleteIsRejected() {
-    Path data = cluster().brokerDirectories().dataDirectories().getFirst();
+    Path data = cluster().brokers().getFirst().directory().getParent().getParent();
     for (String name : List.of("c1/backups", ".restore")) {
       post("/cluster/c1/backup", "{'to':'" + data.resolve(name) + "'}").invalid("to");
     }

@@ -213,11 +213,6 @@ public final class BrokerDirectories {
     return current().state() == ClusterFile.ClusterStage.READY;
   }
 
-  /** Returns this node's data directories, which all clusters share. */
-  public List<Path> dataDirectories() {
-    return dataDirectories;
-  }
-
   /** Returns the Kafka port setting; see {@link ClusterFile#kafkaPort}. */
   public int kafkaPort() {
     return current().kafkaPort();

@@ -104,7 +104,8 @@ public final class Backups {
 
   /** Blocks until a self-contained backup of the cluster is at the given location. */
   public ServiceResult<CompletedBackup> backUpTo(String name, BucketUrl to) {
-    if (to instanceof BucketUrl.Directory(Path path) && isManaged(path)) {
+    if (to instanceof BucketUrl.Directory(Path path)
+        && deployment.restorer().isDeletedBeforeRestore(path)) {
       return ServiceResult.rejected(
           ServiceError.invalid(
               "to",
@@ -122,20 +123,6 @@ public final class Backups {
               return upload(cluster, archiver -> archiver.backUpNow(false))
                   .then(_ -> copy(ClusterArchive.of(bucket.get(), cluster.identity()), to));
             });
-  }
-
-  /** Returns whether a path is in a cluster's log directory, or in a hidden, temporary one. */
-  private boolean isManaged(Path path) {
-    for (Cluster cluster : deployment.onlineClusters()) {
-      for (Path data : cluster.brokerDirectories().dataDirectories()) {
-        boolean isHidden =
-            path.startsWith(data) && data.relativize(path).toString().startsWith(".");
-        if (isHidden || path.startsWith(data.resolve(cluster.identity().logDirectory()))) {
-          return true;
-        }
-      }
-    }
-    return false;
   }
 
   private ServiceResult<CompletedBackup> upload(
