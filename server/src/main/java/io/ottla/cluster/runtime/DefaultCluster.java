@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -109,7 +110,7 @@ public final class DefaultCluster {
 
   /** Creates a permanent cluster unless a cluster exists, and waits for its Kafka ports to open. */
   public ServiceResult<Done> createPermanent() {
-    return deployment.ifNoCluster(
+    return ifNoCluster(
         () ->
             create()
                 .map(
@@ -146,7 +147,7 @@ public final class DefaultCluster {
       return ServiceResult.rejected(
           ErrorCode.NOT_READY, "the server is stopping, or cannot confirm that no cluster exists");
     }
-    return deployment.ifNoCluster(
+    return ifNoCluster(
         () ->
             create()
                 .then(
@@ -210,11 +211,21 @@ public final class DefaultCluster {
         .flatMap(BackupNames::checkNothingToRestore);
   }
 
-  private ServiceResult<Cluster> create() {
+  /**
+   * Runs the action under the provisioning lock, unless a cluster exists or awaits a restore. The
+   * bucket is read first, so that clients waiting for it do not keep an operator from the lock.
+   */
+  private ServiceResult<Done> ifNoCluster(Supplier<ServiceResult<Done>> action) {
     Optional<ServiceError> error = checkNothingToRestore();
-    return error.isPresent()
-        ? ServiceResult.rejected(error.get())
-        : deployment.createCluster(spec());
+    if (error.isPresent()) {
+      return ServiceResult.rejected(error.get());
+    }
+    return deployment.underProvisioningLock(
+        () -> deployment.hasNoCluster() ? action.get() : ServiceResult.ok(Done.DONE));
+  }
+
+  private ServiceResult<Cluster> create() {
+    return deployment.createCluster(spec());
   }
 
   private Deployment.ClusterSpec spec() {

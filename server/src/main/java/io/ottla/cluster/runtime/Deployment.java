@@ -351,13 +351,6 @@ public final class Deployment implements TopicResolver, AutoCloseable {
     return clusters.isEmpty() && offlineClusters.isEmpty() && !registry.hasReplicatedClusters();
   }
 
-  /**
-   * Runs the action under the provisioning lock if no cluster exists. Otherwise returns success.
-   */
-  ServiceResult<Done> ifNoCluster(Supplier<ServiceResult<Done>> action) {
-    return underProvisioningLock(() -> hasNoCluster() ? action.get() : ServiceResult.ok(Done.DONE));
-  }
-
   /** Like {@link #withProvisioningLock}, for an action with a result. */
   <T> T underProvisioningLock(Supplier<T> action) {
     provisioningLock.lock();
