@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.storage.bucket.DirectoryStore;
 import io.ottla.storage.bucket.FaultyStore;
-import io.ottla.testkit.LoadPause;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -38,16 +37,7 @@ class ColdReadBenchmark {
     var settings = BrokerSettings.production().withBucket(TieredTopic.eagerSettings(bucket));
     try (var server = EmbeddedDeployment.open(directory.resolve("data"), settings)) {
       TieredTopic topic = fill(server.api());
-      bucket.inject(
-          FaultyStore.Fault.STALL,
-          _ -> {
-            try {
-              LoadPause.pause(REQUEST_LATENCY);
-            } catch (InterruptedException e) {
-              Thread.currentThread().interrupt();
-            }
-            return false;
-          });
+      bucket.addLatency(REQUEST_LATENCY);
 
       long startNanos = System.nanoTime();
       topic.read("offset=0&max_events=1").ok(200);

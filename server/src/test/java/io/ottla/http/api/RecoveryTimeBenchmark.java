@@ -23,7 +23,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -60,12 +59,7 @@ class RecoveryTimeBenchmark {
     }
     new SystemDisk().deleteTree(directory.resolve("lost"));
     var slow = new FaultyStore(new DirectoryStore(bucket));
-    slow.inject(
-        FaultyStore.Fault.STALL,
-        _ -> {
-          LockSupport.parkNanos(REQUEST_LATENCY.toNanos());
-          return false;
-        });
+    slow.addLatency(REQUEST_LATENCY);
 
     try (var server = open(directory.resolve("restored"), BucketSettings.of(slow))) {
       var newest = new BackupSelector(Optional.empty(), Optional.empty(), Optional.empty());

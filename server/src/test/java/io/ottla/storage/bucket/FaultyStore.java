@@ -1,9 +1,11 @@
 package io.ottla.storage.bucket;
 
+import io.ottla.testkit.LoadPause;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -61,6 +63,20 @@ public final class FaultyStore implements ObjectStore {
   /** Injects a fault into all requests until {@link #heal}. */
   public void inject(Fault fault) {
     inject(fault, request -> true);
+  }
+
+  /** Delays every request, so that a benchmark sees the latency of a remote store. */
+  public void addLatency(Duration latency) {
+    inject(
+        Fault.STALL,
+        _ -> {
+          try {
+            LoadPause.pause(latency);
+          } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+          }
+          return false;
+        });
   }
 
   /** Injects a fault into the matching requests until {@link #heal}. */

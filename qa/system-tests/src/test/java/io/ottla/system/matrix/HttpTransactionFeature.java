@@ -70,14 +70,7 @@ final class HttpTransactionFeature extends Feature {
               this::cursorIsStale,
               this::recognizesRetries,
               this::commitsNextSequence);
-      case RESTORE_CLUSTER ->
-          List.of(
-              this::keepsEvents,
-              this::cursorIsFenced,
-              this::recognizesAcceptedLease,
-              this::recognizesRetries,
-              this::commitsHeldLease,
-              this::commitsNextSequence);
+      case RESTORE_CLUSTER -> checksAfterClusterRestore();
       case ADD_PARTITIONS, OFFLOAD, RESTART, CRASH_AND_REBUILD, STATE_LIMITS ->
           List.of(
               this::keepsEvents,
@@ -108,6 +101,16 @@ final class HttpTransactionFeature extends Feature {
               this::commitsHeldLease,
               this::commitsNextSequence);
     };
+  }
+
+  private List<Executable> checksAfterClusterRestore() {
+    return List.of(
+        this::keepsEvents,
+        this::cursorIsFenced,
+        this::recognizesAcceptedLease,
+        this::recognizesRetries,
+        this::commitsHeldLease,
+        this::commitsNextSequence);
   }
 
   private void keepsEvents() throws Exception {
