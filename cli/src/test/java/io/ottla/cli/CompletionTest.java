@@ -83,7 +83,7 @@ class CompletionTest {
             "--data-dir --dev --disk-reserve --disk-reserve-mib",
             "--adopt --all-groups",
             "--help --keep --nodes --url --version",
-            "filter idle nodes producers read restart tail transact upload webhooks",
+            "backup filter idle nodes producers read restart tail transact upload webhooks",
             "--connections",
             "clients clock combined damage full heap idle kill matrix nodes pause requests"
                 + " restart");

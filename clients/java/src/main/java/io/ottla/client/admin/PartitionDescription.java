@@ -43,7 +43,7 @@ public record PartitionDescription(
       long endOffset,
       long sizeBytes,
       long remoteBytes) {
-    /** Returns the part of {@link #sizeBytes} that is on the broker's disk. */
+    /** {@return the part of {@link #sizeBytes} that is on the broker's disk} */
     public long localBytes() {
       return sizeBytes - remoteBytes;
     }

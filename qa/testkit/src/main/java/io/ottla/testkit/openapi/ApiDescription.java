@@ -19,6 +19,7 @@ public final class ApiDescription {
           "backUpCluster",
           "restoreBackup",
           "deleteBackup",
+          "getBackupProgress",
           "replaceNode",
           "recoverQuorum",
           "drainNode",
