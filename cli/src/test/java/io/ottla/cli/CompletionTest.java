@@ -86,7 +86,7 @@ class CompletionTest {
             "backup filter idle nodes producers read restart tail transact upload webhooks",
             "--connections",
             "clients clock combined damage full heap idle kill matrix nodes pause requests"
-                + " restart");
+                + " restart restore");
   }
 
   /** Returns the completion candidates for the last argument of each command line. */
