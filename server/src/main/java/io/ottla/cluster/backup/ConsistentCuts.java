@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 
@@ -28,6 +29,9 @@ import java.util.UUID;
  * <p>So everything that was acknowledged or read before T is in the cut. Everything in the cut was
  * proposed before T, so its causes are in the cut too. The argument uses no clock. The {@link
  * WriteBarrier} only ensures that the first check usually passes.
+ *
+ * <p>If all leaders are in this process, that check follows the reports sooner than an entry is
+ * normally committed. The first attempt therefore delays no proposals.
  */
 final class ConsistentCuts {
   private static final long MIN_HOLD_MS = 50;
@@ -44,15 +48,33 @@ final class ConsistentCuts {
 
   /** Returns the committed position of group k at index k, or fails if a check does. */
   List<Position> take(List<Participants.Leader> leaders) throws IOException {
-    UUID id = UUID.randomUUID();
     Map<Integer, List<Integer>> groupsByNode = new TreeMap<>();
     for (Participants.Leader leader : leaders) {
       groupsByNode
           .computeIfAbsent(leader.node(), _ -> new ArrayList<>())
           .add(leader.report().group());
     }
+    if (groupsByNode.keySet().equals(Set.of(Participants.LOCAL))) {
+      List<Position> undelayed = attempt(groupsByNode, 0);
+      if (undelayed.size() == leaders.size()) {
+        return undelayed;
+      }
+    }
+    List<Position> cut = attempt(groupsByNode, holdMs);
+    if (cut.size() < leaders.size()) {
+      holdMs = Math.min(MAX_HOLD_MS, 2 * holdMs);
+      throw BackupException.retriable(
+          "no consistent cut was found, because a leader changed or a node responded too slowly");
+    }
+    holdMs = Math.max(MIN_HOLD_MS, holdMs / 2);
+    return cut;
+  }
+
+  /** Delays proposals for at most the timeout, and returns the positions that pass both checks. */
+  private List<Position> attempt(Map<Integer, List<Integer>> groupsByNode, long timeoutMs)
+      throws IOException {
     List<Integer> nodes = List.copyOf(groupsByNode.keySet());
-    long timeoutMs = holdMs;
+    UUID id = UUID.randomUUID();
     UUID cluster = participants.cluster();
 
     // If a call fails, the other nodes' holds expire.
@@ -72,17 +94,9 @@ final class ConsistentCuts {
                 participants.call(
                     node, new Release(cluster, id, held.get(nodes.indexOf(node)).positions())));
 
-    List<Position> cut =
-        confirmed.stream()
-            .flatMap(response -> response.positions().stream())
-            .sorted(Comparator.comparingInt(Position::group))
-            .toList();
-    if (cut.size() < leaders.size()) {
-      holdMs = Math.min(MAX_HOLD_MS, 2 * holdMs);
-      throw BackupException.retriable(
-          "no consistent cut was found, because a leader changed or a node responded too slowly");
-    }
-    holdMs = Math.max(MIN_HOLD_MS, holdMs / 2);
-    return cut;
+    return confirmed.stream()
+        .flatMap(response -> response.positions().stream())
+        .sorted(Comparator.comparingInt(Position::group))
+        .toList();
   }
 }

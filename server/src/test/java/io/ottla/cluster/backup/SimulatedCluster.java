@@ -185,6 +185,10 @@ final class SimulatedCluster {
     return nodes.get(node - 1).local();
   }
 
+  WriteBarrier writeBarrier(int node) {
+    return nodes.get(node - 1).host().writeBarrier();
+  }
+
   Optional<Manifest> round() throws IOException {
     advance(Duration.ofSeconds(5));
     return coordinator.runRound(false, false);
@@ -232,8 +236,11 @@ final class SimulatedCluster {
     /** Whether another leader has been elected without this one's knowledge. */
     volatile boolean isDeposed;
 
+    /** Called after a cut has read the end of this journal. */
+    volatile Runnable afterReport = () -> {};
+
     void purge() {
-      firstIndex = lastIndex();
+      firstIndex = commitIndex();
     }
 
     long removeLast() {
@@ -247,17 +254,19 @@ final class SimulatedCluster {
 
     @Override
     public long lastIndex() {
-      return values.size();
+      long index = commitIndex();
+      afterReport.run();
+      return index;
     }
 
     @Override
     public long commitIndex() {
-      return lastIndex();
+      return values.size();
     }
 
     @Override
     public boolean contains(long index) {
-      return index >= firstIndex && index <= lastIndex();
+      return index >= firstIndex && index <= commitIndex();
     }
 
     @Override
