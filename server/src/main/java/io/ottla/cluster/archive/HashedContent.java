@@ -3,10 +3,9 @@ package io.ottla.cluster.archive;
 import io.ottla.storage.bucket.Content;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
-import java.security.DigestInputStream;
 import java.security.MessageDigest;
 import java.util.HexFormat;
+import java.util.concurrent.Semaphore;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedInputStream;
 
@@ -18,13 +17,37 @@ import java.util.zip.CheckedInputStream;
  * @param content fails the read of its last byte if it has changed
  */
 record HashedContent(ObjectRef object, Content content) {
+  private static final int CHUNK_BYTES = 256 << 10;
+
+  /**
+   * Limits hashing to half of the processors. Virtual threads are not preempted, so parallel
+   * uploads could otherwise occupy every carrier thread, and stall all requests. It is fair and
+   * acquired per chunk, so that a WAL object does not wait for a whole segment.
+   */
+  private static final Semaphore HASH_PERMITS =
+      new Semaphore(Math.max(1, Runtime.getRuntime().availableProcessors() / 2), true);
+
   /** Reads the source once. */
   static HashedContent of(String key, Content source) throws IOException {
+    return of(key, source, HASH_PERMITS);
+  }
+
+  /** Holds one of the permits while it hashes a chunk, but not while it reads. */
+  static HashedContent of(String key, Content source, Semaphore permits) throws IOException {
     MessageDigest digest = ObjectRef.newDigest();
     CRC32C checksum = new CRC32C();
-    try (InputStream in =
-        new DigestInputStream(new CheckedInputStream(source.open(), checksum), digest)) {
-      in.transferTo(OutputStream.nullOutputStream());
+    byte[] chunk = new byte[Math.clamp(source.sizeBytes(), 1, CHUNK_BYTES)];
+    try (InputStream in = source.open()) {
+      int count;
+      while ((count = in.read(chunk)) >= 0) {
+        permits.acquireUninterruptibly();
+        try {
+          digest.update(chunk, 0, count);
+          checksum.update(chunk, 0, count);
+        } finally {
+          permits.release();
+        }
+      }
     }
     var object = new ObjectRef(key, source.sizeBytes(), HexFormat.of().formatHex(digest.digest()));
     return new HashedContent(

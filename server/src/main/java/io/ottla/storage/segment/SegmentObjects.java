@@ -21,6 +21,7 @@ import java.util.zip.CRC32C;
  */
 public final class SegmentObjects {
   private static final int HEADER_BYTES = 2 * Integer.BYTES;
+  private static final int YIELD_INTERVAL_BYTES = 1 << 20;
 
   private SegmentObjects() {}
 
@@ -30,13 +31,19 @@ public final class SegmentObjects {
    * @param nextOffset the segment's end offset, exclusive
    * @throws CorruptBatchException if a batch is corrupt
    */
+  @SuppressWarnings("ThreadPriorityCheck") // The yield affects only the latency of other threads.
   public static byte[] trailer(DiskFile file, Path path, SegmentSummary summary, long nextOffset)
       throws IOException {
     SegmentIndexes indexes = SegmentIndexes.empty(summary.baseOffset());
     var bounds = new SegmentVerifier.Bounds(summary, nextOffset);
     var verifier =
         new SegmentVerifier(file, path, bounds, BatchVerifier.ANY_EPOCH, 0, summary.baseOffset());
+    long yieldedAtBytes = 0;
     while (verifier.next()) {
+      if (verifier.positionBytes() - yieldedAtBytes >= YIELD_INTERVAL_BYTES) {
+        yieldedAtBytes = verifier.positionBytes();
+        Thread.yield(); // Virtual threads are not preempted, and requests need their carriers.
+      }
       if (!verifier.isIntact()) {
         throw verifier.corruptRange().toException();
       }
