@@ -39,6 +39,9 @@ import picocli.CommandLine.Option;
 /**
  * {@code ./ottla bench backup}: measures the cost of continuous backup. Two deployments, with and
  * without a bucket, are loaded alternately, so that changes in machine speed affect both.
+ *
+ * <p>The JIT compiler costs far more than the backup, and continues after a load has ended. Both
+ * deployments are therefore loaded for the same time, and each round begins when both are quiet.
  */
 @Command(
     name = "backup",
@@ -51,6 +54,12 @@ final class BackupBench implements Callable<Integer> {
   private static final Duration WARM_UP = Duration.ofSeconds(1);
   private static final Duration SAMPLE_INTERVAL = Duration.ofMillis(200);
   private static final Duration BARRIER_INTERVAL = Duration.ofMillis(20);
+  private static final Duration QUIET_INTERVAL = Duration.ofMillis(500);
+  private static final int MAX_QUIET_INTERVALS = 10;
+
+  /** The share of a core below which a process no longer disturbs a measurement. */
+  private static final double QUIET_CPU_SHARE = 0.15;
+
   private static final String BARRIER_METRIC = "ottla_backup_barrier_seconds";
   private static final Pattern FINITE_BOUND = Pattern.compile("le=\"(\\d[^\"]*)\"");
 
@@ -85,6 +94,22 @@ final class BackupBench implements Callable<Integer> {
       description = "Time per round. Default: ${DEFAULT-VALUE}.")
   private int seconds;
 
+  @Option(
+      names = "--warm-up",
+      paramLabel = "SECONDS",
+      defaultValue = "60",
+      converter = PositiveCount.class,
+      description = "Initial load per side. Default: ${DEFAULT-VALUE}.")
+  private int warmUpSeconds;
+
+  @Option(
+      names = "--idle",
+      paramLabel = "SECONDS",
+      defaultValue = "600",
+      converter = PositiveCount.class,
+      description = "Length of the idle period. Default: ${DEFAULT-VALUE}.")
+  private int idleSeconds;
+
   @Override
   public Integer call() throws IOException, InterruptedException, ExecutionException {
     Path directory =
@@ -100,8 +125,10 @@ final class BackupBench implements Callable<Integer> {
           servers.start();
           servers.createTopic();
         }
-        baseline.publish(rounds * seconds); // the other side warms up in the next step
+        baseline.publish(warmUpSeconds); // the other side warms up in the next step
+        baseline.awaitQuiet();
         measureDataAtRisk(backedUp);
+        backedUp.backUp();
         compare("with a bucket", baseline, backedUp, true);
         if (bucketUrl == null) {
           Path unmounted = Files.move(bucket, directory.resolve("unmounted"));
@@ -110,8 +137,9 @@ final class BackupBench implements Callable<Integer> {
           Files.move(unmounted, bucket, StandardCopyOption.REPLACE_EXISTING);
         }
         backedUp.backUp();
-        measureBarrier(backedUp); // after the comparisons, because it warms up only one side
         measureIdle(baseline, backedUp);
+        measureBarrier(backedUp); // after all comparisons, because it loads only one side
+        backedUp.backUp();
         endOffsets = backedUp.endOffsets();
       }
       return measureRestore(bucketOption, endOffsets) ? 0 : 1;
@@ -124,7 +152,7 @@ final class BackupBench implements Callable<Integer> {
   private void measureDataAtRisk(Servers servers)
       throws IOException, InterruptedException, ExecutionException {
     servers.backUp();
-    FutureTask<LoadResult> load = new FutureTask<>(() -> servers.publish(rounds * seconds));
+    FutureTask<LoadResult> load = new FutureTask<>(() -> servers.publish(warmUpSeconds));
     Thread publisher = Thread.ofPlatform().daemon().start(load);
     Histogram agesMs = new Histogram(3);
     while (!publisher.join(SAMPLE_INTERVAL)) {
@@ -149,19 +177,21 @@ final class BackupBench implements Callable<Integer> {
     List<Double> rates = new ArrayList<>();
     List<Double> latencies = new ArrayList<>();
     List<Double> cpuTimes = new ArrayList<>();
+    backedUp.awaitQuiet();
     for (int round = 0; round < rounds; round++) {
-      double startCpuSeconds = backedUp.cpuSeconds();
-      LoadResult with = backedUp.publish(seconds);
-      if (isBucketAvailable) {
-        backedUp.backUp(); // so that no upload slows down the baseline
+      Round with;
+      Round without;
+      if (round % 2 == 0) {
+        with = backedUp.runRound(isBucketAvailable);
+        without = baseline.runRound(false);
+      } else {
+        without = baseline.runRound(false);
+        with = backedUp.runRound(isBucketAvailable);
       }
-      double cpuWith = (backedUp.cpuSeconds() - startCpuSeconds) / with.eventsPerSecond();
-      startCpuSeconds = baseline.cpuSeconds();
-      LoadResult without = baseline.publish(seconds);
-      double cpuWithout = (baseline.cpuSeconds() - startCpuSeconds) / without.eventsPerSecond();
-      cpuTimes.add(cpuWith / cpuWithout);
+      System.out.printf("  round %s: %s; without a bucket %s%n", round + 1, with, without);
+      cpuTimes.add(with.cpuSecondsPerEvent() / without.cpuSecondsPerEvent());
       rates.add(with.eventsPerSecond() / without.eventsPerSecond());
-      latencies.add(with.latencyMillis(99) / without.latencyMillis(99));
+      latencies.add(with.p99Millis() / without.p99Millis());
     }
     System.out.printf(
         "%-18s %.2f of the publish rate (%.2f to %.2f), %.2f of the p99 latency, %.2f of the CPU"
@@ -174,10 +204,17 @@ final class BackupBench implements Callable<Integer> {
         Median.of(cpuTimes));
   }
 
+  private record Round(double eventsPerSecond, double p99Millis, double cpuSecondsPerEvent) {
+    @Override
+    public String toString() {
+      return "%,.0f events/s, p99 %.1f ms".formatted(eventsPerSecond, p99Millis);
+    }
+  }
+
   /** Requests restore points under load, because the periodic ones are too few for a percentile. */
   private void measureBarrier(Servers servers)
       throws IOException, InterruptedException, ExecutionException {
-    FutureTask<LoadResult> load = new FutureTask<>(() -> servers.publish(seconds));
+    FutureTask<LoadResult> load = new FutureTask<>(() -> servers.publish(rounds * seconds));
     Thread publisher = Thread.ofPlatform().daemon().start(load);
     while (!publisher.join(BARRIER_INTERVAL)) {
       servers.backUp();
@@ -185,8 +222,10 @@ final class BackupBench implements Callable<Integer> {
     load.get();
     double count = servers.sumOfMetric(BARRIER_METRIC + "_count");
     System.out.printf(
-        "barrier            mean %.2f ms, p99 at most %.2f ms, in %.0f holds%n",
+        "barrier            mean %.2f ms, p90 at most %.2f ms, p99 at most %.2f ms, in %.0f"
+            + " holds%n",
         1e3 * servers.sumOfMetric(BARRIER_METRIC + "_sum") / count,
+        1e3 * servers.upperBoundOfRank(BARRIER_METRIC, 0.9 * count),
         1e3 * servers.upperBoundOfRank(BARRIER_METRIC, 0.99 * count),
         count);
   }
@@ -194,12 +233,14 @@ final class BackupBench implements Callable<Integer> {
   private void measureIdle(Servers baseline, Servers backedUp)
       throws IOException, InterruptedException {
     String metric = "ottla_bucket_requests_total";
-    backedUp.backUp();
-    LoadPause.pause(Duration.ofSeconds(seconds)); // for snapshots in progress
+    backedUp.awaitQuiet();
+    backedUp.backUp(); // commits the snapshots that have finished meanwhile
     double requestsBefore = backedUp.sumOfMetric(metric);
+    var _ = baseline.samples(metric); // a first scrape also gives the JIT compiler work
+    backedUp.awaitQuiet();
+    baseline.awaitQuiet();
     double cpuBefore = backedUp.cpuSeconds();
     double baselineCpuBefore = baseline.cpuSeconds();
-    int idleSeconds = rounds * seconds;
     LoadPause.pause(Duration.ofSeconds(idleSeconds));
     System.out.printf(
         "idle               %.2f%% of a core (%.2f%% without a bucket), %.0f requests in %d s%n",
@@ -234,6 +275,7 @@ final class BackupBench implements Callable<Integer> {
     private final List<ServerProcess.Command> commands = new ArrayList<>();
     private final List<ServerProcess> processes = new ArrayList<>();
     private final List<Api> apis = new ArrayList<>();
+    private @Nullable RequestRing requests;
 
     Servers(String... arguments) {
       this.arguments = arguments;
@@ -263,9 +305,11 @@ final class BackupBench implements Callable<Integer> {
 
     LoadResult publish(int durationSeconds) throws IOException {
       URI url = api().url();
-      RequestRing requests =
-          RequestRing.of(
-              url, NAME, scenario.eventsPerRequest(), EventSource.random(VALUE_BYTES, 1, false));
+      if (requests == null) {
+        requests =
+            RequestRing.of(
+                url, NAME, scenario.eventsPerRequest(), EventSource.random(VALUE_BYTES, 1, false));
+      }
       LoadResult result =
           new LoadLoop(new InetSocketAddress(url.getHost(), url.getPort()), requests, scenario)
               .run(WARM_UP, Duration.ofSeconds(durationSeconds));
@@ -273,6 +317,36 @@ final class BackupBench implements Callable<Integer> {
         throw new IOException("publishes failed, by status: " + result.errorCounts());
       }
       return result;
+    }
+
+    /** The CPU time includes the uploads and other work that the load leaves behind. */
+    Round runRound(boolean backsUp) throws IOException, InterruptedException {
+      if (backsUp) {
+        backUp(); // restarts the interval, so that each upload has the events of a whole one
+      }
+      double startCpuSeconds = cpuSeconds();
+      LoadResult result = publish(seconds);
+      if (backsUp) {
+        backUp();
+      }
+      awaitQuiet();
+      return new Round(
+          result.eventsPerSecond(),
+          result.latencyMillis(99),
+          (cpuSeconds() - startCpuSeconds) / result.ackedEvents());
+    }
+
+    /** Waits up to five seconds for compilations and uploads to end, and warns if they have not. */
+    void awaitQuiet() throws InterruptedException {
+      double limitSeconds = QUIET_CPU_SHARE * processes.size() * QUIET_INTERVAL.toMillis() / 1e3;
+      for (int i = 0; i < MAX_QUIET_INTERVALS; i++) {
+        double startCpuSeconds = cpuSeconds();
+        LoadPause.pause(QUIET_INTERVAL);
+        if (cpuSeconds() - startCpuSeconds < limitSeconds) {
+          return;
+        }
+      }
+      System.out.println("  a server is still busy without load, which affects the next step");
     }
 
     void backUp() throws IOException, InterruptedException {
