@@ -81,7 +81,7 @@ final class AvroDecoder {
       case LONG -> out.writeNumber(readLong());
       case FLOAT -> out.writeNumber(in.getFloat(advance(Float.BYTES)));
       case DOUBLE -> out.writeNumber(in.getDouble(advance(Double.BYTES)));
-      case STRING -> out.writeString(checkUuid(schema, readString()));
+      case STRING -> copyString(schema);
       case BYTES -> readBytes(schema, readInt());
       case FIXED -> readBytes(schema, schema.getFixedSize());
       case ENUM -> out.writeString(readChoice(schema.getEnumSymbols(), "enum symbol"));
@@ -162,20 +162,26 @@ final class AvroDecoder {
 
   private String readString() throws SchemaViolationException {
     int length = readInt();
+    return new String(bytes, advanceUtf8(length), length, UTF_8);
+  }
+
+  private void copyString(Schema schema) throws SchemaViolationException {
+    int length = readInt();
+    int start = advanceUtf8(length);
+    if (checksLogicalTypes
+        && schema.getLogicalType() instanceof LogicalTypes.Uuid
+        && !UUID.matcher(new String(bytes, start, length, UTF_8)).matches()) {
+      throw new SchemaViolationException("expected a UUID");
+    }
+    out.writeUTF8String(bytes, start, length);
+  }
+
+  private int advanceUtf8(int length) throws SchemaViolationException {
     int start = advance(length);
     if (!Utf8.isWellFormed(bytes, start, length)) {
       throw new SchemaViolationException("the string is not valid UTF-8");
     }
-    return new String(bytes, start, length, UTF_8);
-  }
-
-  private String checkUuid(Schema schema, String text) throws SchemaViolationException {
-    if (checksLogicalTypes
-        && schema.getLogicalType() instanceof LogicalTypes.Uuid
-        && !UUID.matcher(text).matches()) {
-      throw new SchemaViolationException("expected a UUID");
-    }
-    return text;
+    return start;
   }
 
   private <T> T readChoice(List<T> choices, String kind) throws SchemaViolationException {

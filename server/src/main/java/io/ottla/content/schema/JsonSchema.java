@@ -43,8 +43,13 @@ final class JsonSchema extends AbstractSchema {
   @Override
   byte[] decode(byte[] payload) throws SchemaViolationException {
     JsonTrees.checkSyntax(payload);
-    // In well-formed JSON, line breaks occur only between tokens.
-    return new String(payload, UTF_8).strip().replace('\n', ' ').replace('\r', ' ').getBytes(UTF_8);
+    String json = new String(payload, UTF_8).strip();
+    // Searching is much faster than a replacement that finds nothing.
+    if (json.indexOf('\n') >= 0 || json.indexOf('\r') >= 0) {
+      // In well-formed JSON, line breaks occur only between tokens.
+      json = json.replace('\n', ' ').replace('\r', ' ');
+    }
+    return json.getBytes(UTF_8);
   }
 
   @Override

@@ -181,8 +181,9 @@ final class ProtobufDecoder {
 
   private void writeFields(Descriptor type, WireValue[] values) throws IOException {
     budget.charge(ProtobufValidator.steps(type));
-    for (FieldDescriptor field : type.getFields()) {
-      WireValue last = values[field.getIndex()];
+    for (int i = 0; i < values.length; i++) {
+      FieldDescriptor field = type.getField(i);
+      WireValue last = values[i];
       if (last.isPresent() || !field.hasPresence()) {
         out.writeName(field.getName());
         if (!field.isRepeated()) {

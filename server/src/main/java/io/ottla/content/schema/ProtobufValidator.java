@@ -8,7 +8,6 @@ import com.google.protobuf.Descriptors.EnumDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.WireFormat;
 import java.io.IOException;
-import java.util.List;
 import java.util.Map;
 
 /**
@@ -34,7 +33,7 @@ final class ProtobufValidator {
 
   /** Returns the cost of an empty message. */
   static int steps(Descriptor type) {
-    return MESSAGE_STEPS + type.getFields().size() / DECLARED_FIELDS_PER_STEP;
+    return MESSAGE_STEPS + type.getFieldCount() / DECLARED_FIELDS_PER_STEP;
   }
 
   static String typeName(String typeUrl) {
@@ -55,8 +54,7 @@ final class ProtobufValidator {
 
   private void checkFields(Descriptor type, CodedInputStream in)
       throws IOException, SchemaViolationException {
-    List<FieldDescriptor> fields = type.getFields();
-    int[] counts = new int[fields.size()];
+    int[] counts = new int[type.getFieldCount()];
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
       FieldDescriptor field = type.findFieldByNumber(WireFormat.getTagFieldNumber(tag));
       int wireType = WireFormat.getTagWireType(tag);
@@ -75,8 +73,9 @@ final class ProtobufValidator {
         budget.charge(UNKNOWN_FIELD_STEPS);
       }
     }
-    for (FieldDescriptor field : fields) {
-      if (counts[field.getIndex()] == 0 && field.isRequired()) {
+    for (int i = 0; i < counts.length; i++) {
+      FieldDescriptor field = type.getField(i);
+      if (counts[i] == 0 && field.isRequired()) {
         throw new SchemaViolationException("the field is required").within(field.getName());
       }
     }
