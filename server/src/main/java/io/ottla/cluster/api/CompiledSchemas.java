@@ -17,6 +17,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Parses schemas together with their references, and caches the results for all clusters of the
@@ -33,6 +34,8 @@ public final class CompiledSchemas {
           .weigher(CompiledSchemas::weightOf)
           .buildAsync();
 
+  private static final AtomicLong MISS_COUNT = new AtomicLong();
+
   /** Includes the text, because schemas with one fingerprint can differ in layout and comments. */
   private record CacheKey(String fingerprint, String text) {}
 
@@ -47,6 +50,7 @@ public final class CompiledSchemas {
     var pending = new CompletableFuture<ServiceResult<ParsedSchema>>();
     var cached = CACHE.asMap().putIfAbsent(key, pending);
     if (cached == null) {
+      MISS_COUNT.incrementAndGet();
       // Parses on this thread and outside the cache's lock. Concurrent callers wait for the result.
       return pending
           .completeAsync(() -> parse(registry, schema.definition()), Runnable::run)
@@ -57,6 +61,11 @@ public final class CompiledSchemas {
 
   static boolean isCached(RegisteredSchema schema) {
     return CACHE.asMap().containsKey(new CacheKey(schema.fingerprint(), schema.text()));
+  }
+
+  /** Returns how often {@link #get} has parsed a schema, for tests. */
+  static long missCount() {
+    return MISS_COUNT.get();
   }
 
   /** Removes a schema from the cache, for tests. */

@@ -46,7 +46,7 @@ public final class SchemaLookup {
   }
 
   /** Returns the total weight of the schemas that were not in the shared cache. */
-  long parsedBytes() {
+  public long parsedBytes() {
     return parsedBytes;
   }
 

@@ -185,9 +185,14 @@ public final class AppendBatches {
    *
    * @param bytes the records sent by the client, or null if it sent none
    * @param zstdAllowed whether the client's protocol version supports zstd
+   * @param budget shared by all batches of the request
    */
   public BatchValidationResult validate(
-      ServingCluster cluster, Topic topic, @Nullable ByteBuffer bytes, boolean zstdAllowed) {
+      ServingCluster cluster,
+      Topic topic,
+      @Nullable ByteBuffer bytes,
+      boolean zstdAllowed,
+      SchemaBudget budget) {
     TopicConfig config = topic.config();
     var rules =
         new BatchValidator.Rules(
@@ -210,7 +215,7 @@ public final class AppendBatches {
     return result instanceof BatchValidationResult.Valid valid
             && bytes != null
             && config.schemaValidation() != SchemaValidation.OFF
-        ? validateValues(new TopicRef(cluster, topic), wrap(bytes), valid, rules)
+        ? validateValues(new TopicRef(cluster, topic), wrap(bytes), valid, rules, budget)
         : result;
   }
 
@@ -218,9 +223,11 @@ public final class AppendBatches {
       TopicRef topicRef,
       RecordBatch batch,
       BatchValidationResult.Valid valid,
-      BatchValidator.Rules rules) {
+      BatchValidator.Rules rules,
+      SchemaBudget budget) {
     var validator =
-        new ValueValidator(topicRef, resolver.authorization().owner(), metrics.rejections());
+        new ValueValidator(
+            topicRef, resolver.authorization().owner(), metrics.rejections(), budget);
     return switch (validator.validate(batch)) {
       case ServiceResult.Ok<Optional<ByteBuffer>>(var rewritten) ->
           rewritten.map(bytes -> validateRewritten(bytes, rules)).orElse(valid);
@@ -240,7 +247,7 @@ public final class AppendBatches {
   private static BatchValidationResult toInvalid(ServiceError error) {
     List<Integer> indexes = new ArrayList<>();
     for (ErrorDetail attribute : error.attributes()) {
-      if (attribute instanceof ErrorDetail.Index(int index)) {
+      if (attribute instanceof ErrorDetail.Index(int index) && !error.code().retriable()) {
         indexes.add(index);
       }
     }

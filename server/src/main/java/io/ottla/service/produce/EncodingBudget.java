@@ -15,31 +15,52 @@ public final class EncodingBudget {
   private static final long MAX_BYTES = 32L << 20;
 
   private final MemoryReservation memory;
+  private final long maxBytes;
   private long totalBytes;
+  private boolean isExhausted;
 
   /** Creates a budget that adds to the request's reservation. */
   public EncodingBudget(MemoryReservation memory) {
+    this(memory, MAX_BYTES);
+  }
+
+  /** Creates a budget with another limit than that of a whole request. */
+  public EncodingBudget(MemoryReservation memory, long maxBytes) {
     this.memory = memory;
+    this.maxBytes = maxBytes;
+  }
+
+  /** Returns whether no event had an encoded value. */
+  public boolean isUnused() {
+    return totalBytes == 0;
+  }
+
+  /** Returns whether an event was rejected for lack of memory. */
+  public boolean isExhausted() {
+    return isExhausted;
   }
 
   /** Reserves memory for the event's encoded value, if any, and returns the event. Never blocks. */
-  public ServiceResult<Event> reserve(Event event) {
+  ServiceResult<Event> reserve(Event event) {
     int bytes = event.encodedHeapBytes();
     totalBytes += bytes;
-    if (totalBytes > MAX_BYTES) {
+    if (totalBytes <= maxBytes && (bytes == 0 || memory.tryReserve(bytes))) {
+      return ServiceResult.ok(event);
+    }
+    isExhausted = true;
+    if (totalBytes > maxBytes) {
       return ServiceResult.rejected(
           ServiceError.of(
                   ErrorCode.BATCH_TOO_LARGE,
-                  "the encoded values need more than 32 MiB: send fewer events per request")
+                  "the encoded values need more than %s MiB: send fewer events per request"
+                      .formatted(maxBytes >> 20))
               .notAppended());
     }
-    return bytes == 0 || memory.tryReserve(bytes)
-        ? ServiceResult.ok(event)
-        : ServiceResult.rejected(
-            ServiceError.of(
-                    ErrorCode.OVERLOADED,
-                    "the memory for encoded values is exhausted: retry, or send fewer events")
-                .retrySoon()
-                .notAppended());
+    return ServiceResult.rejected(
+        ServiceError.of(
+                ErrorCode.OVERLOADED,
+                "the memory for encoded values is exhausted: retry, or send fewer events")
+            .retrySoon()
+            .notAppended());
   }
 }

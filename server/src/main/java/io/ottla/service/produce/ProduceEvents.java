@@ -110,20 +110,14 @@ public final class ProduceEvents {
   private ServiceResult<ProduceRequest> applySchema(TopicRef topicRef, ProduceRequest request) {
     ValueValidator validator = newValidator(topicRef);
     var budget = new EncodingBudget(request.memory().orElseGet(MemoryReservation::unbounded));
-    List<Event> events = new ArrayList<>(request.events().size());
-    for (Event event : request.events()) {
-      switch (validator.prepare(event).then(budget::reserve)) {
-        case ServiceResult.Ok<Event>(Event prepared) -> events.add(prepared);
-        case ServiceResult.Rejected<Event>(ServiceError error) -> {
-          return ServiceResult.rejected(error.atIndex(events.size()));
-        }
-      }
-    }
-    return ServiceResult.ok(request.withEvents(events));
+    return ValueValidator.prepare(request.events(), _ -> validator, budget)
+        .requireAll()
+        .map(request::withEvents);
   }
 
   private ValueValidator newValidator(TopicRef topicRef) {
-    return new ValueValidator(topicRef, resolver.authorization().owner(), metrics.rejections());
+    return new ValueValidator(
+        topicRef, resolver.authorization().owner(), metrics.rejections(), new SchemaBudget());
   }
 
   private ServiceResult<ProduceResult> produceValid(
@@ -302,7 +296,7 @@ public final class ProduceEvents {
             ? ServiceResult.rejected(error.get())
             : ServiceResult.ok(
                 new TopicProduceStream(
-                    topicRef, request, partitioner, clock, metrics, newValidator(topicRef)));
+                    topicRef, request, partitioner, clock, metrics, () -> newValidator(topicRef)));
       }
     };
   }

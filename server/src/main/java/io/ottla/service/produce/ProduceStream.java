@@ -11,7 +11,7 @@ import java.util.SortedMap;
 /**
  * Appends the events of one request body in chunks. Each chunk is committed before the next is
  * sent, which preserves the order within each partition. Not thread-safe, except that one other
- * thread may call {@link #prepare}.
+ * thread may call {@link #validate}.
  */
 public interface ProduceStream {
   /**
@@ -67,17 +67,20 @@ public interface ProduceStream {
     }
   }
 
+  /** Returns the event if it satisfies the topic's configuration, apart from its schemas. */
+  ServiceResult<Event> validate(Event event);
+
   /**
-   * Validates an event against the topic's configuration. Returns it as it must be stored, which
-   * for some topics means encoded with a schema. May block.
+   * Checks and encodes the values of events that have passed {@link #validate}, according to the
+   * topic's current setting. Blocks while their schemas are parsed, which each call may do again.
    */
-  ServiceResult<Event> prepare(Event event);
+  ValidPrefix<NumberedEvent> applySchemas(List<NumberedEvent> events, EncodingBudget budget);
 
   /**
    * Appends the next chunk and blocks until it is committed.
    *
-   * @param events one or more events from {@link #prepare}; up to about 1 MiB in total, or a single
-   *     larger event
+   * @param events one or more events from {@link #applySchemas}; up to about 1 MiB in total, or a
+   *     single larger event
    * @return empty on success, or an error that terminates the stream. Its {@code appended} field
    *     indicates whether any unacknowledged event may have been appended
    */

@@ -27,6 +27,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
@@ -44,7 +45,7 @@ final class TopicProduceStream implements ProduceStream {
   private final InstantSource clock;
   private final ProduceMetrics metrics;
   private final AppendErrors errors;
-  private final ValueValidator valueValidator;
+  private final Supplier<ValueValidator> newValidator;
 
   /**
    * Upload state, indexed by partition. An element is null until the partition gets its first
@@ -62,23 +63,40 @@ final class TopicProduceStream implements ProduceStream {
       Partitioner partitioner,
       InstantSource clock,
       ProduceMetrics metrics,
-      ValueValidator valueValidator) {
+      Supplier<ValueValidator> newValidator) {
     this.topicRef = topicRef;
     this.request = request;
     this.partitioner = partitioner;
     this.clock = clock;
     this.metrics = metrics;
-    this.valueValidator = valueValidator;
+    this.newValidator = newValidator;
     this.errors = new AppendErrors(topicRef.cluster(), topicRef.topic());
     this.partitions = new StreamedPartition[topicRef.topic().partitions()];
   }
 
   @Override
-  public ServiceResult<Event> prepare(Event event) {
+  public ServiceResult<Event> validate(Event event) {
     ServiceError error =
         EventRules.validateEvent(
             topicRef.topic(), event, request.producer(), topicRef.cluster().clock());
-    return error == null ? valueValidator.prepare(event) : ServiceResult.rejected(error);
+    return error == null ? ServiceResult.ok(event) : ServiceResult.rejected(error);
+  }
+
+  @Override
+  public ValidPrefix<NumberedEvent> applySchemas(
+      List<NumberedEvent> events, EncodingBudget budget) {
+    ValueValidator validator = newValidator.get();
+    if (events.stream().noneMatch(numbered -> validator.appliesTo(numbered.event()))) {
+      return new ValidPrefix<>(events, Optional.empty());
+    }
+    ValidPrefix<Event> valid =
+        ValueValidator.prepare(
+            events.stream().map(NumberedEvent::event).toList(), _ -> validator, budget);
+    List<NumberedEvent> encoded = new ArrayList<>(valid.events().size());
+    for (int i = 0; i < valid.events().size(); i++) {
+      encoded.add(new NumberedEvent(events.get(i).line(), valid.events().get(i)));
+    }
+    return new ValidPrefix<>(encoded, valid.error());
   }
 
   @Override

@@ -48,6 +48,7 @@ public final class TransactionEvents {
   private final Optional<ProducerSequence> producer;
   private final Optional<String> idempotencyKey;
   private final Map<String, Topic> topics = new HashMap<>();
+  private final SchemaBudget schemaBudget = new SchemaBudget();
   private final Map<UUID, ValueValidator> validators = new HashMap<>();
   private final Map<PartitionId, List<Event>> eventsByPartition = new LinkedHashMap<>();
   private final Map<PartitionId, DataCommand.Append> appends = new LinkedHashMap<>();
@@ -73,17 +74,22 @@ public final class TransactionEvents {
 
   ServiceResult<TransactionEvents> prepare(
       List<TopicEvent> events, EncodingBudget budget, long nowMs) {
-    EventChecksum checksum = new EventChecksum();
     for (int i = 0; i < events.size(); i++) {
-      Event submitted = events.get(i).event();
-      ServiceResult<Event> prepared =
-          validate(events.get(i))
-              .then(topic -> validatorOf(topic).prepare(submitted))
-              .then(budget::reserve);
-      if (prepared instanceof ServiceResult.Rejected<Event>(ServiceError error)) {
+      if (validate(events.get(i)) instanceof ServiceResult.Rejected<Topic>(ServiceError error)) {
         return ServiceResult.rejected(error.atIndex(i));
       }
-      Event event = prepared.toOptional().orElseThrow();
+    }
+    List<Event> submitted = events.stream().map(TopicEvent::event).toList();
+    return ValueValidator.prepare(
+            submitted, i -> validatorOf(topics.get(events.get(i).topic())), budget)
+        .requireAll()
+        .map(encoded -> buildAppends(events, encoded, nowMs));
+  }
+
+  private TransactionEvents buildAppends(List<TopicEvent> events, List<Event> encoded, long nowMs) {
+    EventChecksum checksum = new EventChecksum();
+    for (int i = 0; i < events.size(); i++) {
+      Event event = encoded.get(i);
       Topic topic = topics.get(events.get(i).topic());
       eventsByPartition
           .computeIfAbsent(
@@ -113,7 +119,7 @@ public final class TransactionEvents {
               payload.delays());
       appends.put(id, append);
     }
-    return ServiceResult.ok(this);
+    return this;
   }
 
   /**
@@ -169,7 +175,8 @@ public final class TransactionEvents {
             new ValueValidator(
                 new TopicRef(cluster, topic),
                 resolver.authorization().owner(),
-                metrics.rejections()));
+                metrics.rejections(),
+                schemaBudget));
   }
 
   private ServiceResult<Topic> validate(TopicEvent topicEvent) {

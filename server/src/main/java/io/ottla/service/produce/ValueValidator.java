@@ -1,10 +1,9 @@
 package io.ottla.service.produce;
 
-import io.ottla.cluster.api.SchemaLookup;
+import com.google.common.base.Suppliers;
 import io.ottla.cluster.api.TopicResolver.TopicRef;
 import io.ottla.cluster.api.ValueDecoder;
 import io.ottla.cluster.append.Event;
-import io.ottla.content.FilterThrottle;
 import io.ottla.content.schema.ParsedSchema;
 import io.ottla.content.schema.QuickValidation;
 import io.ottla.content.schema.SchemaViolationException;
@@ -14,6 +13,7 @@ import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Owner;
+import io.ottla.service.produce.SchemaOrder.Failure;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.SchemaValidation;
 import io.ottla.state.schema.RegisteredSchema;
@@ -27,25 +27,29 @@ import io.ottla.storage.record.RecordScanner;
 import io.ottla.storage.record.StoredRecord;
 import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
+import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies a topic's {@link SchemaValidation} to the values of one request. A long upload follows
- * changes to the setting and to the subject. Methods may block. Not thread-safe.
+ * Applies a topic's {@link SchemaValidation} to the values of one request, or of one chunk of an
+ * upload. Methods may block. Not thread-safe.
  *
  * <p>Invariant: clients do not retry a rejected value, so it is rejected only by metadata that a
  * read barrier has confirmed. If the barrier fails, the error is retriable.
  */
 final class ValueValidator {
   /**
-   * Bounds the memory of decompressed batches. These permits are separate from the buffers of
-   * {@link BatchValidator}, so that a costly schema does not delay topics without validation.
+   * Bounds the memory of decompressed batches, and of sorting large ones. These permits are
+   * separate from the buffers of {@link BatchValidator}, so that a costly schema does not delay
+   * topics without validation.
    */
-  private static final Semaphore DECOMPRESSION_PERMITS =
+  private static final Semaphore MEMORY_PERMITS =
       new Semaphore(
           Math.clamp(
               Runtime.getRuntime().maxMemory() / 16 / RecordBatch.MAX_UNCOMPRESSED_BYTES,
@@ -53,15 +57,19 @@ final class ValueValidator {
               Runtime.getRuntime().availableProcessors()),
           true);
 
+  /** The most records that are sorted by schema at once. Each needs 16 bytes. */
+  private static final int MAX_SORTED_RECORDS = 256 * 1024;
+
+  private static final int MAX_RECORDS_WITHOUT_PERMIT = 4096;
+
   private final TopicRef ref;
   private final Owner principal;
   private final SchemaRejections rejections;
-  private final FilterThrottle throttle = new FilterThrottle();
-  private final SchemaLookup lookup = new SchemaLookup(throttle);
+  private final SchemaBudget budget;
   private SchemaRegistry registry;
   private SchemaValidation mode;
 
-  /** The view from which the two fields above were taken. Idle uploads must not retain it. */
+  /** The view from which the two fields above were taken. Waiting requests must not retain it. */
   private WeakReference<ClusterView> view = new WeakReference<>(null);
 
   /** The schema of the previous value, and the id or {@link Event#NO_SCHEMA} that selected it. */
@@ -83,10 +91,11 @@ final class ValueValidator {
     T apply(ParsedSchema schema) throws SchemaViolationException;
   }
 
-  ValueValidator(TopicRef ref, Owner principal, SchemaRejections rejections) {
+  ValueValidator(TopicRef ref, Owner principal, SchemaRejections rejections, SchemaBudget budget) {
     this.ref = ref;
     this.principal = principal;
     this.rejections = rejections;
+    this.budget = budget;
     this.registry = ref.cluster().schemas();
     this.mode = ref.topic().config().schemaValidation();
   }
@@ -104,13 +113,53 @@ final class ValueValidator {
     return true;
   }
 
-  /** Validates an event that has passed {@link EventRules}, and returns it as it must be stored. */
-  ServiceResult<Event> prepare(Event event) {
+  /** Returns whether the event needs {@link #prepare}. */
+  boolean appliesTo(Event event) {
     refresh();
-    if (mode == SchemaValidation.OFF && event.schemaId() == Event.NO_SCHEMA) {
-      return ServiceResult.ok(event);
+    return mode != SchemaValidation.OFF || event.schemaId() != Event.NO_SCHEMA;
+  }
+
+  /**
+   * Validates and encodes events of one cluster that have passed {@link EventRules}.
+   *
+   * @param validatorAt returns the validator for the topic of the event at an index
+   */
+  static ValidPrefix<Event> prepare(
+      List<Event> events, IntFunction<ValueValidator> validatorAt, EncodingBudget encoding) {
+    Supplier<Boolean> barrier =
+        Suppliers.memoize(() -> validatorAt.apply(0).ref.cluster().awaitCurrentView());
+    List<Event> prepared = new ArrayList<>(events);
+    Optional<Failure> failure =
+        SchemaOrder.firstFailure(
+            events.size(),
+            i -> validatorAt.apply(i).schemaIdOf(events.get(i)),
+            i ->
+                validatorAt
+                    .apply(i)
+                    .prepareEvent(events.get(i), barrier)
+                    .then(encoding::reserve)
+                    .map(event -> prepared.set(i, event)));
+    failure.ifPresent(
+        first -> validatorAt.apply(first.index()).recordViolation("http", first.error()));
+    return new ValidPrefix<>(
+        prepared.subList(0, failure.map(Failure::index).orElse(events.size())),
+        failure.map(Failure::error));
+  }
+
+  private ServiceResult<Event> prepareEvent(Event event, Supplier<Boolean> barrier) {
+    return appliesTo(event)
+        ? confirmRejection(barrier, () -> check(event))
+        : ServiceResult.ok(event);
+  }
+
+  /** Returns the id of the schema that the event needs if it is valid. */
+  private int schemaIdOf(Event event) {
+    ByteBuffer value = event.value();
+    if (value == null || !appliesTo(event)) {
+      return Event.NO_SCHEMA;
     }
-    return confirmRejection("http", () -> check(event));
+    int id = WireFormat.schemaId(value).orElse(event.schemaId());
+    return id != Event.NO_SCHEMA ? id : select(id).toOptional().map(Selected::id).orElse(id);
   }
 
   /**
@@ -121,25 +170,31 @@ final class ValueValidator {
    */
   ServiceResult<Optional<ByteBuffer>> validate(RecordBatch batch) {
     refresh();
-    return confirmRejection("kafka", () -> check(batch));
-  }
-
-  private <T> ServiceResult<T> confirmRejection(String protocol, Supplier<ServiceResult<T>> check) {
-    ServiceResult<T> result = check.get();
-    if (result instanceof ServiceResult.Ok<T>) {
-      return result;
-    }
-    if (!ref.cluster().awaitCurrentView()) {
-      return ServiceResult.rejected(ref.cluster().staleViewError().notAppended());
-    }
-    if (refresh()) {
-      result = check.get();
-    }
-    if (result instanceof ServiceResult.Rejected<T>(ServiceError error)
-        && error.code() == ErrorCode.SCHEMA_VIOLATION) {
-      rejections.record(ref, protocol, principal, error);
+    budget.beginBatch();
+    var result = confirmRejection(ref.cluster()::awaitCurrentView, () -> check(batch));
+    if (result instanceof ServiceResult.Rejected<?> rejected) {
+      recordViolation("kafka", rejected.error());
     }
     return result;
+  }
+
+  private <T> ServiceResult<T> confirmRejection(
+      Supplier<Boolean> barrier, Supplier<ServiceResult<T>> check) {
+    ServiceResult<T> result = check.get();
+    if (!(result instanceof ServiceResult.Rejected<T>(ServiceError error))
+        || error.code().retriable()) {
+      return result;
+    }
+    if (!barrier.get()) {
+      return ServiceResult.rejected(ref.cluster().staleViewError().notAppended());
+    }
+    return refresh() ? check.get() : result;
+  }
+
+  private void recordViolation(String protocol, ServiceError error) {
+    if (error.code() == ErrorCode.SCHEMA_VIOLATION) {
+      rejections.record(ref, protocol, principal, error);
+    }
   }
 
   private ServiceResult<Event> check(Event event) {
@@ -170,22 +225,19 @@ final class ValueValidator {
   }
 
   private ServiceResult<Optional<ByteBuffer>> check(RecordBatch batch) {
-    boolean isCompressed = batch.compression() != Compression.NONE;
-    if (isCompressed) {
-      DECOMPRESSION_PERMITS.acquireUninterruptibly();
+    boolean needsPermit =
+        batch.compression() != Compression.NONE || batch.recordCount() > MAX_RECORDS_WITHOUT_PERMIT;
+    if (needsPermit) {
+      MEMORY_PERMITS.acquireUninterruptibly();
     }
     try {
       RecordScanner records = batch.scanner();
       var incomplete = new BitSet();
-      for (int index = 0; records.next(); index++) {
-        if (records.hasValue()) {
-          switch (checkStored(records.value().slice())) {
-            case ServiceResult.Ok<Storage>(Storage storage) ->
-                incomplete.set(index, storage == Storage.WITH_MESSAGE_INDEX);
-            case ServiceResult.Rejected<Storage>(ServiceError error) -> {
-              return ServiceResult.rejected(error.atIndex(index));
-            }
-          }
+      for (int first = 0; first < batch.recordCount(); first += MAX_SORTED_RECORDS) {
+        int count = Math.min(MAX_SORTED_RECORDS, batch.recordCount() - first);
+        Failure failure = checkRecords(records, first, count, incomplete).orElse(null);
+        if (failure != null) {
+          return ServiceResult.rejected(failure.error().atIndex(first + failure.index()));
         }
       }
       if (incomplete.isEmpty()) {
@@ -198,16 +250,47 @@ final class ValueValidator {
     } catch (CorruptBatchException e) {
       return violation("the batch cannot be read: " + e.getMessage(), "");
     } finally {
-      if (isCompressed) {
-        DECOMPRESSION_PERMITS.release();
+      if (needsPermit) {
+        MEMORY_PERMITS.release();
       }
     }
+  }
+
+  /**
+   * Checks the scanner's next records, and marks those that lack message indexes as incomplete.
+   *
+   * @param first the index of the next record in its batch; a failure's index is relative to it
+   */
+  private Optional<Failure> checkRecords(
+      RecordScanner records, int first, int count, BitSet incomplete) throws CorruptBatchException {
+    int[] starts = new int[count];
+    int[] lengths = new int[count];
+    var tombstones = new BitSet();
+    for (int i = 0; i < count && records.next(); i++) {
+      starts[i] = records.valueStart();
+      lengths[i] = records.valueEnd() - records.valueStart();
+      tombstones.set(i, !records.hasValue());
+    }
+    ByteBuffer bytes = ByteBuffer.wrap(records.array());
+    return SchemaOrder.firstFailure(
+        count,
+        i -> WireFormat.schemaId(bytes.slice(starts[i], lengths[i])).orElse(Event.NO_SCHEMA),
+        i -> {
+          ServiceResult<Storage> result =
+              tombstones.get(i)
+                  ? ServiceResult.ok(Storage.UNCHANGED)
+                  : checkStored(bytes.slice(starts[i], lengths[i]));
+          if (result instanceof ServiceResult.Ok<Storage>(Storage storage)) {
+            incomplete.set(first + i, storage == Storage.WITH_MESSAGE_INDEX);
+          }
+          return result;
+        });
   }
 
   private ServiceResult<Optional<ByteBuffer>> addMessageIndexes(
       RecordBatch batch, BitSet incomplete) throws CorruptBatchException {
     // The permit bounds the number of builders, each with a copy of its batch.
-    throttle.beforeConverting(batch.sizeBytes());
+    budget.throttle().beforeConverting(batch.sizeBytes());
     try {
       var builder = new RecordBatchBuilder(batch.compression());
       RecordScanner records = batch.scanner();
@@ -223,7 +306,7 @@ final class ValueValidator {
       BatchPatch.copyProducer(batch, rebuilt);
       return ServiceResult.ok(Optional.of(rebuilt));
     } finally {
-      throttle.release();
+      budget.throttle().release();
     }
   }
 
@@ -318,16 +401,18 @@ final class ValueValidator {
   private <T> ServiceResult<T> convertThrottled(
       Selected version, int valueBytes, Conversion<T> conversion) {
     try {
-      return switch (lookup.acquire(registry, version.schema(), valueBytes)) {
+      return switch (budget.acquire(registry, version.schema(), valueBytes)) {
         case ServiceResult.Ok<ParsedSchema>(ParsedSchema schema) ->
             ServiceResult.ok(conversion.apply(schema));
         case ServiceResult.Rejected<ParsedSchema>(ServiceError error) ->
-            violation(error.detail(), "");
+            error.code() == ErrorCode.INVALID_SCHEMA
+                ? violation(error.detail(), "")
+                : ServiceResult.rejected(error.notAppended());
       };
     } catch (SchemaViolationException e) {
       return violation(version, e);
     } finally {
-      throttle.release();
+      budget.throttle().release();
     }
   }
 

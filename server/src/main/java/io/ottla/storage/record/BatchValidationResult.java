@@ -51,7 +51,7 @@ public sealed interface BatchValidationResult {
     /** A record's value does not match the topic's schema. */
     SCHEMA_VIOLATION,
 
-    /** The topic's schemas cannot be confirmed at present, so a retry may succeed. */
+    /** The topic's schemas cannot be confirmed or parsed at present, so a retry may succeed. */
     SCHEMAS_UNAVAILABLE
   }
 }

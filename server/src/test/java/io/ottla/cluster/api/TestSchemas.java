@@ -37,6 +37,11 @@ public final class TestSchemas {
     return new WeakReference<>(parsed);
   }
 
+  /** Returns how often this process has parsed a registered schema. */
+  public static long parseCount() {
+    return CompiledSchemas.missCount();
+  }
+
   /** Returns the registry with one more version. */
   public static SchemaRegistry with(SchemaRegistry registry, int id, String avro) {
     return registry.apply(registry.revision(), addVersion(id, avro)).orElseThrow();

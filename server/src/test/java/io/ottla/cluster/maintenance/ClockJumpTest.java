@@ -15,6 +15,7 @@ import io.ottla.service.produce.ProduceEvents;
 import io.ottla.service.produce.ProduceEvents.ProduceMetrics;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
 import io.ottla.service.produce.RegisterProducer;
+import io.ottla.service.produce.SchemaBudget;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.metadata.TopicSetting;
 import io.ottla.state.partition.LogOffsets;
@@ -171,7 +172,9 @@ class ClockJumpTest {
       skewMs.set(EIGHT_DAYS_MS);
 
       var batches = new AppendBatches(deployment.deployment(), new ProduceMetrics());
-      assertThat(batches.validate(cluster, topic, Logs.batch(time.millis(), "v"), true))
+      assertThat(
+              batches.validate(
+                  cluster, topic, Logs.batch(time.millis(), "v"), true, new SchemaBudget()))
           .isInstanceOf(BatchValidationResult.Valid.class);
       publish(deployment, time.millis());
       assertAllRetained(deployment);

@@ -164,7 +164,9 @@ class TopicSchemasTest {
     }
     assertThat(events(READ)).isEmpty();
     post("/events?topic=$&items=value", Collections.nCopies(500, VALUE).toString()).ok(201);
-    postAs("x-ndjson", "/events?topic=$&lines=value", (VALUE + "\n").repeat(800)).ok(201);
+    JsonNode uploaded =
+        postAs("x-ndjson", "/events?topic=$&lines=value", (VALUE + "\n").repeat(800)).ok(201);
+    assertThat(uploaded.get("count").asInt()).isEqualTo(800);
   }
 
   @Test
@@ -309,6 +311,25 @@ class TopicSchemasTest {
         .ok(201);
 
     assertThat(post("/webhook/$/resend", "{'since':0}").ok(200).get("count").asInt()).isEqualTo(1);
+  }
+
+  @Test
+  void uploadCommitsTheLinesBeforeAViolationInTheirOrder() {
+    int first = register("AVRO", AVRO.formatted(""));
+    int second = register("AVRO", AVRO.formatted(",{'name':'n','type':'int','default':0}"));
+    String valid = "{'schema_id':%s,'value':{'cents':21}}\n";
+    String invalid = "{'schema_id':%s,'value':{}}\n";
+    String lines =
+        (valid.repeat(3) + "\n" + invalid.repeat(2) + valid + "malformed")
+            .formatted(first, second, first, second, first, first);
+
+    JsonNode problem =
+        postAs("x-ndjson", "/events?topic=$", lines).problem(422, "schema_violation");
+
+    assertThat(problem.get("line").asInt()).isEqualTo(5);
+    assertThat(events(READ).findValues("schema_id"))
+        .map(JsonNode::asInt)
+        .containsExactly(first, second, first);
   }
 
   @Test

@@ -6,8 +6,10 @@ import io.ottla.cluster.append.Event;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.produce.EncodingBudget;
 import io.ottla.service.produce.ProduceEvents.StreamRequest;
 import io.ottla.service.produce.ProduceStream;
+import io.ottla.service.produce.ValidPrefix;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,7 +52,13 @@ final class FakeProduceStream implements ProduceStream {
   }
 
   @Override
-  public ServiceResult<Event> prepare(Event event) {
+  public ValidPrefix<NumberedEvent> applySchemas(
+      List<NumberedEvent> events, EncodingBudget budget) {
+    return new ValidPrefix<>(events, Optional.empty());
+  }
+
+  @Override
+  public ServiceResult<Event> validate(Event event) {
     return event.key() != null && text(event.key()).equals(TOO_LARGE_KEY)
         ? ServiceResult.rejected(
             ServiceError.of(ErrorCode.RECORD_TOO_LARGE, "too large").notAppended())

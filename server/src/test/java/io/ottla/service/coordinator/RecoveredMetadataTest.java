@@ -30,6 +30,7 @@ import io.ottla.service.produce.AllocateProducerId;
 import io.ottla.service.produce.AppendBatches;
 import io.ottla.service.produce.ProduceEvents.ProduceMetrics;
 import io.ottla.service.produce.RegisterProducer;
+import io.ottla.service.produce.SchemaBudget;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.CommandResult;
@@ -444,7 +445,8 @@ class RecoveredMetadataTest {
     Topic topic = topic(fixture, "t");
     ByteBuffer bytes = KafkaBatches.batch(producerId, 0, 0, value);
     var validation =
-        (BatchValidationResult.Valid) service.validate(cluster(fixture), topic, bytes, true);
+        (BatchValidationResult.Valid)
+            service.validate(cluster(fixture), topic, bytes, true, new SchemaBudget());
     var batches = List.of(new AppendBatches.Batch(topic, 0, bytes, validation));
     return service
         .begin(cluster(fixture), batches, System.nanoTime() + TIMEOUT.toNanos())

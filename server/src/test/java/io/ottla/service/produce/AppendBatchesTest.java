@@ -107,7 +107,8 @@ class AppendBatchesTest {
     Topic topic = TestDeployment.value(service.writableTopic(cluster, "t"));
     ByteBuffer bytes = KafkaBatches.batch(77, epoch, sequence, values);
     BatchValidationResult.Valid validation =
-        (BatchValidationResult.Valid) service.validate(cluster, topic, bytes, true);
+        (BatchValidationResult.Valid)
+            service.validate(cluster, topic, bytes, true, new SchemaBudget());
     long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
     return service
         .begin(cluster, List.of(new Batch(topic, 0, bytes, validation)), deadlineNanos)

@@ -290,12 +290,12 @@ class ProduceStreamTest {
     ProduceStream stream = open(Optional.empty());
     byte[] large = new byte[1001];
 
-    assertThat(stream.prepare(event("x", 1)).toOptional()).isPresent();
+    assertThat(stream.validate(event("x", 1)).toOptional()).isPresent();
     assertThat(
-            error(stream.prepare(new Event(null, null, ByteBuffer.wrap(large), List.of(), 1)))
+            error(stream.validate(new Event(null, null, ByteBuffer.wrap(large), List.of(), 1)))
                 .code())
         .isEqualTo(ErrorCode.RECORD_TOO_LARGE);
-    assertThat(error(stream.prepare(new Event(4, null, null, List.of(), 1))).code())
+    assertThat(error(stream.validate(new Event(4, null, null, List.of(), 1))).code())
         .isEqualTo(ErrorCode.PARTITION_OUT_OF_RANGE);
     assertThat(
             error(

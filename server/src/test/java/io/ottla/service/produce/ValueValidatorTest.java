@@ -30,8 +30,11 @@ import java.lang.ref.WeakReference;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Random;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -47,6 +50,8 @@ class ValueValidatorTest {
   private ClusterView localView;
   private boolean isPartitioned;
   private UUID topicId;
+  private TopicRef topic;
+  private int barrierCount;
   private ValueValidator validator;
 
   @BeforeEach
@@ -59,6 +64,7 @@ class ValueValidatorTest {
             switch (method.getName()) {
               case "view" -> localView;
               case "awaitCurrentView" -> {
+                barrierCount++;
                 localView = isPartitioned ? localView : leader.view();
                 yield !isPartitioned;
               }
@@ -68,11 +74,8 @@ class ValueValidatorTest {
         (ServingCluster)
             Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {ServingCluster.class}, lagging);
-    validator =
-        new ValueValidator(
-            new TopicRef(node, localView.topic(topicId).orElseThrow()),
-            Owner.ANONYMOUS,
-            rejections);
+    topic = new TopicRef(node, localView.topic(topicId).orElseThrow());
+    beginRequest(new SchemaBudget());
   }
 
   @AfterEach
@@ -96,7 +99,7 @@ class ValueValidatorTest {
   void jsonIsNotRejectedByAnOutdatedVersion() {
     register(2, "['int','string']");
 
-    Event encoded = validator.prepare(event("\"a\"")).toOptional().orElseThrow();
+    Event encoded = prepare(event("\"a\"")).toOptional().orElseThrow();
 
     assertThat(encoded.value()).isEqualTo(UTF_8.encode("\0\0\0\0\2\2\2a"));
   }
@@ -113,21 +116,20 @@ class ValueValidatorTest {
   }
 
   @Test
-  void openUploadFollowsAChangedSetting() {
-    assertThat(validator.prepare(event("1")).toOptional().orElseThrow().encodedHeapBytes())
-        .isPositive();
+  void requestFollowsAChangedSetting() {
+    assertThat(prepare(event("1")).toOptional().orElseThrow().encodedHeapBytes()).isPositive();
 
     leader.applyCommand(new MetadataCommand.AlterTopic(topicId, TopicConfig.defaults(1), 1));
     localView = leader.view();
 
-    assertThat(validator.prepare(event("1")).toOptional()).contains(event("1"));
+    assertThat(prepare(event("1")).toOptional()).contains(event("1"));
   }
 
   @Test
   @Tag("slow")
-  void openUploadDoesNotRetainAnEvictedSchema() {
+  void requestDoesNotRetainAnEvictedSchema() {
     register(2, "{'type':'enum','name':'Evicted','symbols':['A']}");
-    assertThat(validator.prepare(event("\"A\"")).toOptional()).isPresent();
+    assertThat(prepare(event("\"A\"")).toOptional()).isPresent();
 
     WeakReference<ParsedSchema> parsed = TestSchemas.evict(localView.schemas(), 2);
 
@@ -137,7 +139,7 @@ class ValueValidatorTest {
               System.gc();
               return parsed.refersTo(null);
             });
-    assertThat(validator.prepare(event("\"A\"")).toOptional()).isPresent();
+    assertThat(prepare(event("\"A\"")).toOptional()).isPresent();
   }
 
   @Test
@@ -153,8 +155,8 @@ class ValueValidatorTest {
 
     assertThatThrownBy(() -> QuickValidation.attempt(() -> schema.fromJson(UTF_8.encode(valid))))
         .isInstanceOf(QuickValidation.AbandonedException.class);
-    assertThat(validator.prepare(event(valid)).toOptional()).isPresent();
-    assertThat(errorOf(validator.prepare(event(valid.replace('a', 'b')))).code())
+    assertThat(prepare(event(valid)).toOptional()).isPresent();
+    assertThat(errorOf(prepare(event(valid.replace('a', 'b')))).code())
         .isEqualTo(ErrorCode.SCHEMA_VIOLATION);
   }
 
@@ -170,6 +172,90 @@ class ValueValidatorTest {
       assertThat(ample.reserve(large).toOptional()).isPresent();
     }
     assertThat(errorOf(ample.reserve(large)).code()).isEqualTo(ErrorCode.BATCH_TOO_LARGE);
+  }
+
+  @Test
+  void eventsKeepTheirOrderAndOnlyTheFirstViolationCounts() {
+    registerEnums("Ordered");
+    for (int seed = 0; seed < 200; seed++) {
+      var random = new Random(seed);
+      // Schemas 10 and 11 do not exist.
+      int[] ids = random.ints(random.nextInt(20), 2, 12).toArray();
+      List<Event> events =
+          IntStream.of(ids).mapToObj(id -> event("\"A\"").withSchemaId(id)).toList();
+      List<ByteBuffer> expected =
+          IntStream.of(ids)
+              .takeWhile(id -> id < 10)
+              .mapToObj(id -> UTF_8.encode(enumValue(id)))
+              .toList();
+      int violations = expected.size() < ids.length ? 1 : 0;
+      long earlierRejections = rejections.onThisNode(topicId).count();
+      barrierCount = 0;
+
+      ValidPrefix<Event> valid = prepareAll(events);
+
+      assertThat(valid.events()).as("seed %s", seed).map(Event::value).isEqualTo(expected);
+      assertThat(valid.error().stream()).hasSize(violations);
+      assertThat(barrierCount).isEqualTo(violations);
+      assertThat(rejections.onThisNode(topicId).count()).isEqualTo(earlierRejections + violations);
+    }
+  }
+
+  @Test
+  void violationIsFoundBeyondTheRecordsThatAreSortedAtOnce() throws Exception {
+    String[] values = new String[270_000];
+    Arrays.fill(values, "\0\0\0\0\1\2");
+    values[265_000] = "\0\0\0\0\7\2";
+    values[266_000] = "\0\0\0\0\1";
+
+    assertThat(errorOf(validate(values)).attributes()).contains(new ErrorDetail.Index(265_000));
+  }
+
+  @Test
+  void distinctSchemasAreLimitedPerBatch() throws Exception {
+    registerEnums("Distinct");
+    beginRequest(new SchemaBudget(1, Long.MAX_VALUE));
+
+    assertThat(errorOf(validate(enumValue(2), enumValue(3))).code())
+        .isEqualTo(ErrorCode.BATCH_TOO_LARGE);
+    assertThat(validate(enumValue(3), enumValue(3)).toOptional()).isPresent();
+  }
+
+  @Test
+  void batchAfterTooManyParsesSucceedsInTheNextRequest() throws Exception {
+    registerEnums("Deferred");
+    beginRequest(new SchemaBudget(Long.MAX_VALUE, 1));
+
+    assertThat(validate(enumValue(2)).toOptional()).isPresent();
+    assertThat(errorOf(validate(enumValue(3))).code().retriable()).isTrue();
+    beginRequest(new SchemaBudget(Long.MAX_VALUE, 1));
+    assertThat(validate(enumValue(3)).toOptional()).isPresent();
+    assertThat(rejections.onThisNode(topicId).count()).isZero();
+  }
+
+  /** Registers the schemas 2 to 9. */
+  private void registerEnums(String name) {
+    for (int id = 2; id < 10; id++) {
+      register(id, "{'type':'enum','name':'%s%s','symbols':['A']}".formatted(name, id));
+    }
+    localView = leader.view();
+  }
+
+  private static String enumValue(int schemaId) {
+    return "\0\0\0\0" + (char) schemaId + "\0";
+  }
+
+  private void beginRequest(SchemaBudget budget) {
+    validator = new ValueValidator(topic, Owner.ANONYMOUS, rejections, budget);
+  }
+
+  private ServiceResult<Event> prepare(Event event) {
+    return prepareAll(List.of(event)).requireAll().map(List::getFirst);
+  }
+
+  private ValidPrefix<Event> prepareAll(List<Event> events) {
+    return ValueValidator.prepare(
+        events, _ -> validator, new EncodingBudget(MemoryReservation.unbounded()));
   }
 
   private void register(int id, String avro) {

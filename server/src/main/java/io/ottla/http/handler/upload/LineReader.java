@@ -72,9 +72,6 @@ final class LineReader implements Runnable {
   private List<NumberedEvent> parsedEvents = new ArrayList<>();
   private int parsedBytes;
 
-  /** The part of {@link #parsedBytes} that is outside the buffer, and reserved already. */
-  private int encodedBytes;
-
   /** Creates a reader for {@code body}. */
   LineReader(
       StreamingRequestBody body, LineParser parser, UploadChunks chunks, MemoryReservation memory) {
@@ -170,10 +167,7 @@ final class LineReader implements Runnable {
     if (event == null) {
       return;
     }
-    if (event.encodedHeapBytes() > 0 && !memory.tryReserve(event.encodedHeapBytes())) {
-      throw ProblemException.overloaded();
-    }
-    int sizeBytes = to - from + event.encodedHeapBytes();
+    int sizeBytes = to - from;
     boolean isFull =
         parsedEvents.size() == MAX_EVENTS_PER_FLUSH
             || parsedBytes + sizeBytes > MAX_BYTES_PER_FLUSH;
@@ -182,7 +176,6 @@ final class LineReader implements Runnable {
     }
     parsedEvents.add(new NumberedEvent(lineIndex, event));
     parsedBytes += sizeBytes;
-    encodedBytes += event.encodedHeapBytes();
   }
 
   private ProblemException lineTooLong() {
@@ -205,10 +198,9 @@ final class LineReader implements Runnable {
       chunks.awaitIdle();
       reservedBytes = 0;
     }
-    chunks.put(parsedEvents, parsedBytes, reservedBytes + encodedBytes);
+    chunks.put(parsedEvents, parsedBytes, reservedBytes);
     parsedEvents = new ArrayList<>();
     parsedBytes = 0;
-    encodedBytes = 0;
   }
 
   /** Compacts or replaces a full buffer, preserving the incomplete last line. */

@@ -13,6 +13,7 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.service.produce.EncodingBudget;
 import io.ottla.service.produce.ProduceStream;
 import io.ottla.service.produce.ProduceStream.NumberedEvent;
+import io.ottla.service.produce.ValidPrefix;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -58,21 +59,25 @@ public final class PostEventItems implements RequestHandler {
     ProduceStream stream =
         RequestHandler.orProblem(opener.open(request.permissions(), query.streamRequest()));
     var budget = new EncodingBudget(request.memory().request());
-    LineParser parser =
-        query.parser().validatedBy(event -> stream.prepare(event).then(budget::reserve));
+    LineParser parser = query.parser().validatedBy(stream::validate);
     List<NumberedEvent> events = JsonItems.read(request.body(), request.bodyLengthBytes(), parser);
     long idBytes = ProduceBody.idHeapBytes(NumberedEvent.countWithIds(events));
     if (idBytes > 0 && !request.memory().request().tryReserve(idBytes)) {
       throw ProblemException.overloaded().notAppended();
     }
-    Optional<ServiceError> error = appendInChunks(events, stream);
+    ValidPrefix<NumberedEvent> valid = stream.applySchemas(events, budget);
+    if (valid.error().isPresent()) {
+      int index = Math.toIntExact(events.get(valid.events().size()).line());
+      throw new InvalidJsonException(valid.error().get().atIndex(index));
+    }
+    Optional<ServiceError> error = appendInChunks(valid.events(), stream).or(stream::finish);
     return error.isPresent()
         ? UploadReply.failed(Problem.of(error.get()), stream.progress())
         : UploadReply.committed(query.streamRequest().topic(), stream.progress());
   }
 
-  private static Optional<ServiceError> appendInChunks(
-      List<NumberedEvent> events, ProduceStream stream) {
+  /** Appends any number of events, in chunks of the size that the stream accepts. */
+  static Optional<ServiceError> appendInChunks(List<NumberedEvent> events, ProduceStream stream) {
     List<NumberedEvent> chunk = new ArrayList<>();
     long chunkBytes = 0;
     for (NumberedEvent event : events) {
@@ -89,7 +94,6 @@ public final class PostEventItems implements RequestHandler {
       chunk.add(event);
       chunkBytes += sizeBytes;
     }
-    Optional<ServiceError> error = chunk.isEmpty() ? Optional.empty() : stream.append(chunk);
-    return error.isPresent() ? error : stream.finish();
+    return chunk.isEmpty() ? Optional.empty() : stream.append(chunk);
   }
 }

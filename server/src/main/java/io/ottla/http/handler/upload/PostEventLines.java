@@ -10,12 +10,17 @@ import io.ottla.http.routing.StreamingRequestHandler;
 import io.ottla.http.wire.body.StreamingRequestBody;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.memory.MemoryReservation;
+import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Permissions;
+import io.ottla.service.produce.EncodingBudget;
 import io.ottla.service.produce.ProduceEvents.StreamRequest;
 import io.ottla.service.produce.ProduceStream;
+import io.ottla.service.produce.ProduceStream.NumberedEvent;
+import io.ottla.service.produce.ValidPrefix;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -48,7 +53,7 @@ public final class PostEventLines implements StreamingRequestHandler {
     try (MemoryReservation memory = new MemoryReservation(body.memory())) {
       UploadChunks chunks = new UploadChunks(memory);
       body.readAsync(
-          new LineReader(body, query.parser().validatedBy(stream::prepare), chunks, memory));
+          new LineReader(body, query.parser().validatedBy(stream::validate), chunks, memory));
       return new Upload(query.streamRequest().topic(), stream, chunks, body).commit();
     }
   }
@@ -61,6 +66,9 @@ public final class PostEventLines implements StreamingRequestHandler {
   private static final class Upload {
     /** How often an upload checks for an idle client or server shutdown. */
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(500);
+
+    /** Enough for a full chunk whose values do not grow, and for any single event. */
+    private static final long MAX_ENCODED_BYTES = 8L << 20;
 
     private final String topic;
     private final ProduceStream stream;
@@ -87,13 +95,50 @@ public final class PostEventLines implements StreamingRequestHandler {
       }
     }
 
+    /**
+     * Applies schemas to a chunk and commits it. If the reader did this, a schema might be parsed
+     * for each line. Here, the lines that arrive during a parse join the next chunk.
+     *
+     * <p>A chunk whose encoded values do not fit into memory is committed in smaller parts.
+     */
+    private Optional<Problem> commitChunk(List<NumberedEvent> events) {
+      int maxCount = events.size();
+      int next = 0;
+      while (next < events.size()) {
+        try (var memory = new MemoryReservation(body.memory())) {
+          var budget = new EncodingBudget(memory, MAX_ENCODED_BYTES);
+          List<NumberedEvent> part = events.subList(next, Math.min(next + maxCount, events.size()));
+          ValidPrefix<NumberedEvent> valid = stream.applySchemas(part, budget);
+          Optional<ServiceError> error =
+              budget.isUnused() && valid.error().isEmpty()
+                  ? stream.append(valid.events())
+                  : PostEventItems.appendInChunks(valid.events(), stream);
+          if (error.isPresent()) {
+            return error.map(Problem::of);
+          }
+          next += valid.events().size();
+          if (budget.isExhausted() && part.size() > 1 && !isViolation(valid)) {
+            maxCount = part.size() / 2;
+          } else if (valid.error().isPresent()) {
+            return Optional.of(
+                Problem.of(valid.error().get()).with("line", events.get(next).line() + 1));
+          }
+        }
+      }
+      return Optional.empty();
+    }
+
+    private static boolean isViolation(ValidPrefix<?> prefix) {
+      return prefix.error().filter(error -> error.code() == ErrorCode.SCHEMA_VIOLATION).isPresent();
+    }
+
     private Optional<Problem> commitAll() throws InterruptedException {
       while (true) {
         Chunk chunk = chunks.take(CHECK_INTERVAL);
         if (chunk != null) {
-          Optional<ServiceError> error = stream.append(chunk.events());
-          if (error.isPresent()) {
-            return error.map(Problem::of);
+          Optional<Problem> problem = commitChunk(chunk.events());
+          if (problem.isPresent()) {
+            return problem;
           }
           chunks.markCommitted(chunk);
         } else if (chunks.isDrained()) {

@@ -10,6 +10,7 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.produce.AppendBatches;
 import io.ottla.service.produce.AppendBatches.Batch;
+import io.ottla.service.produce.SchemaBudget;
 import io.ottla.service.transaction.KafkaTransactions.WritePermit;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
@@ -46,6 +47,7 @@ final class ProduceValidator {
   private final ListenerBroker broker;
   private final AppendBatches appendService;
   private final short version;
+  private final SchemaBudget schemaBudget = new SchemaBudget();
   private final Map<GroupWriter, ServiceResult<WritePermit>> writePermits = new HashMap<>();
 
   /** The number of due time ranges in the batches admitted so far. */
@@ -115,7 +117,7 @@ final class ProduceValidator {
     }
     ByteBuffer bytes = Records.of(partition);
     return switch (appendService.validate(
-        broker.cluster(), topic, bytes, version >= ZSTD_VERSION)) {
+        broker.cluster(), topic, bytes, version >= ZSTD_VERSION, schemaBudget)) {
       case BatchValidationResult.Valid valid when bytes != null ->
           admit(new Batch(topic, index, bytes, valid), dataGroup);
       case BatchValidationResult.Valid _ ->

@@ -1,0 +1,78 @@
+package io.ottla.service.produce;
+
+import io.ottla.cluster.api.SchemaLookup;
+import io.ottla.content.FilterThrottle;
+import io.ottla.content.schema.ParsedSchema;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.state.schema.RegisteredSchema;
+import io.ottla.state.schema.SchemaRegistry;
+import java.util.HashSet;
+import java.util.Set;
+
+/**
+ * Limits the parsing that one request can cause despite {@link SchemaOrder}. A batch can name
+ * thousands of large schemas, and a Kafka request can have thousands of batches. Sizes are those of
+ * {@link ParsedSchema#weightBytes}. Not thread-safe.
+ *
+ * <p>Invariant: a final error depends only on the batch. An error that depends on the cache or on
+ * the request's other batches is retriable.
+ */
+public final class SchemaBudget {
+  private static final long MAX_BATCH_BYTES = 256L << 20;
+
+  private final long maxBatchBytes;
+  private final long maxParsedBytes;
+  private final FilterThrottle throttle = new FilterThrottle();
+  private final SchemaLookup lookup = new SchemaLookup(throttle);
+  private final Set<String> batchFingerprints = new HashSet<>();
+  private long batchBytes;
+
+  /** Creates a budget for 256 MiB of distinct schemas per batch, and 512 MiB of cache misses. */
+  public SchemaBudget() {
+    this(MAX_BATCH_BYTES, 2 * MAX_BATCH_BYTES);
+  }
+
+  SchemaBudget(long maxBatchBytes, long maxParsedBytes) {
+    this.maxBatchBytes = maxBatchBytes;
+    this.maxParsedBytes = maxParsedBytes;
+  }
+
+  FilterThrottle throttle() {
+    return throttle;
+  }
+
+  void beginBatch() {
+    batchFingerprints.clear();
+    batchBytes = 0;
+  }
+
+  /**
+   * Like {@link SchemaLookup#acquire}, but fails with {@code BATCH_TOO_LARGE} or {@code OVERLOADED}
+   * if earlier calls have exceeded a limit.
+   */
+  ServiceResult<ParsedSchema> acquire(
+      SchemaRegistry registry, RegisteredSchema schema, int valueBytes) {
+    boolean isNew = !batchFingerprints.contains(schema.fingerprint());
+    if (isNew && batchBytes > maxBatchBytes) {
+      return ServiceResult.rejected(
+          ErrorCode.BATCH_TOO_LARGE,
+          "the schemas of these events need more than %s MiB when parsed: use fewer in one batch"
+              .formatted(maxBatchBytes >> 20));
+    }
+    if (lookup.parsedBytes() > maxParsedBytes) {
+      return ServiceResult.rejected(
+          ServiceError.of(
+                  ErrorCode.OVERLOADED,
+                  "too many schemas had to be parsed for this request: retry, or send fewer events")
+              .retrySoon());
+    }
+    ServiceResult<ParsedSchema> parsed = lookup.acquire(registry, schema, valueBytes);
+    if (isNew) {
+      batchFingerprints.add(schema.fingerprint());
+      batchBytes += parsed.toOptional().map(ParsedSchema::weightBytes).orElse(0);
+    }
+    return parsed;
+  }
+}
