@@ -110,6 +110,9 @@ final class BackupBench implements Callable<Integer> {
       description = "Length of the idle period. Default: ${DEFAULT-VALUE}.")
   private int idleSeconds;
 
+  /** Fails the run only at its end, so that one election does not discard all measurements. */
+  private volatile boolean hasFailedPublishes;
+
   @Override
   public Integer call() throws IOException, InterruptedException, ExecutionException {
     Path directory =
@@ -142,7 +145,7 @@ final class BackupBench implements Callable<Integer> {
         backedUp.backUp();
         endOffsets = backedUp.endOffsets();
       }
-      return measureRestore(bucketOption, endOffsets) ? 0 : 1;
+      return measureRestore(bucketOption, endOffsets) && !hasFailedPublishes ? 0 : 1;
     } finally {
       DirectoryTrees.delete(directory);
     }
@@ -314,7 +317,8 @@ final class BackupBench implements Callable<Integer> {
           new LoadLoop(new InetSocketAddress(url.getHost(), url.getPort()), requests, scenario)
               .run(WARM_UP, Duration.ofSeconds(durationSeconds));
       if (!result.errorCounts().isEmpty()) {
-        throw new IOException("publishes failed, by status: " + result.errorCounts());
+        System.out.println("  publishes failed, by status: " + result.errorCounts());
+        hasFailedPublishes = true;
       }
       return result;
     }
