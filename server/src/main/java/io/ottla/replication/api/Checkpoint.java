@@ -93,6 +93,14 @@ public record Checkpoint(
    *     lost, but this build must not use it
    */
   public static Optional<Checkpoint> parse(UUID group, byte[] bytes) throws IOException {
+    return parse(group, bytes, Integer.MAX_VALUE);
+  }
+
+  /**
+   * Like {@link #parse(UUID, byte[])}, but treats more than {@code maxFiles} files as corruption.
+   */
+  public static Optional<Checkpoint> parse(UUID group, byte[] bytes, long maxFiles)
+      throws IOException {
     Optional<Integer> version = versionOf(bytes);
     if (version.isPresent() && version.get() > VERSION) {
       throw new IOException(
@@ -101,7 +109,7 @@ public record Checkpoint(
               + ", but this build supports only versions up to "
               + VERSION);
     }
-    return version.isPresent() ? parseBody(group, bytes) : Optional.empty();
+    return version.isPresent() ? parseBody(group, bytes, maxFiles) : Optional.empty();
   }
 
   /** Returns the format version, or empty if the checksum or magic number is invalid. */
@@ -118,7 +126,7 @@ public record Checkpoint(
         : Optional.empty();
   }
 
-  private static Optional<Checkpoint> parseBody(UUID group, byte[] bytes) {
+  private static Optional<Checkpoint> parseBody(UUID group, byte[] bytes, long maxFiles) {
     int bodyBytes = bytes.length - Integer.BYTES;
     try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes, 0, bodyBytes))) {
       if (in.readInt() != MAGIC || in.readInt() != VERSION) {
@@ -128,7 +136,10 @@ public record Checkpoint(
       long term = in.readLong();
       long index = in.readLong();
       int fileCount = in.readInt();
-      List<PinnedFile> files = new ArrayList<>(fileCount);
+      if (fileCount < 0 || fileCount > maxFiles) {
+        return Optional.empty();
+      }
+      List<PinnedFile> files = new ArrayList<>();
       for (int i = 0; i < fileCount; i++) {
         files.add(new PinnedFile(Path.of(in.readUTF()), in.readLong()));
       }

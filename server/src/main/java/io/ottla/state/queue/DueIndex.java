@@ -3,6 +3,7 @@ package io.ottla.state.queue;
 import java.io.DataInput;
 import java.io.DataOutput;
 import java.io.IOException;
+import java.io.StreamCorruptedException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -229,7 +230,12 @@ final class DueIndex {
     DueIndex index = new DueIndex();
     index.retainedUntilMs = in.readLong();
     for (int remaining = in.readInt(); remaining > 0; remaining--) {
-      Chunk chunk = new Chunk(in.readLong(), in.readInt());
+      long baseOffset = in.readLong();
+      int count = in.readInt();
+      if (count < 0 || count > MAX_CHUNK_ENTRIES) {
+        throw new StreamCorruptedException("invalid number of scheduled events: count=" + count);
+      }
+      Chunk chunk = new Chunk(baseOffset, count);
       ByteBuffer bytes = ByteBuffer.allocate(chunk.size * ENTRY_BYTES);
       in.readFully(bytes.array());
       bytes.asLongBuffer().get(chunk.entries);

@@ -7,6 +7,7 @@ import io.ottla.storage.record.Varint;
 import java.io.DataInput;
 import java.io.DataOutput;
 import java.io.IOException;
+import java.io.StreamCorruptedException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -45,6 +46,11 @@ final class PackedRangeSet {
   static final int PAGE_BYTES = 230;
 
   private static final int MAX_RANGE_BYTES_WITHOUT_REASON = 40;
+
+  /** A command encodes a reason in less than 64 KiB. */
+  private static final int MAX_ENCODED_PAGE_BYTES =
+      MAX_PAGE_RANGES * (MAX_RANGE_BYTES_WITHOUT_REASON + (64 << 10));
+
   private static final int TYPICAL_RANGE_BYTES = 8;
   private static final int HAS_STATE = 1;
   private static final int HAS_REASON = 2;
@@ -346,7 +352,11 @@ final class PackedRangeSet {
 
   void readFrom(DataInput in) throws IOException {
     for (int remaining = in.readInt(); remaining > 0; remaining--) {
-      byte[] bytes = new byte[in.readInt()];
+      int sizeBytes = in.readInt();
+      if (sizeBytes < 0 || sizeBytes > MAX_ENCODED_PAGE_BYTES) {
+        throw new StreamCorruptedException("invalid page of ranges: sizeBytes=" + sizeBytes);
+      }
+      byte[] bytes = new byte[sizeBytes];
       in.readFully(bytes);
       link(new Page(decode(bytes)));
     }

@@ -23,6 +23,9 @@ public final class SegmentObjects {
   private static final int HEADER_BYTES = 2 * Integer.BYTES;
   private static final int YIELD_INTERVAL_BYTES = 1 << 20;
 
+  /** The indexes of the largest segment, of 1 GiB, have 5 MiB. */
+  private static final int MAX_TRAILER_BYTES = 8 << 20;
+
   private SegmentObjects() {}
 
   /**
@@ -75,12 +78,19 @@ public final class SegmentObjects {
       RemoteLogStore store, RemoteSegment segment, SegmentVerifier.Bounds bounds, boolean waits)
       throws IOException {
     ByteBuffer trailer = readTrailer(store, segment, waits);
-    byte[] offsets = new byte[trailer.getInt()];
+    int offsetIndexBytes = trailer.getInt();
+    if (offsetIndexBytes < 0 || offsetIndexBytes > trailer.remaining()) {
+      throw malformedIndexes();
+    }
+    byte[] offsets = new byte[offsetIndexBytes];
     byte[] times = new byte[trailer.remaining() - offsets.length];
     trailer.get(offsets).get(times);
     OffsetIndex offsetIndex =
-        OffsetIndex.decode(offsets, Long.MAX_VALUE, Long.MAX_VALUE).orElseThrow();
-    TimeIndex timeIndex = TimeIndex.decode(times, Long.MAX_VALUE, Long.MAX_VALUE).orElseThrow();
+        OffsetIndex.decode(offsets, Long.MAX_VALUE, Long.MAX_VALUE)
+            .orElseThrow(SegmentObjects::malformedIndexes);
+    TimeIndex timeIndex =
+        TimeIndex.decode(times, Long.MAX_VALUE, Long.MAX_VALUE)
+            .orElseThrow(SegmentObjects::malformedIndexes);
 
     long baseOffset = bounds.summary().baseOffset();
     int offsetCount = (int) (bounds.nextOffset() - baseOffset);
@@ -98,12 +108,19 @@ public final class SegmentObjects {
     if (sizeBytes < HEADER_BYTES) {
       throw new CorruptBatchException("the object has no indexes");
     }
+    if (sizeBytes > MAX_TRAILER_BYTES) {
+      throw malformedIndexes();
+    }
     ByteBuffer trailer = ByteBuffer.allocate(Math.toIntExact(sizeBytes));
     store.read(segment, trailer, segment.logBytes(), waits);
     if (trailer.flip().getInt() != checksum(trailer.array())) {
       throw new CorruptBatchException("the checksum of the indexes does not match");
     }
     return trailer;
+  }
+
+  private static CorruptBatchException malformedIndexes() {
+    return new CorruptBatchException("the indexes are malformed");
   }
 
   private static int checksum(byte[] trailer) {
