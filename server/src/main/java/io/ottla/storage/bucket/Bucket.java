@@ -22,7 +22,10 @@ import java.util.concurrent.atomic.LongAdder;
 public final class Bucket implements ObjectStore {
   private static final long HEAP_BYTES_PER_BUFFERED_UPLOAD = 256L << 20;
 
+  private static final int MAX_LISTINGS = 4;
+
   private final ObjectStore store;
+  private final Semaphore listings = new Semaphore(MAX_LISTINGS, true);
   private final Semaphore bufferedUploads =
       new Semaphore(
           Math.max(
@@ -85,6 +88,11 @@ public final class Bucket implements ObjectStore {
    */
   public Semaphore bufferedUploads() {
     return bufferedUploads;
+  }
+
+  /** Returns the permits for listings of all backups, which any number of clients can request. */
+  public Semaphore listings() {
+    return listings;
   }
 
   /** Returns the live counters of each operation. */

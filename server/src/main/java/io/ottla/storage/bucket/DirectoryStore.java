@@ -1,5 +1,6 @@
 package io.ottla.storage.bucket;
 
+import com.google.common.collect.Comparators;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.DiskFile;
 import io.ottla.platform.disk.SystemDisk;
@@ -12,7 +13,9 @@ import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryNotEmptyException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -22,10 +25,14 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.PriorityQueue;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -43,6 +50,13 @@ public final class DirectoryStore implements ObjectStore {
   private static final Duration ABANDONED_UPLOAD_AGE = Duration.ofHours(1);
 
   private static final int BUFFER_BYTES = 256 * 1024;
+
+  /** How many names of one directory a listing holds. A long retention leaves millions there. */
+  private static final int KEYS_PER_SCAN = 1_024;
+
+  /** Listings omit deeper directories, which no backup has. */
+  private static final int MAX_DEPTH = 16;
+
   private static final int MAX_LINK_ATTEMPTS = 100;
   private static final String UNMOUNTED_MESSAGE = "the directory was removed or unmounted";
 
@@ -93,12 +107,16 @@ public final class DirectoryStore implements ObjectStore {
   }
 
   private void deleteUploadsBefore(Instant limit) throws IOException {
-    for (Path upload : disk.list(uploads)) {
-      if (attributesOf(upload)
-          .filter(file -> file.lastModifiedTime().toInstant().isBefore(limit))
-          .isPresent()) {
-        disk.delete(upload);
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(uploads)) {
+      for (Path upload : files) {
+        if (attributesOf(upload)
+            .filter(file -> file.lastModifiedTime().toInstant().isBefore(limit))
+            .isPresent()) {
+          disk.delete(upload);
+        }
       }
+    } catch (DirectoryIteratorException e) {
+      throw e.getCause();
     }
   }
 
@@ -195,17 +213,16 @@ public final class DirectoryStore implements ObjectStore {
   private List<ObjectInfo> findObjects(String prefix, String startAfter, int limit)
       throws IOException {
     List<ObjectInfo> objects = new ArrayList<>();
-    var pending = new PriorityQueue<>(childKeys(prefix));
+    Predicate<String> isRelevant =
+        key -> key.compareTo(startAfter) > 0 || startAfter.startsWith(key);
+    var pending = new PendingKeys(isRelevant);
+    pending.addChildren(prefix);
     while (!pending.isEmpty() && objects.size() < limit) {
       String key = pending.remove();
-      boolean isAfterStart = key.compareTo(startAfter) > 0;
-      if (!isAfterStart && !startAfter.startsWith(key)) {
-        continue;
-      }
       Optional<BasicFileAttributes> attributes = attributesOf(root.resolve(key));
       if (attributes.filter(BasicFileAttributes::isDirectory).isPresent()) {
-        pending.addAll(childKeys(key + "/"));
-      } else if (attributes.isPresent() && isAfterStart) {
+        pending.addChildren(key + "/");
+      } else if (attributes.isPresent() && key.compareTo(startAfter) > 0) {
         objects.add(new ObjectInfo(key, attributes.get().size()));
       }
     }
@@ -219,13 +236,16 @@ public final class DirectoryStore implements ObjectStore {
         "list objects",
         () -> {
           List<String> names = new ArrayList<>();
-          for (String key : childKeys(prefix)) {
+          var pending = new PendingKeys(_ -> true);
+          pending.addChildren(prefix);
+          while (!pending.isEmpty() && names.size() <= MAX_DIRECTORIES) {
+            String key = pending.remove();
             if (mayContainObjects(key)) {
               names.add(key.substring(prefix.length()));
             }
           }
           requireRoot();
-          return names.stream().sorted().toList();
+          return ObjectKeys.sortedDirectories(this, names);
         });
   }
 
@@ -238,9 +258,10 @@ public final class DirectoryStore implements ObjectStore {
   }
 
   /**
-   * Returns the keys that begin with a prefix and have no slash after it, in no particular order.
+   * Returns the lowest {@link #KEYS_PER_SCAN} matching keys that begin with a prefix and have no
+   * slash after it, in ascending order.
    */
-  private List<String> childKeys(String prefix) throws IOException {
+  private List<String> childKeys(String prefix, Predicate<String> filter) throws IOException {
     int slash = prefix.lastIndexOf('/');
     Path directory = slash < 0 ? root : pathOf(prefix.substring(0, slash));
     // Opening a pipe would block, and closing a file would release this process's locks on it.
@@ -253,7 +274,8 @@ public final class DirectoryStore implements ObjectStore {
           .map(child -> child.getFileName().toString())
           .filter(name -> name.startsWith(namePrefix) && ObjectKeys.isValid(name))
           .map(prefix.substring(0, slash + 1)::concat)
-          .toList();
+          .filter(filter)
+          .collect(Comparators.least(KEYS_PER_SCAN, Comparator.<String>naturalOrder()));
     } catch (NoSuchFileException e) {
       return List.of();
     } catch (UncheckedIOException e) {
@@ -302,8 +324,17 @@ public final class DirectoryStore implements ObjectStore {
   }
 
   private void requireMounted() throws IOException {
-    if (hasSeenContent && !disk.exists(uploads) && disk.list(root).isEmpty()) {
+    if (hasSeenContent && !disk.exists(uploads) && isRootEmpty()) {
       throw new IOException(UNMOUNTED_MESSAGE);
+    }
+  }
+
+  private boolean isRootEmpty() throws IOException {
+    if (!Files.isDirectory(root)) {
+      return true;
+    }
+    try (Stream<Path> children = Files.list(root)) {
+      return children.findAny().isEmpty();
     }
   }
 
@@ -344,6 +375,46 @@ public final class DirectoryStore implements ObjectStore {
           default -> cause.getMessage();
         };
     return new BucketException("cannot %s in bucket %s: %s".formatted(action, root, reason), cause);
+  }
+
+  /** The keys that a listing has yet to visit, in ascending order. Scans directories in parts. */
+  private final class PendingKeys {
+    private final Predicate<String> filter;
+    private final PriorityQueue<String> keys = new PriorityQueue<>();
+
+    /** The prefix of each incomplete scan, by its last key. */
+    private final Map<String, String> incompleteScans = new HashMap<>();
+
+    PendingKeys(Predicate<String> filter) {
+      this.filter = filter;
+    }
+
+    void addChildren(String prefix) throws IOException {
+      if (prefix.chars().filter(character -> character == '/').count() <= MAX_DEPTH) {
+        scan(prefix, "");
+      }
+    }
+
+    private void scan(String prefix, String after) throws IOException {
+      List<String> found = childKeys(prefix, filter.and(key -> key.compareTo(after) > 0));
+      keys.addAll(found);
+      if (found.size() == KEYS_PER_SCAN) {
+        incompleteScans.put(found.getLast(), prefix);
+      }
+    }
+
+    boolean isEmpty() {
+      return keys.isEmpty();
+    }
+
+    String remove() throws IOException {
+      String key = keys.remove();
+      String prefix = incompleteScans.remove(key);
+      if (prefix != null) {
+        scan(prefix, key);
+      }
+      return key;
+    }
   }
 
   /** Reads a file on the store's threads, one buffer at a time. */

@@ -16,6 +16,9 @@ import java.util.List;
  * interrupt the calling thread.
  */
 public interface ObjectStore extends AutoCloseable {
+  /** The limit of {@link #listDirectories}. */
+  int MAX_DIRECTORIES = 10_000;
+
   /**
    * Creates an object atomically and durably, unless its key exists.
    *
@@ -79,6 +82,7 @@ public interface ObjectStore extends AutoCloseable {
    * ascending order.
    *
    * @param prefix either empty or ending with {@code /}
+   * @throws BucketException if there are more than {@link #MAX_DIRECTORIES}
    */
   List<String> listDirectories(String prefix) throws IOException;
 

@@ -241,18 +241,20 @@ final class S3Store implements ObjectStore {
   @Override
   public List<String> listDirectories(String prefix) throws IOException {
     ListObjectsV2Request request = listRequest(prefix).delimiter("/").build();
-    return call(
-        "list objects",
-        () ->
-            client().listObjectsV2Paginator(request).commonPrefixes().stream()
-                .map(
-                    common ->
-                        common
-                            .prefix()
-                            .substring(request.prefix().length(), common.prefix().length() - 1))
-                .filter(ObjectKeys::isValid)
-                .sorted()
-                .toList());
+    List<String> names =
+        call(
+            "list objects",
+            () ->
+                client().listObjectsV2Paginator(request).commonPrefixes().stream()
+                    .map(
+                        common ->
+                            common
+                                .prefix()
+                                .substring(request.prefix().length(), common.prefix().length() - 1))
+                    .filter(ObjectKeys::isValid)
+                    .limit(MAX_DIRECTORIES + 1)
+                    .toList());
+    return ObjectKeys.sortedDirectories(this, names);
   }
 
   private ListObjectsV2Request.Builder listRequest(String prefix) {

@@ -11,6 +11,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,6 +26,27 @@ class DirectoryStoreTest extends ObjectStoreContract {
 
   private Path root() {
     return directory.resolve("bucket");
+  }
+
+  @Test
+  void listingKeepsItsOrderAcrossTheScansOfALargeDirectory(@TempDir Path large) throws IOException {
+    List<String> keys = new ArrayList<>();
+    for (int i = 0; i < 1_030; i++) {
+      keys.add("a-" + i);
+    }
+    keys.addAll(List.of("a/b", "b/c")); // The name "a" is in the first scan, but its key is not.
+    for (String key : keys) {
+      Files.createDirectories(large.resolve(key).getParent());
+      Files.createFile(large.resolve(key));
+    }
+    keys.sort(null);
+    var listed = new DirectoryStore(large);
+
+    assertThat(listed.list("")).extracting(ObjectInfo::key).isEqualTo(keys);
+    assertThat(listed.list("", keys.get(2), 2_000))
+        .extracting(ObjectInfo::key)
+        .isEqualTo(keys.subList(3, keys.size()));
+    assertThat(listed.listDirectories("")).containsExactly("a", "b");
   }
 
   @Test

@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -100,6 +101,30 @@ class S3StoreTest {
     assertThat(store.create("a", "abc".getBytes(UTF_8))).isFalse();
     // The digest is from the test suite of RFC 1321.
     assertThat(requests).hasSize(2).containsOnly("100-continue * kAFQmDzST7DWlj99KOF/cg== abc");
+  }
+
+  @Test
+  void listingOfTooManyDirectoriesEndsWithAnError() {
+    AtomicInteger pages = new AtomicInteger();
+    server.createContext(
+        "/",
+        exchange -> {
+          int page = pages.incrementAndGet();
+          String next =
+              page < 20 ? "<NextContinuationToken>" + page + "</NextContinuationToken>" : "";
+          String names =
+              "<CommonPrefixes><Prefix>prefix/a/</Prefix></CommonPrefixes>".repeat(1_000);
+          byte[] body =
+              ("<ListBucketResult>" + next + names + "</ListBucketResult>").getBytes(UTF_8);
+          try (exchange) {
+            exchange.sendResponseHeaders(200, body.length);
+            exchange.getResponseBody().write(body);
+          }
+        });
+
+    assertThatThrownBy(() -> store.listDirectories(""))
+        .hasMessageContainingAll("s3://name/prefix", "more than 10000 directories");
+    assertThat(pages).hasValueLessThan(20);
   }
 
   @Test
