@@ -38,15 +38,15 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
 
   private static final int PAGE_KEYS = 1_000;
 
-  /** The limit for an object that is read into memory, which briefly takes twice its size. */
+  /** The limit for a checkpoint, which briefly takes twice its size. */
   private static final int MAX_READ_BYTES =
       (int) Math.min(Runtime.getRuntime().maxMemory() / 3, 1 << 30);
 
-  /** Most manifests have a few kilobytes, but that of a copy lists the whole WAL. */
-  private static final int MAX_MANIFEST_BYTES = MAX_READ_BYTES / 8;
+  /** Several times as many files as the largest readable snapshot can list. */
+  private static final long MAX_CHECKPOINT_FILES = Runtime.getRuntime().maxMemory() / 1024;
 
   private static final Pattern DIRECTORY =
-      Pattern.compile("(.+)-([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})");
+      Pattern.compile("(.{1,255})-([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})");
 
   /** Returns the archive of a cluster, without a request. */
   public static ClusterArchive of(ObjectStore store, ClusterIdentity identity) {
@@ -77,7 +77,19 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
 
   /** Returns the number of the newest manifest, or 0 if there is none. */
   public long newestNumber() throws IOException {
-    String startAfter = "";
+    return lastNumberUpTo(ObjectKeys.MAX_MANIFEST);
+  }
+
+  /**
+   * Returns the highest number of a manifest that is at most {@code last}, or 0 if there is none. A
+   * search must not try each number instead, because one stray key can leave a gap of billions.
+   */
+  public long lastNumberUpTo(long last) throws IOException {
+    if (last < 1) {
+      return 0;
+    }
+    String startAfter =
+        last < ObjectKeys.MAX_MANIFEST ? absolute(ObjectKeys.manifest(last + 1)) : "";
     while (true) {
       List<ObjectInfo> page = store.list(absolute(ObjectKeys.MANIFESTS), startAfter, 1);
       if (page.isEmpty()) {
@@ -97,10 +109,13 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
     return number == 0 ? Optional.empty() : Optional.of(manifest(number));
   }
 
-  /** Reads the manifest with this number. */
+  /**
+   * Reads the manifest with this number. A caller that keeps it must either reserve {@link
+   * ArchiveMemory}, or use {@link Manifest#withoutWal}.
+   */
   public Manifest manifest(long number) throws IOException {
     String key = ObjectKeys.manifest(number);
-    Manifest manifest = ArchiveJson.decode(key, readManifestBytes(key), Manifest.class);
+    Manifest manifest = readManifest(key);
     if (manifest.number() != number || manifest.parent() >= number) {
       throw new DamagedArchiveException(key, "has an invalid number or parent");
     }
@@ -131,7 +146,7 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
 
   /**
    * Returns the last intact, unexpired manifest that satisfies a condition, by binary search. The
-   * condition must hold for all earlier ones too.
+   * condition must hold for all earlier ones too. The result may lack its WAL.
    */
   public Optional<Manifest> findLast(Manifest newest, Predicate<Manifest> condition)
       throws IOException {
@@ -143,7 +158,7 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
     long high = newest.number() - 1;
     while (low <= high) {
       long middle = (low + high) >>> 1;
-      Optional<Manifest> candidate = firstIntact(middle, high);
+      Optional<Manifest> candidate = firstIntact(middle, high).map(Manifest::withoutWal);
       if (candidate.isPresent() && condition.test(candidate.get())) {
         found = candidate;
         low = candidate.get().number() + 1;
@@ -156,23 +171,7 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
 
   /** Returns the last intact manifest whose number is at most {@code last}. */
   public Optional<Manifest> lastIntact(long last) throws IOException {
-    if (last < 1) {
-      return Optional.empty();
-    }
-    Optional<Manifest> manifest = intactManifest(last);
-    return manifest.isPresent() ? manifest : firstIntactOf(numbersBetween(1, last - 1).reversed());
-  }
-
-  private Optional<Manifest> firstIntact(long first, long last) throws IOException {
-    if (first > last) {
-      return Optional.empty();
-    }
-    Optional<Manifest> manifest = intactManifest(first);
-    return manifest.isPresent() ? manifest : firstIntactOf(numbersBetween(first + 1, last));
-  }
-
-  private Optional<Manifest> firstIntactOf(Iterable<Long> numbers) throws IOException {
-    for (long number : numbers) {
+    for (long number = last; number > 0; number = lastNumberUpTo(number - 1)) {
       Optional<Manifest> manifest = intactManifest(number);
       if (manifest.isPresent()) {
         return manifest;
@@ -181,19 +180,36 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
     return Optional.empty();
   }
 
-  /**
-   * Lists the numbers of the manifests in an inclusive range. A search must not try each number
-   * instead, because one stray key can leave a gap of billions.
-   */
-  public NavigableSet<Long> numbersBetween(long first, long last) throws IOException {
+  private Optional<Manifest> firstIntact(long first, long last) throws IOException {
+    if (first > last) {
+      return Optional.empty();
+    }
+    List<Long> numbers = List.of(first);
+    while (!numbers.isEmpty()) {
+      for (long number : numbers) {
+        Optional<Manifest> manifest = intactManifest(number);
+        if (manifest.isPresent()) {
+          return manifest;
+        }
+      }
+      numbers = lowestNumbersBetween(numbers.getLast() + 1, last);
+    }
+    return Optional.empty();
+  }
+
+  /** Returns up to one page of the manifests' numbers in an inclusive range, in ascending order. */
+  private List<Long> lowestNumbersBetween(long first, long last) throws IOException {
     NavigableSet<Long> numbers = new TreeSet<>();
     forEachPage(
         ObjectKeys.MANIFESTS,
-        page ->
-            page.forEach(
-                object -> ObjectKeys.manifestNumber(object.key()).ifPresent(numbers::add)));
-    numbers.removeIf(number -> number < first || number > last);
-    return numbers;
+        page -> {
+          page.forEach(object -> ObjectKeys.manifestNumber(object.key()).ifPresent(numbers::add));
+          numbers.removeIf(number -> number < first || number > last);
+          while (numbers.size() > PAGE_KEYS) {
+            numbers.removeLast();
+          }
+        });
+    return List.copyOf(numbers);
   }
 
   /**
@@ -244,12 +260,14 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
 
   /** Reads the snapshot in an object. */
   public Snapshot snapshot(ObjectRef object) throws IOException {
-    return ArchiveJson.decode(object.key(), read(object), Snapshot.class);
+    try (var _ = ArchiveMemory.reserveForParsing(this, object.key(), object.sizeBytes())) {
+      return ArchiveJson.decode(object.key(), read(object), Snapshot.class);
+    }
   }
 
   /** Reads the checkpoint of a snapshot. */
   public Checkpoint checkpoint(Snapshot snapshot) throws IOException {
-    return Checkpoint.parse(snapshot.groupId(), read(snapshot.checkpoint()))
+    return Checkpoint.parse(snapshot.groupId(), read(snapshot.checkpoint()), MAX_CHECKPOINT_FILES)
         .orElseThrow(
             () ->
                 new DamagedArchiveException(
@@ -262,24 +280,47 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
       throw tooLarge(object.key());
     }
     try (InputStream in = open(object)) {
-      return in.readAllBytes(); // The stream fails if it exceeds the expected size.
+      return readExactly(in, object.key(), object.sizeBytes());
     }
   }
 
-  private byte[] readManifestBytes(String key) throws IOException {
+  private static byte[] readExactly(InputStream in, String key, long sizeBytes) throws IOException {
+    byte[] bytes = new byte[Math.toIntExact(sizeBytes)];
+    if (in.readNBytes(bytes, 0, bytes.length) < bytes.length || in.read() >= 0) {
+      throw new DamagedArchiveException(key, "does not have the expected " + sizeBytes + " bytes");
+    }
+    return bytes;
+  }
+
+  /** Most manifests are small, and take one request. That of a copy lists the whole WAL. */
+  private Manifest readManifest(String key) throws IOException {
     try (InputStream in = openUnverified(key)) {
-      byte[] bytes = in.readNBytes(MAX_MANIFEST_BYTES);
-      if (in.read() >= 0) {
-        throw tooLarge(key);
+      byte[] bytes = in.readNBytes(ArchiveMemory.SMALL_DOCUMENT_BYTES);
+      if (in.read() < 0) {
+        return ArchiveJson.decode(key, bytes, Manifest.class);
       }
-      return bytes;
+    }
+    long sizeBytes =
+        store.list(absolute(key), "", 1).stream()
+            .findFirst()
+            .orElseThrow(() -> new DamagedArchiveException(key, "is missing"))
+            .sizeBytes();
+    try (var _ = ArchiveMemory.reserveForParsing(this, key, sizeBytes);
+        InputStream in = openUnverified(key)) {
+      return ArchiveJson.decode(key, readExactly(in, key, sizeBytes), Manifest.class);
     }
   }
 
-  /** This is not reported as damage, because a server with more memory may have written it. */
-  private IOException tooLarge(String key) {
+  /**
+   * Returns the error for an object that exceeds a memory limit. It is not reported as damage,
+   * because a server with more memory may have written the object.
+   */
+  public IOException tooLarge(String key) {
     return new IOException(
-        "backup object " + absolute(key) + " is too large for the memory of this process");
+        "backup object "
+            + absolute(key)
+            + " is too large for the memory that is available for backups:"
+            + " if it is intact, retry or raise --memory");
   }
 
   /** Opens a whole object. The read that reaches its last byte checks the hash. */

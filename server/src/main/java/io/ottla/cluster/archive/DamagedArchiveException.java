@@ -13,7 +13,7 @@ public final class DamagedArchiveException extends IOException {
     this(key, problem, null);
   }
 
-  DamagedArchiveException(String key, String problem, @Nullable Throwable cause) {
+  public DamagedArchiveException(String key, String problem, @Nullable Throwable cause) {
     super("backup object " + key + " " + problem, cause);
     this.key = key;
   }

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JacksonInject;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.OptBoolean;
+import io.ottla.state.metadata.ClusterIdentity;
 import java.util.List;
 import java.util.UUID;
 
@@ -45,6 +46,9 @@ public record Manifest(
     @JsonProperty("groups") List<GroupCut> groups,
     @JsonProperty("wal") List<WalObject> wal) {
   public Manifest {
+    if (groups.size() > ClusterIdentity.MAX_BROKERS + 1) {
+      throw new IllegalArgumentException("a cluster cannot have " + groups.size() + " groups");
+    }
     groups = List.copyOf(groups);
     wal = List.copyOf(wal);
   }
@@ -89,6 +93,28 @@ public record Manifest(
   /** Returns the time by the cluster's {@code GuardedClock}, which decides about expiry. */
   public long guardedTimeMs() {
     return timeMs - clockSkewMs;
+  }
+
+  /** Returns a copy without the only part that can be large. It cannot be restored. */
+  public Manifest withoutWal() {
+    return new Manifest(
+        number,
+        parent,
+        kind,
+        writer,
+        isFirstOfWriter,
+        timeMs,
+        clockSkewMs,
+        lowWaterMark,
+        collectedAtMs,
+        counters,
+        groups,
+        List.of());
+  }
+
+  /** Estimates the heap for {@link #wal}. */
+  long walHeapBytes() {
+    return wal.stream().mapToLong(WalObject::heapBytes).sum();
   }
 
   /** Returns whether a cluster may still be writing to the backup that ends with this manifest. */

@@ -24,7 +24,7 @@ import java.util.regex.Pattern;
 public final class ObjectKeys {
   static final String MANIFESTS = "manifest/";
 
-  private static final long MAX_MANIFEST = 999_999_999_999L;
+  static final long MAX_MANIFEST = 999_999_999_999L;
   private static final Pattern MANIFEST = Pattern.compile("manifest/(\\d{12})\\.json");
   private static final Pattern UPLOAD =
       Pattern.compile("(?:wal/|(?:snapshot|segment)/.+-)(\\d{1,12})-[0-9a-f]{32}");

@@ -1,6 +1,8 @@
 package io.ottla.cluster.archive;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import com.google.common.base.CharMatcher;
+import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
@@ -15,8 +17,33 @@ public record ObjectRef(
     @JsonProperty("key") String key,
     @JsonProperty("size_bytes") long sizeBytes,
     @JsonProperty("sha256") String sha256) {
+  private static final int MAX_KEY_CHARS = 256;
+  private static final int SHA256_CHARS = 64;
+
+  /** Rejects values that would defeat the estimates of memory. */
+  public ObjectRef {
+    if (sizeBytes < 0 || !isShortAscii(key, MAX_KEY_CHARS) || !isShortAscii(sha256, SHA256_CHARS)) {
+      throw new IllegalArgumentException("a reference has an invalid key, size or hash");
+    }
+  }
+
+  private static boolean isShortAscii(String text, int maxChars) {
+    return text.length() <= maxChars && CharMatcher.ascii().matchesAllOf(text);
+  }
+
+  /** Estimates the heap for this reference in a set. */
+  long heapBytes() {
+    return ArchiveMemory.heapBytesOf(key) + 2 * SHA256_CHARS;
+  }
+
   static String sha256Of(byte[] bytes) {
-    return HexFormat.of().formatHex(newDigest().digest(bytes));
+    return sha256Of(ByteBuffer.wrap(bytes));
+  }
+
+  static String sha256Of(ByteBuffer bytes) {
+    MessageDigest digest = newDigest();
+    digest.update(bytes.duplicate());
+    return HexFormat.of().formatHex(digest.digest());
   }
 
   static MessageDigest newDigest() {

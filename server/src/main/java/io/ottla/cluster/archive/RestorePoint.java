@@ -19,13 +19,20 @@ import java.util.stream.LongStream;
 /**
  * A manifest, with the unbroken WAL that leads from each group's snapshot to its cut. The WAL is
  * found by following parents, never by a listing, which would include the uploads of fenced
- * writers. Immutable.
+ * writers. Thread-safe.
  *
  * @param wal in journal order for each group
  * @param ancestors the numbers of the earlier manifests that were needed to find it
+ * @param memory covers these lists and the results of {@link #objects}, until {@link #close}
  */
 public record RestorePoint(
-    ClusterArchive archive, Manifest manifest, List<WalObject> wal, List<Long> ancestors) {
+    ClusterArchive archive,
+    Manifest manifest,
+    List<WalObject> wal,
+    List<Long> ancestors,
+    ArchiveMemory memory)
+    implements AutoCloseable {
+  private static final int ANCESTOR_HEAP_BYTES = 32;
   private static final long READ_AHEAD_BYTES = 16 << 20;
 
   /**
@@ -34,6 +41,17 @@ public record RestorePoint(
    * @throws DamagedArchiveException if one of them is missing or corrupt, or the WAL has a gap
    */
   public static RestorePoint load(ClusterArchive archive, Manifest manifest) throws IOException {
+    var memory = new ArchiveMemory(archive);
+    try {
+      return load(archive, manifest, memory);
+    } catch (IOException | RuntimeException e) {
+      memory.close();
+      throw e;
+    }
+  }
+
+  private static RestorePoint load(ClusterArchive archive, Manifest manifest, ArchiveMemory memory)
+      throws IOException {
     // For each group whose WAL is incomplete, the index of the last entry not yet found.
     Map<Integer, Long> missing = new HashMap<>();
     for (GroupCut group : manifest.groups()) {
@@ -46,14 +64,19 @@ public record RestorePoint(
     Map<Long, Manifest> readAhead = new HashMap<>();
     Manifest current = manifest;
     while (true) {
+      long heapBytes = ANCESTOR_HEAP_BYTES;
       for (WalObject object : current.wal().reversed()) {
         if (prepend(object, manifest, missing)) {
           wal.add(object);
+          heapBytes += object.heapBytes();
         }
       }
+      memory.retain(
+          ObjectKeys.manifest(current.number()),
+          ancestors.isEmpty() ? manifest.walHeapBytes() : heapBytes);
       if (missing.isEmpty()) {
         return new RestorePoint(
-            archive, manifest, List.copyOf(wal.reversed()), List.copyOf(ancestors));
+            archive, manifest, List.copyOf(wal.reversed()), List.copyOf(ancestors), memory);
       }
       long parent = current.parent();
       if (parent == 0) {
@@ -70,11 +93,19 @@ public record RestorePoint(
     }
   }
 
+  /** Omits the manifests that are too large to keep without a reservation. */
   private static Map<Long, Manifest> readEndingAt(ClusterArchive archive, long last, int count)
       throws IOException {
     List<Long> numbers =
         LongStream.rangeClosed(Math.max(1, last - count + 1), last).boxed().toList();
-    return ParallelIo.map(numbers, count, archive::intactManifest).stream()
+    return ParallelIo.map(
+            numbers,
+            count,
+            number ->
+                archive
+                    .intactManifest(number)
+                    .filter(read -> read.walHeapBytes() <= ArchiveMemory.SMALL_DOCUMENT_BYTES))
+        .stream()
         .flatMap(Optional::stream)
         .collect(Collectors.toMap(Manifest::number, Function.identity()));
   }
@@ -119,7 +150,11 @@ public record RestorePoint(
       long batchBytes = 0;
       while (!remaining.isEmpty() && batchBytes < READ_AHEAD_BYTES) {
         batch.add(remaining.remove());
-        batchBytes += batch.getLast().object().sizeBytes();
+        ObjectRef object = batch.getLast().object();
+        if (object.sizeBytes() > WalObject.MAX_BYTES) {
+          throw new DamagedArchiveException(object.key(), "is too large for a WAL object");
+        }
+        batchBytes += object.sizeBytes();
       }
       List<byte[]> contents =
           ParallelIo.map(
@@ -148,7 +183,11 @@ public record RestorePoint(
     Set<ObjectRef> objects = new LinkedHashSet<>();
     for (GroupCut group : manifest.groups()) {
       objects.add(group.snapshot().object());
-      objects.addAll(archive.snapshot(group).objects());
+      for (ObjectRef object : archive.snapshot(group).objects()) {
+        if (objects.add(object)) {
+          memory.retain(group.snapshot().object().key(), object.heapBytes());
+        }
+      }
     }
     wal.forEach(object -> objects.add(object.object()));
     return List.copyOf(objects);
@@ -176,5 +215,10 @@ public record RestorePoint(
         newest.orElse(manifest).counters().max(used),
         manifest.groups(),
         wal);
+  }
+
+  @Override
+  public void close() {
+    memory.close();
   }
 }

@@ -77,7 +77,12 @@ public record Snapshot(
       @JsonProperty("size_bytes") long sizeBytes,
       @JsonProperty("version") long version,
       @JsonProperty("corrupt") boolean isCorrupt,
-      @JsonProperty("object") ObjectRef object) {}
+      @JsonProperty("object") ObjectRef object) {
+    /** Estimates the heap for this record in a map. */
+    public long heapBytes() {
+      return ArchiveMemory.heapBytesOf(name) + object.heapBytes();
+    }
+  }
 
   /** Returns every object that this snapshot references. */
   public List<ObjectRef> objects() {

@@ -25,6 +25,13 @@ public final class SnapshotDownload {
 
   private SnapshotDownload() {}
 
+  /** Unlike a resolved path, it shares the directory, whose forged name may be long. */
+  private record FileName(Path directory, String name) {
+    static FileName of(Path path) {
+      return new FileName(path.resolveSibling(""), String.valueOf(path.getFileName()));
+    }
+  }
+
   /**
    * Creates and fsyncs every file that the checkpoint references. None of them may exist.
    *
@@ -39,13 +46,14 @@ public final class SnapshotDownload {
       Path brokerDirectory,
       LongConsumer onBytes)
       throws IOException {
-    Map<Path, Content.Source> sources = new HashMap<>();
+    Map<FileName, Content.Source> sources = new HashMap<>();
     for (Snapshot.StoredPartition partition : snapshot.partitions()) {
       Path directory = Path.of(partition.directory());
       byte[] metadata = partition.metadata().getBytes(StandardCharsets.UTF_8);
-      sources.put(directory.resolve(PartitionMetadata.FILE_NAME), Content.of(metadata).source());
+      sources.put(
+          new FileName(directory, PartitionMetadata.FILE_NAME), Content.of(metadata).source());
       for (Snapshot.StoredFile file : partition.files()) {
-        sources.put(directory.resolve(file.name()), () -> archive.open(file.object()));
+        sources.put(new FileName(directory, file.name()), () -> archive.open(file.object()));
       }
     }
     Set<Path> directories = new HashSet<>();
@@ -64,7 +72,9 @@ public final class SnapshotDownload {
         PARALLEL_DOWNLOADS,
         file -> {
           try (InputStream in =
-                  sources.getOrDefault(file.path(), InputStream::nullInputStream).open();
+                  sources
+                      .getOrDefault(FileName.of(file.path()), InputStream::nullInputStream)
+                      .open();
               DiskFile out =
                   disk.open(brokerDirectory.resolve(file.path()), Disk.OpenMode.CREATE)) {
             if (copy(in, out, file.lengthBytes(), onBytes) < file.lengthBytes()) {

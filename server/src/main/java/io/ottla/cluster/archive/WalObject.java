@@ -22,8 +22,18 @@ public record WalObject(
     @JsonProperty("object") ObjectRef object, @JsonProperty("ranges") List<Range> ranges) {
   private static final int HEADER_BYTES = 2 * Integer.BYTES + 3 * Long.BYTES;
 
+  private static final int RANGE_HEAP_BYTES = 48;
+
+  /** Twice what a writer produces: it ends an object at 4 MiB, and an entry has at most 4 MiB. */
+  static final int MAX_BYTES = 16 << 20;
+
   public WalObject {
     ranges = List.copyOf(ranges);
+  }
+
+  /** Estimates the heap for this record. */
+  long heapBytes() {
+    return object.heapBytes() + (long) RANGE_HEAP_BYTES * ranges.size();
   }
 
   /**

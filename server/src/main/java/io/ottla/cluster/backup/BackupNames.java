@@ -69,12 +69,17 @@ public final class BackupNames {
     return Optional.of(ServiceError.of(ErrorCode.NOT_READY, detail));
   }
 
-  private static boolean hasAnyLiveBackup(Bucket bucket) throws IOException {
+  private static boolean hasAnyLiveBackup(Bucket bucket) throws IOException, InterruptedException {
+    if (!bucket.listings().tryAcquire(DEFAULT_CLUSTER_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
+      throw new BucketException("earlier listings of the bucket have not ended");
+    }
     try {
       return hasLiveBackup(bucket, _ -> true);
     } catch (BucketException e) {
       bucket.probe(); // A directory does not exist before its first write.
       return hasLiveBackup(bucket, _ -> true);
+    } finally {
+      bucket.listings().release();
     }
   }
 

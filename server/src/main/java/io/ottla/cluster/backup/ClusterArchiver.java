@@ -29,6 +29,7 @@ import io.ottla.storage.bucket.Bucket;
 import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.BucketUrl;
 import java.io.IOException;
+import java.lang.ref.SoftReference;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -85,7 +86,7 @@ public final class ClusterArchiver implements AutoCloseable {
 
   private final WakeupSignal wakeupSignal = new WakeupSignal(new IdleTracker());
   private final List<BackupParticipant.Demand> demands = new CopyOnWriteArrayList<>();
-  private final Map<Integer, CachedSnapshot> snapshots = new ConcurrentHashMap<>();
+  private final Map<Integer, SoftReference<CachedSnapshot>> snapshots = new ConcurrentHashMap<>();
   private final AtomicBoolean isOneOffRunning = new AtomicBoolean();
 
   /**
@@ -434,7 +435,8 @@ public final class ClusterArchiver implements AutoCloseable {
     if (settings.isEmpty() || object.isEmpty() || status().state() != BackupStatus.State.ACTIVE) {
       return Optional.empty();
     }
-    CachedSnapshot cached = snapshots.get(group);
+    CachedSnapshot cached =
+        Optional.ofNullable(snapshots.get(group)).map(SoftReference::get).orElse(null);
     if (cached == null || !cached.object().equals(object.get())) {
       Snapshot read =
           ClusterArchive.of(settings.get().bucket(), host.identity()).snapshot(object.get());
@@ -442,7 +444,7 @@ public final class ClusterArchiver implements AutoCloseable {
           new CachedSnapshot(
               object.get(),
               new Snapshot(read.groupId(), read.checkpoint(), read.partitions(), List.of()));
-      snapshots.put(group, cached);
+      snapshots.put(group, new SoftReference<>(cached));
     }
     return Optional.of(cached.snapshot());
   }

@@ -1,11 +1,14 @@
 package io.ottla.cluster.backup;
 
+import io.ottla.cluster.archive.ArchiveMemory;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.DamagedArchiveException;
 import io.ottla.cluster.archive.GroupCut;
 import io.ottla.cluster.archive.Manifest;
 import io.ottla.cluster.archive.ObjectKeys;
+import io.ottla.cluster.archive.ObjectRef;
 import io.ottla.cluster.archive.RestorePoint;
+import io.ottla.cluster.archive.WalObject;
 import io.ottla.platform.concurrent.ParallelIo;
 import io.ottla.storage.bucket.ObjectInfo;
 import java.io.IOException;
@@ -15,6 +18,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.stream.LongStream;
 
@@ -35,9 +39,12 @@ final class GarbageCollection {
   private final BooleanSupplier isCancelled;
 
   /** The keys below the low-water mark that are still needed. */
-  private final Set<String> needed = new HashSet<>();
+  private final Set<String> needed = ConcurrentHashMap.newKeySet();
 
-  private final Set<String> visitedSnapshots = new HashSet<>();
+  /** The snapshots of the preceding manifest, most of which the next one repeats. */
+  private Set<String> visitedSnapshots = Set.of();
+
+  private final ArchiveMemory memory;
   private final SortedSet<String> damaged = new TreeSet<>();
 
   /**
@@ -48,6 +55,7 @@ final class GarbageCollection {
   GarbageCollection(ClusterArchive archive, Manifest newest, BooleanSupplier isCancelled) {
     this.archive = archive;
     this.newest = newest;
+    this.memory = new ArchiveMemory(archive);
     this.isCancelled = isCancelled;
   }
 
@@ -58,11 +66,15 @@ final class GarbageCollection {
    * @return the keys of the objects that were found to be missing or corrupt
    */
   SortedSet<String> run() throws IOException {
+    try (memory) {
+      return collect();
+    }
+  }
+
+  private SortedSet<String> collect() throws IOException {
     Set<ObjectInfo> unseen = new HashSet<>();
     try {
-      RestorePoint.load(archive, newest)
-          .objects()
-          .forEach(object -> unseen.add(new ObjectInfo(object.key(), object.sizeBytes())));
+      addNewestObjects(unseen);
       markRetained();
     } catch (DamagedArchiveException e) {
       damaged.add(e.key());
@@ -89,6 +101,16 @@ final class GarbageCollection {
     return damaged;
   }
 
+  private void addNewestObjects(Set<ObjectInfo> objects) throws IOException {
+    String source = ObjectKeys.manifest(newest.number());
+    try (RestorePoint point = RestorePoint.load(archive, newest)) {
+      for (ObjectRef object : point.objects()) {
+        memory.retain(source, ArchiveMemory.heapBytesOf(object.key()));
+        objects.add(new ObjectInfo(object.key(), object.sizeBytes()));
+      }
+    }
+  }
+
   private void markRetained() throws IOException {
     for (long first = newest.lowWaterMark();
         first <= newest.number();
@@ -100,32 +122,56 @@ final class GarbageCollection {
               .boxed()
               .toList();
       for (Manifest manifest :
-          ParallelIo.map(numbers, ClusterArchive.PARALLEL_REQUESTS, archive::manifest)) {
-        mark(manifest);
+          ParallelIo.map(numbers, ClusterArchive.PARALLEL_REQUESTS, this::markOwnWal)) {
+        markInheritedWal(manifest);
+        markSnapshots(manifest);
       }
     }
   }
 
-  private void mark(Manifest manifest) throws IOException {
-    manifest.wal().forEach(object -> keep(object.object().key()));
+  /** Runs on several threads. Returns the manifest without its WAL, so that a batch is small. */
+  private Manifest markOwnWal(long number) throws IOException {
+    Manifest manifest = archive.manifest(number);
+    keepWal(ObjectKeys.manifest(number), manifest.wal());
+    return manifest.withoutWal();
+  }
+
+  private void markInheritedWal(Manifest manifest) throws IOException {
     // Apart from its own WAL, a manifest needs none that its parent does not need.
     if (manifest.parent() < newest.lowWaterMark()) {
-      RestorePoint point = RestorePoint.load(archive, manifest);
-      point.wal().forEach(object -> keep(object.object().key()));
-      point.ancestors().forEach(number -> keep(ObjectKeys.manifest(number)));
-    }
-    for (GroupCut group : manifest.groups()) {
-      String key = group.snapshot().object().key();
-      if (visitedSnapshots.add(key)) {
-        keep(key);
-        archive.snapshot(group).objects().forEach(object -> keep(object.key()));
+      String source = ObjectKeys.manifest(manifest.number());
+      try (RestorePoint point = RestorePoint.load(archive, archive.manifest(manifest.number()))) {
+        keepWal(source, point.wal());
+        for (long number : point.ancestors()) {
+          keep(source, ObjectKeys.manifest(number));
+        }
       }
     }
   }
 
-  private void keep(String key) {
-    if (isBelowMark(key)) {
-      needed.add(key);
+  private void markSnapshots(Manifest manifest) throws IOException {
+    Set<String> snapshots = new HashSet<>();
+    for (GroupCut group : manifest.groups()) {
+      String key = group.snapshot().object().key();
+      if (snapshots.add(key) && !visitedSnapshots.contains(key)) {
+        keep(key, key);
+        for (ObjectRef object : archive.snapshot(group).objects()) {
+          keep(key, object.key());
+        }
+      }
+    }
+    visitedSnapshots = snapshots;
+  }
+
+  private void keepWal(String sourceKey, List<WalObject> wal) throws IOException {
+    for (WalObject object : wal) {
+      keep(sourceKey, object.object().key());
+    }
+  }
+
+  private void keep(String sourceKey, String key) throws IOException {
+    if (isBelowMark(key) && needed.add(key)) {
+      memory.retain(sourceKey, ArchiveMemory.heapBytesOf(key));
     }
   }
 

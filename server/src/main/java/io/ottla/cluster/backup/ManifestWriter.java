@@ -46,7 +46,7 @@ final class ManifestWriter {
 
   private long newestNumber;
 
-  /** The newest intact manifest. */
+  /** The newest intact manifest. It has its WAL only if this writer wrote it. */
   private Optional<Manifest> newest;
 
   /**
@@ -75,7 +75,12 @@ final class ManifestWriter {
   private static ManifestWriter read(BackupHost host, ClusterArchive archive, OptionalLong term)
       throws IOException {
     long newestNumber = archive.newestNumber();
-    return new ManifestWriter(host, archive, term, newestNumber, archive.lastIntact(newestNumber));
+    return new ManifestWriter(
+        host,
+        archive,
+        term,
+        newestNumber,
+        archive.lastIntact(newestNumber).map(Manifest::withoutWal));
   }
 
   /** Returns a writer for a one-off backup, which must not interfere with a continuous one. */
@@ -272,7 +277,7 @@ final class ManifestWriter {
     Optional<Manifest> latest = archive.intactManifest(archive.newestNumber());
     if (latest.isPresent()
         && latest.map(Manifest::lowWaterMark).equals(newest.map(Manifest::lowWaterMark))) {
-      newest = latest;
+      newest = latest.map(Manifest::withoutWal);
       newestNumber = latest.get().number();
     }
   }

@@ -1,5 +1,6 @@
 package io.ottla.cluster.backup;
 
+import io.ottla.cluster.archive.ArchiveMemory;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.DamagedArchiveException;
 import io.ottla.cluster.archive.ObjectKeys;
@@ -64,12 +65,12 @@ final class SnapshotUploader {
     int group = request.group();
     progress.onQueued();
     turn.acquireUninterruptibly();
-    try {
+    try (var memory = new ArchiveMemory(archive)) {
       var attempt =
           new Attempt(
               archive,
               request,
-              readBase(archive, request),
+              readBase(archive, request, memory),
               recentUploads.computeIfAbsent(group, _ -> new ConcurrentHashMap<>()));
       LeaderJournal leader =
           host.localLeader(group).orElseThrow(() -> BackupException.noLeader(group));
@@ -84,12 +85,15 @@ final class SnapshotUploader {
   }
 
   private static Map<LocalFile.Id, StoredFile> readBase(
-      ClusterArchive archive, UploadSnapshot request) throws IOException {
+      ClusterArchive archive, UploadSnapshot request, ArchiveMemory memory) throws IOException {
     Map<LocalFile.Id, StoredFile> files = new HashMap<>();
     if (request.base().isPresent()) {
       try {
         for (StoredPartition partition : archive.snapshot(request.base().get()).partitions()) {
-          partition.files().forEach(file -> files.put(LocalFile.Id.of(partition, file), file));
+          for (StoredFile file : partition.files()) {
+            memory.retain(request.base().get().key(), file.heapBytes());
+            files.put(LocalFile.Id.of(partition, file), file);
+          }
         }
       } catch (DamagedArchiveException e) {
         LOG.warn(

@@ -42,7 +42,7 @@ public final class BackupCopier {
           Bucket bucket = new Bucket(to);
           bucket.probe();
           ClusterArchive target = new ClusterArchive(bucket, source.name(), source.id());
-          Optional<Manifest> newest = target.newest();
+          Optional<Manifest> newest = target.newest().map(Manifest::withoutWal);
           if (newest.isPresent()) {
             requireEarlierCopy(target, newest.get(), backup.point().manifest());
           }

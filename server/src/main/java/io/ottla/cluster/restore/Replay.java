@@ -1,6 +1,7 @@
 package io.ottla.cluster.restore;
 
 import io.ottla.cluster.archive.ClusterArchive;
+import io.ottla.cluster.archive.DamagedArchiveException;
 import io.ottla.cluster.archive.GroupCut;
 import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.Snapshot;
@@ -10,7 +11,6 @@ import io.ottla.platform.disk.Disk;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.replication.api.Checkpoint;
 import io.ottla.replication.api.Entry;
-import io.ottla.replication.api.ReplicatedState;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.GroupRecord;
 import io.ottla.state.group.model.GroupRecordJson;
@@ -28,6 +28,7 @@ import io.ottla.state.partition.OfflineDataGroup;
 import io.ottla.state.partition.PartitionDirectories;
 import io.ottla.state.partition.PartitionListener;
 import io.ottla.state.partition.PartitionReplica;
+import io.ottla.state.producer.CorruptEntryException;
 import io.ottla.state.transaction.TransactionCommand;
 import io.ottla.state.transaction.TransactionStep;
 import io.ottla.state.transaction.TransactionTable;
@@ -36,18 +37,20 @@ import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatchBuilder;
 import io.ottla.storage.segment.OpenFileCache;
 import io.ottla.storage.segment.RemoteLogStore;
+import java.io.EOFException;
 import java.io.IOException;
+import java.io.StreamCorruptedException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * The state machines of some groups at a restore point, outside Raft. Not thread-safe.
@@ -60,13 +63,13 @@ final class Replay implements AutoCloseable {
   private static final int MAX_OPEN_FILES = 256;
 
   /** How much WAL is applied between two checks of the memory. */
-  private static final long MEMORY_CHECK_INTERVAL_BYTES = 16 << 20;
+  private static final long MEMORY_CHECK_INTERVAL_BYTES = 1 << 20;
 
   private final RestorePoint point;
   private final ScratchDirectory scratch;
   private final long term;
   private final long maxStateBytes;
-  private final MetadataStateMachine metadata = new MetadataStateMachine(_ -> {});
+  private final MetadataReplay metadata;
   private final SortedMap<Integer, DataGroupStateMachine> dataGroups = new TreeMap<>();
   private final long[] lastIndexes;
   private long uncheckedWalBytes;
@@ -80,6 +83,7 @@ final class Replay implements AutoCloseable {
    */
   Replay(RestorePoint point, ScratchDirectory scratch, long term, long maxStateBytes) {
     this.point = point;
+    this.metadata = new MetadataReplay(point);
     this.scratch = scratch;
     this.term = term;
     this.maxStateBytes = maxStateBytes;
@@ -89,16 +93,14 @@ final class Replay implements AutoCloseable {
   /** Brings these groups to the cut. Called once. */
   void load(Set<Integer> groups, RestoreProgress progress) throws IOException {
     ClusterArchive archive = point.archive();
-    Map<Integer, Snapshot> snapshots = new TreeMap<>();
+    long snapshotBytes = 0;
     for (int group : groups) {
-      snapshots.put(group, archive.snapshot(point.manifest().groups().get(group)));
+      snapshotBytes +=
+          readSnapshot(group).partitions().stream()
+              .flatMap(partition -> partition.files().stream())
+              .mapToLong(Snapshot.StoredFile::sizeBytes)
+              .sum();
     }
-    long snapshotBytes =
-        snapshots.values().stream()
-            .flatMap(snapshot -> snapshot.partitions().stream())
-            .flatMap(partition -> partition.files().stream())
-            .mapToLong(Snapshot.StoredFile::sizeBytes)
-            .sum();
     long walBytes =
         point.wal().stream()
             .flatMap(object -> object.ranges().stream())
@@ -109,10 +111,17 @@ final class Replay implements AutoCloseable {
 
     var downloaded = new ProgressCounter(progress, "downloading snapshots", snapshotBytes);
     var openFiles = new OpenFileCache(MAX_OPEN_FILES, RemoteLogStore.uncached(archive::open));
-    for (Map.Entry<Integer, Snapshot> entry : snapshots.entrySet()) {
-      requireMemory(entry.getValue().checkpoint().sizeBytes());
-      loadSnapshot(entry.getKey(), entry.getValue(), openFiles, downloaded);
-      requireMemory(stateBytes());
+    for (int group : new TreeSet<>(groups)) {
+      try {
+        if (group == 0) {
+          metadata.loadSnapshot();
+        } else {
+          loadDataGroup(group, openFiles, downloaded);
+        }
+      } catch (IllegalArgumentException e) {
+        throw invalidState(group, e);
+      }
+      requireMemory();
     }
     downloaded.finish();
 
@@ -123,20 +132,24 @@ final class Replay implements AutoCloseable {
           replayed.add(entry.payload().remaining());
           applyWalEntry(group, entry);
         });
-    requireMemory(stateBytes());
+    requireMemory();
     replayed.finish();
   }
 
   private void applyWalEntry(int group, Entry entry) throws IOException {
     uncheckedWalBytes += entry.payload().remaining();
     try {
-      stateMachine(group).apply(entry);
+      if (group == 0) {
+        metadata.apply(entry);
+      } else {
+        dataGroup(group).apply(entry);
+      }
     } catch (IllegalArgumentException e) {
       throw invalidState(group, e);
     }
     if (uncheckedWalBytes >= MEMORY_CHECK_INTERVAL_BYTES) {
       uncheckedWalBytes = 0;
-      requireMemory(stateBytes());
+      requireMemory();
     }
   }
 
@@ -159,8 +172,8 @@ final class Replay implements AutoCloseable {
   /**
    * The limits in the backup are those of the original servers, and do not protect this process.
    */
-  private void requireMemory(long sizeBytes) throws RestoreRejectedException {
-    if (sizeBytes > maxStateBytes) {
+  private void requireMemory() throws RestoreRejectedException {
+    if (stateBytes() > maxStateBytes) {
       throw new RestoreRejectedException(
           ErrorCode.RESTORE_FAILED,
           "the state in the backup needs more than the %s MiB of memory that are available: restore it on a server with more --memory"
@@ -168,30 +181,44 @@ final class Replay implements AutoCloseable {
     }
   }
 
-  private void loadSnapshot(
-      int group, Snapshot snapshot, OpenFileCache openFiles, ProgressCounter downloaded)
+  /** Snapshots are read again when needed, so that only one is in memory. */
+  private Snapshot readSnapshot(int group) throws IOException {
+    return point.archive().snapshot(point.manifest().groups().get(group));
+  }
+
+  private void loadDataGroup(int group, OpenFileCache openFiles, ProgressCounter downloaded)
+      throws IOException {
+    Snapshot snapshot = readSnapshot(group);
+    String key = snapshot.checkpoint().key();
+    if (snapshot.checkpoint().sizeBytes() > maxStateBytes) {
+      throw point.archive().tooLarge(key);
+    }
+    // Snapshots come from different brokers and times, so their directory names can collide.
+    Path directory = scratch.path().resolve("group-" + group);
+    Disk disk = scratch.disk();
+    byte[] state = download(snapshot, directory, downloaded);
+    dataGroups.put(
+        group,
+        new DataGroupStateMachine(
+            group,
+            disk,
+            PartitionDirectories.open(disk, directory),
+            openFiles,
+            PartitionListener.NONE));
+    try {
+      dataGroup(group).restore(Optional.of(state));
+    } catch (CorruptEntryException | StreamCorruptedException | EOFException e) {
+      throw new DamagedArchiveException(key, "has invalid state: " + e, e);
+    }
+  }
+
+  /** Returns only the state, so that the checkpoint's copy is freed before it is decoded. */
+  private byte[] download(Snapshot snapshot, Path directory, ProgressCounter downloaded)
       throws IOException {
     Checkpoint checkpoint = point.archive().checkpoint(snapshot);
-    if (group > 0) {
-      // Snapshots come from different brokers and times, so their directory names can collide.
-      Path directory = scratch.path().resolve("group-" + group);
-      Disk disk = scratch.disk();
-      SnapshotDownload.writeFiles(
-          point.archive(), snapshot, checkpoint, disk, directory, downloaded::add);
-      dataGroups.put(
-          group,
-          new DataGroupStateMachine(
-              group,
-              disk,
-              PartitionDirectories.open(disk, directory),
-              openFiles,
-              PartitionListener.NONE));
-    }
-    try {
-      stateMachine(group).restore(Optional.of(checkpoint.stateBytes()));
-    } catch (IllegalArgumentException e) {
-      throw invalidState(group, e);
-    }
+    SnapshotDownload.writeFiles(
+        point.archive(), snapshot, checkpoint, scratch.disk(), directory, downloaded::add);
+    return checkpoint.stateBytes();
   }
 
   /**
@@ -269,7 +296,7 @@ final class Replay implements AutoCloseable {
 
   /** Applies a closing entry to the metadata group. */
   MetadataResult apply(MetadataCommand command) throws IOException {
-    return metadata.apply(closingEntry(0, MetadataCodec.encode(command)));
+    return metadata().apply(closingEntry(0, MetadataCodec.encode(command)));
   }
 
   private Entry closingEntry(int group, ByteBuffer payload) {
@@ -280,12 +307,8 @@ final class Replay implements AutoCloseable {
     return lastIndexes[group];
   }
 
-  private ReplicatedState stateMachine(int group) {
-    return group == 0 ? metadata : dataGroup(group);
-  }
-
   MetadataStateMachine metadata() {
-    return metadata;
+    return metadata.stateMachine();
   }
 
   DataGroupStateMachine dataGroup(int group) {

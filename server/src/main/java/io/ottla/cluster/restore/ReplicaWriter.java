@@ -64,10 +64,11 @@ final class ReplicaWriter {
         ClusterLayout.groups(request.identity()).stream()
             .filter(group -> !localMembers(group).isEmpty())
             .toList();
-    RestorePoint point = RestorePoint.load(archive, archive.manifest(request.restorePoint()));
     int replicasPerGroup = localMembers(groups.getLast()).size();
-    try (Replay replay =
-        new Replay(point, scratch, request.counters().term(), freeStateBytes / replicasPerGroup)) {
+    try (RestorePoint point = RestorePoint.load(archive, archive.manifest(request.restorePoint()));
+        Replay replay =
+            new Replay(
+                point, scratch, request.counters().term(), freeStateBytes / replicasPerGroup)) {
       replay.load(groups.stream().map(GroupSpec::number).collect(Collectors.toSet()), progress);
       replay.fenceTransactionalIds();
       replay.fenceConsumers();

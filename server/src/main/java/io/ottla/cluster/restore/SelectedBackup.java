@@ -13,7 +13,6 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterView;
-import io.ottla.state.metadata.MetadataStateMachine;
 import io.ottla.storage.bucket.ObjectInfo;
 import io.ottla.storage.bucket.ObjectStore;
 import java.io.IOException;
@@ -22,7 +21,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -32,7 +30,7 @@ import java.util.random.RandomGenerator;
 /**
  * The restore point that a request has selected, by cluster and time. Immutable.
  *
- * @param newest the newest manifest of its archive at the time of the selection
+ * @param newest the newest manifest of its archive at the time of the selection, without its WAL
  * @param objects all objects of the restore point, except the manifests
  */
 public record SelectedBackup(RestorePoint point, Manifest newest, List<ObjectRef> objects) {
@@ -67,8 +65,7 @@ public record SelectedBackup(RestorePoint point, Manifest newest, List<ObjectRef
       ClusterArchive archive = findArchive(store, cluster);
       Manifest newest = newestOf(archive);
       long number = at.isPresent() ? findAt(archive, newest, at.get()) : newest.number();
-      try {
-        RestorePoint point = RestorePoint.load(archive, originalOf(archive, number, newest));
+      try (RestorePoint point = RestorePoint.load(archive, originalOf(archive, number, newest))) {
         return ServiceResult.ok(operation.run(new SelectedBackup(point, newest, point.objects())));
       } catch (DamagedArchiveException e) {
         return ServiceResult.rejected(
@@ -128,7 +125,7 @@ public record SelectedBackup(RestorePoint point, Manifest newest, List<ObjectRef
   private static Manifest newestOf(ClusterArchive archive) throws IOException {
     long newestNumber = archive.newestNumber();
     try {
-      return archive.manifest(newestNumber);
+      return archive.manifest(newestNumber).withoutWal();
     } catch (DamagedArchiveException e) {
       Manifest intact = archive.lastIntact(newestNumber - 1).orElseThrow(() -> e);
       return new Manifest(
@@ -180,19 +177,16 @@ public record SelectedBackup(RestorePoint point, Manifest newest, List<ObjectRef
   private static String suggestEarlier(
       ClusterArchive archive, Manifest newest, long damagedNumber, String damagedKey)
       throws IOException {
-    NavigableSet<Long> candidates = archive.numbersBetween(newest.lowWaterMark(), damagedNumber);
     long number = damagedNumber;
     String key = damagedKey;
     while (true) {
-      Long earlier =
-          candidates.floor(Math.min(number - 1, ObjectKeys.generation(key).orElse(number)));
-      if (earlier == null) {
+      number =
+          archive.lastNumberUpTo(Math.min(number - 1, ObjectKeys.generation(key).orElse(number)));
+      if (number == 0 || number < newest.lowWaterMark()) {
         return "no earlier restore point is complete";
       }
-      number = earlier;
-      try {
-        Manifest manifest = archive.manifest(number);
-        List<ObjectRef> objects = RestorePoint.load(archive, manifest).objects();
+      try (RestorePoint point = RestorePoint.load(archive, archive.manifest(number))) {
+        List<ObjectRef> objects = point.objects();
         int firstMissing =
             ParallelIo.map(
                     objects,
@@ -201,7 +195,7 @@ public record SelectedBackup(RestorePoint point, Manifest newest, List<ObjectRef
                 .indexOf(false);
         if (firstMissing < 0) {
           return "the last complete restore point before it is selected by --at "
-              + timeOf(manifest);
+              + timeOf(point.manifest());
         }
         key = objects.get(firstMissing).key();
       } catch (DamagedArchiveException e) {
@@ -225,29 +219,24 @@ public record SelectedBackup(RestorePoint point, Manifest newest, List<ObjectRef
 
   /** Reads the metadata at the restore point, without downloading any segment. */
   public ClusterView readMetadata() throws IOException {
-    MetadataStateMachine metadata = readMetadataSnapshot();
+    var metadata = new MetadataReplay(point);
+    metadata.loadSnapshot();
     point.replay(Set.of(0), (_, entry) -> metadata.apply(entry));
-    return metadata.view();
-  }
-
-  private MetadataStateMachine readMetadataSnapshot() throws IOException {
-    ClusterArchive archive = point.archive();
-    GroupCut group = point.manifest().groups().getFirst();
-    MetadataStateMachine metadata = new MetadataStateMachine(_ -> {});
-    metadata.restore(Optional.of(archive.checkpoint(archive.snapshot(group)).stateBytes()));
-    return metadata;
+    return metadata.stateMachine().view();
   }
 
   /** Reads the cluster's identity. Needs the WAL only if the snapshot precedes its last change. */
   public ClusterIdentity readIdentity() throws IOException {
-    MetadataStateMachine metadata = readMetadataSnapshot();
+    var metadata = new MetadataReplay(point);
+    metadata.loadSnapshot();
     List<GroupCut> groups = point.manifest().groups();
     Predicate<ClusterIdentity> matchesCut =
         identity -> identity.dataGroupCount() == groups.size() - 1;
-    if (metadata.view().identity().filter(matchesCut).isEmpty()) {
+    if (metadata.stateMachine().view().identity().filter(matchesCut).isEmpty()) {
       point.replay(Set.of(0), (_, entry) -> metadata.apply(entry));
     }
     return metadata
+        .stateMachine()
         .view()
         .identity()
         .filter(matchesCut)

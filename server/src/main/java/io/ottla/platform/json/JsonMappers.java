@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import tools.jackson.core.json.JsonFactory;
 import tools.jackson.databind.BeanProperty;
 import tools.jackson.databind.DeserializationContext;
 import tools.jackson.databind.InjectableValues;
@@ -25,7 +26,11 @@ public final class JsonMappers {
    * as the id, because Jackson needs distinct ids. It then defaults to zero, false or empty.
    */
   public static JsonMapper.Builder forRecords() {
-    return JsonMapper.builder()
+    return forRecords(new JsonFactory());
+  }
+
+  private static JsonMapper.Builder forRecords(JsonFactory factory) {
+    return JsonMapper.builder(factory)
         .enable(MapperFeature.INFER_RECORD_GETTERS_FROM_COMPONENTS_ONLY)
         .injectableValues(new DefaultsByType());
   }
@@ -36,7 +41,12 @@ public final class JsonMappers {
    * format.
    */
   public static JsonMapper.Builder forPersistedRecords() {
-    return forRecords().propertyNamingStrategy(new ExplicitNamesOnly());
+    return forPersistedRecords(new JsonFactory());
+  }
+
+  /** Like {@link #forPersistedRecords()}, with the parser limits of a factory. */
+  public static JsonMapper.Builder forPersistedRecords(JsonFactory factory) {
+    return forRecords(factory).propertyNamingStrategy(new ExplicitNamesOnly());
   }
 
   private static final class DefaultsByType extends InjectableValues {

@@ -4,6 +4,8 @@ import io.ottla.platform.json.JsonMappers;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
 import tools.jackson.core.StreamReadFeature;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.cfg.EnumFeature;
@@ -66,6 +68,31 @@ public final class MetadataCodec {
     return ClusterView.of(decodeState(bytes));
   }
 
+  /**
+   * Returns whether an encoded view has more JSON values than a limit, without decoding it.
+   *
+   * @throws IOException if the bytes are malformed or have an unsupported version
+   */
+  public static boolean hasMoreValuesThan(byte[] bytes, long limit) throws IOException {
+    requireVersion(bytes);
+    try (JsonParser parser =
+        JSON.reader()
+            .without(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
+            .createParser(bytes, 1, bytes.length - 1)) {
+      long count = 0;
+      for (JsonToken token = parser.nextToken();
+          token != null && count <= limit;
+          token = parser.nextToken()) {
+        if (token.isScalarValue() || token.isStructStart()) {
+          count++;
+        }
+      }
+      return count > limit;
+    } catch (JacksonException e) {
+      throw new IOException("malformed metadata: " + e.getOriginalMessage(), e);
+    }
+  }
+
   static MetadataCommand decodeCommand(ByteBuffer bytes) throws IOException {
     return read(MetadataCommand.class, toArray(bytes));
   }
@@ -86,7 +113,7 @@ public final class MetadataCodec {
     return bytes;
   }
 
-  private static <T> T read(Class<T> type, byte[] bytes) throws IOException {
+  private static void requireVersion(byte[] bytes) throws IOException {
     if (bytes.length == 0 || bytes[0] != VERSION) {
       throw new IOException(
           "unsupported metadata version: bytes="
@@ -95,6 +122,10 @@ public final class MetadataCodec {
               + " supported="
               + VERSION);
     }
+  }
+
+  private static <T> T read(Class<T> type, byte[] bytes) throws IOException {
+    requireVersion(bytes);
     try {
       T value = JSON.readerFor(type).readValue(bytes, 1, bytes.length - 1);
       if (value == null) {

@@ -69,14 +69,37 @@ class ArchiveFormatsTest {
   }
 
   @Test
-  void newerLevelIsRejectedButIsNotDamage() {
-    String body = "\"level\":999,\"content\":{}}";
-    String text =
-        "{\"sha256\":\"" + ObjectRef.sha256Of(body.getBytes(StandardCharsets.UTF_8)) + "\"," + body;
+  void negativeSizeCannotDefeatTheLimitOfAReadAhead() {
+    assertThatThrownBy(() -> new ObjectRef("key", -1, "hash"))
+        .isInstanceOf(IllegalArgumentException.class);
+  }
 
-    assertThatThrownBy(
-            () -> ArchiveJson.decode("key", text.getBytes(StandardCharsets.UTF_8), Manifest.class))
+  @Test
+  void newerLevelIsRejectedButIsNotDamage() {
+    assertThatThrownBy(() -> decodeManifest(999, "{}"))
         .isExactlyInstanceOf(IOException.class)
         .hasMessageContaining("newer version");
+  }
+
+  @Test
+  void unknownFieldIsRejectedBeforeItsValueIsParsed() {
+    assertThatThrownBy(() -> decodeManifest(2, "{\"padding\":[1,?"))
+        .hasMessageContainingAll("object key", "padding");
+    String counters = "{\"counters\":{\"term\":1,\"consumers\":1,\"producers\":1,\"last\":1}}";
+    assertThatThrownBy(() -> decodeManifest(2, counters))
+        .hasMessageContaining("unknown field last");
+  }
+
+  @Test
+  void longStringIsNotParsed() {
+    assertThatThrownBy(() -> decodeManifest(2, "{\"kind\":\"" + "x".repeat(100_000) + "\"}"))
+        .hasMessageContainingAll("object key", "exceeds the maximum");
+  }
+
+  private static Manifest decodeManifest(int level, String content) throws IOException {
+    String body = "\"level\":" + level + ",\"content\":" + content + "}";
+    String text =
+        "{\"sha256\":\"" + ObjectRef.sha256Of(body.getBytes(StandardCharsets.UTF_8)) + "\"," + body;
+    return ArchiveJson.decode("key", text.getBytes(StandardCharsets.UTF_8), Manifest.class);
   }
 }

@@ -134,6 +134,21 @@ final class ScriptedBackup {
             1, new Entry(++indexes[1], 1, 1, DataEntryCodec.encode(List.of(command)))));
   }
 
+  /** Adds an entry to the WAL of the metadata group, without applying it. */
+  void forge(MetadataCommand command) throws IOException {
+    wal.write(WalObject.encode(0, new Entry(++indexes[0], 1, 1, MetadataCodec.encode(command))));
+  }
+
+  /** Replaces a group's snapshot in later manifests, and returns the key of its checkpoint. */
+  String forgeCheckpoint(int group, byte[] bytes) throws IOException {
+    ObjectRef stored = archive.upload(ObjectKeys.newCheckpoint(group, 0, 0), Content.of(bytes));
+    var snapshot = new Snapshot(new UUID(0, group), stored, List.of(), List.of());
+    ObjectRef object =
+        archive.upload(ObjectKeys.newSnapshot(group, 0, 0), Content.of(snapshot.toBytes()));
+    snapshots.set(group, new SnapshotRef(object, 0, 0, 0));
+    return stored.key();
+  }
+
   /** Commits one event to each partition. Two of them remain in the coordinator's outbox. */
   void commit(int coordinator) throws IOException {
     List<TransactionPart> parts = new ArrayList<>();

@@ -2,6 +2,7 @@ package io.ottla.cluster.restore;
 
 import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -9,12 +10,16 @@ import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.Manifest;
 import io.ottla.cluster.archive.ObjectKeys;
 import io.ottla.cluster.archive.ObjectRef;
+import io.ottla.cluster.archive.WalObject;
 import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.replication.api.Checkpoint;
+import io.ottla.replication.api.ReplicatedState.PinnedFile;
 import io.ottla.state.group.decision.LogBounds;
+import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.partition.DataCommand;
@@ -28,6 +33,7 @@ import io.ottla.storage.bucket.ObjectStore;
 import io.ottla.storage.bucket.Operation;
 import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -37,6 +43,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.zip.CRC32C;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -172,6 +179,114 @@ class SelectedBackupTest {
   }
 
   @Test
+  void forgedPathInACheckpointCreatesNoFileOutsideTheReplay(@TempDir Path outside)
+      throws IOException {
+    for (Path path : List.of(outside.resolve("x"), Path.of("../../x"))) {
+      String key = backup.forgeCheckpoint(1, checkpoint(1, List.of(new PinnedFile(path, 0)), ""));
+      backup.cut();
+
+      assertThat(error(verify(backup.store, NEWEST)).detail()).contains(key, "invalid path");
+    }
+    assertThat(outside).isEmptyDirectory();
+    assertThat(scratch).isEmptyDirectory();
+  }
+
+  @Test
+  void oversizedWalObjectIsDamage() throws IOException {
+    Manifest first = manifests.getFirst();
+    var wal =
+        new WalObject(new ObjectRef("wal/large", 17 << 20, ""), first.wal().getFirst().ranges());
+    var forged =
+        new Manifest(
+            4,
+            0,
+            first.kind(),
+            first.writer(),
+            true,
+            4_000,
+            0,
+            1,
+            0,
+            first.counters(),
+            first.groups(),
+            List.of(wal));
+    assertThat(backup.archive.commit(forged)).isTrue();
+
+    assertThat(error(verify(backup.store, NEWEST)).detail())
+        .contains("wal/large is too large")
+        .endsWith("--at 1970-01-01T00:00:03Z");
+  }
+
+  @Test
+  void forgedFileCountOfACheckpointIsDamage() throws IOException {
+    ByteBuffer bytes = ByteBuffer.wrap(checkpoint(1, List.of(), ""));
+    int checksumPosition = bytes.limit() - Integer.BYTES;
+    bytes.putInt(checksumPosition - 2 * Integer.BYTES, Integer.MAX_VALUE);
+    CRC32C checksum = new CRC32C();
+    checksum.update(bytes.array(), 0, checksumPosition);
+    bytes.putInt(checksumPosition, (int) checksum.getValue());
+    String key = backup.forgeCheckpoint(1, bytes.array());
+    backup.cut();
+
+    assertThat(error(verify(backup.store, NEWEST)).detail()).contains(key + " is not a checkpoint");
+  }
+
+  @Test
+  @Tag("slow")
+  void metadataWithTooManyValuesIsNotDecoded() throws IOException {
+    String values = "1,".repeat((int) (Runtime.getRuntime().maxMemory() / 256));
+    String key = backup.forgeCheckpoint(0, checkpoint(0, List.of(), "\1[" + values + "1]"));
+    backup.cut();
+
+    assertThat(error(verify(backup.store, NEWEST)).detail()).contains(key + " is too large");
+  }
+
+  @Test
+  @Tag("slow")
+  void metadataCannotGrowWithoutLimitDuringAReplay() throws IOException {
+    TopicConfig config = TopicConfig.defaults(-1);
+    for (long i = 0; i < Runtime.getRuntime().maxMemory() / 64 / Topic.MAX_PARTITIONS; i++) {
+      backup.forge(
+          new MetadataCommand.CreateTopic(
+              UUID.randomUUID(), "t" + i, Topic.MAX_PARTITIONS, config, 1));
+    }
+    String key = ObjectKeys.manifest(backup.cut().number());
+
+    assertThat(error(verify(backup.store, NEWEST)).detail()).contains(key + " is too large");
+  }
+
+  private static byte[] checkpoint(int group, List<PinnedFile> files, String state)
+      throws IOException {
+    return new Checkpoint(new UUID(0, group), 1, 0, files, UTF_8.encode(state)).toBytes();
+  }
+
+  @Test
+  void searchForTheOldestRestorePointSkipsMoreThanAPageOfDamageAndAHugeGap() throws IOException {
+    for (int number = 1; number <= 1_100; number++) {
+      backup.store.overwrite(
+          backup.archive.directory() + "/" + ObjectKeys.manifest(number), new byte[1]);
+    }
+    Manifest last = manifests.getLast();
+    var oldest =
+        new Manifest(
+            1L << 39,
+            0,
+            last.kind(),
+            last.writer(),
+            true,
+            0,
+            0,
+            1,
+            0,
+            last.counters(),
+            last.groups(),
+            List.of());
+    assertThat(backup.archive.commit(oldest)).isTrue();
+
+    assertThat(backup.archive.oldest(oldest.deleted(1))).isEqualTo(oldest);
+  }
+
+  @Test
   void strayManifestWithAHugeNumberDoesNotHideTheOthers() throws IOException {
     String key = backup.archive.directory() + "/manifest/000000000000.json";
     assertThat(backup.store.create(key, new byte[1])).isTrue();
@@ -181,7 +296,6 @@ class SelectedBackupTest {
   }
 
   @Test
-  @Tag("slow")
   void hugeObjectIsNotReadIntoMemory(@TempDir Path bucket) throws IOException {
     var archive = new ClusterArchive(new DirectoryStore(bucket), "c", UUID.randomUUID());
     String key = ObjectKeys.manifest(1);
@@ -196,7 +310,10 @@ class SelectedBackupTest {
     assertThatThrownBy(() -> archive.read(new ObjectRef(key, sizeBytes, "")))
         .hasMessageContaining("too large");
     assertThatThrownBy(() -> archive.read(new ObjectRef(key, 10, "")))
-        .hasMessageContaining("expected 10 bytes");
+        .hasMessageContaining(key + " does not match its checksum");
+    long unparsableBytes = Runtime.getRuntime().maxMemory() / 15;
+    assertThatThrownBy(() -> archive.snapshot(new ObjectRef(key, unparsableBytes, "")))
+        .hasMessageContaining(key + " is too large");
   }
 
   @Test

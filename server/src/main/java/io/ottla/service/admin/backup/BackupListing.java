@@ -1,5 +1,6 @@
 package io.ottla.service.admin.backup;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.DamagedArchiveException;
 import io.ottla.cluster.archive.Manifest;
@@ -14,13 +15,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Queue;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 
 /**
  * The backups in a bucket, and those that this deployment has yet to write. Immutable.
@@ -67,16 +69,34 @@ public record BackupListing(String bucket, List<Entry> clusters, Optional<String
       OptionalLong lagMs,
       Optional<String> error) {}
 
-  /** Reads a store for at most the given time, and adds the status of the clusters that use it. */
-  static BackupListing read(ObjectStore store, List<Cluster> clusters, Duration timeout) {
+  /**
+   * Reads a store for at most the given time, and adds the status of the clusters that use it.
+   *
+   * @param permits limits concurrent reads, including those that continue after their timeout
+   */
+  static BackupListing read(
+      ObjectStore store, Semaphore permits, List<Cluster> clusters, Duration timeout) {
     Map<String, Entry> stored = new ConcurrentHashMap<>();
     String timeoutError =
         "bucket %s could not be listed within %s s"
             .formatted(store.location(), timeout.toSeconds());
-    Optional<String> error =
-        CompletableFuture.supplyAsync(() -> readEntries(store, stored), Thread::startVirtualThread)
-            .completeOnTimeout(Optional.of(timeoutError), timeout.toMillis(), TimeUnit.MILLISECONDS)
-            .join();
+    var outcome =
+        new CompletableFuture<Optional<String>>()
+            .completeOnTimeout(
+                Optional.of(timeoutError), timeout.toMillis(), TimeUnit.MILLISECONDS);
+    if (Uninterruptibles.tryAcquireUninterruptibly(permits, timeout)) {
+      Thread.startVirtualThread(
+          () -> {
+            try {
+              outcome.complete(readEntries(store, stored, outcome::isDone));
+            } catch (RuntimeException e) {
+              outcome.completeExceptionally(e);
+            } finally {
+              permits.release();
+            }
+          });
+    }
+    Optional<String> error = outcome.join();
     Map<String, Entry> entries = new TreeMap<>(stored);
     for (Cluster cluster : clusters) {
       String directory = ClusterArchive.of(store, cluster.identity()).directory();
@@ -88,28 +108,32 @@ public record BackupListing(String bucket, List<Entry> clusters, Optional<String
   /**
    * Adds each backup by its directory, and returns the first error. One does not hide the others.
    */
-  private static Optional<String> readEntries(ObjectStore store, Map<String, Entry> entries) {
-    Queue<IOException> failures = new ConcurrentLinkedQueue<>();
+  private static Optional<String> readEntries(
+      ObjectStore store, Map<String, Entry> entries, BooleanSupplier isAbandoned) {
+    var firstFailure = new AtomicReference<IOException>();
     try {
       ParallelIo.forEach(
           ClusterArchive.list(store),
           ClusterArchive.PARALLEL_REQUESTS,
           archive -> {
             try {
-              entries.put(archive.directory(), readEntry(archive));
+              if (!isAbandoned.getAsBoolean()) {
+                entries.put(archive.directory(), readEntry(archive));
+              }
             } catch (IOException e) {
-              failures.add(e);
+              firstFailure.compareAndSet(null, e);
             }
           });
     } catch (IOException e) {
-      failures.add(e);
+      firstFailure.compareAndSet(null, e);
     }
-    return failures.stream().findFirst().map(failure -> String.valueOf(failure.getMessage()));
+    return Optional.ofNullable(firstFailure.get())
+        .map(failure -> String.valueOf(failure.getMessage()));
   }
 
   private static Entry readEntry(ClusterArchive archive) throws IOException {
     try {
-      Optional<Manifest> newest = archive.newest();
+      Optional<Manifest> newest = archive.newest().map(Manifest::withoutWal);
       if (newest.isEmpty()) {
         return unusableEntry(archive, State.INCOMPLETE, Optional.empty());
       }

@@ -26,6 +26,7 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
@@ -42,6 +43,11 @@ import java.util.function.Supplier;
 public final class Backups {
   /** Below the timeouts of clients, so that they get the status even if the bucket hangs. */
   private static final Duration LIST_TIMEOUT = Duration.ofSeconds(25);
+
+  private static final int MAX_EXTERNAL_LISTINGS = 2;
+
+  /** Separate from the bucket's permits, which a location that hangs must not use up. */
+  private final Semaphore externalListings = new Semaphore(MAX_EXTERNAL_LISTINGS, true);
 
   private final Deployment deployment;
   private final Queue<RunningRequest> running = new ConcurrentLinkedQueue<>();
@@ -84,10 +90,13 @@ public final class Backups {
   public ServiceResult<BackupListing> list(Optional<BucketUrl> from) {
     if (from.isEmpty()) {
       return requireBucket()
-          .map(bucket -> BackupListing.read(bucket, deployment.onlineClusters(), LIST_TIMEOUT));
+          .map(
+              bucket ->
+                  BackupListing.read(
+                      bucket, bucket.listings(), deployment.onlineClusters(), LIST_TIMEOUT));
     }
     try (ObjectStore store = from.get().open()) {
-      return ServiceResult.ok(BackupListing.read(store, List.of(), LIST_TIMEOUT));
+      return ServiceResult.ok(BackupListing.read(store, externalListings, List.of(), LIST_TIMEOUT));
     }
   }
 
