@@ -298,7 +298,7 @@ public final class Segment {
 
   /**
    * Reads complete batches, starting with the first that ends at or after {@code offset}. Uses a
-   * single file read if possible.
+   * single file read if the batches are small.
    *
    * @param verifier the log's verifier, whose epochs must cover the offset
    * @param target supplies the buffer to read into

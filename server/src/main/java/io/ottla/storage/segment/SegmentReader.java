@@ -40,7 +40,10 @@ record SegmentReader(
     long expectedOffset = baseOffset;
     boolean checkEntry = entry >= 0;
     while (positionBytes < sizeBytes) {
-      ByteBuffer chunk = readAt(positionBytes, (long) maxBytes + READ_AHEAD_BYTES, target);
+      ByteBuffer chunk =
+          checkEntry && shouldSkip(indexes.offsetIndex(), entry, offset)
+              ? readAt(positionBytes, BatchFormat.HEADER_BYTES, ReadTarget.HEAP)
+              : readAt(positionBytes, (long) maxBytes + READ_AHEAD_BYTES, target);
       if (checkEntry) {
         verifyIndexEntry(indexes, entry, chunk, positionBytes);
         expectedOffset = chunk.getLong(BatchFormat.BASE_OFFSET);
@@ -67,6 +70,17 @@ record SegmentReader(
       positionBytes += positionInChunk;
     }
     throw new CorruptBatchException("no batch contains the offset").withLocation(path, sizeBytes);
+  }
+
+  /**
+   * Returns whether an index entry's batch ends before an offset, and may be so large that reading
+   * only its header is worth another file read. This is usual for sequential reads of large
+   * batches, because an entry has its batch's last offset.
+   */
+  private boolean shouldSkip(OffsetIndex index, int entry, long offset) {
+    long endBytes = entry + 1 < index.count() ? index.positionBytes(entry + 1) : sizeBytes;
+    return baseOffset + index.relativeOffset(entry) < offset
+        && endBytes - index.positionBytes(entry) > READ_AHEAD_BYTES;
   }
 
   /** See {@link Segment#readTail}. */

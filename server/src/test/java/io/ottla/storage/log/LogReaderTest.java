@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.storage.record.Compression;
+import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatchBuilder;
+import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.segment.OpenFileCache;
 import io.ottla.storage.segment.ReadResult;
 import io.ottla.storage.segment.ReadTarget;
@@ -60,6 +62,29 @@ class LogReaderTest {
                   assertThat(e.requiredBytes())
                       .isEqualTo((int) log.sizeBytes())
                       .isEqualTo(requestedSizes.getLast()));
+    }
+  }
+
+  @Test
+  void doesNotReadTheLargeBatchBeforeTheOffset() throws IOException {
+    var instrumented = new InstrumentedDisk(new SystemDisk());
+    var config = new LogConfig(1 << 20, 1_000, 4096);
+    try (PartitionLog log =
+        PartitionLog.create(instrumented.disk(), directory, config, new OpenFileCache(3))) {
+      for (int i = 0; i < 6; i++) {
+        log.append(Logs.batch(1, "a".repeat(50_000), "b".repeat(50_000)), 1, 1);
+      }
+      int batchBytes = (int) log.sizeBytes() / 6;
+
+      // The first batch has no index entry, so the third is the first that follows one.
+      for (long offset = 4; offset < log.endOffset(); offset++) {
+        var read = (ReadResult.Batches) log.read(offset, batchBytes);
+
+        assertThat(RecordBatches.iterate(read.bytes()))
+            .extracting(RecordBatch::baseOffset)
+            .containsExactly(offset - offset % 2);
+        assertThat(instrumented.resetBytesRead()).isLessThan(batchBytes * 11L / 10);
+      }
     }
   }
 
