@@ -45,6 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
 class TieredStorageLifecycleTest {
   private static final String CLUSTER = "{\"name\":\"c1\",\"num_brokers\":3}";
   private static final String SINGLE_BROKER = "{\"name\":\"c1\",\"num_brokers\":1}";
+  private static final String LARGE_VALUE = "x".repeat(512 * 1024);
 
   private final MemoryStore memory = new MemoryStore();
   private final FaultyStore bucket = new FaultyStore(memory);
@@ -69,14 +70,15 @@ class TieredStorageLifecycleTest {
 
   @Test
   void segmentWhoseObjectCannotBeReadBackStaysLocal() throws IOException {
-    Predicate<FaultyStore.Request> readsSegment =
-        request -> request.operation() == Operation.GET && request.key().contains("/segment/");
-    bucket.inject(Fault.CORRUPT_BODY, readsSegment);
+    bucket.inject(Fault.CORRUPT_BODY, TieredStorageLifecycleTest::readsSegment);
     try (var server = open(eager)) {
       TieredTopic topic = createTopic(server);
 
       eventually(
-          () -> assertThat(bucket.requests()).filteredOn(readsSegment).hasSizeGreaterThan(10));
+          () ->
+              assertThat(bucket.requests())
+                  .filteredOn(TieredStorageLifecycleTest::readsSegment)
+                  .hasSizeGreaterThan(10));
 
       assertThat(topic.sizes("remote_bytes")).containsOnly(0L);
       bucket.heal();
@@ -89,11 +91,7 @@ class TieredStorageLifecycleTest {
     try (var server = open(eager.withLocalRetention(Optional.of(Duration.ofDays(1))))) {
       Api api = server.api();
       api.post("/cluster", SINGLE_BROKER).ok(201);
-      api.post("/topic", "{\"name\":\"t\",\"partitions\":1,\"compression\":\"none\"}").ok(201);
-      String value = "x".repeat(512 * 1024);
-      for (int i = 0; i < 32; i++) {
-        api.post("/events", "{\"topic\":\"t\",\"value\":\"" + value + "\"}").ok(201);
-      }
+      createLargeTopic(api, "t");
 
       disk.setSpace(_ -> new DiskSpace(150L << 20, 1L << 30));
 
@@ -101,7 +99,7 @@ class TieredStorageLifecycleTest {
       eventually(
           () ->
               assertThat(topic.read("offset=31").ok(200).findValuesAsString("value"))
-                  .containsExactly(value));
+                  .containsExactly(LARGE_VALUE));
     }
   }
 
@@ -326,6 +324,89 @@ class TieredStorageLifecycleTest {
                     .isEqualTo(TieredTopic.range(0, TieredTopic.EVENTS)));
       }
     }
+  }
+
+  @Test
+  void rebuildCopiesOnlyLocalSegmentsAndDownloadsNone() throws IOException {
+    try (var server = open(eager)) {
+      createTopic(server).awaitOffloaded();
+      createLargeTopic(server.api(), "local");
+      awaitEqualReplicas(server.api());
+    }
+    long localBytes = treeSizeBytes(directory.resolve("c1/broker-2/topics"));
+    long downloads = segmentDownloads();
+
+    disk.deleteTree(directory.resolve("c1/broker-2"));
+    try (var server = open(eager)) {
+      var topic = new TieredTopic(server.api(), "t");
+      eventually(() -> assertThat(topic.sizes("remote_bytes")).hasSize(3).doesNotContain(0L));
+      awaitEqualReplicas(server.api());
+
+      assertThat(server.deployment().onlineClusters().getFirst().copies().fetchedBytes())
+          .isPositive()
+          .isLessThanOrEqualTo(localBytes * 11 / 10);
+      assertThat(segmentDownloads()).isPositive().isEqualTo(downloads);
+    }
+  }
+
+  @Test
+  void moveCopiesOnlyTheBrokerDirectoryAndDownloadsNoSegment() throws Exception {
+    InstantSource clock = InstantSource.system();
+    BrokerSettings settings = settings(ReplicationSettings.production());
+    try (var nodes =
+        EmbeddedNodes.bootstrap(directory, settings, Build.CURRENT, clock, clock, clock)) {
+      nodes.createCluster("c1");
+      Api api = nodes.api(1);
+      TieredTopic.create(api, "t").awaitOffloaded();
+      createLargeTopic(api, "local");
+      awaitEqualReplicas(api);
+      long localBytes = treeSizeBytes(directory.resolve("node-3/c1"));
+      long downloads = segmentDownloads();
+
+      int added = nodes.addNode(directory, settings);
+      eventually(() -> api.post("/node/3/drain", "{}").ok(200));
+      eventually(
+          () ->
+              assertThat(nodes.deployment(added).onlineClusters())
+                  .anyMatch(cluster -> cluster.locator().localBrokers().size() == 1));
+      awaitEqualReplicas(api);
+
+      assertThat(nodes.deployment(added).onlineClusters().getFirst().copies().fetchedBytes())
+          .isPositive()
+          .isLessThanOrEqualTo(localBytes * 11 / 10);
+      assertThat(segmentDownloads()).isPositive().isEqualTo(downloads);
+    }
+  }
+
+  /** Creates a topic with 16 MiB in its active segment. */
+  private static void createLargeTopic(Api api, String name) {
+    api.post(
+            "/topic", "{\"name\":\"%s\",\"partitions\":1,\"compression\":\"none\"}".formatted(name))
+        .ok(201);
+    for (int i = 0; i < 32; i++) {
+      api.post("/events", "{\"topic\":\"%s\",\"value\":\"%s\"}".formatted(name, LARGE_VALUE))
+          .ok(201);
+    }
+  }
+
+  /** Ignores files that are deleted concurrently. */
+  private long treeSizeBytes(Path path) throws IOException {
+    if (!Files.isDirectory(path)) {
+      return path.toFile().length();
+    }
+    long totalBytes = 0;
+    for (Path child : disk.list(path)) {
+      totalBytes += treeSizeBytes(child);
+    }
+    return totalBytes;
+  }
+
+  private static boolean readsSegment(FaultyStore.Request request) {
+    return request.operation() == Operation.GET && request.key().contains("/segment/");
+  }
+
+  private long segmentDownloads() {
+    return bucket.requests().stream().filter(TieredStorageLifecycleTest::readsSegment).count();
   }
 
   private void loseFirstSegment() throws IOException {
