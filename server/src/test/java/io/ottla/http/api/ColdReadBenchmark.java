@@ -1,12 +1,15 @@
 package io.ottla.http.api;
 
 import static io.ottla.http.api.TieredTopic.eventually;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.storage.bucket.DirectoryStore;
 import io.ottla.storage.bucket.FaultyStore;
 import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
@@ -21,6 +24,9 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Measures a sequential read of offloaded events over HTTP, from a bucket that takes 30 ms per
  * request. Runs only if selected by name.
+ *
+ * <p>The client shares the JVM with the server, and does not decode the events. The JVM is new, so
+ * the JIT compiler also competes for the processors.
  */
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 class ColdReadBenchmark {
@@ -31,28 +37,39 @@ class ColdReadBenchmark {
   private static final int WARM_UP_READS = 200;
   private static final Pattern NEXT_OFFSET = Pattern.compile("next_offset\": ?(\\d+)");
 
+  /** Covers the fields that follow the events in a response. */
+  private static final int TAIL_BYTES = 512;
+
+  private final byte[] response = new byte[2 << 20];
+
   @Test
   void readSequentially(@TempDir Path directory) throws IOException {
     var bucket = new FaultyStore(new DirectoryStore(directory.resolve("bucket")));
     var settings = BrokerSettings.production().withBucket(TieredTopic.eagerSettings(bucket));
     try (var server = EmbeddedDeployment.open(directory.resolve("data"), settings)) {
       TieredTopic topic = fill(server.api());
+      for (int i = 0; i < WARM_UP_READS; i++) {
+        // The last batch is in the active segment, so the cache stays empty.
+        assertThat(read(server, EVENT_COUNT - EVENTS_PER_REQUEST)).isEqualTo(EVENT_COUNT);
+      }
+      assertThat(downloadedBytes(server)).isZero();
       bucket.addLatency(REQUEST_LATENCY);
 
       long startNanos = System.nanoTime();
       topic.read("offset=0&max_events=1").ok(200);
       double firstEventMs = (System.nanoTime() - startNanos) / 1e6;
-      double coldRate = readMibPerSecond(topic);
-      double downloadedBytes =
-          MetricsPage.read(server.api()).value("ottla_tiering_downloaded_bytes_total");
+      String cold = measureRead(server);
+      double downloadedPerByte = downloadedBytes(server) / topic.sizes("remote_bytes").getFirst();
+      String cached = measureRead(server);
 
       System.out.printf(
           Locale.ROOT,
-          "first event: %.0f ms; cold: %.0f MiB/s; cached: %.0f MiB/s; downloaded per byte: %.3f%n",
+          "first event: %.0f ms; cold: %s; cached: %s; downloaded per byte: %.3f%n",
           firstEventMs,
-          coldRate,
-          readMibPerSecond(topic),
-          downloadedBytes / topic.sizes("remote_bytes").getFirst());
+          cold,
+          cached,
+          downloadedPerByte);
+      assertThat(downloadedPerByte).isBetween(1.0, 1.2);
     }
   }
 
@@ -69,31 +86,49 @@ class ColdReadBenchmark {
     }
     var topic = new TieredTopic(api, "t");
     eventually(() -> assertThat(topic.sizes("remote_bytes")).doesNotContain(0L));
-    for (int i = 0; i < WARM_UP_READS; i++) {
-      // The last batch is in the active segment, so the cache stays empty.
-      assertThat(nextOffset(topic.read("offset=" + (EVENT_COUNT - EVENTS_PER_REQUEST))))
-          .isEqualTo(EVENT_COUNT);
-    }
     return topic;
   }
 
-  /** Avoids parsing the events, which would cost as much as serving them. */
-  private static long nextOffset(Api.Response response) {
-    assertThat(response.status()).isEqualTo(200);
-    Matcher field = NEXT_OFFSET.matcher(response.text());
-    assertThat(field.find(response.text().indexOf("next_offset"))).isTrue();
-    return Long.parseLong(field.group(1));
+  private static double downloadedBytes(EmbeddedDeployment server) {
+    return MetricsPage.read(server.api()).value("ottla_tiering_downloaded_bytes_total");
   }
 
-  private static double readMibPerSecond(TieredTopic topic) {
+  /** Reads all events, and describes the rate and the CPU time of the entire process. */
+  private String measureRead(EmbeddedDeployment server) throws IOException {
+    Duration cpuTimeBefore = cpuTime();
     long startNanos = System.nanoTime();
     long offset = 0;
     while (offset < EVENT_COUNT) {
-      offset = nextOffset(topic.read("offset=" + offset));
+      offset = read(server, offset);
     }
-    return (double) EVENT_COUNT
-        * EVENT_BYTES
-        / (1 << 20)
-        / ((System.nanoTime() - startNanos) / 1e9);
+    double seconds = (System.nanoTime() - startNanos) / 1e9;
+    double mebibytes = (double) EVENT_COUNT * EVENT_BYTES / (1 << 20);
+    return String.format(
+        Locale.ROOT,
+        "%.0f MiB/s (%s ms of CPU time)",
+        mebibytes / seconds,
+        cpuTime().minus(cpuTimeBefore).toMillis());
+  }
+
+  private static Duration cpuTime() {
+    return ProcessHandle.current().info().totalCpuDuration().orElseThrow();
+  }
+
+  /**
+   * Receives one response, and returns the next offset. Avoids {@link Api}, whose asynchronous
+   * client needs about as much CPU time as the server.
+   */
+  private long read(EmbeddedDeployment server, long offset) throws IOException {
+    URI uri =
+        URI.create(
+            "http://127.0.0.1:%s/events?topic=t&partition=0&offset=%s"
+                .formatted(server.port(), offset));
+    try (InputStream in = uri.toURL().openStream()) {
+      int sizeBytes = in.readNBytes(response, 0, response.length);
+      Matcher field =
+          NEXT_OFFSET.matcher(new String(response, sizeBytes - TAIL_BYTES, TAIL_BYTES, UTF_8));
+      assertThat(field.find()).isTrue();
+      return Long.parseLong(field.group(1));
+    }
   }
 }

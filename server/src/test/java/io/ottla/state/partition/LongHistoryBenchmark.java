@@ -31,7 +31,8 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Measures the start of a packaged server with three brokers and the default heap, without and with
  * 50,000 offloaded segments in one partition. The segments are written into the checkpoints, and
- * have no objects. Runs only if selected by name.
+ * have no objects. Runs only if selected by name, and needs the start-up cache that {@code mvn
+ * package} creates.
  */
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 class LongHistoryBenchmark {
@@ -96,13 +97,20 @@ class LongHistoryBenchmark {
         ServerProcess.start(
             new ServerProcess.Command(
                 packaged.classPath(),
-                packaged.jvmOptions(),
+                jvmOptions(packaged),
                 arguments,
                 directory,
                 Files.createTempFile(directory, "server", ".log")),
             TIMEOUT);
     server.killAtExit();
     return server;
+  }
+
+  /** Enables both JIT compilers, as the launcher does, and makes an unusable cache an error. */
+  private static List<String> jvmOptions(PackagedServer packaged) {
+    List<String> options = new ArrayList<>(packaged.jvmOptions());
+    options.addAll(List.of("-XX:TieredStopAtLevel=4", "-XX:AOTMode=on", "-Xlog:aot=error"));
+    return options;
   }
 
   private static void publish(Api api) throws Exception {
