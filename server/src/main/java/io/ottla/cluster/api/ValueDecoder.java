@@ -15,11 +15,11 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decodes values in Confluent's wire format to JSON, for one read. Not thread-safe.
+ * Decodes values in Confluent's wire format to JSON, for one response or scan. Not thread-safe.
  *
  * <p>Invariant: a value is decoded if its schema was registered before it was committed, however
  * stale this node's metadata is. An unknown id therefore waits for a read barrier. An instance
- * waits only once, so it must not be used for records that were committed after its first use.
+ * waits only once, so records that were committed after its first use need {@link #resetBarrier}.
  */
 public final class ValueDecoder {
   private static final long MAX_PARSED_BYTES = 32L << 20;
@@ -52,6 +52,11 @@ public final class ValueDecoder {
   /** Returns whether a value starts with what may be a schema id. */
   public static boolean isFramed(@Nullable ByteBuffer value) {
     return value != null && WireFormat.schemaId(value).orElse(0) > 0;
+  }
+
+  /** Makes the next unknown id wait for a new read barrier. Does not reset the parse limit. */
+  public void resetBarrier() {
+    isRegistryCurrent = false;
   }
 
   /** Returns a number that changes whenever decoding a record again may give another result. */

@@ -2,14 +2,10 @@ package io.ottla.service.queue;
 
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.QueueQuery;
-import io.ottla.cluster.api.ValueDecoder;
-import io.ottla.content.EventContent;
 import io.ottla.content.Filter;
-import io.ottla.content.FilterThrottle;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.fetch.reader.DecodedBatch;
 import io.ottla.service.fetch.reader.RecentBatches;
-import io.ottla.service.fetch.reader.RecordCollector;
 import io.ottla.state.queue.JobPage;
 import io.ottla.state.queue.JobPage.JobRange;
 import io.ottla.state.queue.JobState;
@@ -24,19 +20,19 @@ import org.jspecify.annotations.Nullable;
  */
 final class JobReader {
   final QueuePartition partition;
+  final JobMatcher matcher;
   private final RecentBatches batchCache;
-  private final FilterThrottle throttle = new FilterThrottle();
-  private final ValueDecoder decoder;
   private @Nullable DecodedBatch batch;
 
-  JobReader(QueuePartition partition, RecentBatches batchCache) {
+  JobReader(QueuePartition partition, JobMatcher matcher, RecentBatches batchCache) {
     this.partition = partition;
     this.batchCache = batchCache;
-    this.decoder = new ValueDecoder(partition.cluster(), throttle);
+    this.matcher = matcher;
   }
 
   /** Fetches the first page of the jobs in {@code [first, end)}, in one state or in all. */
   JobPage page(Optional<JobState> state, long first, long end) throws IOException {
+    matcher.beginPage();
     var query = new QueueQuery.ListJobs(state, first, end);
     return orThrow(LeaderRetry.call(partition.cluster(), () -> partition.queryOrError(query)));
   }
@@ -87,17 +83,8 @@ final class JobReader {
 
   private boolean matchesFilter(StoredRecord record) throws IOException {
     Optional<String> text = partition.queue().settings().filter();
-    if (text.isEmpty()) {
-      return true;
-    }
-    Filter filter = orThrow(Filter.compile(text.get()));
-    throttle.beforeEvaluating(RecordCollector.sizeBytes(record));
-    try {
-      var content = new EventContent(partition.topic().name(), decoder.decode(record));
-      return filter.evaluate(content) == Filter.Verdict.MATCH;
-    } finally {
-      throttle.release();
-    }
+    return text.isEmpty()
+        || matcher.matches(orThrow(Filter.compile(text.get())), partition.topic().name(), record);
   }
 
   private static <T> T orThrow(ServiceResult<T> result) throws JobLookupException {

@@ -72,15 +72,16 @@ public final class Jobs {
   /** Lists the jobs in a tracked state, by partition and offset. Corrupt events are left out. */
   public ServiceResult<Listing> list(
       ServedQueue queue, JobState state, Cursor from, ReadLimits limits) {
+    var matcher = new JobMatcher(queue.cluster());
     Lister lister = new Lister(state, new RecordCollector(queue.cluster(), limits));
     for (int i = from.partitionIndex(); i < queue.partitions().size(); i++) {
       long first = i == from.partitionIndex() ? from.offset() : 0;
-      switch (read(queue.partitions().get(i), reader -> lister.addFrom(reader, first))) {
+      switch (read(queue.partitions().get(i), matcher, reader -> lister.addFrom(reader, first))) {
         case ServiceResult.Rejected<Long>(ServiceError error) -> {
           return ServiceResult.rejected(error);
         }
         case ServiceResult.Ok<Long>(Long next) when next != QueueState.NEVER -> {
-          return lister.jobs.isEmpty() && lister.examined <= MAX_EXAMINED_OFFSETS
+          return lister.jobs.isEmpty() && !lister.isLimitReached
               ? ServiceResult.rejected(RecordCollector.memoryExhaustedError())
               : ServiceResult.ok(new Listing(lister.jobs, Optional.of(new Cursor(i, next))));
         }
@@ -116,6 +117,7 @@ public final class Jobs {
   private ServiceResult<List<Job>> selectAll(
       ServedQueue queue, Selector selector, ReadLimits limits) {
     List<Job> jobs = new ArrayList<>();
+    var matcher = new JobMatcher(queue.cluster());
     var collector =
         new RecordCollector(
             queue.cluster(),
@@ -124,7 +126,8 @@ public final class Jobs {
     ServiceResult<List<Job>> result = ServiceResult.ok(jobs);
     for (QueuePartition partition : queue.partitions()) {
       result =
-          result.then(_ -> read(partition, reader -> select(reader, selector, collector, jobs)));
+          result.then(
+              _ -> read(partition, matcher, reader -> select(reader, selector, collector, jobs)));
     }
     return result;
   }
@@ -145,6 +148,9 @@ public final class Jobs {
       throw new JobLookupException(tooMany);
     }
     for (long offset : offsets) {
+      if (reader.matcher.isLimitReached()) {
+        throw new JobLookupException(tooMany);
+      }
       Job job = reader.find(offset).orElse(null);
       if (job != null
           && (job.state() != JobState.FINISHED || selector instanceof Selector.ByOffset)) {
@@ -297,7 +303,10 @@ public final class Jobs {
             result ->
                 result.settledCounts().getFirst() > 0
                     ? ServiceResult.ok(job)
-                    : read(partition, reader -> reader.find(offset))
+                    : read(
+                            partition,
+                            new JobMatcher(partition.cluster()),
+                            reader -> reader.find(offset))
                         .then(current -> explainUnchanged(current, command)));
   }
 
@@ -326,9 +335,9 @@ public final class Jobs {
         "the queue has no such job: it has finished, was cancelled, or never existed");
   }
 
-  private <T> ServiceResult<T> read(QueuePartition partition, Read<T> read) {
+  private <T> ServiceResult<T> read(QueuePartition partition, JobMatcher matcher, Read<T> read) {
     try {
-      return ServiceResult.ok(read.from(new JobReader(partition, batchCache)));
+      return ServiceResult.ok(read.from(new JobReader(partition, matcher, batchCache)));
     } catch (JobLookupException e) {
       return ServiceResult.rejected(e.error);
     } catch (LeaderCallException e) {
@@ -346,7 +355,11 @@ public final class Jobs {
   /** Collects one page of a listing. Not thread-safe. */
   private static final class Lister {
     final List<Job> jobs = new ArrayList<>();
-    int examined;
+
+    /** Whether the page has ended because of the work done, and so may be empty. */
+    boolean isLimitReached;
+
+    private int examined;
     private final JobState state;
     private final RecordCollector collector;
 
@@ -364,7 +377,8 @@ public final class Jobs {
                 Optional.of(state), page == null ? first : page.nextOffset(), QueueState.NEVER);
         for (JobRange range : page.jobs()) {
           for (long offset = range.range().first(); offset < range.range().end(); offset++) {
-            if (++examined > MAX_EXAMINED_OFFSETS || !tryAdd(reader, page, range, offset)) {
+            isLimitReached = ++examined > MAX_EXAMINED_OFFSETS || reader.matcher.isLimitReached();
+            if (isLimitReached || !tryAdd(reader, page, range, offset)) {
               return offset;
             }
           }

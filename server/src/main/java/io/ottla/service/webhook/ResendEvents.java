@@ -282,10 +282,11 @@ public final class ResendEvents {
       throws LeaderCallException {
     scannedBytes += Math.max(1, RecordCollector.sizeBytes(record));
     throttle.beforeEvaluating(RecordCollector.sizeBytes(record));
-    return record.timestampMs() >= sinceMs
-        && record.timestampMs() < untilMs
-        && (filter.isEmpty()
-            || filter.get().evaluate(new EventContent(topic.name(), decoder.decode(record)))
-                == Filter.Verdict.MATCH);
+    boolean isInRange = record.timestampMs() >= sinceMs && record.timestampMs() < untilMs;
+    if (!isInRange || filter.isEmpty()) {
+      return isInRange;
+    }
+    StoredRecord event = filter.get().usesValue() ? decoder.decode(record) : record;
+    return filter.get().evaluate(new EventContent(topic.name(), event)) == Filter.Verdict.MATCH;
   }
 }

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import tools.jackson.databind.JsonNode;
 
 /** Counts the parses for events that alternate between more schemas than the cache holds. */
 @Tag("slow")
@@ -102,6 +103,48 @@ class AlternatingSchemasTest {
 
     assertThat(result).isInstanceOf(BatchValidationResult.Valid.class);
     assertThat(TestSchemas.parseCount() - before).isBetween(1L, MAX_PARSES);
+  }
+
+  @Test
+  void jobListingEndsItsPageInsteadOfParsingASchemaPerSkippedEvent() {
+    post("/topic", "json", "{'name':'jobs','partitions':1}").ok(201);
+    // The scan stops within these matches, so the later events remain unscanned.
+    post("/events?topic=jobs&lines=value", "x-ndjson", "0\n".repeat(20_000)).ok(201);
+    publishAlternating("jobs");
+    post("/queue", "json", "{'name':'q','topics':['jobs'],'from':'earliest','filter':'value==0'}")
+        .ok(201);
+    long before = TestSchemas.parseCount();
+
+    JsonNode page = DEPLOYMENT.api().get("/queue/q/jobs?state=unscanned&cursor=0-20000").ok(200);
+
+    assertThat(TestSchemas.parseCount() - before).isBetween(1L, MAX_PARSES);
+    assertThat(page.get("events")).isEmpty();
+    assertThat(page.get("cursor").asString()).isGreaterThan("0-20000");
+  }
+
+  @Test
+  void resendWithAFilterOnTheKeyParsesNoSchema() {
+    post("/topic", "json", "{'name':'sent','partitions':1}").ok(201);
+    publishAlternating("sent");
+    post(
+            "/webhook",
+            "json",
+            "{'name':'w','topics':['sent'],'url':'http://127.0.0.1:1','filter':'key==\\'a\\''}")
+        .ok(201);
+    long before = TestSchemas.parseCount();
+
+    post("/webhook/w/resend", "json", "{'since':0}").ok(200);
+
+    assertThat(TestSchemas.parseCount()).isEqualTo(before);
+  }
+
+  private static void publishAlternating(String topic) {
+    String lines =
+        IntStream.range(0, EVENTS)
+            .mapToObj(i -> Base64.getEncoder().encodeToString(value(i)))
+            .map("{'value_base64':'%s'}"::formatted)
+            .collect(joining("\n"));
+    post("/events?topic=" + topic, "x-ndjson", lines).ok(201);
   }
 
   private static byte[] value(int index) {

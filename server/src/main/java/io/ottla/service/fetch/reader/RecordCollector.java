@@ -47,10 +47,9 @@ public final class RecordCollector {
   private static final Duration LARGE_JSON_TIMEOUT = Duration.ofMillis(5);
 
   private final MemoryReservation memory;
-  private final SchemaProvider schemas;
   private final boolean raw;
   private final FilterThrottle throttle;
-  private ValueDecoder decoder;
+  private final ValueDecoder decoder;
 
   /** Null if every record is collected. */
   private final @Nullable FilteredScan scan;
@@ -80,7 +79,6 @@ public final class RecordCollector {
     this.remainingBytes = limits.maxBytes();
     this.memory = limits.memory();
     this.raw = limits.raw();
-    this.schemas = schemas;
     this.scan = scan == null || scan.selectsAll() ? null : scan;
     this.throttle = scan == null ? new FilterThrottle() : scan.throttle();
     this.decoder = new ValueDecoder(schemas, throttle);
@@ -89,7 +87,7 @@ public final class RecordCollector {
   /** Called after a read, because the next one may return records with newer schemas. */
   void endRead() {
     throttle.release();
-    decoder = new ValueDecoder(schemas, throttle);
+    decoder.resetBarrier();
   }
 
   @Nullable FilteredScan scan() {

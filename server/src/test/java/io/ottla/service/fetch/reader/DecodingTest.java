@@ -125,6 +125,21 @@ class DecodingTest {
   }
 
   @Test
+  @Tag("slow")
+  void parseLimitCoversAllPartitionsOfAResponse() throws Exception {
+    var collector = new RecordCollector(schemas, limits(100, 1 << 20));
+
+    for (int id = 1; id <= 40; id++) {
+      schemas.committed =
+          TestSchemas.with(schemas.committed, id, "'long'" + " ".repeat(250_000 + id));
+      collector.collect(batchOf(value(id, 5)), 0, new ArrayList<>());
+      collector.endRead();
+    }
+
+    assertThat(collector.collectedEvents()).isBetween(30L, 34L);
+  }
+
+  @Test
   void everyValueIsReadOnceAndDecodedDespiteLimitsAndFailedBarriers() throws Exception {
     for (int seed = 1; seed <= 60; seed++) {
       Random random = new Random(seed);

@@ -1,0 +1,44 @@
+package io.ottla.service.queue;
+
+import io.ottla.cluster.api.LeaderCallException;
+import io.ottla.cluster.api.ValueDecoder;
+import io.ottla.cluster.api.ValueDecoder.SchemaProvider;
+import io.ottla.content.EventContent;
+import io.ottla.content.Filter;
+import io.ottla.content.FilterThrottle;
+import io.ottla.service.fetch.reader.RecordCollector;
+import io.ottla.storage.record.StoredRecord;
+
+/**
+ * Evaluates a queue's filter for one request. The readers of all partitions share an instance, and
+ * thus its limit on parsing schemas. Not thread-safe.
+ */
+final class JobMatcher {
+  private final FilterThrottle throttle = new FilterThrottle();
+  private final ValueDecoder decoder;
+
+  JobMatcher(SchemaProvider schemas) {
+    this.decoder = new ValueDecoder(schemas, throttle);
+  }
+
+  /** Called for each page of jobs, because its records may have newer schemas. */
+  void beginPage() {
+    decoder.resetBarrier();
+  }
+
+  /** Returns whether the request must not examine further jobs. */
+  boolean isLimitReached() {
+    return decoder.isParseLimitReached();
+  }
+
+  /** Returns whether a record matches. May block. */
+  boolean matches(Filter filter, String topic, StoredRecord record) throws LeaderCallException {
+    throttle.beforeEvaluating(RecordCollector.sizeBytes(record));
+    try {
+      StoredRecord event = filter.usesValue() ? decoder.decode(record) : record;
+      return filter.evaluate(new EventContent(topic, event)) == Filter.Verdict.MATCH;
+    } finally {
+      throttle.release();
+    }
+  }
+}
