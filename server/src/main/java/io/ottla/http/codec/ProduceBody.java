@@ -4,6 +4,7 @@ import io.ottla.cluster.append.Event;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.Json;
 import io.ottla.http.json.Utf8;
+import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
@@ -98,6 +99,18 @@ public final class ProduceBody {
   public static Parsed read(byte[] body, int lengthBytes, RequestParams params)
       throws InvalidJsonException {
     return new ProduceBody(body, lengthBytes, params).read();
+  }
+
+  /** Throws {@code BATCH_TOO_LARGE} if not even an idle server could reserve the given memory. */
+  public static void requireCapacity(MemoryReservation memory, long bytes)
+      throws InvalidJsonException {
+    if (memory.wouldExceedCapacity(bytes)) {
+      throw new InvalidJsonException(
+          ServiceError.of(
+                  ErrorCode.BATCH_TOO_LARGE,
+                  "The events exceed the server's memory for requests. Send fewer, or use NDJSON.")
+              .notAppended());
+    }
   }
 
   /**

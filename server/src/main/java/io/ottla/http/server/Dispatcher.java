@@ -451,6 +451,7 @@ final class Dispatcher {
       if (bodyHandler instanceof BodyHandler.Buffered(RequestHandler _, int maxBytes)
           && body.exists()) {
         readBody(found.route(), client, exchange, maxBytes);
+        memory.request().setBodyBytes(reader.bytes().length);
       }
       markReceived(client);
       Request parsed =

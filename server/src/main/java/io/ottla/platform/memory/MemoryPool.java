@@ -94,6 +94,10 @@ public final class MemoryPool {
     return reservedBytes.get();
   }
 
+  long limitBytes() {
+    return limitBytes;
+  }
+
   /** Returns whether at least half of the pool would remain free after a reservation. */
   boolean leavesHalfFree(long bytes) {
     return reservedBytes.get() + bytes <= limitBytes / 2;

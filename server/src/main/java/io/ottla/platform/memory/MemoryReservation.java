@@ -12,6 +12,7 @@ import java.time.Duration;
 public final class MemoryReservation implements AutoCloseable {
   private final MemoryPool pool;
   private long reservedBytes;
+  private long bodyBytes;
   private boolean closed;
 
   /** Creates an empty reservation. */
@@ -67,6 +68,19 @@ public final class MemoryReservation implements AutoCloseable {
   public boolean tryEnsureLongLived(long bytes) {
     long missingBytes = bytes - reservedBytes();
     return missingBytes <= 0 || (pool.leavesHalfFree(missingBytes) && tryReserve(missingBytes));
+  }
+
+  /** Sets the memory that the request's body occupies in the pool, outside this reservation. */
+  public synchronized void setBodyBytes(long bytes) {
+    bodyBytes = bytes;
+  }
+
+  /**
+   * Returns whether reserving more memory would fail even without other requests, so that a retry
+   * cannot succeed.
+   */
+  public synchronized boolean wouldExceedCapacity(long bytes) {
+    return bodyBytes + reservedBytes + bytes > pool.limitBytes();
   }
 
   /** Returns the current size of the reservation. */

@@ -41,7 +41,7 @@ public final class EncodingBudget {
   }
 
   /** Reserves memory for the event's encoded value, if any, and returns the event. Never blocks. */
-  ServiceResult<Event> reserve(Event event) {
+  public ServiceResult<Event> reserve(Event event) {
     int bytes = event.encodedHeapBytes();
     totalBytes += bytes;
     if (totalBytes <= maxBytes && (bytes == 0 || memory.tryReserve(bytes))) {
@@ -54,6 +54,13 @@ public final class EncodingBudget {
                   ErrorCode.BATCH_TOO_LARGE,
                   "the encoded values need more than %s MiB: send fewer events per request"
                       .formatted(maxBytes >> 20))
+              .notAppended());
+    }
+    if (memory.wouldExceedCapacity(bytes)) {
+      return ServiceResult.rejected(
+          ServiceError.of(
+                  ErrorCode.BATCH_TOO_LARGE,
+                  "the encoded values exceed the server's memory for requests: send fewer events")
               .notAppended());
     }
     return ServiceResult.rejected(

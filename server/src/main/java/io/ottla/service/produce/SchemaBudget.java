@@ -17,7 +17,8 @@ import java.util.Set;
  * {@link ParsedSchema#weightBytes}. Not thread-safe.
  *
  * <p>Invariant: a final error depends only on the batch. An error that depends on the cache or on
- * the request's other batches is retriable.
+ * the request's other batches is retriable. For that retry to succeed, the limit per batch counts
+ * every parse that the sorted order needs with an empty cache.
  */
 public final class SchemaBudget {
   private static final long MAX_BATCH_BYTES = 256L << 20;
@@ -26,7 +27,7 @@ public final class SchemaBudget {
   private final long maxParsedBytes;
   private final FilterThrottle throttle = new FilterThrottle();
   private final SchemaLookup lookup = new SchemaLookup(throttle);
-  private final Set<String> batchFingerprints = new HashSet<>();
+  private final Set<Integer> countedIds = new HashSet<>();
   private long batchBytes;
 
   /** Creates a budget for 256 MiB of distinct schemas per batch, and 512 MiB of cache misses. */
@@ -44,8 +45,12 @@ public final class SchemaBudget {
   }
 
   void beginBatch() {
-    batchFingerprints.clear();
     batchBytes = 0;
+  }
+
+  /** Called for each separately sorted part of a batch, which may parse its schemas again. */
+  void beginSortedPart() {
+    countedIds.clear();
   }
 
   /**
@@ -54,7 +59,7 @@ public final class SchemaBudget {
    */
   ServiceResult<ParsedSchema> acquire(
       SchemaRegistry registry, RegisteredSchema schema, int valueBytes) {
-    boolean isNew = !batchFingerprints.contains(schema.fingerprint());
+    boolean isNew = !countedIds.contains(schema.id());
     if (isNew && batchBytes > maxBatchBytes) {
       return ServiceResult.rejected(
           ErrorCode.BATCH_TOO_LARGE,
@@ -70,7 +75,7 @@ public final class SchemaBudget {
     }
     ServiceResult<ParsedSchema> parsed = lookup.acquire(registry, schema, valueBytes);
     if (isNew) {
-      batchFingerprints.add(schema.fingerprint());
+      countedIds.add(schema.id());
       batchBytes += parsed.toOptional().map(ParsedSchema::weightBytes).orElse(0);
     }
     return parsed;

@@ -170,7 +170,6 @@ final class ValueValidator {
    */
   ServiceResult<Optional<ByteBuffer>> validate(RecordBatch batch) {
     refresh();
-    budget.beginBatch();
     var result = confirmRejection(ref.cluster()::awaitCurrentView, () -> check(batch));
     if (result instanceof ServiceResult.Rejected<?> rejected) {
       recordViolation("kafka", rejected.error());
@@ -225,6 +224,7 @@ final class ValueValidator {
   }
 
   private ServiceResult<Optional<ByteBuffer>> check(RecordBatch batch) {
+    budget.beginBatch();
     boolean needsPermit =
         batch.compression() != Compression.NONE || batch.recordCount() > MAX_RECORDS_WITHOUT_PERMIT;
     if (needsPermit) {
@@ -263,6 +263,7 @@ final class ValueValidator {
    */
   private Optional<Failure> checkRecords(
       RecordScanner records, int first, int count, BitSet incomplete) throws CorruptBatchException {
+    budget.beginSortedPart();
     int[] starts = new int[count];
     int[] lengths = new int[count];
     var tombstones = new BitSet();

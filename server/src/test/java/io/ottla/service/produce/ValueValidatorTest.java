@@ -163,15 +163,30 @@ class ValueValidatorTest {
   @Test
   void encodedValuesNeedRequestMemory() {
     Event large = event("{}").withEncodedValue(ByteBuffer.allocate(1 << 20));
-    var scarce = new EncodingBudget(new MemoryReservation(new MemoryPool(3 << 19)));
+    var pool = new MemoryPool(3 << 19);
+    var scarce = new EncodingBudget(new MemoryReservation(pool));
+    var concurrent = new EncodingBudget(new MemoryReservation(pool));
     var ample = new EncodingBudget(MemoryReservation.unbounded());
 
     assertThat(scarce.reserve(large).toOptional()).isPresent();
-    assertThat(errorOf(scarce.reserve(large)).code()).isEqualTo(ErrorCode.OVERLOADED);
+    assertThat(errorOf(concurrent.reserve(large)).code()).isEqualTo(ErrorCode.OVERLOADED);
     for (int i = 0; i < 31; i++) {
       assertThat(ample.reserve(large).toOptional()).isPresent();
     }
     assertThat(errorOf(ample.reserve(large)).code()).isEqualTo(ErrorCode.BATCH_TOO_LARGE);
+  }
+
+  @Test
+  void requestThatAloneExceedsThePoolIsNotRetriable() {
+    Event event = event("{}").withEncodedValue(ByteBuffer.allocate(2000));
+    var pool = new MemoryPool(10_000);
+    var memory = new MemoryReservation(pool);
+    assertThat(pool.tryReserve(5000)).isTrue();
+    memory.setBodyBytes(5000);
+    assertThat(memory.tryReserve(4000)).isTrue();
+
+    assertThat(errorOf(new EncodingBudget(memory).reserve(event)).code())
+        .isEqualTo(ErrorCode.BATCH_TOO_LARGE);
   }
 
   @Test
@@ -219,6 +234,25 @@ class ValueValidatorTest {
     assertThat(errorOf(validate(enumValue(2), enumValue(3))).code())
         .isEqualTo(ErrorCode.BATCH_TOO_LARGE);
     assertThat(validate(enumValue(3), enumValue(3)).toOptional()).isPresent();
+  }
+
+  @Test
+  void schemaCountsAgainInEachSortedPartOfABatch() throws Exception {
+    String[] values = new String[270_000];
+    Arrays.fill(values, "\0\0\0\0\1\2");
+    beginRequest(new SchemaBudget(1, Long.MAX_VALUE));
+
+    assertThat(errorOf(validate(values)).code()).isEqualTo(ErrorCode.BATCH_TOO_LARGE);
+  }
+
+  @Test
+  void schemaCountsOnceForEachOfItsIds() throws Exception {
+    register(2, "'int'");
+    localView = leader.view();
+    beginRequest(new SchemaBudget(1, Long.MAX_VALUE));
+
+    assertThat(errorOf(validate("\0\0\0\0\1\2", "\0\0\0\0\2\2")).code())
+        .isEqualTo(ErrorCode.BATCH_TOO_LARGE);
   }
 
   @Test

@@ -67,6 +67,7 @@ public final class PostEvents implements RequestHandler {
     long requiredBytes = (long) eventCount * EVENT_OVERHEAD_BYTES + idBytes;
     if (eventCount > MAX_UNTRACKED_EVENTS
         && !request.memory().request().tryReserve(requiredBytes)) {
+      ProduceBody.requireCapacity(request.memory().request(), requiredBytes);
       // Drop the parsed events while waiting for the memory that accounts for them.
       parsed = null;
       if (!request.memory().request().reserve(requiredBytes, MEMORY_TIMEOUT)) {

@@ -63,6 +63,7 @@ public final class PostEventItems implements RequestHandler {
     List<NumberedEvent> events = JsonItems.read(request.body(), request.bodyLengthBytes(), parser);
     long idBytes = ProduceBody.idHeapBytes(NumberedEvent.countWithIds(events));
     if (idBytes > 0 && !request.memory().request().tryReserve(idBytes)) {
+      ProduceBody.requireCapacity(request.memory().request(), idBytes);
       throw ProblemException.overloaded().notAppended();
     }
     ValidPrefix<NumberedEvent> valid = stream.applySchemas(events, budget);

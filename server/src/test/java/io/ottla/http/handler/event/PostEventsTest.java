@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Request.RequestMemory;
@@ -133,7 +134,8 @@ class PostEventsTest {
 
   @Test
   void reservesMemoryForManySmallEventsBeforeProducing() throws Exception {
-    MemoryPool smallPool = new MemoryPool(100_000);
+    MemoryPool smallPool = new MemoryPool(500_000);
+    assertThat(smallPool.tryReserve(400_000)).as("reservation of other requests").isTrue();
     byte[] largeBatch = batch(1_000).getBytes(UTF_8);
     byte[] smallBatch = batch(10).getBytes(UTF_8);
 
@@ -145,9 +147,20 @@ class PostEventsTest {
     assertThat(requests).isEmpty();
     assertThat(text(Reply.problem(problem.problem())))
         .contains("\"code\":\"overloaded\"", "\"retriable\":true", "\"appended\":false");
-    assertThat(smallPool.tryReserve(99_000)).as("reservation of nearly the entire pool").isTrue();
+    assertThat(smallPool.tryReserve(99_000)).as("reservation of nearly all the rest").isTrue();
     assertThat(jsonHandler(committed()).handle(request(smallBatch, smallPool)).status())
         .isEqualTo(201);
+  }
+
+  @Test
+  void batchThatAloneExceedsThePoolIsNotRetriable() {
+    Request request = request(batch(1_000).getBytes(UTF_8), new MemoryPool(100_000));
+
+    InvalidJsonException rejection =
+        catchThrowableOfType(
+            InvalidJsonException.class, () -> jsonHandler(committed()).handle(request));
+
+    assertThat(rejection.error().code()).isEqualTo(ErrorCode.BATCH_TOO_LARGE);
   }
 
   private static String batch(int events) {
