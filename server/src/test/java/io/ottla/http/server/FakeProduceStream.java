@@ -41,6 +41,10 @@ final class FakeProduceStream implements ProduceStream {
   volatile ServiceError error;
   volatile long failAfterEvents = Long.MAX_VALUE;
   volatile StreamRequest request;
+
+  /** If set, each event needs the memory of this value, but is recorded with its own. */
+  volatile ByteBuffer encodedValue;
+
   private final SortedMap<Integer, CommittedRange> ranges = new TreeMap<>();
 
   ServiceResult<ProduceStream> open(StreamRequest streamRequest) {
@@ -54,6 +58,12 @@ final class FakeProduceStream implements ProduceStream {
   @Override
   public ValidPrefix<NumberedEvent> applySchemas(
       List<NumberedEvent> events, EncodingBudget budget) {
+    for (int i = 0; encodedValue != null && i < events.size(); i++) {
+      Event encoded = events.get(i).event().withEncodedValue(encodedValue);
+      if (budget.reserve(encoded) instanceof ServiceResult.Rejected<Event> rejected) {
+        return new ValidPrefix<>(events.subList(0, i), Optional.of(rejected.error()));
+      }
+    }
     return new ValidPrefix<>(events, Optional.empty());
   }
 

@@ -19,6 +19,7 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.service.produce.ProducerSequence;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -536,6 +537,24 @@ class UploadTest {
 
       assertThat(exchange.only().status()).isEqualTo(503);
       assertThat(exchange.only().body()).contains("not_ready", "\"count\":2", "\"appended\":false");
+    }
+    stopThread.join();
+  }
+
+  @Test
+  void stoppingServerDoesNotWaitForAllPartsOfAChunk() throws IOException, InterruptedException {
+    stream.encodedValue = ByteBuffer.allocate(3 << 20);
+    stream.appendPermits.drainPermits();
+    Thread stopThread = Thread.ofPlatform().unstarted(server::stop);
+    try (RawHttp http = new RawHttp(server.port())) {
+      http.send(requestHead(VALUES_PATH, "Content-Length: 200\r\n") + "1\n".repeat(100));
+      await().until(stream.appendPermits::hasQueuedThreads);
+      stopThread.start();
+      await().until(() -> stopThread.getState() == Thread.State.TIMED_WAITING);
+      stream.appendPermits.release(100);
+
+      assertThat(http.readUntilIdle().only().body()).contains("not_ready");
+      assertThat(stream.count).isBetween(1L, 2L);
     }
     stopThread.join();
   }

@@ -105,6 +105,9 @@ public final class PostEventLines implements StreamingRequestHandler {
       int maxCount = events.size();
       int next = 0;
       while (next < events.size()) {
+        if (next > 0 && body.isServerStopping()) {
+          return Optional.of(serverStopping());
+        }
         try (var memory = new MemoryReservation(body.memory())) {
           var budget = new EncodingBudget(memory, MAX_ENCODED_BYTES);
           List<NumberedEvent> part = events.subList(next, Math.min(next + maxCount, events.size()));
@@ -126,6 +129,10 @@ public final class PostEventLines implements StreamingRequestHandler {
         }
       }
       return Optional.empty();
+    }
+
+    private static Problem serverStopping() {
+      return new Problem(503, "not_ready", true, "The server is stopping.", Map.of());
     }
 
     private static boolean isViolation(ValidPrefix<?> prefix) {
@@ -150,8 +157,7 @@ public final class PostEventLines implements StreamingRequestHandler {
                   408, "request_timeout", "Timed out waiting for more of the request body."));
         }
         if (body.isServerStopping()) {
-          return Optional.of(
-              new Problem(503, "not_ready", true, "The server is stopping.", Map.of()));
+          return Optional.of(serverStopping());
         }
       }
     }
