@@ -459,10 +459,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
       case EvictSequences evict -> producers.evictSequences(evict);
       case ExpireKafkaProducers expire -> producers.expireKafkaProducers(expire);
       case DataCommand.SetLimits set -> setLimits(set.limits());
-      case DataCommand.DigestState digest -> {
-        stateDigests.add(digest.checkId(), capture().state());
-        yield CommandResult.DONE;
-      }
+      case DataCommand.DigestState digest -> digestState(digest.checkId());
       case SplitGroup split -> split(split, entry);
       case DropSplitCheckpoints drop ->
           drop.groupCount() == splitCheckpoints.groupCount()
@@ -497,6 +494,14 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     if (!partitions.contains(id)) {
       partitions.put(id, opener.create(create, firstOffset, incarnation));
       listener.onAppend(create.topicId(), create.partition(), firstOffset);
+    }
+    return CommandResult.DONE;
+  }
+
+  private CommandResult digestState(long checkId) {
+    // Outside a cluster, as during a restore, no check can ask for the result.
+    if (!otherReplicas.equals(OtherReplicas.NONE)) {
+      stateDigests.add(checkId, capture()::state);
     }
     return CommandResult.DONE;
   }

@@ -169,7 +169,7 @@ final class LocalPartitionReader implements PartitionReader, SegmentSource {
   }
 
   @Override
-  public Optional<String> stateDigest(long checkId) {
+  public Optional<String> stateDigest(long checkId) throws IOException {
     return stateMachine.stateDigests().find(checkId);
   }
 

@@ -18,6 +18,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Semaphore;
 
 /**
  * Compares the replicas of a cluster's partitions, one partition at a time, within a time limit. A
@@ -26,6 +27,9 @@ import java.util.Optional;
  */
 public final class CheckCluster {
   private final Deployment deployment;
+
+  /** One state comparison runs at a time, because a replica limits its pending digests. */
+  private final Semaphore stateComparisons = new Semaphore(1, true);
 
   /**
    * A request to compare replicas. Immutable.
@@ -52,7 +56,7 @@ public final class CheckCluster {
         .then(cluster -> check(cluster, request));
   }
 
-  private static ServiceResult<ClusterCheck> check(Cluster cluster, CheckRequest request) {
+  private ServiceResult<ClusterCheck> check(Cluster cluster, CheckRequest request) {
     long deadlineNanos = System.nanoTime() + request.timeLimit().toNanos();
     if (cluster.view().topics().isEmpty()) {
       // Every cluster has internal topics, so the metadata is not available yet.
@@ -68,7 +72,7 @@ public final class CheckCluster {
     List<GroupCheck> groups = new ArrayList<>();
     if (request.topic().isEmpty() && request.cursor().isEmpty()) {
       for (ClusterDataGroup group : cluster.dataGroups()) {
-        groups.add(StateComparison.run(group, replicas(cluster, group)));
+        groups.add(compareState(cluster, group));
       }
     }
     List<PartitionCheck> results = new ArrayList<>();
@@ -90,6 +94,15 @@ public final class CheckCluster {
       }
     }
     return toResult(cluster, groups, results, Optional.empty());
+  }
+
+  private GroupCheck compareState(Cluster cluster, ClusterDataGroup group) {
+    stateComparisons.acquireUninterruptibly();
+    try {
+      return StateComparison.run(group, replicas(cluster, group));
+    } finally {
+      stateComparisons.release();
+    }
   }
 
   private static ServiceResult<ClusterCheck> toResult(
