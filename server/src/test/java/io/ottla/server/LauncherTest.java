@@ -153,6 +153,12 @@ class LauncherTest {
   }
 
   @Test
+  void backupCommandsUseTheMemorySetting() throws IOException, InterruptedException {
+    assertThat(awaitOutput(launch("backup", Map.of("OTTLA_MEMORY", "2GiB"))))
+        .containsPattern("-Xmx512m .*-Xmx2G ");
+  }
+
+  @Test
   void firstServeAlsoBuildsCli() throws IOException, InterruptedException {
     createCheckout();
 

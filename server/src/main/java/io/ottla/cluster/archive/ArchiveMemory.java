@@ -40,10 +40,15 @@ public final class ArchiveMemory implements AutoCloseable {
     this.archive = archive;
   }
 
+  /** Returns whether a document of this size fits into the empty pool. */
+  static boolean canParse(long sizeBytes) {
+    return sizeBytes <= Math.min(POOL_BYTES, Integer.MAX_VALUE) / HEAP_BYTES_PER_JSON_BYTE;
+  }
+
   /** Waits for the memory to download and parse a document. */
   static MemoryReservation reserveForParsing(ClusterArchive archive, String key, long sizeBytes)
       throws IOException {
-    if (sizeBytes > Math.min(POOL_BYTES, Integer.MAX_VALUE) / HEAP_BYTES_PER_JSON_BYTE) {
+    if (!canParse(sizeBytes)) {
       throw archive.tooLarge(key);
     }
     var parsing = new MemoryReservation(PARSING);

@@ -238,6 +238,20 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
     return hashed.object();
   }
 
+  /**
+   * Uploads the object of a snapshot, unless this process could not read it. Each snapshot reads
+   * its predecessor, so that would prevent all later ones, even after segments have been deleted.
+   */
+  public ObjectRef uploadSnapshot(String key, Content content) throws IOException {
+    if (!ArchiveMemory.canParse(content.sizeBytes())) {
+      throw new IOException(
+          "a data group of cluster "
+              + name
+              + " has too many segments for a snapshot: delete events or raise --memory");
+    }
+    return upload(key, content);
+  }
+
   /** Copies an object to another archive, unless it exists there. */
   public void copyTo(ClusterArchive target, ObjectRef object) throws IOException {
     if (!target.contains(object)) {
@@ -320,7 +334,7 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
         "backup object "
             + absolute(key)
             + " is too large for the memory that is available for backups:"
-            + " if it is intact, retry or raise --memory");
+            + " if it is intact, retry or raise --memory (OTTLA_MEMORY for verify and copy)");
   }
 
   /** Opens a whole object. The read that reaches its last byte checks the hash. */

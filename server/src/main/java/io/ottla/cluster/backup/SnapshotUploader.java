@@ -148,7 +148,7 @@ final class SnapshotUploader {
                   .toList(),
               offloaded);
       ObjectRef object =
-          archive.upload(
+          archive.uploadSnapshot(
               ObjectKeys.newSnapshot(group, checkpoint.index(), generation),
               Content.of(snapshot.toBytes()));
       return new UploadedSnapshot(

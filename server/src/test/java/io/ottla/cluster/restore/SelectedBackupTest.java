@@ -24,6 +24,7 @@ import io.ottla.state.metadata.Topic;
 import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.partition.DataCommand;
 import io.ottla.state.partition.PartitionConfig;
+import io.ottla.storage.bucket.Content;
 import io.ottla.storage.bucket.DirectoryStore;
 import io.ottla.storage.bucket.FaultyStore;
 import io.ottla.storage.bucket.FaultyStore.Fault;
@@ -32,6 +33,7 @@ import io.ottla.storage.bucket.ObjectInfo;
 import io.ottla.storage.bucket.ObjectStore;
 import io.ottla.storage.bucket.Operation;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -314,6 +316,15 @@ class SelectedBackupTest {
     long unparsableBytes = Runtime.getRuntime().maxMemory() / 15;
     assertThatThrownBy(() -> archive.snapshot(new ObjectRef(key, unparsableBytes, "")))
         .hasMessageContaining(key + " is too large");
+  }
+
+  @Test
+  void snapshotThatCouldNotBeReadIsNotWritten() {
+    var content = new Content(Runtime.getRuntime().maxMemory() / 15, InputStream::nullInputStream);
+
+    assertThatThrownBy(
+            () -> backup.archive.uploadSnapshot(ObjectKeys.newSnapshot(1, 1, 1), content))
+        .hasMessageContaining("too many segments");
   }
 
   @Test
