@@ -43,7 +43,7 @@ class PackageDependenciesTest {
   private static final Map<String, List<String>> ALLOWED_IMPORTS =
       Map.ofEntries(
           allow("platform.concurrent"),
-          allow("platform.json"),
+          allow("platform.json", "platform.memory"),
           allow("platform.memory"),
           allow("platform.metrics"),
           allow("platform.result"),
@@ -53,7 +53,7 @@ class PackageDependenciesTest {
           allow("security", "platform.concurrent platform.disk platform.json"),
           allow("storage.record", "platform.disk"),
           allow("storage.segment", "platform.disk storage.record"),
-          allow("storage.log", "platform.disk storage.record storage.segment"),
+          allow("storage.log", "platform.disk platform.memory storage.record storage.segment"),
           allow("storage.topic"),
           allow("storage.catalog"),
           allow("storage.bucket", "platform.disk"),
@@ -62,8 +62,8 @@ class PackageDependenciesTest {
           allow("content", "platform.result storage.record"),
           allow("content.schema"),
           allow("state.limit", "platform.result"),
-          allow("state.group", "security.authorization state.limit"),
-          allow("state.queue", "state.limit storage.record"),
+          allow("state.group", "platform.json platform.memory security.authorization state.limit"),
+          allow("state.queue", "platform.memory state.limit storage.record"),
           allow("state.schema", "security.authorization"),
           allow(
               "state.metadata",

@@ -8,13 +8,13 @@ import io.ottla.cluster.archive.Snapshot;
 import io.ottla.cluster.archive.SnapshotDownload;
 import io.ottla.cluster.archive.WalObject;
 import io.ottla.platform.disk.Disk;
+import io.ottla.platform.memory.HeapLimit;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.replication.api.Checkpoint;
 import io.ottla.replication.api.Entry;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.GroupRecord;
 import io.ottla.state.group.model.GroupRecordJson;
-import io.ottla.state.limit.StateUsage;
 import io.ottla.state.metadata.MetadataCodec;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataResult;
@@ -68,7 +68,7 @@ final class Replay implements AutoCloseable {
   private final RestorePoint point;
   private final ScratchDirectory scratch;
   private final long term;
-  private final long maxStateBytes;
+  private final ReplayMemory memory;
   private final MetadataReplay metadata;
   private final SortedMap<Integer, DataGroupStateMachine> dataGroups = new TreeMap<>();
   private final long[] lastIndexes;
@@ -79,14 +79,13 @@ final class Replay implements AutoCloseable {
    *
    * @param scratch an unused directory, which {@link #close} deletes
    * @param term the term of the closing entries
-   * @param maxStateBytes the heap that the state of the data groups may use
    */
-  Replay(RestorePoint point, ScratchDirectory scratch, long term, long maxStateBytes) {
+  Replay(RestorePoint point, ScratchDirectory scratch, long term, ReplayMemory memory) {
     this.point = point;
     this.metadata = new MetadataReplay(point);
     this.scratch = scratch;
     this.term = term;
-    this.maxStateBytes = maxStateBytes;
+    this.memory = memory;
     this.lastIndexes = point.manifest().groups().stream().mapToLong(GroupCut::index).toArray();
   }
 
@@ -116,7 +115,7 @@ final class Replay implements AutoCloseable {
         if (group == 0) {
           metadata.loadSnapshot();
         } else {
-          loadDataGroup(group, openFiles, downloaded);
+          memory.enforce(() -> loadDataGroup(group, openFiles, downloaded));
         }
       } catch (IllegalArgumentException e) {
         throw invalidState(group, e);
@@ -137,16 +136,20 @@ final class Replay implements AutoCloseable {
   }
 
   private void applyWalEntry(int group, Entry entry) throws IOException {
-    uncheckedWalBytes += entry.payload().remaining();
     try {
       if (group == 0) {
         metadata.apply(entry);
       } else {
-        dataGroup(group).apply(entry);
+        applyToDataGroup(group, entry);
       }
     } catch (IllegalArgumentException e) {
       throw invalidState(group, e);
     }
+  }
+
+  private void applyToDataGroup(int group, Entry entry) throws IOException {
+    uncheckedWalBytes += entry.payload().remaining();
+    memory.enforce(() -> dataGroup(group).apply(entry));
     if (uncheckedWalBytes >= MEMORY_CHECK_INTERVAL_BYTES) {
       uncheckedWalBytes = 0;
       requireMemory();
@@ -162,23 +165,8 @@ final class Replay implements AutoCloseable {
     return rejected;
   }
 
-  /** Returns the heap that one replica of all open data groups needs. */
-  long stateBytes() {
-    return dataGroups.values().stream()
-        .mapToLong(group -> StateUsage.bytesPerReplica(group.usage()))
-        .sum();
-  }
-
-  /**
-   * The limits in the backup are those of the original servers, and do not protect this process.
-   */
   private void requireMemory() throws RestoreRejectedException {
-    if (stateBytes() > maxStateBytes) {
-      throw new RestoreRejectedException(
-          ErrorCode.RESTORE_FAILED,
-          "the state in the backup needs more than the %s MiB of memory that are available: restore it on a server with more --memory"
-              .formatted(maxStateBytes >> 20));
-    }
+    memory.measure(dataGroups.values());
   }
 
   /** Snapshots are read again when needed, so that only one is in memory. */
@@ -190,9 +178,8 @@ final class Replay implements AutoCloseable {
       throws IOException {
     Snapshot snapshot = readSnapshot(group);
     String key = snapshot.checkpoint().key();
-    if (snapshot.checkpoint().sizeBytes() > maxStateBytes) {
-      throw point.archive().tooLarge(key);
-    }
+    // The checkpoint, and the strings and arrays that are copied from it.
+    HeapLimit.charge(2 * snapshot.checkpoint().sizeBytes());
     // Snapshots come from different brokers and times, so their directory names can collide.
     Path directory = scratch.path().resolve("group-" + group);
     Disk disk = scratch.disk();
@@ -288,10 +275,9 @@ final class Replay implements AutoCloseable {
 
   /** Applies a closing entry to a data group. */
   void apply(int group, TransactionCommand command) throws IOException {
-    dataGroup(group)
-        .apply(
-            closingEntry(
-                group, DataEntryCodec.encode(List.of(DataCommand.OfTransaction.of(command)))));
+    applyToDataGroup(
+        group,
+        closingEntry(group, DataEntryCodec.encode(List.of(DataCommand.OfTransaction.of(command)))));
   }
 
   /** Applies a closing entry to the metadata group. */

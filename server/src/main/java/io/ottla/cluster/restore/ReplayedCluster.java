@@ -52,7 +52,7 @@ public final class ReplayedCluster implements LogBounds, AutoCloseable {
             backup.point(),
             scratch.resolve("replay-" + UUID.randomUUID()),
             backup.raisedCounters().term(),
-            maxStateBytes);
+            ReplayMemory.of(maxStateBytes, 1));
     try {
       replay.load(
           backup.point().manifest().groups().stream()

@@ -68,7 +68,10 @@ final class ReplicaWriter {
     try (RestorePoint point = RestorePoint.load(archive, archive.manifest(request.restorePoint()));
         Replay replay =
             new Replay(
-                point, scratch, request.counters().term(), freeStateBytes / replicasPerGroup)) {
+                point,
+                scratch,
+                request.counters().term(),
+                ReplayMemory.of(freeStateBytes, replicasPerGroup))) {
       replay.load(groups.stream().map(GroupSpec::number).collect(Collectors.toSet()), progress);
       replay.fenceTransactionalIds();
       replay.fenceConsumers();

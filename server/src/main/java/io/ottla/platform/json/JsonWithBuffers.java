@@ -60,6 +60,7 @@ public final class JsonWithBuffers {
       throws IOException {
     try {
       byte[] json = toArray(slice(input, input.getInt()));
+      JsonValues.charge(json);
       Object value =
           reader.withAttribute(BufferSource.class, new BufferSource(input, copies)).readValue(json);
       if (value == null) {

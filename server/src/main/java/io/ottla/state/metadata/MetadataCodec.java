@@ -1,11 +1,11 @@
 package io.ottla.state.metadata;
 
 import io.ottla.platform.json.JsonMappers;
+import io.ottla.platform.json.JsonValues;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
-import tools.jackson.core.JsonToken;
 import tools.jackson.core.StreamReadFeature;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.cfg.EnumFeature;
@@ -79,15 +79,7 @@ public final class MetadataCodec {
         JSON.reader()
             .without(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
             .createParser(bytes, 1, bytes.length - 1)) {
-      long count = 0;
-      for (JsonToken token = parser.nextToken();
-          token != null && count <= limit;
-          token = parser.nextToken()) {
-        if (token.isScalarValue() || token.isStructStart()) {
-          count++;
-        }
-      }
-      return count > limit;
+      return JsonValues.count(parser) > limit;
     } catch (JacksonException e) {
       throw new IOException("malformed metadata: " + e.getOriginalMessage(), e);
     }

@@ -1,5 +1,6 @@
 package io.ottla.state.partition;
 
+import io.ottla.platform.memory.HeapLimit;
 import io.ottla.state.limit.UsageReport;
 import io.ottla.state.partition.CompactionHistory.Pass;
 import java.io.IOException;
@@ -74,6 +75,7 @@ final class CompactionHistories implements StateComponent {
       throw new IOException("malformed compaction histories: bytes=" + section.length);
     }
     ByteBuffer in = ByteBuffer.wrap(section);
+    HeapLimit.charge((long) section.length / PASS_BYTES * HeapLimit.MAP_ENTRY_BYTES);
     while (in.hasRemaining()) {
       var id = new PartitionId(new UUID(in.getLong(), in.getLong()), in.getInt());
       add(id, new Pass(in.getLong(), in.getLong()), 0);
@@ -101,5 +103,10 @@ final class CompactionHistories implements StateComponent {
   @Override
   public void reportUsage(UsageReport report) {
     // The limit on partitions bounds this component.
+  }
+
+  long heapBytes() {
+    return histories.values().stream().mapToLong(history -> history.passes().size()).sum()
+        * HeapLimit.MAP_ENTRY_BYTES;
   }
 }

@@ -1,5 +1,6 @@
 package io.ottla.state.partition;
 
+import io.ottla.platform.memory.HeapLimit;
 import io.ottla.security.authorization.Owner;
 import io.ottla.state.limit.StateLimits;
 import io.ottla.state.partition.DataCommand.AdvanceLogStartOffset;
@@ -108,6 +109,9 @@ import java.util.UUID;
  * }</pre>
  */
 public final class DataEntryCodec {
+  /** The footprint of a command, and of a segment or queue state that it may create. */
+  private static final int COMMAND_HEAP_BYTES = 768;
+
   static final int CONFIG_BYTES = 4 * Long.BYTES + 1;
 
   private static final byte VERSION = 1;
@@ -420,6 +424,7 @@ public final class DataEntryCodec {
       if (count < 0 || count > in.remaining() / COMMAND_HEADER_BYTES) {
         throw new CorruptEntryException("invalid command count in entry: count=" + count);
       }
+      HeapLimit.charge((long) count * COMMAND_HEAP_BYTES);
       List<DataCommand> commands = new ArrayList<>(count);
       for (int i = 0; i < count; i++) {
         commands.add(readCommand(in));

@@ -1,5 +1,6 @@
 package io.ottla.state.partition;
 
+import io.ottla.platform.memory.HeapLimit;
 import io.ottla.state.producer.CorruptEntryException;
 import io.ottla.state.producer.ExpiredProducerIds;
 import io.ottla.state.producer.IdWindow;
@@ -15,6 +16,7 @@ import java.io.UncheckedIOException;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -130,6 +132,7 @@ record DataGroupCheckpoint(
         bodyBytes[i] = sections.get(i).bodyBytes();
         sizeBytes = Math.addExact(sizeBytes, SECTION_HEADER_BYTES + bodyBytes[i]);
       }
+      HeapLimit.charge(sizeBytes);
       ByteBuffer bytes = ByteBuffer.allocate(sizeBytes);
       bytes.put(VERSION).putInt(sections.size());
       for (int i = 0; i < bodyBytes.length; i++) {
@@ -280,7 +283,12 @@ record DataGroupCheckpoint(
           ids = readIds(ByteBuffer.wrap(bytes, bytes.length - in.available(), bodyBytes));
           in.skipNBytes(bodyBytes);
         }
-        default -> components.put(componentTag(tag), in.readNBytes(bodyBytes));
+        default -> {
+          HeapLimit.charge(bodyBytes);
+          int offset = bytes.length - in.available();
+          components.put(componentTag(tag), Arrays.copyOfRange(bytes, offset, offset + bodyBytes));
+          in.skipNBytes(bodyBytes);
+        }
       }
     }
     List<PartitionCheckpoint> merged = new ArrayList<>(partitions.size());
@@ -319,7 +327,7 @@ record DataGroupCheckpoint(
       throws IOException {
 
     Map<PartitionId, PartitionProducers.Snapshot> producers = new HashMap<>();
-    int count = in.readInt();
+    int count = HeapLimit.readCount(in, 2 * HeapLimit.MAP_ENTRY_BYTES);
     for (int i = 0; i < count; i++) {
       PartitionId id = new PartitionId(new UUID(in.readLong(), in.readLong()), in.readInt());
       producers.put(id, PartitionProducers.Snapshot.readFrom(in));
@@ -330,7 +338,7 @@ record DataGroupCheckpoint(
   private static Map<PartitionId, KafkaProducerStates.Snapshot> readKafkaProducers(
       DataInputStream in) throws IOException {
     Map<PartitionId, KafkaProducerStates.Snapshot> producers = new HashMap<>();
-    int count = in.readInt();
+    int count = HeapLimit.readCount(in, 2 * HeapLimit.MAP_ENTRY_BYTES);
     for (int i = 0; i < count; i++) {
       PartitionId id = new PartitionId(new UUID(in.readLong(), in.readLong()), in.readInt());
       producers.put(id, KafkaProducerStates.Snapshot.readFrom(in));
@@ -344,6 +352,7 @@ record DataGroupCheckpoint(
     try {
       while (in.hasRemaining()) {
         PartitionId id = new PartitionId(new UUID(in.getLong(), in.getLong()), in.getInt());
+        HeapLimit.charge(3L * HeapLimit.MAP_ENTRY_BYTES);
         ids.computeIfAbsent(id, _ -> new ArrayList<>()).add(IdWindow.Snapshot.readFrom(in));
       }
     } catch (BufferUnderflowException e) {
@@ -354,7 +363,7 @@ record DataGroupCheckpoint(
 
   private static List<PartitionCheckpoint> readPartitions(int group, DataInputStream in)
       throws IOException {
-    int count = in.readInt();
+    int count = HeapLimit.readCount(in, PartitionReplica.HEAP_BYTES);
     List<PartitionCheckpoint> partitions = new ArrayList<>();
     for (int i = 0; i < count; i++) {
       UUID topicId = new UUID(in.readLong(), in.readLong());

@@ -95,6 +95,10 @@ final class DataGroupProducers {
     return expired.copy();
   }
 
+  long expiredHeapBytes() {
+    return expired.http().heapBytes() + expired.kafka().heapBytes();
+  }
+
   /**
    * Validates a batch against its dedup token.
    *

@@ -1,6 +1,7 @@
 package io.ottla.state.partition;
 
 import io.ottla.platform.disk.Disk;
+import io.ottla.platform.memory.HeapLimit;
 import io.ottla.replication.api.Entry;
 import io.ottla.replication.api.FileCheck;
 import io.ottla.replication.api.ReplicatedState;
@@ -327,6 +328,20 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
         .filter(usage -> usage.kind() == kind)
         .findAny()
         .orElseThrow();
+  }
+
+  /** Estimates the heap for the state that {@link #usage} omits. Apply thread only. */
+  public long overheadBytes() {
+    return partitionsOnDisk().stream().mapToLong(PartitionReplica::heapBytes).sum()
+        + directoriesToDelete.stream()
+            .mapToLong(name -> HeapLimit.MAP_ENTRY_BYTES + name.length())
+            .sum()
+        + producers.expiredHeapBytes()
+        + groups().unknownHeapBytes()
+        + queues().overheadBytes()
+        + fences.heapBytes()
+        + compactions.heapBytes()
+        + splitCheckpoints.heapBytes();
   }
 
   List<StateComponent> components() {

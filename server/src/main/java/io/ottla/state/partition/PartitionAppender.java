@@ -1,5 +1,6 @@
 package io.ottla.state.partition;
 
+import io.ottla.platform.memory.HeapLimit;
 import io.ottla.replication.api.Entry;
 import io.ottla.state.group.model.GroupRecord;
 import io.ottla.state.group.model.GroupRecordJson;
@@ -197,6 +198,7 @@ final class PartitionAppender {
    * {@code supersedeBeforeIndex}.
    */
   private void applyToGroups(RecordBatch batch, long supersedeBeforeIndex) throws IOException {
+    HeapLimit.charge(2L * HeapLimit.MAP_ENTRY_BYTES * batch.recordCount());
     List<GroupTable.KeyValue> records = new ArrayList<>(batch.recordCount());
     for (StoredRecord record : batch.records()) {
       records.add(new GroupTable.KeyValue(record.key(), record.value()));

@@ -1,5 +1,6 @@
 package io.ottla.state.partition;
 
+import io.ottla.platform.memory.HeapLimit;
 import io.ottla.state.limit.UsageReport;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -75,6 +76,7 @@ final class PartitionCountFences implements StateComponent {
       throw new IOException("malformed partition count fences: bytes=" + section.length);
     }
     ByteBuffer in = ByteBuffer.wrap(section);
+    HeapLimit.charge((long) section.length / FENCE_BYTES * HeapLimit.MAP_ENTRY_BYTES);
     while (in.hasRemaining()) {
       raise(new PartitionId(new UUID(in.getLong(), in.getLong()), in.getInt()), in.getInt());
     }
@@ -101,5 +103,9 @@ final class PartitionCountFences implements StateComponent {
   @Override
   public void reportUsage(UsageReport report) {
     // The limit on partitions bounds this component.
+  }
+
+  long heapBytes() {
+    return (long) fences.size() * HeapLimit.MAP_ENTRY_BYTES;
   }
 }

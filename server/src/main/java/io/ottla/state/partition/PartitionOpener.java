@@ -1,6 +1,7 @@
 package io.ottla.state.partition;
 
 import io.ottla.platform.disk.Disk;
+import io.ottla.platform.memory.HeapLimit;
 import io.ottla.replication.api.ReplicatedState.LostReplicaException;
 import io.ottla.state.partition.DataCommand.CreatePartition;
 import io.ottla.state.partition.PartitionDirectories.OwnedDirectory;
@@ -49,6 +50,7 @@ final class PartitionOpener {
    */
   PartitionReplica create(CreatePartition command, long firstOffset, long incarnation)
       throws IOException {
+    HeapLimit.charge(PartitionReplica.HEAP_BYTES);
     PartitionMetadata metadata =
         new PartitionMetadata(
             command.topicId(), command.topicName(), command.partition(), group, incarnation);

@@ -1,6 +1,7 @@
 package io.ottla.state.partition;
 
 import com.github.benmanes.caffeine.cache.Interner;
+import io.ottla.platform.memory.HeapLimit;
 import io.ottla.state.limit.LimitExceeded;
 import io.ottla.state.limit.StateLimits;
 import io.ottla.state.limit.UsageCounter;
@@ -40,6 +41,9 @@ import org.jspecify.annotations.Nullable;
  * that.
  */
 public final class PartitionProducers {
+  /** The footprint of an empty window and of the snapshot that it is restored from. */
+  private static final int WINDOW_HEAP_BYTES = 448;
+
   private static final Interner<ProducerKey> KEYS = Interner.newWeakInterner();
 
   private final Map<ProducerKey, SequenceWindow> windows = new ConcurrentHashMap<>();
@@ -62,7 +66,7 @@ public final class PartitionProducers {
 
     static Snapshot readFrom(DataInputStream in) throws IOException {
       SortedMap<ProducerKey, SequenceWindow.Snapshot> windows = new TreeMap<>();
-      int count = in.readInt();
+      int count = HeapLimit.readCount(in, WINDOW_HEAP_BYTES);
       for (int i = 0; i < count; i++) {
         ProducerKey producer = new ProducerKey(in.readLong(), in.readShort());
         if (in.readByte() != 0) {

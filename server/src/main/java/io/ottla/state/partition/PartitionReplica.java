@@ -27,6 +27,9 @@ import java.util.function.Predicate;
  * the apply thread; any thread may read it.
  */
 public final class PartitionReplica {
+  /** The footprint of a partition, without its segments and producers. */
+  static final int HEAP_BYTES = 3 * 1024;
+
   private final PartitionMetadata metadata;
   private final PartitionLog log;
   private final PartitionProducers producers;
@@ -211,6 +214,10 @@ public final class PartitionReplica {
             instanceof ReadResult.Batches(ByteBuffer bytes, _)
         ? Optional.of(BatchPatch.stripRecords(bytes, isExcluded))
         : Optional.empty();
+  }
+
+  long heapBytes() {
+    return HEAP_BYTES + log().heapBytes();
   }
 
   PartitionMetadata metadata() {

@@ -2,6 +2,7 @@ package io.ottla.state.partition;
 
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.FileLinker;
+import io.ottla.platform.memory.HeapLimit;
 import io.ottla.replication.api.Checkpoint;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicatedState.PinnedFile;
@@ -54,6 +55,12 @@ public record SplitCheckpoints(
    */
   public boolean isAvailableFor(int splitGroupCount) {
     return groupCount == splitGroupCount && !childStates.isEmpty();
+  }
+
+  long heapBytes() {
+    return childStates.values().stream()
+        .mapToLong(state -> HeapLimit.MAP_ENTRY_BYTES + state.length)
+        .sum();
   }
 
   SplitCheckpoints withoutChildStates() {
@@ -154,7 +161,9 @@ public record SplitCheckpoints(
   static SplitCheckpoints readFrom(DataInputStream in) throws IOException {
     SplitCheckpoints checkpoints =
         new SplitCheckpoints(in.readInt(), in.readLong(), in.readLong(), new TreeMap<>());
-    for (int remaining = in.readInt(); remaining > 0; remaining--) {
+    for (int remaining = HeapLimit.readCount(in, HeapLimit.MAP_ENTRY_BYTES);
+        remaining > 0;
+        remaining--) {
       checkpoints.childStates.put(in.readInt(), in.readNBytes(in.readInt()));
     }
     return checkpoints;

@@ -1,5 +1,6 @@
 package io.ottla.state.producer;
 
+import io.ottla.platform.memory.HeapLimit;
 import io.ottla.security.authorization.Owner;
 import io.ottla.state.limit.LimitExceeded;
 import io.ottla.state.limit.StateLimits;
@@ -55,7 +56,7 @@ public final class KafkaProducerStates {
     /** Deserializes the output of {@link #writeTo}. */
     public static Snapshot readFrom(DataInputStream in) throws IOException {
       SortedMap<Long, KafkaProducerState> producers = new TreeMap<>();
-      int count = in.readInt();
+      int count = HeapLimit.readCount(in, 2 * HeapLimit.MAP_ENTRY_BYTES);
       for (int i = 0; i < count; i++) {
         long producerId = in.readLong();
         producers.put(producerId, KafkaProducerState.readFrom(producerId, in));

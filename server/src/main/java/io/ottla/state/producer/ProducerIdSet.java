@@ -1,5 +1,6 @@
 package io.ottla.state.producer;
 
+import io.ottla.platform.memory.HeapLimit;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -35,6 +36,7 @@ public final class ProducerIdSet {
   }
 
   public void add(long id) {
+    HeapLimit.charge(HeapLimit.MAP_ENTRY_BYTES);
     if (contains(id)) {
       return;
     }
@@ -75,7 +77,7 @@ public final class ProducerIdSet {
 
   public static ProducerIdSet readFrom(DataInputStream in) throws IOException {
     ProducerIdSet ids = new ProducerIdSet();
-    int count = in.readInt();
+    int count = HeapLimit.readCount(in, HeapLimit.MAP_ENTRY_BYTES);
     long previousLast = Long.MIN_VALUE;
     for (int i = 0; i < count; i++) {
       long first = in.readLong();
@@ -87,5 +89,10 @@ public final class ProducerIdSet {
       previousLast = last;
     }
     return ids;
+  }
+
+  /** Estimates the heap for this set. */
+  public long heapBytes() {
+    return (long) ranges.size() * HeapLimit.MAP_ENTRY_BYTES;
   }
 }

@@ -1,6 +1,7 @@
 package io.ottla.state.producer;
 
 import com.github.benmanes.caffeine.cache.Interner;
+import io.ottla.platform.memory.HeapLimit;
 import io.ottla.security.authorization.Owner;
 import io.ottla.state.producer.SequenceBlock.Item;
 import io.ottla.state.producer.SequenceCodec.DeltaBase;
@@ -171,6 +172,7 @@ public final class SequenceWindow {
       long lastUsedMs = in.readLong();
       long floor = in.readLong();
       SequenceBlock[] blocks = new SequenceBlock[in.readUnsignedShort()];
+      HeapLimit.charge((long) blocks.length * HeapLimit.LIST_ELEMENT_BYTES);
       long previousSequence = floor;
       int count = 0;
       for (int i = 0; i < blocks.length; i++) {

@@ -1,5 +1,6 @@
 package io.ottla.state.queue;
 
+import io.ottla.platform.memory.HeapLimit;
 import java.io.DataInput;
 import java.io.DataOutput;
 import java.io.IOException;
@@ -33,6 +34,9 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  */
 final class DueIndex {
+  /** The footprint of an empty chunk, or of an empty index. */
+  static final int CHUNK_BYTES = 160;
+
   /** The heap usage of one entry. */
   static final int ENTRY_BYTES = Long.BYTES + Short.BYTES;
 
@@ -207,6 +211,11 @@ final class DueIndex {
     return size * ENTRY_BYTES + (long) uncommitted.size() * UNCOMMITTED_BATCH_BYTES;
   }
 
+  /** Returns the footprint that {@link #heapBytes} omits. */
+  long overheadBytes() {
+    return (1L + chunks.size()) * CHUNK_BYTES;
+  }
+
   void writeTo(DataOutput out) throws IOException {
     out.writeLong(retainedUntilMs);
     out.writeInt(chunks.size());
@@ -229,7 +238,7 @@ final class DueIndex {
   static DueIndex readFrom(DataInput in) throws IOException {
     DueIndex index = new DueIndex();
     index.retainedUntilMs = in.readLong();
-    for (int remaining = in.readInt(); remaining > 0; remaining--) {
+    for (int remaining = HeapLimit.readCount(in, CHUNK_BYTES); remaining > 0; remaining--) {
       long baseOffset = in.readLong();
       int count = in.readInt();
       if (count < 0 || count > MAX_CHUNK_ENTRIES) {
@@ -243,7 +252,9 @@ final class DueIndex {
       index.chunks.put(chunk.baseOffset, chunk);
       index.size += chunk.size;
     }
-    for (int remaining = in.readInt(); remaining > 0; remaining--) {
+    for (int remaining = HeapLimit.readCount(in, UNCOMMITTED_BATCH_BYTES);
+        remaining > 0;
+        remaining--) {
       index.uncommitted.add(new UncommittedBatch(in.readLong(), in.readLong(), in.readLong()));
     }
     return index;

@@ -1,6 +1,7 @@
 package io.ottla.state.queue;
 
 import com.fasterxml.jackson.annotation.JsonValue;
+import io.ottla.platform.memory.HeapLimit;
 import java.io.DataInput;
 import java.io.DataOutput;
 import java.io.IOException;
@@ -134,7 +135,7 @@ public final class JobHistory {
   }
 
   void readFrom(DataInput in) throws IOException {
-    for (int remaining = in.readInt(); remaining > 0; remaining--) {
+    for (int remaining = HeapLimit.readCount(in, ENTRY_BYTES); remaining > 0; remaining--) {
       int code = in.readUnsignedByte();
       if (code >= Type.BY_CODE.size()) {
         throw new IOException("unknown job history type: type=" + code);

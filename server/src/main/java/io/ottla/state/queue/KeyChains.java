@@ -1,5 +1,6 @@
 package io.ottla.state.queue;
 
+import io.ottla.platform.memory.HeapLimit;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.Varint;
 import java.io.DataInput;
@@ -175,11 +176,13 @@ final class KeyChains {
   }
 
   void readFrom(DataInput in) throws IOException {
-    for (int keys = in.readInt(); keys > 0; keys--) {
+    for (int keys = HeapLimit.readCount(in, KEY_BYTES); keys > 0; keys--) {
       long headOffset = in.readLong();
       long keyHash = in.readLong();
       setHead(headOffset, keyHash);
-      for (int remaining = in.readInt(); remaining > 0; remaining--) {
+      int chained = in.readInt();
+      HeapLimit.charge(chained > 0 ? CHAIN_BYTES : 0);
+      for (int remaining = chained; remaining > 0; remaining--) {
         add(in.readLong(), keyHash);
       }
     }

@@ -1,5 +1,6 @@
 package io.ottla.state.queue;
 
+import io.ottla.platform.memory.HeapLimit;
 import java.io.DataInput;
 import java.io.DataOutput;
 import java.io.IOException;
@@ -155,7 +156,7 @@ final class LeasedRangeSet {
   }
 
   void readFrom(DataInput in) throws IOException {
-    for (int remaining = in.readInt(); remaining > 0; remaining--) {
+    for (int remaining = HeapLimit.readCount(in, RANGE_BYTES); remaining > 0; remaining--) {
       add(
           new DeliveryRange(
               in.readLong(), in.readLong(), in.readInt(), in.readLong(), in.readLong(), ""));

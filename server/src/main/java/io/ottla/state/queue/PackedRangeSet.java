@@ -2,6 +2,7 @@ package io.ottla.state.queue;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.ottla.platform.memory.HeapLimit;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.Varint;
 import java.io.DataInput;
@@ -48,8 +49,10 @@ final class PackedRangeSet {
   private static final int MAX_RANGE_BYTES_WITHOUT_REASON = 40;
 
   /** A command encodes a reason in less than 64 KiB. */
+  private static final int MAX_REASON_BYTES = 64 << 10;
+
   private static final int MAX_ENCODED_PAGE_BYTES =
-      MAX_PAGE_RANGES * (MAX_RANGE_BYTES_WITHOUT_REASON + (64 << 10));
+      MAX_PAGE_RANGES * (MAX_RANGE_BYTES_WITHOUT_REASON + MAX_REASON_BYTES);
 
   private static final int TYPICAL_RANGE_BYTES = 8;
   private static final int HAS_STATE = 1;
@@ -351,7 +354,7 @@ final class PackedRangeSet {
   }
 
   void readFrom(DataInput in) throws IOException {
-    for (int remaining = in.readInt(); remaining > 0; remaining--) {
+    for (int remaining = HeapLimit.readCount(in, PAGE_BYTES); remaining > 0; remaining--) {
       int sizeBytes = in.readInt();
       if (sizeBytes < 0 || sizeBytes > MAX_ENCODED_PAGE_BYTES) {
         throw new StreamCorruptedException("invalid page of ranges: sizeBytes=" + sizeBytes);
@@ -400,6 +403,9 @@ final class PackedRangeSet {
     long dueMs = 0;
     String reason = "";
     while (in.hasRemaining()) {
+      if (ranges.size() == MAX_PAGE_RANGES) {
+        throw new CorruptBatchException("a page has too many ranges");
+      }
       long header = Varint.read(in);
       long first = end + (header >>> FLAG_BITS);
       end = first + Varint.read(in);
@@ -409,6 +415,9 @@ final class PackedRangeSet {
       }
       if ((header & HAS_REASON) != 0) {
         int reasonBytes = (int) Varint.read(in);
+        if (reasonBytes > MAX_REASON_BYTES) {
+          throw new CorruptBatchException("a reason is too long");
+        }
         reason = new String(bytes, in.position(), reasonBytes, UTF_8);
         in.position(in.position() + reasonBytes);
       }

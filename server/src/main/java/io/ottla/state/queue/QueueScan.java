@@ -1,5 +1,6 @@
 package io.ottla.state.queue;
 
+import io.ottla.platform.memory.HeapLimit;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.state.queue.Scan.Match;
 import io.ottla.state.queue.Scan.QueueMatches;
@@ -355,7 +356,9 @@ final class QueueScan {
     scan.hasUnadmittedEvents = in.readBoolean();
     scan.blocked.readFrom(in);
     scan.rescan.readFrom(in);
-    for (int remaining = in.readInt(); remaining > 0; remaining--) {
+    for (int remaining = HeapLimit.readCount(in, HeapLimit.LIST_ELEMENT_BYTES);
+        remaining > 0;
+        remaining--) {
       scan.rememberCleared(in.readLong(), in.readLong());
     }
     if (scan.keys != null) {

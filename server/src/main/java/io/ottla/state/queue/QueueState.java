@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.annotation.JacksonInject;
 import com.fasterxml.jackson.annotation.OptBoolean;
+import io.ottla.platform.memory.HeapLimit;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.ScanView.ScanCounts;
 import java.io.DataInput;
@@ -53,6 +54,9 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  */
 public final class QueueState {
+  /** The footprint of a state without events, which {@link #heapBytes} omits. */
+  static final int EMPTY_BYTES = 720;
+
   /** A due time that is never reached. Also used as an unbounded offset or count. */
   public static final long NEVER = Long.MAX_VALUE;
 
@@ -481,7 +485,7 @@ public final class QueueState {
     state.untried.readFrom(in);
     state.retrying.readFrom(in);
     state.dead.readFrom(in);
-    for (int remaining = in.readInt(); remaining > 0; remaining--) {
+    for (int remaining = HeapLimit.readCount(in, FAILURE_BYTES); remaining > 0; remaining--) {
       state.recentFailures.add(
           new Failure(in.readLong(), in.readLong(), in.readInt(), in.readUTF()));
     }

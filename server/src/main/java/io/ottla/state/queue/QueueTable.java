@@ -2,6 +2,7 @@ package io.ottla.state.queue;
 
 import static io.ottla.state.queue.QueueState.NEVER;
 
+import io.ottla.platform.memory.HeapLimit;
 import io.ottla.state.limit.LimitExceeded;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateLimits;
@@ -637,6 +638,12 @@ public final class QueueTable {
     return memory.usage.used() + indexUsage.used();
   }
 
+  /** Returns the footprint that {@link #heapBytes} omits. */
+  public synchronized long overheadBytes() {
+    return (long) states.size() * QueueState.EMPTY_BYTES
+        + indexes.values().stream().mapToLong(DueIndex::overheadBytes).sum();
+  }
+
   private boolean isEmpty() {
     return states.isEmpty() && indexes.isEmpty() && scans.isEmpty();
   }
@@ -671,10 +678,14 @@ public final class QueueTable {
     DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes));
     nowMs = in.readLong();
     memory.limitBytes = in.readLong();
-    for (int remaining = in.readInt(); remaining > 0; remaining--) {
+    for (int remaining = HeapLimit.readCount(in, QueueState.EMPTY_BYTES);
+        remaining > 0;
+        remaining--) {
       memory.add(QueueCodec.readKey(in), QueueState.readFrom(in));
     }
-    for (int remaining = in.readInt(); remaining > 0; remaining--) {
+    for (int remaining = HeapLimit.readCount(in, DueIndex.CHUNK_BYTES);
+        remaining > 0;
+        remaining--) {
       indexes.put(QueueCodec.readKey(in), DueIndex.readFrom(in));
     }
     indexes.forEach((key, index) -> indexUsage.add(key.topicId().toString(), index.heapBytes()));

@@ -2,6 +2,7 @@ package io.ottla.state.queue;
 
 import static io.ottla.state.queue.QueueState.NEVER;
 
+import io.ottla.platform.memory.HeapLimit;
 import io.ottla.state.queue.QueueState.AckAndTakeResult;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.state.queue.Scan.QueueMatches;
@@ -446,7 +447,9 @@ public final class ScanTable {
     if (in.available() == 0) {
       return;
     }
-    for (int remaining = in.readInt(); remaining > 0; remaining--) {
+    for (int remaining = HeapLimit.readCount(in, QueueState.EMPTY_BYTES);
+        remaining > 0;
+        remaining--) {
       QueueKey key = QueueCodec.readKey(in);
       PartitionScan partition = new PartitionScan(key.topicId(), key.partition());
       partition.nextOffset = in.readLong();
@@ -454,7 +457,9 @@ public final class ScanTable {
       partition.lastAttachRevision = in.readLong();
       partitions.put(key, partition);
     }
-    for (int remaining = in.readInt(); remaining > 0; remaining--) {
+    for (int remaining = HeapLimit.readCount(in, QueueState.EMPTY_BYTES);
+        remaining > 0;
+        remaining--) {
       QueueKey key = QueueCodec.readKey(in);
       QueueState state = Objects.requireNonNull(states.get(key));
       PartitionScan partition = Objects.requireNonNull(partitions.get(key.withSource(0)));

@@ -1,5 +1,6 @@
 package io.ottla.state.webhook;
 
+import io.ottla.platform.memory.HeapLimit;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.UsageReport;
 import io.ottla.state.queue.QueueTable.QueueKey;
@@ -208,6 +209,7 @@ public final class AttemptTable {
       if (sizeBytes < 0 || sizeBytes > in.available()) {
         throw new IOException("attempt log exceeds its section: sizeBytes=" + sizeBytes);
       }
+      HeapLimit.charge(4L * HeapLimit.MAP_ENTRY_BYTES);
       put(new AttemptLog(key, owner, in.readNBytes(sizeBytes)));
     }
   }

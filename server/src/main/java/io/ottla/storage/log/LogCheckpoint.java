@@ -2,10 +2,12 @@ package io.ottla.storage.log;
 
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.FileLinker;
+import io.ottla.platform.memory.HeapLimit;
 import io.ottla.storage.log.LogTransactions.TransactionRange;
 import io.ottla.storage.segment.LeaderEpochCache.EpochStart;
 import io.ottla.storage.segment.LogFile;
 import io.ottla.storage.segment.RemoteSegment;
+import io.ottla.storage.segment.Segment;
 import io.ottla.storage.segment.SegmentNames;
 import io.ottla.storage.segment.SegmentSummary;
 import java.io.DataInput;
@@ -252,27 +254,32 @@ public record LogCheckpoint(
     }
     long startOffset = in.readLong();
     long endOffset = in.readLong();
-    int segmentCount = in.readInt();
+    int segmentCount = HeapLimit.readCount(in, Segment.HEAP_BYTES);
     List<SegmentSummary> segments = new ArrayList<>();
     for (int i = 0; i < segmentCount; i++) {
       segments.add(readSegment(in));
     }
-    int epochCount = in.readInt();
+    int epochCount = HeapLimit.readCount(in, HeapLimit.LIST_ELEMENT_BYTES);
     List<EpochStart> epochs = new ArrayList<>();
     for (int i = 0; i < epochCount; i++) {
       epochs.add(new EpochStart(in.readInt(), in.readLong()));
     }
     List<TransactionRange> open = new ArrayList<>();
-    for (int remaining = in.readInt(); remaining > 0; remaining--) {
+    for (int remaining = HeapLimit.readCount(in, HeapLimit.MAP_ENTRY_BYTES);
+        remaining > 0;
+        remaining--) {
       open.add(new TransactionRange(in.readLong(), in.readLong(), TransactionRange.OPEN));
     }
     List<AbortIndexSummary> indexes = new ArrayList<>();
-    for (int remaining = in.readInt(); remaining > 0; remaining--) {
+    for (int remaining = HeapLimit.readCount(in, Segment.HEAP_BYTES); remaining > 0; remaining--) {
       indexes.add(
           new AbortIndexSummary(in.readLong(), in.readLong(), in.readLong(), in.readLong()));
     }
     Map<Long, RemoteSegment> remote = new HashMap<>();
-    for (int remaining = version == TIERED_VERSION ? in.readInt() : 0; remaining > 0; remaining--) {
+    for (int remaining =
+            version == TIERED_VERSION ? HeapLimit.readCount(in, HeapLimit.MAP_ENTRY_BYTES) : 0;
+        remaining > 0;
+        remaining--) {
       remote.put(
           in.readLong(),
           new RemoteSegment(in.readUTF(), in.readLong(), in.readUTF(), in.readLong()));

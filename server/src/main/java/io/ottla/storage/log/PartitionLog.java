@@ -1,6 +1,7 @@
 package io.ottla.storage.log;
 
 import io.ottla.platform.disk.Disk;
+import io.ottla.platform.memory.HeapLimit;
 import io.ottla.storage.record.BatchFormat;
 import io.ottla.storage.record.BatchPatch;
 import io.ottla.storage.record.CorruptBatchException;
@@ -440,6 +441,14 @@ public final class PartitionLog implements AutoCloseable {
       onDisk.addAll(obsoleteSegments);
     }
     return onDisk;
+  }
+
+  /** Estimates the heap for the parts of this log that can grow. Apply thread only. */
+  public long heapBytes() {
+    return segmentsOnDisk().stream().mapToLong(Segment::heapBytes).sum()
+        + (long) transactions.indexesOnDisk().size() * Segment.HEAP_BYTES
+        + (long) transactions.open().size() * HeapLimit.MAP_ENTRY_BYTES
+        + (long) epochs.epochs().size() * HeapLimit.LIST_ELEMENT_BYTES;
   }
 
   /** Returns the timestamp lookups for this log. */

@@ -53,6 +53,9 @@ import org.slf4j.LoggerFactory;
  * restored.
  */
 public final class Segment {
+  /** The footprint of a segment or another file of a log, without indexes and object names. */
+  public static final int HEAP_BYTES = 400;
+
   private static final Logger LOG = LoggerFactory.getLogger(Segment.class);
   private static final AtomicReferenceFieldUpdater<Segment, @Nullable SegmentIndexes> INDEXES =
       AtomicReferenceFieldUpdater.newUpdater(Segment.class, SegmentIndexes.class, "indexes");
@@ -206,6 +209,14 @@ public final class Segment {
   /** Returns the segment's object, or empty unless it is offloaded. */
   public Optional<RemoteSegment> remoteObject() {
     return Optional.ofNullable(remote).map(RemoteSegmentReader::object);
+  }
+
+  /** Estimates the heap for this segment, including the indexes that are pinned in memory. */
+  public long heapBytes() {
+    SegmentIndexes pinned = indexes;
+    return HEAP_BYTES
+        + (pinned == null ? 0 : pinned.heapBytes())
+        + remoteObject().map(object -> object.key().length() + object.sha256().length()).orElse(0);
   }
 
   /** Returns the bounds of the data currently visible to readers. */

@@ -161,6 +161,11 @@ final class SegmentIndexes {
     return timeIndex;
   }
 
+  long heapBytes() {
+    return 2L * Integer.BYTES * offsetIndex.count()
+        + (long) (Long.BYTES + Integer.BYTES) * timeIndex.count();
+  }
+
   /** Accounts for an appended batch, adding index entries if the interval has been exceeded. */
   void append(
       long lastOffset,

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.state.limit.StateUsage;
 import io.ottla.storage.bucket.MemoryStore;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -54,9 +55,14 @@ class GoldenBucketTest {
                 Optional.empty(),
                 selected -> selected));
     long neededBytes;
-    try (var replay = new Replay(backup.point(), directory.resolve("replay"), 0, Long.MAX_VALUE)) {
+    try (var replay =
+        new Replay(
+            backup.point(), directory.resolve("replay"), 0, ReplayMemory.of(Long.MAX_VALUE, 1))) {
       replay.load(Set.of(1, 2, 3), RestoreProgress.NONE);
-      neededBytes = replay.stateBytes();
+      neededBytes =
+          replay.dataGroupNumbers().stream()
+              .mapToLong(group -> StateUsage.bytesPerReplica(replay.dataGroup(group).usage()))
+              .sum();
     }
 
     ReplayedCluster.open(backup, directory, neededBytes, RestoreProgress.NONE).close();

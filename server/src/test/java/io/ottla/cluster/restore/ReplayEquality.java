@@ -42,7 +42,11 @@ public final class ReplayEquality {
           new ScratchDirectory(
               new SystemDisk(), DiskReserve.automatic(), scratch.resolve("replay"));
       try (var replay =
-          new Replay(RestorePoint.load(archive, before), directory, 0, Long.MAX_VALUE)) {
+          new Replay(
+              RestorePoint.load(archive, before),
+              directory,
+              0,
+              ReplayMemory.of(Long.MAX_VALUE, 1))) {
         replay.load(Set.of(group), RestoreProgress.NONE);
         byte[] state =
             group == 0 ? replay.metadata().capture().state() : replay.closeDataGroup(group).state();

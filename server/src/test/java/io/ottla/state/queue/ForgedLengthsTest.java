@@ -25,4 +25,12 @@ class ForgedLengthsTest {
     assertThatThrownBy(() -> new PackedRangeSet().readFrom(ByteStreams.newDataInput(bytes)))
         .isInstanceOf(StreamCorruptedException.class);
   }
+
+  @Test
+  void rangeSetRejectsAPageWithTooManyRanges() {
+    byte[] bytes = ByteBuffer.allocate(1_008).putInt(1).putInt(1_000).array();
+
+    assertThatThrownBy(() -> new PackedRangeSet().readFrom(ByteStreams.newDataInput(bytes)))
+        .hasMessageContaining("too many ranges");
+  }
 }

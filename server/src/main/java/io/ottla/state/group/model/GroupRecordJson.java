@@ -1,5 +1,6 @@
 package io.ottla.state.group.model;
 
+import io.ottla.platform.json.JsonValues;
 import io.ottla.security.authorization.Owner;
 import io.ottla.state.group.model.GroupHeader.GroupTopic;
 import io.ottla.state.group.model.Member.Ownership;
@@ -110,7 +111,7 @@ public final class GroupRecordJson {
   public static GroupRecord decode(ByteBuffer key, @Nullable ByteBuffer value)
       throws GroupRecordException {
     try {
-      JsonNode keyNode = JSON.readTree(toArray(key));
+      JsonNode keyNode = parse(key);
       String type = keyNode.required("type").stringValue();
       return switch (type) {
         case "group", "member", "offset" -> decodeKnown(type, keyNode, value);
@@ -127,7 +128,7 @@ public final class GroupRecordJson {
   private static GroupRecord decodeKnown(String type, JsonNode key, @Nullable ByteBuffer value)
       throws GroupRecordException {
     String group = key.required("group").stringValue();
-    JsonNode node = value == null ? null : JSON.readTree(toArray(value));
+    JsonNode node = value == null ? null : parse(value);
     if (node != null && node.required("version").intValue() > VERSION) {
       throw new GroupRecordException(
           "group record was written by a newer version: type=%s group=%s version=%d"
@@ -341,6 +342,12 @@ public final class GroupRecordJson {
 
   private static ByteBuffer serialize(ObjectNode node) {
     return ByteBuffer.wrap(JSON.writeValueAsBytes(node));
+  }
+
+  private static JsonNode parse(ByteBuffer buffer) {
+    byte[] json = toArray(buffer);
+    JsonValues.charge(json);
+    return JSON.readTree(json);
   }
 
   private static byte[] toArray(ByteBuffer buffer) {

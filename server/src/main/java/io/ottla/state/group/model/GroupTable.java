@@ -2,6 +2,7 @@ package io.ottla.state.group.model;
 
 import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonValue;
+import io.ottla.platform.memory.HeapLimit;
 import io.ottla.state.limit.LimitExceeded;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateLimits;
@@ -126,6 +127,19 @@ public final class GroupTable implements GroupView {
   }
 
   /**
+   * Estimates the heap for records of unknown types, which {@link #usage} omits. Apply thread only.
+   */
+  public long unknownHeapBytes() {
+    return unknownRecords.entrySet().stream()
+        .mapToLong(
+            record ->
+                2L * HeapLimit.MAP_ENTRY_BYTES
+                    + record.getKey().remaining()
+                    + record.getValue().remaining())
+        .sum();
+  }
+
+  /**
    * Checks that the subscribing groups have memory for additional partitions, given by topic name.
    */
   public Optional<LimitExceeded> checkAddedPartitions(
@@ -179,7 +193,7 @@ public final class GroupTable implements GroupView {
     groups.values().forEach(group -> usage.add(group.owner().id(), -GroupSize.heapBytes(group)));
     groups.clear();
     unknownRecords.clear();
-    int count = in.readInt();
+    int count = HeapLimit.readCount(in, HeapLimit.MAP_ENTRY_BYTES);
     List<KeyValue> records = new ArrayList<>(Math.min(count, 1 << 16));
     for (int i = 0; i < count; i++) {
       records.add(new KeyValue(readBytes(in), readBytes(in)));
