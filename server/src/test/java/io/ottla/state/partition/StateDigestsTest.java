@@ -41,6 +41,7 @@ class StateDigestsTest {
               1, 1, 1, DataEntryCodec.encode(List.of(new DataCommand.DigestState(2), create))));
       slowState.complete(new byte[0]);
 
+      assertThat(state.segmentSource().stateDigest(1)).isPresent();
       assertThat(state.segmentSource().stateDigest(2)).contains(expected);
     }
   }
