@@ -65,7 +65,7 @@ class AlternatingSchemasTest {
           /events?topic=t | json | [%s] | {'value_base64':'BYTES'}
           /events?topic=t | x-ndjson | %s | {'schema_id':ID,'value':1}
           /transaction | json | {'events':[%s]} | {'topic':'t','schema_id':ID,'value':1}
-          /events?topic=t | cloudevents-batch+json | [%s] | {'specversion':'1.0','id':'INDEX','source':'/s','type':'t','data_base64':'BYTES'}
+          /events?topic=t | cloudevents-batch+json | [%s] | {'specversion':'1.0','id':'INDEX','source':'s','type':'t','data_base64':'BYTES'}
           """)
   void httpRequestDoesNotParseASchemaPerEvent(String path, String type, String body, String event) {
     String events =
