@@ -112,6 +112,13 @@ public abstract class BrokerLocator implements KafkaEndpoints {
   /** Returns the node that a broker is assigned to; always 1 in a single-node deployment. */
   public abstract int nodeOf(int broker);
 
+  /** Returns the node of a group's leader, if that is known. Never blocks. */
+  OptionalInt leaderNode(int group) {
+    return groups.apply(group).leadership().stream()
+        .mapToInt(leader -> nodeOf(leader.brokerId()))
+        .findAny();
+  }
+
   /** Returns whether a local or remote broker is running with all replicas in sync. */
   public abstract boolean isInSync(Broker broker);
 

@@ -63,9 +63,7 @@ record ClusterBackupHost(Cluster cluster, ClusterNetwork network, PeerQueries pe
 
   @Override
   public OptionalInt metadataLeaderNode() {
-    return cluster.locator().metadataLeader().stream()
-        .mapToInt(leader -> cluster.locator().nodeOf(leader.brokerId()))
-        .findAny();
+    return cluster.locator().leaderNode(0);
   }
 
   @Override

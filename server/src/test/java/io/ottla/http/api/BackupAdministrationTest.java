@@ -1,5 +1,6 @@
 package io.ottla.http.api;
 
+import static io.ottla.http.api.TieredTopic.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -189,6 +190,34 @@ class BackupAdministrationTest {
           api,
           "deleting objects",
           () -> assertThat(api.delete("/backup/c1?force=true").status()).isEqualTo(204));
+    }
+  }
+
+  /** Broker 1 leads from node 2, while broker 2 is on another node and the controller has none. */
+  @Test
+  @Tag("slow")
+  void backsUpAndRestoresAfterTheMetadataLeaderHasMoved() throws Exception {
+    InstantSource clock = InstantSource.system();
+    BrokerSettings settings = settings(BucketSettings.of(store));
+    try (var nodes =
+        EmbeddedNodes.bootstrap(directory, settings, Build.CURRENT, clock, clock, clock)) {
+      nodes.createCluster("c1");
+      nodes.api(1).post("/topic", "{\"name\":\"t\",\"partitions\":1}").ok(201);
+      nodes.api(1).post("/events", "{\"topic\":\"t\",\"value\":1}").ok(201);
+      nodes.moveBroker(2, nodes.addNode(directory, settings));
+      nodes.moveBroker(1, 2);
+      nodes.moveControllerTo(1);
+      eventually(
+          () ->
+              assertThat(nodes.deployment(2).onlineClusters())
+                  .anyMatch(cluster -> cluster.locator().knownLeader(0).orElse(0) == 2));
+
+      Api api = nodes.api(1);
+      api.post("/cluster/c1/backup", "{}").ok(200);
+      api.post("/restore", "{\"cluster\":\"c1\",\"topics\":\"t\",\"as\":\"copy\"}").ok(201);
+
+      assertThat(api.get("/events?topic=copy&partition=0&offset=0").ok(200).get("events"))
+          .hasSize(1);
     }
   }
 

@@ -6,8 +6,11 @@ import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.cluster.listener.KafkaAddress;
 import io.ottla.cluster.listener.ServerAddress;
 import io.ottla.cluster.membership.Build;
+import io.ottla.cluster.membership.DeploymentView;
 import io.ottla.cluster.membership.NodeConfig;
 import io.ottla.cluster.membership.Nodes;
+import io.ottla.cluster.placement.BrokerName;
+import io.ottla.cluster.placement.TopologyCommand.BeginReassignment;
 import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.http.server.HttpServer;
@@ -210,6 +213,11 @@ final class EmbeddedNodes implements AutoCloseable {
               int status = api(1).post("/cluster", "{\"name\":\"" + name + "\"}").status();
               return status == 201 || status == 409; // 409 if an earlier response was lost
             });
+    awaitInSync();
+  }
+
+  /** Waits until the replicas of all running nodes are in sync. */
+  void awaitInSync() {
     for (int node : running.keySet()) {
       await()
           .atMost(TIMEOUT)
@@ -251,6 +259,27 @@ final class EmbeddedNodes implements AutoCloseable {
               nodes(controllerId()).quorum().transferLeadershipTo(node);
               return controllerId() == node;
             });
+  }
+
+  /** Reassigns a broker of the first cluster, and waits until that has finished. */
+  void moveBroker(int brokerId, int node) throws Exception {
+    awaitInSync();
+    DeploymentView view = nodes(node).quorum().view();
+    BrokerName broker = new BrokerName(view.clusters().getFirst().identity().clusterId(), brokerId);
+    nodes(node)
+        .controllerClient()
+        .changeTopology(
+            new BeginReassignment(broker, node, view.topology().cellAssignments(broker)));
+    await()
+        .atMost(TIMEOUT)
+        .until(
+            () ->
+                ids().stream()
+                    .allMatch(
+                        id ->
+                            nodes(id).quorum().view().topology().assignment(broker).node()
+                                == node));
+    awaitInSync();
   }
 
   Deployment deployment(int node) {

@@ -3,9 +3,6 @@ package io.ottla.http.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.cluster.membership.DeploymentView;
-import io.ottla.cluster.placement.BrokerName;
-import io.ottla.cluster.placement.TopologyCommand.BeginReassignment;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ServiceResult;
@@ -33,7 +30,7 @@ class LostQuorumTest {
       Api api = nodes.api(nodes.addNode(directory));
       api.post("/topic", "{\"name\":\"t\",\"partitions\":1}").ok(201);
       publish(api, 1);
-      moveFirstBrokerToFourthNode(nodes);
+      nodes.moveBroker(1, 4);
       api.post("/quorum/recover", "{\"execute\":true}").problem(409, "recovery_rejected");
       api.post("/quorum/recover", "{\"lost\":[\"1\"]}").invalid("lost");
       nodes.stop(1);
@@ -98,19 +95,6 @@ class LostQuorumTest {
     }
   }
 
-  private static void moveFirstBrokerToFourthNode(EmbeddedNodes nodes) throws Exception {
-    awaitInSync(nodes);
-    DeploymentView view = nodes.nodes(4).quorum().view();
-    BrokerName broker = new BrokerName(view.clusters().getFirst().identity().clusterId(), 1);
-    nodes
-        .nodes(4)
-        .controllerClient()
-        .changeTopology(new BeginReassignment(broker, 4, view.topology().cellAssignments(broker)));
-    eventually(
-        () -> assertThat(nodes.nodes(4).quorum().view().topology().hostOf(broker)).isEqualTo(4));
-    awaitInSync(nodes);
-  }
-
   private static void replaceSecondNode(EmbeddedNodes nodes, Api api) throws Exception {
     FutureTask<Boolean> replacement =
         new FutureTask<>(
@@ -121,13 +105,7 @@ class LostQuorumTest {
     Thread.ofPlatform().daemon().start(replacement);
     eventually(() -> api.post("/node/2/replace", "{}").ok(200));
     replacement.get();
-    awaitInSync(nodes);
-  }
-
-  private static void awaitInSync(EmbeddedNodes nodes) {
-    for (int node : nodes.ids()) {
-      eventually(() -> nodes.api(node).get("/health/ready?scope=node").ok(200));
-    }
+    nodes.awaitInSync();
   }
 
   private static void publish(Api api, int value) {
