@@ -40,7 +40,9 @@ public interface ServingCluster extends ValueDecoder.SchemaProvider {
   /** Returns whether every node applies the filter in a consumer's subscription. */
   boolean supportsConsumerFilters();
 
-  /** Returns whether the feature level allows job queries, job changes and time limits. */
+  /**
+   * Returns whether the feature level allows job queries, job changes, time limits and take ids.
+   */
   boolean supportsJobs();
 
   /**

@@ -35,6 +35,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
@@ -213,9 +214,12 @@ public record QueuePartition(
    * applied late.
    *
    * @param isLeaseExclusive whether only this request uses the lease, so that a retry may return
-   *     the events leased by the first attempt
+   *     the events leased by the first attempt; irrelevant if the take has an id
    */
   ServiceResult<AckAndTakeResult> ackAndTake(AckAndTake command, boolean isLeaseExclusive) {
+    if (command.takeId() != 0) {
+      return submitIdempotent(command);
+    }
     var attempt = new AtomicReference<>(command);
     var retry =
         new AckAndTake(
@@ -226,6 +230,11 @@ public record QueuePartition(
             command.prefersUntried(),
             command.acks());
     return submitWithRetries(() -> attempt.getAndSet(retry));
+  }
+
+  /** Returns a random {@link AckAndTake#takeId}, or 0 if the feature level does not allow one. */
+  int newTakeId() {
+    return cluster.supportsJobs() ? ThreadLocalRandom.current().nextInt(1, Integer.MAX_VALUE) : 0;
   }
 
   /** Submits a command that has a result and may be applied twice, retrying across elections. */

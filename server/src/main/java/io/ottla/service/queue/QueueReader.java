@@ -13,6 +13,7 @@ import io.ottla.service.fetch.reader.RecentBatches;
 import io.ottla.service.fetch.reader.RecordCollector;
 import io.ottla.state.queue.DeliveryRange;
 import io.ottla.state.queue.QueueCommand.Ack;
+import io.ottla.state.queue.QueueCommand.AckAndTake;
 import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueState;
 import io.ottla.state.queue.QueueState.AckAndTakeResult;
@@ -41,16 +42,17 @@ public final class QueueReader {
   /**
    * Reads the events assigned to a lease. Events that exceed the limits are released without
    * counting as a delivery. A corrupt event is dead-lettered instead of skipped, since an offline
-   * replica may still have an intact copy.
+   * replica may still have an intact copy. Neither happens to an event that another attempt of the
+   * same request may have delivered; see {@link AckAndTake#withdrawal}.
    */
   ServiceResult<List<QueueEvent>> readLeased(
-      QueuePartition partition, AckAndTakeResult taken, ReadLimits limits) {
+      QueuePartition partition, AckAndTake take, AckAndTakeResult taken, ReadLimits limits) {
     RangeReader reader = new RangeReader(partition.cluster(), limits);
     reader.expedited = taken.expedited();
     taken.delivered().forEach(range -> reader.read(partition, range));
     if (!reader.unreadAcks.isEmpty()) {
       // If this fails, the events are redelivered when the lease expires.
-      var _ = partition.ack(reader.unreadAcks);
+      var _ = partition.submitIdempotent(take.withdrawal(reader.unreadAcks));
     }
     traffic.add(partition.topic().id(), reader.events.size(), reader.collector.collectedBytes());
     return reader.toResult();

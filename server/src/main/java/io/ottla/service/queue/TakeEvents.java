@@ -260,13 +260,14 @@ public final class TakeEvents {
               offsetsToLease,
               mode,
               request.prefersUntried(),
-              acks);
+              acks,
+              partition.newTakeId());
       Optional<AckAndTakeResult> result =
           unwrapOrSaveError(partition.ackAndTake(command, request.scope() != LeaseScope.SESSION));
       if (result.isPresent()) {
         ackResults.putIfAbsent(partition.key(), result.get());
         events =
-            unwrapOrSaveError(reader.readLeased(partition, result.get(), request.limits()))
+            unwrapOrSaveError(reader.readLeased(partition, command, result.get(), request.limits()))
                 .orElse(events);
         if (events.isEmpty() && !result.get().delivered().isEmpty()) {
           offsetsToLease = Math.max(maxEvents, Math.min(2 * offsetsToLease, Lease.MAX_EVENTS));

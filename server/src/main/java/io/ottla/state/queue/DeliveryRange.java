@@ -49,6 +49,10 @@ public record DeliveryRange(
     return parts;
   }
 
+  DeliveryRange withDeliveries(int count) {
+    return new DeliveryRange(first, end, count, dueMs, lease, reason);
+  }
+
   DeliveryRange withoutLeaseOrReason() {
     return unleased(first, end, deliveries, dueMs);
   }

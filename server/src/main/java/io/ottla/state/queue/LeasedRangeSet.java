@@ -10,10 +10,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,25 +24,30 @@ final class LeasedRangeSet {
 
   // Most sets are empty, so the collections exist only while there are ranges.
   private NavigableMap<Long, DeliveryRange> byOffset = Collections.emptyNavigableMap();
-  private NavigableSet<DeliveryRange> byDue = Collections.emptyNavigableSet();
+
+  /** The values are the {@link TakeIds} of the ranges. */
+  private NavigableMap<DeliveryRange, int[]> byDue = Collections.emptyNavigableMap();
+
   private Map<Long, Integer> rangeCountByLease = Map.of();
   private long eventCount;
+  private long takeIdBytes;
 
   /** For ranges under a time limit, the time of their take as {@code dueMs}. */
   final PackedRangeSet takeTimes = new PackedRangeSet();
 
-  void add(DeliveryRange range) {
+  void add(DeliveryRange range, int[] takeIds) {
     Map.Entry<Long, DeliveryRange> lower = byOffset.lowerEntry(range.end());
     if (range.count() <= 0 || (lower != null && lower.getValue().end() > range.first())) {
       throw new IllegalStateException("range is empty or overlaps another: first=" + range.first());
     }
     if (byOffset.isEmpty()) {
       byOffset = new TreeMap<>();
-      byDue = new TreeSet<>(DeliveryRange.BY_DUE);
+      byDue = new TreeMap<>(DeliveryRange.BY_DUE);
       rangeCountByLease = new HashMap<>();
     }
     byOffset.put(range.first(), range);
-    byDue.add(range);
+    byDue.put(range, takeIds);
+    takeIdBytes += TakeIds.heapBytes(takeIds);
     updateTotals(range, 1);
   }
 
@@ -55,18 +58,19 @@ final class LeasedRangeSet {
   void remove(DeliveryRange range) {
     DeliveryRange enclosing =
         Objects.requireNonNull(byOffset.remove(byOffset.floorKey(range.first())));
-    byDue.remove(enclosing);
+    int[] takeIds = Objects.requireNonNull(byDue.remove(enclosing));
+    takeIdBytes -= TakeIds.heapBytes(takeIds);
     updateTotals(enclosing, -1);
     takeTimes.remove(range.first(), range.end());
     if (enclosing.first() < range.first()) {
-      add(enclosing.slice(0, range.first()));
+      add(enclosing.slice(0, range.first()), takeIds);
     }
     if (range.end() < enclosing.end()) {
-      add(enclosing.slice(range.end(), enclosing.end()));
+      add(enclosing.slice(range.end(), enclosing.end()), takeIds);
     }
     if (byOffset.isEmpty()) {
       byOffset = Collections.emptyNavigableMap();
-      byDue = Collections.emptyNavigableSet();
+      byDue = Collections.emptyNavigableMap();
       rangeCountByLease = Map.of();
     }
   }
@@ -107,11 +111,11 @@ final class LeasedRangeSet {
   }
 
   @Nullable DeliveryRange firstDue() {
-    return byDue.isEmpty() ? null : byDue.first();
+    return byDue.isEmpty() ? null : byDue.firstKey();
   }
 
   long lastDueMs() {
-    return byDue.isEmpty() ? 0 : byDue.last().dueMs();
+    return byDue.isEmpty() ? 0 : byDue.lastKey().dueMs();
   }
 
   /**
@@ -119,13 +123,28 @@ final class LeasedRangeSet {
    */
   long countDue(long nowMs, long limit) {
     long due = 0;
-    for (DeliveryRange range : byDue) {
+    for (DeliveryRange range : byDue.keySet()) {
       if (range.dueMs() > nowMs || due >= limit) {
         break;
       }
       due += range.count();
     }
     return due;
+  }
+
+  /** Returns the {@link TakeIds} of a range, which must lie within a single stored range. */
+  int[] takeIdsOf(DeliveryRange range) {
+    return Objects.requireNonNull(byDue.get(ceiling(range.first())));
+  }
+
+  /** Returns the part of {@link #heapBytes} for take ids, which is 0 if all takes are unknown. */
+  long takeIdBytes() {
+    return takeIdBytes;
+  }
+
+  /** Returns the ranges of a lease, in offset order. */
+  List<DeliveryRange> heldBy(long lease) {
+    return byOffset.values().stream().filter(range -> range.lease() == lease).toList();
   }
 
   boolean hasLease(long lease) {
@@ -141,7 +160,7 @@ final class LeasedRangeSet {
   }
 
   long heapBytes() {
-    return (long) size() * RANGE_BYTES + takeTimes.heapBytes();
+    return (long) size() * RANGE_BYTES + takeTimes.heapBytes() + takeIdBytes;
   }
 
   void writeTo(DataOutput out) throws IOException {
@@ -152,14 +171,18 @@ final class LeasedRangeSet {
       out.writeInt(range.deliveries());
       out.writeLong(range.dueMs());
       out.writeLong(range.lease());
+      if (takeIdBytes > 0) {
+        TakeIds.write(takeIdsOf(range), out);
+      }
     }
   }
 
-  void readFrom(DataInput in) throws IOException {
+  void readFrom(DataInput in, boolean hasTakeIds) throws IOException {
     for (int remaining = HeapLimit.readCount(in, RANGE_BYTES); remaining > 0; remaining--) {
       add(
           new DeliveryRange(
-              in.readLong(), in.readLong(), in.readInt(), in.readLong(), in.readLong(), ""));
+              in.readLong(), in.readLong(), in.readInt(), in.readLong(), in.readLong(), ""),
+          hasTakeIds ? TakeIds.read(in) : TakeIds.UNKNOWN);
     }
   }
 }

@@ -81,11 +81,15 @@ public sealed interface QueueCommand
   record ClearKey(long keyHash) implements QueueCommand {}
 
   /**
-   * Applies acknowledgements, and then assigns up to {@code maxEvents} events to a lease. Kind 8 if
-   * its rules need feature level 2, and otherwise kind 3, without their last two components.
+   * Applies acknowledgements, and then assigns up to {@code maxEvents} events to a lease. Kind 10
+   * if it has a take id. Without one, kind 8 if its rules need feature level 2, and otherwise kind
+   * 3, without their last two components.
    *
    * @param prefersUntried whether an unordered queue delivers events without a counted delivery
    *     before it retries others
+   * @param takeId a positive number that distinguishes the takes of one lease, or 0. Requires
+   *     feature level 2. If the take already holds events, the command is a duplicate, and returns
+   *     them without using an attempt
    */
   record AckAndTake(
       QueueRules rules,
@@ -93,12 +97,38 @@ public sealed interface QueueCommand
       int maxEvents,
       TakeMode mode,
       boolean prefersUntried,
-      List<Ack> acks)
+      List<Ack> acks,
+      int takeId)
       implements QueueCommand {
+    /** Creates a command without a take id. */
+    public AckAndTake(
+        QueueRules rules,
+        long lease,
+        int maxEvents,
+        TakeMode mode,
+        boolean prefersUntried,
+        List<Ack> acks) {
+      this(rules, lease, maxEvents, mode, prefersUntried, acks, 0);
+    }
+
     /** Creates a worker's take, or its retry, with no preference for untried events. */
     public AckAndTake(
         QueueRules rules, long lease, int maxEvents, boolean isRetry, List<Ack> acks) {
       this(rules, lease, maxEvents, isRetry ? TakeMode.WORKER_RETRY : TakeMode.NEW, false, acks);
+    }
+
+    /**
+     * Returns the idempotent command that withdraws this take from events that the server did not
+     * deliver. The acknowledgements apply to the events that only this take holds. Those that it
+     * shares with another take stay leased; see {@link TakeIds}. Without a take id, they are
+     * ordinary acknowledgements.
+     */
+    public AckAndTake withdrawal(List<Ack> undelivered) {
+      return new AckAndTake(rules, 0, 0, TakeMode.NEW, false, undelivered, takeId);
+    }
+
+    boolean isWithdrawal() {
+      return takeId != 0 && lease == 0;
     }
   }
 
@@ -117,7 +147,7 @@ public sealed interface QueueCommand
 
     /**
      * Returns the same events without using an attempt, because the server did not learn the
-     * outcome of its own proposal, and so has not responded yet.
+     * outcome of its own proposal, and so has not responded yet. Only for takes without an id.
      */
     SERVER_RETRY;
 
@@ -254,13 +284,18 @@ public sealed interface QueueCommand
 
   private static void write(AckAndTake command, DataOutputStream out) throws IOException {
     boolean hasJobRules = command.rules().timeLimitMs() > 0 || command.rules().recordsHistory();
-    out.writeByte(hasJobRules ? 8 : 3);
+    boolean hasTakeId = command.takeId() != 0;
+    if (hasTakeId) {
+      out.writeByte(10);
+    } else {
+      out.writeByte(hasJobRules ? 8 : 3);
+    }
     out.writeInt(command.rules().leaseMs());
     out.writeInt(command.rules().retry().maxDeliveries());
     out.writeInt(command.rules().retry().backoffMs());
     out.writeInt(command.rules().retry().backoffMaxMs());
     out.writeBoolean(command.rules().ordered());
-    if (hasJobRules) {
+    if (hasJobRules || hasTakeId) {
       out.writeInt(command.rules().timeLimitMs());
       out.writeBoolean(command.rules().recordsHistory());
     }
@@ -277,6 +312,9 @@ public sealed interface QueueCommand
       out.writeLong(ack.delayMs());
       out.writeUTF(ack.reason());
     }
+    if (hasTakeId) {
+      out.writeInt(command.takeId());
+    }
   }
 
   /** Deserializes the output of {@link #toBytes}, without changing the buffer's position. */
@@ -287,7 +325,7 @@ public sealed interface QueueCommand
     return switch (in.readByte()) {
       case 1 -> new Open(in.readLong(), in.readBoolean(), in.readLong(), in.readLong());
       case 2 -> new Close();
-      case 3, 8 -> {
+      case 3, 8, 10 -> {
         int leaseMs = in.readInt();
         var retry = new RetryPolicy(in.readInt(), in.readInt(), in.readInt());
         var rules =
@@ -295,7 +333,13 @@ public sealed interface QueueCommand
                 ? new QueueRules(leaseMs, retry, in.readBoolean())
                 : new QueueRules(leaseMs, retry, in.readBoolean(), in.readInt(), in.readBoolean());
         yield new AckAndTake(
-            rules, in.readLong(), in.readInt(), readMode(in), in.readBoolean(), readAcks(in));
+            rules,
+            in.readLong(),
+            in.readInt(),
+            readMode(in),
+            in.readBoolean(),
+            readAcks(in),
+            copy[0] == 10 ? in.readInt() : 0);
       }
       case 4 ->
           new Open(

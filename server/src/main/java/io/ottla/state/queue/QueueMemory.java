@@ -342,7 +342,8 @@ final class QueueMemory {
       QueueState state = states.get(key);
       long irrevocable = Math.min(state.leased.size(), irrevocableRanges(state));
       bytes += state.heapBytes() - irrevocable * LeasedRangeSet.RANGE_BYTES;
-      bytes -= state.changeBytes() + state.leased.takeTimes.heapBytes();
+      bytes -=
+          state.changeBytes() + state.leased.takeTimes.heapBytes() + state.leased.takeIdBytes();
       bytes -= state.scan == null ? 0 : state.scan.unevictableBytes();
     }
     return bytes;

@@ -38,6 +38,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>An unfinished event is either ahead of the cursor or in exactly one range.
  *   <li>An event is not delivered before it is due, while another unexpired lease holds it, after
  *       it has finished, or more often than the retry policy allows.
+ *   <li>A withdrawal undoes only the delivery of its own take, and at most once. It does not end a
+ *       lease under which another take may have delivered the event.
  *   <li>Scheduled, retrying and dead events never block a due event of an unordered queue.
  *   <li>An event that ends without being accepted, cancelled or discarded is counted as expired,
  *       aborted or dropped.
@@ -50,7 +52,8 @@ import org.jspecify.annotations.Nullable;
  * | leased | untried | retrying | dead | int count | count × the components of a Failure
  * | if flag 2: long cancelled | excluded | rescheduled | expedited | takeTimes | JobHistory
  * cursor   long skippedFrom, nextOffset, taken.dueMs, taken.offset
- * flags    1: lastTakeBeganWithRetry; 2: only after a command of feature level 2
+ * flags    1: lastTakeBeganWithRetry; 4: each leased range is followed by its TakeIds;
+ *          2 and 4 are set only after a command of feature level 2
  * }</pre>
  */
 public final class QueueState {
@@ -74,6 +77,7 @@ public final class QueueState {
 
   private static final int BEGAN_WITH_RETRY = 1;
   private static final int HAS_JOB_SECTION = 2;
+  private static final int HAS_TAKE_IDS = 4;
 
   /** The fingerprint of the owner that this state counts against. */
   long owner;
@@ -451,7 +455,9 @@ public final class QueueState {
     boolean hasJobSection =
         cancelled > 0 || changeBytes() + history.heapBytes() + leased.takeTimes.heapBytes() > 0;
     out.writeByte(
-        (lastTakeBeganWithRetry ? BEGAN_WITH_RETRY : 0) | (hasJobSection ? HAS_JOB_SECTION : 0));
+        (lastTakeBeganWithRetry ? BEGAN_WITH_RETRY : 0)
+            | (hasJobSection ? HAS_JOB_SECTION : 0)
+            | (leased.takeIdBytes() > 0 ? HAS_TAKE_IDS : 0));
     leased.writeTo(out);
     untried.writeTo(out);
     retrying.writeTo(out);
@@ -481,7 +487,7 @@ public final class QueueState {
     state.dropped = in.readLong();
     int flags = in.readByte();
     state.lastTakeBeganWithRetry = (flags & BEGAN_WITH_RETRY) != 0;
-    state.leased.readFrom(in);
+    state.leased.readFrom(in, (flags & HAS_TAKE_IDS) != 0);
     state.untried.readFrom(in);
     state.retrying.readFrom(in);
     state.dead.readFrom(in);

@@ -7,7 +7,11 @@ import io.ottla.state.queue.QueueCommand.QueueRules;
 import io.ottla.state.queue.QueueCommand.TakeMode;
 import io.ottla.state.queue.QueueState.AckAndTakeResult;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.function.Consumer;
 
 /**
@@ -48,6 +52,9 @@ final class QueueUpdate {
   /** The ranges leased by this take. They belong to no range set until it completes. */
   private final List<DeliveryRange> delivered = new ArrayList<>();
 
+  /** The {@link TakeIds} of the {@link #delivered} ranges, by first offset. */
+  private final Map<Long, int[]> deliveredTakeIds = new HashMap<>();
+
   /** The number of events that this take may still deliver. */
   private long remaining;
 
@@ -72,14 +79,18 @@ final class QueueUpdate {
     List<Long> settledCounts = new ArrayList<>();
     command.acks().forEach(ack -> settledCounts.add(settle(ack)));
     state.unblock();
-    if (command.mode() != TakeMode.NEW && view.hasLease(command.lease())) {
+    if ((command.mode() != TakeMode.NEW || command.takeId() != 0)
+        && view.hasLease(command.lease())) {
       repeatTake();
     }
     if (delivered.isEmpty()) {
       take();
     }
     delivered.sort(DeliveryRange.BY_OFFSET);
-    delivered.forEach(state.leased::add);
+    delivered.forEach(
+        range ->
+            state.leased.add(range, Objects.requireNonNull(deliveredTakeIds.get(range.first()))));
+    delivered.replaceAll(this::withOwnNumber);
     recordTakeTime(delivered, nowMs);
     state.unblock();
     state.removeObsoleteChanges(view.index, nowMs);
@@ -120,13 +131,52 @@ final class QueueUpdate {
   private long endLease(Ack ack, Consumer<DeliveryRange> outcome) {
     long count = 0;
     for (DeliveryRange range : state.leased.within(ack.first(), ack.end())) {
-      if (range.lease() == ack.lease()) {
+      if (command.isWithdrawal()) {
+        count += range.lease() == ack.lease() && withdraw(range, outcome) ? range.count() : 0;
+      } else if (range.lease() == ack.lease()) {
         state.leased.remove(range);
         outcome.accept(range);
         count += range.count();
       }
     }
     return count;
+  }
+
+  /** Removes this take from a leased range, and returns whether that ended the lease. */
+  private boolean withdraw(DeliveryRange range, Consumer<DeliveryRange> outcome) {
+    if (!isHeldByThisTake(range)) {
+      return false;
+    }
+    int[] takeIds = state.leased.takeIdsOf(range);
+    int[] others = TakeIds.without(takeIds, command.takeId());
+    int earlierDeliveries = range.deliveries() - takeIds.length;
+    if (others.length > 0) {
+      updateLease(range, earlierDeliveries + others.length, range.dueMs(), others);
+      return false;
+    }
+    state.leased.remove(range);
+    outcome.accept(range.withDeliveries(earlierDeliveries + 1));
+    return true;
+  }
+
+  /** Returns a delivered range with the delivery number of this take. */
+  private DeliveryRange withOwnNumber(DeliveryRange range) {
+    int laterTakes = TakeIds.countAfter(state.leased.takeIdsOf(range), command.takeId());
+    return range.withDeliveries(range.deliveries() - laterTakes);
+  }
+
+  private boolean isHeldByThisTake(DeliveryRange range) {
+    return TakeIds.contains(state.leased.takeIdsOf(range), command.takeId());
+  }
+
+  /** Changes a leased range, and keeps the start of its time limit. */
+  private void updateLease(DeliveryRange range, int deliveries, long expiryMs, int[] takeIds) {
+    long takenAtMs = view.takenAtMs(range);
+    state.leased.remove(range);
+    state.leased.add(
+        new DeliveryRange(range.first(), range.end(), deliveries, expiryMs, range.lease(), ""),
+        takeIds);
+    recordTakeTime(List.of(range), takenAtMs);
   }
 
   private void accept(DeliveryRange range) {
@@ -137,9 +187,9 @@ final class QueueUpdate {
     }
   }
 
-  /** Ends a lease without counting the delivery, unless it has reached the time limit. */
+  /** Ends a lease without counting the delivery, unless a worker has reached the time limit. */
   private long returnUnprocessed(Ack ack) {
-    if (!view.exceedsTimeLimit(ack)) {
+    if (command.isWithdrawal() || !view.exceedsTimeLimit(ack)) {
       return endLease(ack, range -> requeue(range, range.deliveries() - 1, 0));
     }
     var release =
@@ -159,13 +209,8 @@ final class QueueUpdate {
     for (DeliveryRange range : state.leased.within(ack.first(), ack.end())) {
       long deadlineMs = view.deadlineMs(range);
       if (range.lease() == ack.lease() && nowMs < deadlineMs) {
-        long takenAtMs = view.takenAtMs(range);
         long expiryMs = Math.min(deadlineMs, leaseExpiryMs());
-        state.leased.remove(range);
-        state.leased.add(
-            new DeliveryRange(
-                range.first(), range.end(), range.deliveries(), expiryMs, range.lease(), ""));
-        recordTakeTime(List.of(range), takenAtMs);
+        updateLease(range, range.deliveries(), expiryMs, state.leased.takeIdsOf(range));
         count += range.count();
       }
     }
@@ -275,23 +320,35 @@ final class QueueUpdate {
     return state.dead.remove(first, end);
   }
 
-  /** Delivers the events of a take again, because its response was lost. */
+  /** Delivers the events of a take again, if the server or the worker did not get its result. */
   private void repeatTake() {
-    for (DeliveryRange range : state.leased.within(0, QueueState.NEVER)) {
-      if (range.lease() == command.lease() && (isFull() || !repeat(range))) {
-        return;
-      }
+    List<DeliveryRange> held = state.leased.heldBy(command.lease());
+    List<DeliveryRange> own = held.stream().filter(this::isHeldByThisTake).toList();
+    if (!own.isEmpty()) {
+      repeat(own, TakeMode.SERVER_RETRY);
+    } else if (command.mode() != TakeMode.NEW) {
+      repeat(held, command.mode());
     }
   }
 
-  private boolean repeat(DeliveryRange range) {
-    if (command.mode() == TakeMode.WORKER_RETRY) {
-      return deliver(range);
+  private void repeat(List<DeliveryRange> ranges, TakeMode mode) {
+    for (DeliveryRange range : ranges) {
+      if (isFull()) {
+        return;
+      }
+      int[] takeIds = state.leased.takeIdsOf(range);
+      boolean isAlreadyCounted = mode == TakeMode.SERVER_RETRY || TakeIds.hasFreeNumber(takeIds);
+      if (!isHeldByThisTake(range)) {
+        takeIds = TakeIds.with(takeIds, command.takeId());
+      }
+      if (isAlreadyCounted) {
+        DeliveryRange prefix = range.slice(0, range.first() + remaining);
+        state.leased.remove(prefix);
+        lease(prefix, prefix.deliveries(), takeIds);
+      } else if (!deliver(range, takeIds)) {
+        return;
+      }
     }
-    DeliveryRange prefix = range.slice(0, range.first() + remaining);
-    state.leased.remove(prefix);
-    lease(prefix, prefix.deliveries());
-    return true;
   }
 
   private void take() {
@@ -375,6 +432,10 @@ final class QueueUpdate {
 
   /** Leases a prefix of a range, or dead-letters the range. Returns whether anything changed. */
   private boolean deliver(DeliveryRange range) {
+    return deliver(range, TakeIds.of(command.takeId()));
+  }
+
+  private boolean deliver(DeliveryRange range, int[] takeIds) {
     if (isExhausted(range)) {
       String reason = range.lease() != 0 ? expiryReason(range) : NO_ATTEMPTS_LEFT;
       removeForRetry(range);
@@ -391,7 +452,7 @@ final class QueueUpdate {
     }
     DeliveryRange prefix = range.slice(0, range.first() + remaining);
     removeForRetry(prefix);
-    lease(prefix, delivery);
+    lease(prefix, delivery, takeIds);
     return true;
   }
 
@@ -419,8 +480,22 @@ final class QueueUpdate {
   }
 
   private void lease(DeliveryRange range, int delivery) {
-    new DeliveryRange(range.first(), range.end(), delivery, leaseExpiryMs(), command.lease(), "")
-        .appendTo(delivered);
+    lease(range, delivery, TakeIds.of(command.takeId()));
+  }
+
+  private void lease(DeliveryRange range, int delivery, int[] takeIds) {
+    var leased =
+        new DeliveryRange(
+            range.first(), range.end(), delivery, leaseExpiryMs(), command.lease(), "");
+    boolean mayCoalesce =
+        !delivered.isEmpty()
+            && Arrays.equals(takeIds, deliveredTakeIds.get(delivered.getLast().first()));
+    if (mayCoalesce) {
+      leased.appendTo(delivered);
+    } else {
+      delivered.add(leased);
+    }
+    deliveredTakeIds.put(delivered.getLast().first(), takeIds);
     remaining -= range.count();
   }
 

@@ -17,6 +17,8 @@ import io.ottla.service.queue.TakeEvents.LeaseScope;
 import io.ottla.service.queue.TakeEvents.TakeRequest;
 import io.ottla.state.metadata.Queue.QueueSettings;
 import io.ottla.state.partition.DataCommand;
+import io.ottla.state.queue.QueueCommand.Ack;
+import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.RetryPolicy;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.DueTime;
@@ -58,6 +60,31 @@ class TakeEventsTest {
       assertThat(take(services, ordered)).containsExactly(0L);
       assertThat(value(unordered.counts()).scheduled()).isOne();
       assertThat(value(ordered.counts()).ready()).isOne();
+    }
+  }
+
+  @Test
+  void failedAttemptKeepsTheLeaseOfItsRetry(@TempDir Path dataDir) throws Exception {
+    try (var deployment = TestDeployment.open(dataDir);
+        var services = Services.of(deployment.deployment(), InstantSource.system())) {
+      deployment.createCluster("c1", 1);
+      deployment.createTopic("t", 1);
+      ServedQueue queue = createQueue(services, false);
+      QueuePartition partition = queue.partitions().getFirst();
+      RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE);
+      batch.append(System.currentTimeMillis(), null, null, List.of());
+      batch.append(System.currentTimeMillis(), null, null, List.of());
+      var append =
+          new DataCommand.Append(
+              partition.topic().id(), 0, batch.build(), Optional.empty(), List.of());
+      partition.group().accumulator().submitAndAwait(List.of(append));
+
+      assertThat(take(services, queue, 7, 1 << 20)).containsExactly(0L, 1L);
+      // The abandoned attempt is applied after its retry, and has no space for the second event.
+      assertThat(take(services, queue, 7, 1)).containsExactly(0L);
+
+      var accept = new Ack(AckType.ACCEPT, 7, 0, 2);
+      assertThat(value(partition.ack(List.of(accept))).settledCounts()).containsExactly(2L);
     }
   }
 
@@ -106,10 +133,15 @@ class TakeEventsTest {
   }
 
   private static List<Long> take(Services services, ServedQueue queue) throws InterruptedException {
-    var limits = new ReadLimits(10, 1 << 20, Duration.ZERO);
+    return take(services, queue, Lease.randomId(), 1 << 20);
+  }
+
+  private static List<Long> take(Services services, ServedQueue queue, long lease, int maxBytes)
+      throws InterruptedException {
+    var limits = new ReadLimits(10, maxBytes, Duration.ZERO);
     var request =
         new TakeRequest(
-            Lease.randomId(), LeaseScope.ATTEMPT, Map.of(), limits, WaitingClient.ALWAYS_CONNECTED);
+            lease, LeaseScope.REQUEST, Map.of(), limits, WaitingClient.ALWAYS_CONNECTED);
     return services.takeEvents().take(queue, request).events().stream()
         .map(QueueEvent::offset)
         .toList();

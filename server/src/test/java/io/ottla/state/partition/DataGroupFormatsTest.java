@@ -337,6 +337,20 @@ class DataGroupFormatsTest {
     verify(Golden.named("jobs"), commands);
   }
 
+  @Test
+  void takeIdFormatsMatchTheGoldenFile() throws IOException {
+    QueueKey key = new QueueKey(ORDERS, 0, 9);
+    var rules = new QueueRules(30_000, RetryPolicy.DEFAULT, false, 0, true);
+    var mode = QueueCommand.TakeMode.WORKER_RETRY;
+    var first = new AckAndTake(rules, 7, 3, mode, false, List.of(), 11);
+    var retry = new AckAndTake(rules, 7, 3, mode, false, List.of(), 13);
+    List<DataCommand> commands = new ArrayList<>(commandsWithQueues().subList(0, 4));
+    Stream.of(first, retry, first.withdrawal(List.of(new Ack(AckType.RETURN, 7, 1, 3))))
+        .forEach(command -> commands.add(new DataCommand.OfQueue(key, command)));
+
+    verify(Golden.named("take-ids"), commands);
+  }
+
   private static List<DataCommand> commandsWithQueues() {
     QueueKey key = new QueueKey(ORDERS, 0, 9);
     QueueRules rules = new QueueRules(30_000, new RetryPolicy(5, 1000, 3_600_000), false);

@@ -165,7 +165,7 @@ final class JobFixture {
     assertThat(replica.heapBytes()).isEqualTo(table.heapBytes());
   }
 
-  private Optional<AckAndTakeResult> apply(QueueKey target, QueueCommand command) {
+  Optional<AckAndTakeResult> apply(QueueKey target, QueueCommand command) {
     Optional<AckAndTakeResult> result = table.apply(target, command, 0, endOffset());
     try {
       QueueCommand decoded = QueueCommand.read(ByteBuffer.wrap(command.toBytes()));

@@ -27,7 +27,7 @@ public final class FeatureLevel {
   /** The command that returns a voter to its previous directory after a failed move. */
   public static final int VOTER_RETURN = 2;
 
-  /** Listing, cancelling and rescheduling jobs, their history, and time limits. */
+  /** Listing, cancelling and rescheduling jobs, their history, time limits, and take ids. */
   public static final int JOBS = 2;
 
   /** Backups in a bucket: their objects, their writers in the metadata, and their requests. */

@@ -1,0 +1,154 @@
+package io.ottla.state.queue;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.state.queue.QueueCommand.Ack;
+import io.ottla.state.queue.QueueCommand.AckAndTake;
+import io.ottla.state.queue.QueueCommand.AckType;
+import io.ottla.state.queue.QueueCommand.QueueRules;
+import io.ottla.state.queue.QueueCommand.TakeMode;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class TakeWithdrawalTest {
+  private static final long LEASE = 99;
+
+  private final JobFixture queue = new JobFixture(1 << 20);
+
+  @BeforeEach
+  void publishOneEvent() {
+    queue.open(ScanRules.NONE);
+    queue.publish(0);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"RETURN, 1", "RETURN, 2", "DEFER, 1", "DEFER, 2", "SKIP, 1", "REJECT, 1"})
+  void withdrawalKeepsTheLeaseOfTheOtherAttempt(AckType type, int failedTakeId) {
+    apply(take(1));
+    apply(take(2));
+
+    withdraw(failedTakeId, type);
+    withdraw(failedTakeId, type);
+
+    assertThat(queue.take(1).delivered()).isEmpty();
+    assertThat(queue.ack(new Ack(AckType.ACCEPT, LEASE, 0, 1)).settledCounts()).containsExactly(1L);
+  }
+
+  @Test
+  void overlappingAttemptsThatAllFailUseNoDelivery() {
+    queue.rules = new QueueRules(1000, new RetryPolicy(2, 0, 0), true, 1000, true);
+    apply(take(1));
+    for (int id = 2; id <= 20; id++) {
+      assertThat(apply(take(id))).hasSize(1);
+      withdraw(id - 1, AckType.RETURN);
+    }
+    queue.advance(queue.rules.timeLimitMs());
+    withdraw(20, AckType.RETURN);
+
+    assertThat(queue.take(1).delivered()).extracting(DeliveryRange::deliveries).containsExactly(1);
+  }
+
+  @Test
+  void duplicatesDoNotAffectTheNextTakeOfASession() {
+    apply(take(1, TakeMode.NEW, 1));
+    withdraw(1, AckType.RETURN);
+    List<DeliveryRange> delivered = apply(take(2, TakeMode.NEW, 1));
+
+    withdraw(1, AckType.RETURN);
+
+    assertThat(queue.take(1).delivered()).isEmpty();
+    assertThat(apply(take(2, TakeMode.NEW, 1))).isEqualTo(delivered);
+  }
+
+  /** Nodes observe a new feature level at different times. */
+  @ParameterizedTest
+  @CsvSource({"0, 1, WORKER_RETRY", "1, 0, WORKER_RETRY", "1, 0, SERVER_RETRY"})
+  void takeWithoutIdKeepsItsLease(int firstId, int secondId, TakeMode mode) {
+    apply(take(firstId));
+    apply(take(secondId, mode, 1));
+
+    withdraw(1, AckType.RETURN);
+
+    assertThat(queue.take(1).delivered()).isEmpty();
+  }
+
+  @Test
+  void forgottenTakeKeepsItsLease() {
+    for (int id = 1; id <= 2 * TakeIds.MAX_COUNT; id++) {
+      apply(take(id));
+    }
+    queue.restartReplica();
+
+    for (int id = 2; id <= 2 * TakeIds.MAX_COUNT; id++) {
+      withdraw(id, AckType.RETURN);
+    }
+
+    assertThat(queue.take(1).delivered()).isEmpty();
+  }
+
+  @Test
+  void takesHaveDistinctNumbersAndTheHighestIsTheDeliveryCount() {
+    List<Map<Integer, Integer>> numbersByOffset =
+        Stream.<Map<Integer, Integer>>generate(HashMap::new).limit(3).toList();
+    queue.publish(0);
+    queue.publish(0);
+    var random = new SplittableRandom(1);
+    for (int step = 0; step < 2000; step++) {
+      int id = random.nextInt(1, 4);
+      int first = random.nextInt(3);
+      int end = random.nextInt(first, 3) + 1;
+      switch (random.nextInt(8)) {
+        case 0, 1, 2 -> {
+          TakeMode mode = random.nextBoolean() ? TakeMode.NEW : TakeMode.WORKER_RETRY;
+          for (DeliveryRange range : apply(take(id, mode, end))) {
+            numbersByOffset
+                .subList((int) range.first(), (int) range.end())
+                .forEach(byTake -> byTake.put(id, range.deliveries()));
+          }
+        }
+        case 3 -> queue.ack(new Ack(AckType.RENEW, LEASE, first, end));
+        case 4 -> queue.restartReplica();
+        default -> {
+          apply(take(id).withdrawal(List.of(new Ack(AckType.RETURN, LEASE, first, end))));
+          numbersByOffset.subList(first, end).forEach(byTake -> byTake.remove(id));
+        }
+      }
+      for (int offset = 0; offset < 3; offset++) {
+        var numbers = numbersByOffset.get(offset).values();
+        assertThat(numbers).doesNotHaveDuplicates().allMatch(number -> number >= 1 && number <= 3);
+        assertThat(leasedDeliveries(offset))
+            .as("step %s", step)
+            .isEqualTo(numbers.stream().reduce(0, Math::max));
+      }
+    }
+  }
+
+  private int leasedDeliveries(long offset) {
+    return queue.query(view -> view.state.leased.within(offset, offset + 1)).stream()
+        .mapToInt(DeliveryRange::deliveries)
+        .sum();
+  }
+
+  private AckAndTake take(int id) {
+    return take(id, TakeMode.WORKER_RETRY, 1);
+  }
+
+  private AckAndTake take(int id, TakeMode mode, int maxEvents) {
+    return new AckAndTake(queue.rules, LEASE, maxEvents, mode, false, List.of(), id);
+  }
+
+  private void withdraw(int takeId, AckType type) {
+    apply(take(takeId).withdrawal(List.of(new Ack(type, LEASE, 0, 1))));
+  }
+
+  private List<DeliveryRange> apply(AckAndTake command) {
+    return queue.apply(queue.key, command).orElseThrow().delivered();
+  }
+}
