@@ -34,6 +34,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * Tests three new TLS nodes, each behind a proxy that can delay traffic. The certificate is valid
@@ -41,6 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(value = 4, unit = TimeUnit.MINUTES)
 @Tag("slow")
+@Isolated("a command's timeout allows one delayed handshake, but not an election as well")
 class SlowNodesTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
