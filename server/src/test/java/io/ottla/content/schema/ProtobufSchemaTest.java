@@ -5,16 +5,20 @@ import static io.ottla.content.schema.TestSchemas.hex;
 import static io.ottla.content.schema.TestSchemas.json;
 import static io.ottla.content.schema.TestSchemas.protobuf;
 import static io.ottla.content.schema.TestSchemas.roundTrip;
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.DescriptorProtos;
 import com.google.protobuf.Descriptors.FileDescriptor;
-import com.google.protobuf.StructProto;
-import com.google.protobuf.TypeProto;
-import com.google.type.DateTimeProto;
-import java.io.InputStream;
+import com.google.protobuf.Message;
+import com.google.protobuf.Struct;
+import com.google.protobuf.Type;
+import com.google.type.DateTime;
+import java.net.URI;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Base64;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -125,20 +129,27 @@ class ProtobufSchemaTest {
   @Tag("slow")
   @Test
   void textIsTheSameSchemaAsTheDescriptorFromProtoc() throws Exception {
-    for (FileDescriptor file :
+    for (Message message :
         List.of(
-            StructProto.getDescriptor(),
-            TypeProto.getDescriptor(),
-            DateTimeProto.getDescriptor(),
-            DescriptorProtos.getDescriptor())) {
+            Struct.getDefaultInstance(),
+            Type.getDefaultInstance(),
+            DateTime.getDefaultInstance(),
+            DescriptorProtos.FileDescriptorSet.getDefaultInstance())) {
+      FileDescriptor file = message.getDescriptorForType().getFile();
       ParsedSchema compiled =
           parse(Base64.getEncoder().encodeToString(file.toProto().toByteArray()));
 
-      try (InputStream source = getClass().getResourceAsStream("/" + file.getName())) {
-        assertThat(parse(new String(source.readAllBytes(), UTF_8)).normalForm())
-            .isEqualTo(compiled.normalForm());
-      }
+      assertThat(parse(readFromJarOf(message, file.getName())).normalForm())
+          .isEqualTo(compiled.normalForm());
       assertThat(parse(compiled.text()).normalForm()).isEqualTo(compiled.normalForm());
+    }
+  }
+
+  /** Avoids the class path, on which Wire has older versions of the same files. */
+  private static String readFromJarOf(Message message, String name) throws Exception {
+    URI location = message.getClass().getProtectionDomain().getCodeSource().getLocation().toURI();
+    try (FileSystem jar = FileSystems.newFileSystem(Path.of(location))) {
+      return Files.readString(jar.getPath(name));
     }
   }
 
