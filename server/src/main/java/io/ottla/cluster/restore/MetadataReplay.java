@@ -15,7 +15,7 @@ import java.util.Optional;
  */
 final class MetadataReplay {
   private static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
-  private static final long MAX_ENCODED_BYTES = HEAP_BYTES / 8;
+  private static final long MAX_ENCODED_BYTES = HEAP_BYTES / 7;
 
   /** A parsed JSON value takes up to about 64 bytes besides its text. */
   private static final long MAX_VALUES = HEAP_BYTES / 4 / 64;

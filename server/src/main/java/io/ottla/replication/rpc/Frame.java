@@ -27,7 +27,7 @@ public final class Frame {
 
   private static final int MIN_LIMIT_BYTES = 8 << 20;
   private static final int MAX_LIMIT_BYTES = 1 << 30;
-  private static final int HEAP_DIVISOR = 8;
+  private static final int HEAP_DIVISOR = 7;
 
   private static final int HEADER_BYTES = 9;
   private static final int MAX_KIND = 255;
@@ -62,7 +62,7 @@ public final class Frame {
   }
 
   /**
-   * Returns the size of the largest body that a node accepts: an eighth of its heap, between 8 MiB
+   * Returns the size of the largest body that a node accepts: a seventh of its heap, between 8 MiB
    * and 1 GiB. The limit grows with the heap because the state that messages describe does.
    */
   public static int maxBodyBytes(long heapBytes) {
