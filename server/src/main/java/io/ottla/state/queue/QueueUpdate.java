@@ -128,12 +128,13 @@ final class QueueUpdate {
     return endLease(ack, outcome.andThen(state::onFinished));
   }
 
+  /** A duplicate of a take does not acknowledge the events that it has leased again. */
   private long endLease(Ack ack, Consumer<DeliveryRange> outcome) {
     long count = 0;
     for (DeliveryRange range : state.leased.within(ack.first(), ack.end())) {
       if (command.isWithdrawal()) {
         count += range.lease() == ack.lease() && withdraw(range, outcome) ? range.count() : 0;
-      } else if (range.lease() == ack.lease()) {
+      } else if (range.lease() == ack.lease() && !isHeldByThisTake(range)) {
         state.leased.remove(range);
         outcome.accept(range);
         count += range.count();
@@ -337,7 +338,9 @@ final class QueueUpdate {
         return;
       }
       int[] takeIds = state.leased.takeIdsOf(range);
-      boolean isAlreadyCounted = mode == TakeMode.SERVER_RETRY || TakeIds.hasFreeNumber(takeIds);
+      boolean isAlreadyCounted =
+          mode == TakeMode.SERVER_RETRY
+              || (command.takeId() != 0 && TakeIds.hasFreeNumber(takeIds));
       if (!isHeldByThisTake(range)) {
         takeIds = TakeIds.with(takeIds, command.takeId());
       }
@@ -345,6 +348,11 @@ final class QueueUpdate {
         DeliveryRange prefix = range.slice(0, range.first() + remaining);
         state.leased.remove(prefix);
         lease(prefix, prefix.deliveries(), takeIds);
+      } else if (command.takeId() != 0 && isExhausted(range) && range.dueMs() > nowMs) {
+        // The lease stays, because the other attempt may have reached the worker, or may withdraw.
+        if (rules.ordered()) {
+          return;
+        }
       } else if (!deliver(range, takeIds)) {
         return;
       }

@@ -74,15 +74,15 @@ class QueueModelTest {
           completeness ~ QueueUpdate ~ range -> requeue(range, range.deliveries() - 1, 0) ~ range -> {}
           exclusion    ~ QueueUpdate ~ nowMs + rules.leaseMs() ~ nowMs + rules.leaseMs() / 2
           finality     ~ QueueUpdate ~ state.accepted += range.count() ~ requeue(range, 1, 0)
-          ownership    ~ QueueUpdate ~ if (range.lease() == ack.lease()) ~ if (true)
+          ownership    ~ QueueUpdate ~ else if (range.lease() == ack.lease() ~ else if (true
           deliveries   ~ QueueUpdate ~ range.deliveries() >= rules ~ range.deliveries() > rules
-          repetition   ~ QueueUpdate ~ if (command.mode() != TakeMode.NEW && ~ if (false &&
+          repetition   ~ QueueUpdate ~ repeatTake(); ~ ;
           progress     ~ DeliveryCursor ~ return nextDue(index, endOffset, nowMs, maxEvents) ~ return null
           fairness     ~ QueueUpdate ~ !state.lastTakeBeganWithRetry ~ true
           fairness     ~ QueueUpdate ~ !state.lastTakeBeganWithRetry ~ false
           bounds       ~ QueueTable ~ memory.enforceLimit(); ~ ;
           replicas     ~ QueueState ~ state.failed = in.readLong(); ~ in.readLong();
-          order        ~ QueueUpdate ~ if (rules.ordered()) { ~ if (rules.ordered() && delivered.isEmpty()) {
+          order        ~ QueueUpdate ~ = deliverLowest() ~ = delivered.isEmpty() ? deliverLowest() : deliverUntried()
           """)
   void modelDetectsSeededBug(
       String invariant, String type, String original, String mutation, @TempDir Path directory)

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class TakeWithdrawalTest {
   private static final long LEASE = 99;
@@ -65,6 +66,41 @@ class TakeWithdrawalTest {
 
     assertThat(queue.take(1).delivered()).isEmpty();
     assertThat(apply(take(2, TakeMode.NEW, 1))).isEqualTo(delivered);
+  }
+
+  @Test
+  void duplicateDoesNotAcknowledgeTheEventsThatItTook() {
+    apply(take(1, TakeMode.NEW, 1));
+    var release = new Ack(AckType.RELEASE, LEASE, 0, 1, 0, "");
+    var command = new AckAndTake(queue.rules, LEASE, 1, TakeMode.NEW, false, List.of(release), 2);
+    List<DeliveryRange> delivered = apply(command);
+
+    assertThat(apply(command)).hasSize(1).isEqualTo(delivered);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void overlappingAttemptKeepsTheLeaseOfTheLastDelivery(boolean isOrdered) {
+    queue.rules = new QueueRules(1000, new RetryPolicy(1, 0, 0), isOrdered, 0, true);
+    apply(take(1));
+    assertThat(apply(take(2))).isEmpty();
+    assertThat(leasedDeliveries(0)).isOne();
+
+    withdraw(1, AckType.RETURN);
+    assertThat(apply(take(3))).hasSize(1);
+
+    queue.advance(queue.rules.leaseMs());
+    assertThat(apply(take(4))).isEmpty();
+    assertThat(queue.query(QueueView::counts).dead()).isOne();
+  }
+
+  @Test
+  void takeWithoutIdDoesNotRepeatADeliveryNumber() {
+    apply(take(1));
+    apply(take(2));
+    withdraw(1, AckType.RETURN);
+
+    assertThat(apply(take(0))).extracting(DeliveryRange::deliveries).containsExactly(3);
   }
 
   /** Nodes observe a new feature level at different times. */
