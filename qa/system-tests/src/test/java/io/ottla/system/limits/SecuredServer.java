@@ -158,8 +158,18 @@ final class SecuredServer implements AutoCloseable {
     return byGroup;
   }
 
-  /** Returns the usage of a kind in each Raft group according to the metrics. */
-  List<Usage> gauges(StateKind kind) throws Exception {
+  /**
+   * Returns the usage of a kind in each Raft group according to the metrics. Only leaders report
+   * it, so this waits for any election to end.
+   */
+  List<Usage> gauges(StateKind kind, int groupCount) {
+    return await("a sample of " + kind + " from each group")
+        .atMost(TIMEOUT)
+        .pollDelay(Duration.ZERO)
+        .until(() -> scrapeGauges(kind), gauges -> gauges.size() == groupCount);
+  }
+
+  private List<Usage> scrapeGauges(StateKind kind) throws Exception {
     String metrics = admin.text("/metrics");
     long[] used = samples(metrics, "ottla_state_used", kind).toArray();
     long[] limits = samples(metrics, "ottla_state_limit", kind).toArray();

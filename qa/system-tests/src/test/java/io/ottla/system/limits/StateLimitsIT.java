@@ -304,9 +304,9 @@ class StateLimitsIT {
 
   private void assertAllKindsAreFull() throws Exception {
     for (StateKind kind : kindsThatStayFull()) {
-      assertThat(server.gauges(kind))
+      int groupCount = kind.scope() == StateKind.Scope.DATA_GROUP ? Attacker.DATA_GROUPS : 1;
+      assertThat(server.gauges(kind, groupCount))
           .as("%s", kind)
-          .hasSize(kind.scope() == StateKind.Scope.DATA_GROUP ? Attacker.DATA_GROUPS : 1)
           .allMatch(usage -> usage.isNearLimit() && usage.used() <= usage.limit());
     }
     assertThat(server.liveHeapBytes()).as("live heap").isLessThan(MAX_LIVE_HEAP_BYTES);
