@@ -66,7 +66,7 @@ class AnyNodeTest {
       assertThat(read.findValuesAsString("value")).containsExactly("" + i);
       nextNode.getAndIncrement();
     }
-    assertThat(get("/search?topic=$").findValuesAsString("value")).hasSize(15);
+    assertThat(Api.searchAll(this::get, "/search?topic=$").findValuesAsString("value")).hasSize(15);
     send("PATCH", "/topic/$", "{'partitions':4}").ok(200);
     nodes.ids().forEach(_ -> get("/events?topic=$&partition=3&offset=0"));
     send("DELETE", "/topic/$", null);
@@ -303,7 +303,7 @@ class AnyNodeTest {
                 .rebuildsStarted())
         .as("the broker was reassigned without a rebuild")
         .isZero();
-    assertThat(get("/search?topic=$").findValuesAsString("value")).hasSize(3);
+    assertThat(Api.searchAll(this::get, "/search?topic=$").findValuesAsString("value")).hasSize(3);
   }
 
   private static void awaitFourthNodeUnused(int askedNode) {

@@ -12,9 +12,11 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
+import java.util.function.Function;
 import java.util.function.IntSupplier;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.node.ArrayNode;
 
 /** A minimal HTTP client for API tests, built on the JDK client and Jackson's tree model. */
 final class Api {
@@ -70,6 +72,20 @@ final class Api {
 
   Response get(String path) {
     return send("GET", path, null);
+  }
+
+  /**
+   * Returns the events of all pages of a search. Even a small search has several pages if the
+   * process stalls, because each request has a time limit.
+   */
+  static JsonNode searchAll(Function<String, JsonNode> get, String path) {
+    JsonNode page = get.apply(path);
+    ArrayNode events = (ArrayNode) page.get("events");
+    while (page.has("cursor")) {
+      page = get.apply(path + "&cursor=" + page.get("cursor").asString());
+      page.get("events").forEach(events::add);
+    }
+    return events;
   }
 
   /** Sends a GET request with the given {@code Accept} header. */

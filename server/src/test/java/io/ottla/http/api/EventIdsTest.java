@@ -313,9 +313,10 @@ class EventIdsTest {
             List.of(
                 api.get(fetch),
                 api.getAs("application/x-ndjson", fetch),
-                api.get("/search?topic=" + topic),
                 api.post("/queue/" + topic + "/take?max_events=2&wait_ms=30000", "{}")))
         .allSatisfy(response -> assertThat(response.text()).contains(uids));
+    assertThat(Api.searchAll(path -> api.get(path).ok(200), "/search?topic=" + topic).toString())
+        .contains(uids);
   }
 
   @ParameterizedTest

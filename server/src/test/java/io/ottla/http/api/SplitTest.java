@@ -108,7 +108,9 @@ class SplitTest {
     }
     assertThat(send("GET", "/queue/q", null).ok(200).get("accepted").asInt())
         .isEqualTo(2 * PARTITIONS);
-    assertThat(send("GET", "/search?topic=t", null).ok(200).findValuesAsString("value"))
+    assertThat(
+            Api.searchAll(path -> send("GET", path, null).ok(200), "/search?topic=t")
+                .findValuesAsString("value"))
         .hasSize(3 * PARTITIONS);
     assertThat(nodes.deployment(2).onlineClusters().getFirst().locator().localBrokers())
         .hasSize(2)

@@ -358,7 +358,9 @@ class TransactionsTest {
 
   private List<String> publishedValues() {
     return Stream.of("a", "b")
-        .flatMap(topic -> get("/search?topic=#-" + topic).findValues("value").stream())
+        .flatMap(
+            topic ->
+                Api.searchAll(this::get, "/search?topic=#-" + topic).findValues("value").stream())
         .map(JsonNode::toString)
         .toList();
   }

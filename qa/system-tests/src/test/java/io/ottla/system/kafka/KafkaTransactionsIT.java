@@ -89,9 +89,19 @@ class KafkaTransactionsIT {
           .containsExactly("1", "3", "4")
           .isEqualTo(readOverKafka("read_committed"));
       assertThat(takeFromQueue()).containsExactlyInAnyOrder("3", "3", "3", "4");
-      assertThat(api.get("/search?topic=" + name).expect(200).findValuesAsString("value"))
-          .hasSize(7);
+      assertThat(searchAll()).hasSize(7);
     }
+  }
+
+  private List<String> searchAll() throws Exception {
+    String path = "/search?topic=" + name;
+    JsonNode page = api.get(path).expect(200);
+    List<String> values = new ArrayList<>(page.findValuesAsString("value"));
+    while (page.has("cursor")) {
+      page = api.get(path + "&cursor=" + page.get("cursor").asString()).expect(200);
+      values.addAll(page.findValuesAsString("value"));
+    }
+    return values;
   }
 
   @Test
