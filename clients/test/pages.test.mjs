@@ -227,7 +227,7 @@ test('the live page needs a login but no token, and survives a killed server', {
     http { access_log off; server { listen ${site}; include ${recipe}; location / { proxy_pass ${application}; } } }`);
   start(t, ['/usr/sbin/nginx', '-p', process.cwd(), '-c', 'nginx.conf', '-e', 'nginx.log']);
   await until(() => fetch(`http://${site}`));
-  const sell = (item) => server.request('/events', { topic: 'sales', value: { item } });
+  const sell = (item) => server.request('/events', { topic: 'live-sales', value: { item } });
 
   assert.equal((await fetch(`http://${site}/live`)).status, 401);
   const tampered = await fetch(`http://${site}/live?topic=orders&group=billing`, { headers: { Cookie: 'user=ada' } });

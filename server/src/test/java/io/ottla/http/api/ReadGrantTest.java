@@ -323,7 +323,7 @@ class ReadGrantTest {
         guide
             .substring(start, guide.indexOf("```", start))
             .replace("https://events.example.org", url().toString())
-            .replace("purchases", "live");
+            .replace("payments", "live");
     String backend =
         """
         const responses = [new Response('%s'), new Response('%s')];
