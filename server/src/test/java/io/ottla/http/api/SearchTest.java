@@ -116,6 +116,18 @@ class SearchTest {
         .isEmpty();
   }
 
+  /** The events form one chunk, which a request scans regardless of its time limit. */
+  @Test
+  void pageEndsAtMaxEvents() {
+    api.post("/topic", "{\"name\":\"paged\",\"partitions\":1}").ok(201);
+    api.post("/events?topic=paged&items=value", "[1,2,3]").ok(201);
+
+    JsonNode page = api.get("/search?topic=paged&max_events=2").ok(200);
+
+    assertThat(page.findValuesAsString("value")).containsExactly("3", "2");
+    assertThat(page.has("cursor")).isTrue();
+  }
+
   @Test
   void reportsScannedAndRemainingEvents() {
     JsonNode first = api.get("/search?topic=liked&max_events=2").ok(200);
@@ -123,7 +135,6 @@ class SearchTest {
 
     assertThat(first.get("scanned_events").asInt() + first.get("remaining_events").asInt())
         .isEqualTo(6);
-    assertThat(first.get("events")).hasSize(2);
     assertThat(empty.propertyNames())
         .containsExactly("topic", "events", "scanned_events", "remaining_events");
     assertThat(empty.get("remaining_events").asInt()).isZero();

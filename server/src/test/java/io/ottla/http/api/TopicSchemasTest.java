@@ -435,7 +435,9 @@ class TopicSchemasTest {
   }
 
   private JsonNode events(String path) {
-    return get(path).ok(200).get("events");
+    return path.startsWith("/search")
+        ? Api.searchAll(page -> get(page).ok(200), path)
+        : get(path).ok(200).get("events");
   }
 
   private Api.Response get(String path) {
