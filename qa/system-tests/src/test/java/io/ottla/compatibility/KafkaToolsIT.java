@@ -222,8 +222,8 @@ class KafkaToolsIT {
     assertThat(curl.run(queueUrl + "/ack", "-d", "{\"accept\":" + leasedJob.get("lease") + "}"))
         .contains("\"lost\":[]");
     assertThat(curl.run(queueUrl))
-        .contains(
-            "\"new\":0,\"in_flight\":0,\"scheduled\":0,\"retrying\":0,\"dead\":0,\"accepted\":300");
+        .contains("\"new\":0,", "\"in_flight\":0,", "\"scheduled\":0,", "\"retrying\":0,")
+        .contains("\"blocked\":0,", "\"unscanned\":0,", "\"dead\":0,", "\"accepted\":300,");
     assertShareGroupToolWorks(release, name);
   }
 
