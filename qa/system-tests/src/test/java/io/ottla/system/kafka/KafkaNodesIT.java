@@ -37,6 +37,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
@@ -44,6 +45,8 @@ import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequest
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.AlterConfigsRequest;
+import org.apache.kafka.common.requests.IncrementalAlterConfigsRequest;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
 import org.apache.kafka.common.requests.OffsetFetchRequest;
 import org.apache.kafka.common.requests.RequestHeader;
@@ -152,6 +155,30 @@ class KafkaNodesIT {
     }
 
     assertThat(consumeAll(otherAddress)).hasSize(2 * RECORDS);
+  }
+
+  /** Clients never try another broker for these requests, so a disconnect causes a timeout. */
+  @Test
+  void everyBrokerRejectsChangesOfItsOwnConfigs() {
+    List<String> addresses = awaitBrokerAddresses();
+    for (int id = 1; id <= NODES; id++) {
+      for (var type : List.of(ConfigResource.Type.BROKER, ConfigResource.Type.BROKER_LOGGER)) {
+        for (var request : alterRequests(new ConfigResource(type, Integer.toString(id)))) {
+          assertThat(errorsOf(addresses.get(id - 1), request))
+              .as("%s of %s %d", request.apiKey(), type, id)
+              .contains(Set.of(Errors.INVALID_CONFIG));
+        }
+      }
+    }
+  }
+
+  private static List<AbstractRequest> alterRequests(ConfigResource resource) {
+    var config = new AlterConfigsRequest.Config(List.of());
+    return List.of(
+        new AlterConfigsRequest.Builder(Map.of(resource, config), false).build(),
+        new IncrementalAlterConfigsRequest.Builder(
+                List.of(resource), Map.of(resource, List.of()), false)
+            .build());
   }
 
   @Test
@@ -271,6 +298,11 @@ class KafkaNodesIT {
 
   /** Sends the request and returns whether the broker responds without an error. */
   private static boolean succeeds(String address, AbstractRequest request) {
+    return errorsOf(address, request).filter(Set.of(Errors.NONE)::containsAll).isPresent();
+  }
+
+  /** Sends the request and returns the response's errors, or empty if the broker disconnects. */
+  private static Optional<Set<Errors>> errorsOf(String address, AbstractRequest request) {
     RequestHeader header = new RequestHeader(request.apiKey(), request.version(), "test", 1);
     ByteBuffer bytes = request.serializeWithHeader(header);
     try (Socket socket =
@@ -281,10 +313,9 @@ class KafkaNodesIT {
       out.write(bytes.array(), bytes.arrayOffset(), bytes.remaining());
       DataInputStream in = new DataInputStream(socket.getInputStream());
       ByteBuffer response = ByteBuffer.wrap(in.readNBytes(in.readInt()));
-      return Set.of(Errors.NONE)
-          .containsAll(AbstractResponse.parseResponse(response, header).errorCounts().keySet());
+      return Optional.of(AbstractResponse.parseResponse(response, header).errorCounts().keySet());
     } catch (EOFException e) {
-      return false;
+      return Optional.empty();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -21,7 +21,10 @@ import org.apache.kafka.common.requests.AlterConfigsResponse;
 final class AlterConfigs implements Handler<AlterConfigsRequestData> {
   @Override
   public Response handle(Call<AlterConfigsRequestData> call) {
-    if (call.broker().isControllerRemote()) {
+    boolean namesBroker =
+        call.body().resources().stream()
+            .anyMatch(each -> SettingChanges.namesBroker(each.resourceType(), each.resourceName()));
+    if (call.broker().isControllerRemote() && !namesBroker) {
       // Clients send this request to any broker, and try another only after a disconnect.
       return new Response.Close("the controller is on another node");
     }

@@ -34,7 +34,10 @@ final class IncrementalAlterConfigs implements Handler<IncrementalAlterConfigsRe
 
   @Override
   public Response handle(Call<IncrementalAlterConfigsRequestData> call) {
-    if (call.broker().isControllerRemote()) {
+    boolean namesBroker =
+        call.body().resources().stream()
+            .anyMatch(each -> SettingChanges.namesBroker(each.resourceType(), each.resourceName()));
+    if (call.broker().isControllerRemote() && !namesBroker) {
       // Clients send this request to any broker, and try another only after a disconnect.
       return new Response.Close("the controller is on another node");
     }

@@ -27,6 +27,18 @@ final class SettingChanges {
   record ResourceOutcome(Errors error, @Nullable String message) {}
 
   /**
+   * Returns whether a resource belongs to one particular broker. Clients send a request with such a
+   * resource only to that broker, so it must respond even if it is not the controller.
+   *
+   * @param type the Kafka config resource type
+   * @param name the resource name; empty for the defaults of all brokers
+   */
+  static boolean namesBroker(byte type, String name) {
+    return (type == DescribeConfigs.BROKER || type == DescribeConfigs.BROKER_LOGGER)
+        && !name.isEmpty();
+  }
+
+  /**
    * Alters the config of a resource, which is rejected unless it is a topic.
    *
    * @param type the Kafka config resource type
