@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests client certificate authentication end to end, from generating certificates to publishing
  * events.
  */
-@Tag("slow")
+@Tag("soak")
 class CertificateIT {
   @TempDir private Path directory;
 

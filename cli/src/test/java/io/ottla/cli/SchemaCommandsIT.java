@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the schema commands against one server, whose second cluster is the target of an import. */
-@Tag("slow")
+@Tag("soak")
 class SchemaCommandsIT {
   private static final String MONEY =
       "{'type':'record','name':'Money','fields':[{'name':'cents','type':'int'}]}";

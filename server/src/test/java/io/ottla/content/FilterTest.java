@@ -209,7 +209,7 @@ class FilterTest {
   }
 
   /** Doubles the input until the cost limit applies, so one size is within half of that limit. */
-  @Tag("slow")
+  @Tag("soak")
   @Test
   void costliestAllowedEvaluationsTakeLessThanACpuSecond() {
     Map<String, IntFunction<String>> valuesByFilter =

@@ -136,7 +136,7 @@ class CheckpointRetentionTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void entriesRetainedForStoppedBrokerAreBounded() throws Exception {
     int maxRetainedEntries = 400;
     try (TestCluster cluster =

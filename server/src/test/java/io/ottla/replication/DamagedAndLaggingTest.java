@@ -3,6 +3,7 @@ package io.ottla.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.replication.journal.AckWatermarks;
+import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,7 +25,7 @@ class DamagedAndLaggingTest {
   private static final int ROUNDS = Integer.getInteger("ottla.rounds", 1);
 
   @TempDir Path directory;
-  private final long seed = Long.getLong("ottla.seed", System.nanoTime());
+  private final long seed = Seeds.current();
   private final Random random = new Random(seed);
   private final List<String> acked = new ArrayList<>();
 

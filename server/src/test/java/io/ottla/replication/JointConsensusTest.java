@@ -61,7 +61,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * is lost after its joint configuration entry has reached some followers. The three survivors are a
  * majority of both configurations, and are restarted if they shut themselves down.
  */
-@Tag("slow")
+@Tag("soak")
 @Execution(ExecutionMode.CONCURRENT)
 class JointConsensusTest {
   /** Amounts to at least 30 rounds of voting, with up to two delivered requests each. */

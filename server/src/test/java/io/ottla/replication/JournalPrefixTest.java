@@ -6,6 +6,7 @@ import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.journal.JournalPrefix;
 import io.ottla.replication.journal.JournalScan;
 import io.ottla.replication.journal.JournalStatus;
+import io.ottla.testkit.Seeds;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -66,7 +67,7 @@ class JournalPrefixTest {
 
   @Test
   void recoveryAndStartupScanAgreeOnRandomlyDamagedJournals() throws Exception {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     Random random = new Random(seed);
     for (int round = 0; round < 100; round++) {
       Path journal = directory.resolve(round + "/current");

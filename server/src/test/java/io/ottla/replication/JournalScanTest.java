@@ -9,6 +9,7 @@ import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.replication.journal.Envelope;
 import io.ottla.replication.journal.JournalScan;
 import io.ottla.replication.journal.JournalStatus;
+import io.ottla.testkit.Seeds;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -64,7 +65,7 @@ class JournalScanTest {
 
   @Test
   void bitFlipIsDataLossInCommittedEntryButNotInLastEntry() throws Exception {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     Random random = new Random(seed);
     Path journal = writeJournal();
     Path file = journal.resolve("log_inprogress_0");

@@ -17,6 +17,7 @@ import io.ottla.replication.journal.Envelope;
 import io.ottla.replication.replica.GroupReplica;
 import io.ottla.replication.transport.ClusterNetwork;
 import io.ottla.replication.transport.RaftBrokerConfig;
+import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -345,7 +346,7 @@ class ReplicaCheckpointsTest {
   /** Rebuilds pin checkpoints while new ones are taken. The same checkpoint may be pinned twice. */
   @Test
   void retainedAndPinnedCheckpointsKeepTheirFilesAndEntries() throws Exception {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     Random random = new Random(seed);
     List<Checkpoint> pinned = new ArrayList<>();
     apply(1);

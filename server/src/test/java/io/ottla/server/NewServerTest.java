@@ -141,7 +141,7 @@ class NewServerTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void clusterStaysProvisionalAcrossRestart() throws Exception {
     InProcessServer.start(directory, "--dev").close();
 
@@ -151,7 +151,7 @@ class NewServerTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void serverThatLostItsDiskCreatesNoDefaultCluster(@TempDir Path bucket, @TempDir Path newDisk)
       throws Exception {
     try (var server = InProcessServer.start(directory, "--bucket=" + bucket)) {
@@ -170,7 +170,7 @@ class NewServerTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void restoreReplacesProvisionalClusterAfterDeletion(@TempDir Path backup) throws Exception {
     int port = FreePorts.find(3).getFirst();
     try (var server = InProcessServer.start(directory, "--kafka-port=" + port)) {
@@ -190,7 +190,7 @@ class NewServerTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void featureLevelOneHasNoProvisionalClusterOrUnderscoreTopics() throws Exception {
     useFeatureLevelOne();
 
@@ -202,7 +202,7 @@ class NewServerTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void featureLevelOneAcceptsTheKafkaSettingsThatItsBuildsIgnored() throws Exception {
     useFeatureLevelOne();
     var settings = Map.of("retention.ms", "-1", "segment.ms", "1000", "delete.retention.ms", "100");
@@ -256,7 +256,7 @@ class NewServerTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void replicationFactorCanBeRaisedWithAnyOfTheBrokers() throws Exception {
     try (var server = InProcessServer.start(directory)) {
       server.post("/cluster", "{'name':'main','num_brokers':6}").expect(201);
@@ -293,7 +293,7 @@ class NewServerTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void anyNodeServesFirstKafkaClientAndAdvertisesExtraListenersOfItsPeers() throws Exception {
     List<Integer> ports = FreePorts.find(3);
     List<InProcessServer> nodes =

@@ -61,7 +61,7 @@ import tools.jackson.databind.node.ObjectNode;
  * quorum. The nodes are complete servers in this process. A node is isolated by stopping its peers,
  * which it cannot distinguish from a network partition.
  */
-@Tag("slow")
+@Tag("soak")
 @Timeout(300)
 class NodeReadinessTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(90);

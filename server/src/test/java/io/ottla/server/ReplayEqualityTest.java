@@ -40,7 +40,7 @@ import tools.jackson.databind.JsonNode;
  * Uses a server's features before and after a snapshot, and replays the WAL up to the next one. The
  * bucket is saved in {@code target/golden}, as input for {@code GoldenBucketTest} at a new level.
  */
-@Tag("slow")
+@Tag("soak")
 class ReplayEqualityTest {
   @TempDir Path directory;
 

@@ -154,7 +154,7 @@ class SurvivingClientsTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void consumerThatHasReadLostEventsSkipsNoNewOnes() throws Exception {
     server.post("/topic", "{'name':'read','partitions':1}").expect(201);
     Map<String, Object> config =
@@ -184,7 +184,7 @@ class SurvivingClientsTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void httpConsumerRepeatsTheInputsOfItsLostTransactions() throws Exception {
     server.post("/topic", "{'name':'input','partitions':1}").expect(201);
     server.post("/topic", "{'name':'output','partitions':1}").expect(201);
@@ -225,7 +225,7 @@ class SurvivingClientsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"classic", "consumer"})
-  @Tag("slow")
+  @Tag("soak")
   void kafkaMemberReturnsToTheRestoredOffsets(String protocol) throws Exception {
     server.post("/topic", "{'name':'%s','partitions':1}".formatted(protocol)).expect(201);
     server.post("/events?topic=" + protocol, "{'value':1}").expect(201);

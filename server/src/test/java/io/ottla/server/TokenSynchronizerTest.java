@@ -277,7 +277,7 @@ class TokenSynchronizerTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void filesConvergeUnderRandomInterleaving() throws Exception {
     createThreeNodes();
     SplittableRandom random = new SplittableRandom(7);

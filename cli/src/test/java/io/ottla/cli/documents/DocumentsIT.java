@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>The shell uses the C locale, the server an Arabic locale, and both a non-UTC time zone, to
  * detect output that depends on these settings.
  */
-@Tag("slow")
+@Tag("soak")
 class DocumentsIT {
   private static final Path ROOT = Manual.ROOT;
   private static final String DEFAULT_PORT = "8080";

@@ -2,6 +2,7 @@ package io.ottla.cli.produce;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.testkit.Seeds;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -11,7 +12,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class RoundRobinPartitionerTest {
-  private final long seed = Long.getLong("ottla.seed", System.nanoTime());
+  private final long seed = Seeds.current();
   private final Random random = new Random(seed);
   private long nowMs = 1_700_000_000_000L;
 

@@ -6,11 +6,13 @@ import com.google.googlejavaformat.java.Formatter;
 import com.google.googlejavaformat.java.FormatterException;
 import java.io.IOException;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Checks source formatting with the same formatter and options as {@code build/FormatSources.java}.
  */
+@Tag("merge")
 class SourceFormatTest {
   private static final Formatter FORMATTER = new Formatter();
 

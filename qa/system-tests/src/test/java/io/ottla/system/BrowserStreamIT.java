@@ -26,7 +26,7 @@ import tools.jackson.databind.JsonNode;
  * Tests that a real browser's {@code EventSource} receives every event in order across server
  * crashes.
  */
-@Tag("slow")
+@Tag("soak")
 class BrowserStreamIT {
   private static final String TOPIC = "orders";
   private static final Duration TIMEOUT = Duration.ofSeconds(30);

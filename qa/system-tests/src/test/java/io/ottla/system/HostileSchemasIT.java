@@ -37,7 +37,7 @@ import tools.jackson.databind.JsonNode;
  * Sends hostile schemas and values to a server that has the default heap, and exits when it is
  * full. Single quotes stand for double quotes.
  */
-@Tag("slow")
+@Tag("soak")
 @Timeout(300)
 @Execution(ExecutionMode.SAME_THREAD)
 class HostileSchemasIT {

@@ -8,6 +8,7 @@ import io.ottla.testkit.Api;
 import io.ottla.testkit.Api.Reply;
 import io.ottla.testkit.LoadPause;
 import io.ottla.testkit.LocalNodes;
+import io.ottla.testkit.Seeds;
 import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -34,10 +35,10 @@ import tools.jackson.databind.JsonNode;
  * -Dottla.rounds} sets the number of kills, and {@code -Dottla.seed} reproduces their timing.
  */
 @Timeout(value = 1, unit = TimeUnit.HOURS)
-@Tag("slow")
+@Tag("soak")
 class InterruptedChangesIT {
   private static final int ROUNDS = Integer.getInteger("ottla.rounds", 2);
-  private static final long SEED = Long.getLong("ottla.seed", System.nanoTime());
+  private static final long SEED = Seeds.current();
   private static final List<Integer> NODE_IDS = List.of(1, 2, 3);
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final int EVENTS = 900;

@@ -3,6 +3,7 @@ package io.ottla.system;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.testkit.Api;
+import io.ottla.testkit.Seeds;
 import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -31,7 +32,7 @@ class KillIT {
   private static final int KILLS = 3;
   private static final String TOPIC = "orders";
 
-  private final long seed = Long.getLong("ottla.seed", System.nanoTime());
+  private final long seed = Seeds.current();
   private final SplittableRandom random = new SplittableRandom(seed);
   private final History history = new History();
   private final AtomicLong counter = new AtomicLong();

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests a server whose clients open more idle connections than it has file descriptors or memory
  * for.
  */
-@Tag("slow")
+@Tag("soak")
 class ManyConnectionsIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final byte[] HEALTH_REQUEST =

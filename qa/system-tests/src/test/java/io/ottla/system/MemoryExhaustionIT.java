@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that the server stays available when clients demand more memory than its heap holds. */
-@Tag("slow")
+@Tag("soak")
 class MemoryExhaustionIT {
   private static final int MEBIBYTE = 1 << 20;
   private static final Duration TIMEOUT = Duration.ofSeconds(60);

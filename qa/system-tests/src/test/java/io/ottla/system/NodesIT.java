@@ -36,7 +36,7 @@ import tools.jackson.databind.JsonNode;
  * Tests a deployment of three local processes under node failures, restarts, disk loss and
  * corruption.
  */
-@Tag("slow")
+@Tag("soak")
 class NodesIT {
   private static final int NODES = 3;
   private static final String TOPIC = "orders";

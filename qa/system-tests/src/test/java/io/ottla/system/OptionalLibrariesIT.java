@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that a server pays for the libraries of schemas and buckets only when it uses them. */
-@Tag("slow")
+@Tag("soak")
 class OptionalLibrariesIT {
   private static final List<String> PACKAGES =
       List.of(

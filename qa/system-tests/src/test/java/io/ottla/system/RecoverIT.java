@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests the options of {@code ./ottla recover} by running it as a process on a server's data
  * directory.
  */
-@Tag("slow")
+@Tag("soak")
 class RecoverIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final int EVENTS = 30;

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  * ottla.storedMiB} and {@code ottla.missedEvents} set the size. Requires permission to mount a
  * tmpfs.
  */
-@Tag("slow")
+@Tag("soak")
 class ReturningNodeIT {
   private static final int STORED_MIB = Integer.getInteger("ottla.storedMiB", 2_048);
   private static final int MISSED_EVENTS = Integer.getInteger("ottla.missedEvents", 100_000);

@@ -6,6 +6,7 @@ import com.sun.management.OperatingSystemMXBean;
 import io.ottla.testkit.Api;
 import io.ottla.testkit.LoadPause;
 import io.ottla.testkit.LocalNodes;
+import io.ottla.testkit.Seeds;
 import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -40,7 +41,7 @@ import tools.jackson.databind.JsonNode;
  */
 @Timeout(900)
 @Isolated("timing-sensitive")
-@Tag("slow")
+@Tag("soak")
 class ScaleOutIT {
 
   private static final String FILLER = "x".repeat(500_000);
@@ -124,7 +125,7 @@ class ScaleOutIT {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void splitCompletesAfterNodesAreKilled(boolean killAll) throws Exception {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     System.out.println("seed " + seed);
     Random random = new Random(seed);
     nodes = LocalNodes.start(List.of(command(1), command(2), command(3)), TIMEOUT);

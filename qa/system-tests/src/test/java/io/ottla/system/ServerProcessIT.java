@@ -62,7 +62,7 @@ class ServerProcessIT {
    * afterwards.
    */
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void serverStaysReadyAfterReportingReady() throws IOException, InterruptedException {
     for (int restart = 0; restart < 3; restart++) {
       server.kill();

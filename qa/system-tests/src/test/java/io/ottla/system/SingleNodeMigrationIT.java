@@ -28,7 +28,7 @@ import tools.jackson.databind.node.ArrayNode;
  * Tests the migration of a standalone server with data to node 2 of a three-node deployment. Each
  * node is a local process.
  */
-@Tag("slow")
+@Tag("soak")
 class SingleNodeMigrationIT {
   private static final int NODES = 3;
   private static final int ORIGINAL_NODE = 2;

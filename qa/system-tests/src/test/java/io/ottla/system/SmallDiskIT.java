@@ -39,7 +39,7 @@ import tools.jackson.databind.JsonNode;
  * protocols. The tiering settings have their defaults, so only the lack of space causes offloading.
  * The property {@code ottla.tiering.mib} sets another volume.
  */
-@Tag("slow")
+@Tag("soak")
 class SmallDiskIT {
   private static final long DISK_BYTES = 4L << 30;
   private static final int PARTITIONS = 3;

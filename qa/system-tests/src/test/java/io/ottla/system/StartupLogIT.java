@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests what the server logs at the default level. */
-@Tag("slow")
+@Tag("soak")
 class StartupLogIT {
   private static final int MAX_LINES = 12;
   private static final Duration TIMEOUT = Duration.ofSeconds(60);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.testkit.Api;
 import io.ottla.testkit.LineStream;
+import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -36,7 +37,7 @@ class TruncatedResponseIT {
 
   @AutoClose private static Api api;
 
-  private final long seed = Long.getLong("ottla.seed", System.nanoTime());
+  private final long seed = Seeds.current();
   private final SplittableRandom random = new SplittableRandom(seed);
   private final History produced = new History();
   private final AtomicLong counter = new AtomicLong();

@@ -33,7 +33,7 @@ public final class ProducerFaultScenario implements AutoCloseable {
 
   private final int rounds = Integer.getInteger("ottla.faults", 1);
   private final long minRecords = Long.getLong("ottla.records", 0);
-  private final long seed = Long.getLong("ottla.seed", System.nanoTime());
+  private final long seed = Seeds.current();
   private final SplittableRandom random = new SplittableRandom(seed);
   private final RandomDisconnects disconnects = new RandomDisconnects(random.split());
   private final List<DisconnectingProxy> proxies = new ArrayList<>();

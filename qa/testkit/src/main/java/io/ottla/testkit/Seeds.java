@@ -1,18 +1,15 @@
 package io.ottla.testkit;
 
 import java.time.Duration;
-import java.util.Random;
 
 /**
- * Repeats a randomized test with fresh seeds for a fixed time, so that a regular build covers a few
- * seeds and a nightly run covers many.
- *
- * <p>{@code -Dottla.seeds.seconds=600} gives each test ten minutes instead of two seconds. A
- * failure reports its seed, and {@code -Dottla.seed=…} reruns only that seed.
+ * The seeds of randomized tests. They are fixed, so that two runs of one commit make the same
+ * choices. {@code -Dottla.seed=N} selects other ones, as {@code .ci/soak} does for each step.
  */
 public final class Seeds {
-  private static final Duration TIME_BUDGET =
-      Duration.ofSeconds(Integer.getInteger("ottla.seeds.seconds", 2));
+  private static final long CURRENT = Long.getLong("ottla.seed", 1);
+  private static final Duration MIN_DURATION =
+      Duration.ofSeconds(Integer.getInteger("ottla.seeds.seconds", 0));
 
   private Seeds() {}
 
@@ -22,26 +19,23 @@ public final class Seeds {
     void run(long seed) throws Exception;
   }
 
+  /** Returns the value of {@code -Dottla.seed}. Default: 1. */
+  public static long current() {
+    return CURRENT;
+  }
+
   /**
-   * Runs the test at least once, and then with further seeds until the time budget is spent.
+   * Runs the test with {@code count} consecutive seeds, beginning with {@link #current}. With
+   * {@code -Dottla.seeds.seconds=N}, it continues with further seeds until N seconds have passed.
    *
    * @throws AssertionError with the seed in its message and the failure as its cause, if a run
    *     fails
    */
-  public static void tryEach(SeededTest test) {
-    Long fixedSeed = Long.getLong("ottla.seed");
-    if (fixedSeed != null) {
-      run(test, fixedSeed);
-      return;
+  public static void tryEach(int count, SeededTest test) {
+    long deadlineNanos = System.nanoTime() + MIN_DURATION.toNanos();
+    for (long i = 0; i < count || System.nanoTime() - deadlineNanos < 0; i++) {
+      run(test, CURRENT + i);
     }
-    Random seeds = new Random(System.nanoTime());
-    long deadlineNanos = System.nanoTime() + TIME_BUDGET.toNanos();
-    int runs = 0;
-    do {
-      run(test, seeds.nextLong());
-      runs++;
-    } while (System.nanoTime() - deadlineNanos < 0);
-    System.out.println(runs + " seeds tried");
   }
 
   private static void run(SeededTest test, long seed) {

@@ -15,6 +15,7 @@ class SeedsTest {
     assertThatThrownBy(
             () ->
                 Seeds.tryEach(
+                    20,
                     seed -> {
                       usedSeeds.add(seed);
                       if (usedSeeds.size() == 3) {

@@ -3,6 +3,7 @@ package io.ottla.torture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.testkit.PackagedServer;
+import io.ottla.testkit.Seeds;
 import io.ottla.testkit.ServerProcess;
 import io.ottla.torture.clock.ClockShifter;
 import io.ottla.torture.run.Run;
@@ -21,16 +22,16 @@ import org.junit.jupiter.api.io.TempDir;
  * A short run of {@code ./ottla torture --faults clock}: one clock jump, and one startup with the
  * clock set to 1970.
  */
-@Tag("slow")
+@Tag("soak")
 class ClockJumpScenarioIT {
   private static final int JUMPS = 2;
 
   @TempDir private Path directory;
 
   @Test
-  @Tag("own-nightly-step")
+  @Tag("own-step")
   void clockJumpDeletesNoData() throws IOException, InterruptedException {
-    Run run = Run.of(Long.getLong("ottla.seed", System.nanoTime()), directory, false);
+    Run run = Run.of(Seeds.current(), directory, false);
 
     new ClockJumpScenario(run, JUMPS).execute();
 

@@ -3,6 +3,7 @@ package io.ottla.torture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
+import io.ottla.testkit.Seeds;
 import io.ottla.torture.run.Run;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -15,8 +16,8 @@ import org.junit.jupiter.api.io.TempDir;
  * A short run of {@code ./ottla torture --faults full} that fills the disk once. Requires
  * permission to mount a file system; the server's {@code FullDiskTest} does not.
  */
-@Tag("slow")
-@Tag("own-nightly-step")
+@Tag("soak")
+@Tag("own-step")
 class DiskFullScenarioIT {
   private static final int FAULT_COUNT = 1;
 
@@ -26,7 +27,7 @@ class DiskFullScenarioIT {
 
   @Test
   void serverRecoversWhenDiskSpaceIsFreed() throws IOException, InterruptedException {
-    Run run = Run.of(Long.getLong("ottla.seed", System.nanoTime()), directory, false);
+    Run run = Run.of(Seeds.current(), directory, false);
 
     boolean supported = new DiskFullScenario(run, FAULT_COUNT, RECOVERY_TIMEOUT).execute();
 

@@ -2,6 +2,7 @@ package io.ottla.torture;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.testkit.Seeds;
 import io.ottla.torture.damage.FileDamageScenario;
 import io.ottla.torture.run.Run;
 import java.io.IOException;
@@ -12,8 +13,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A short run of {@code ./ottla torture --faults damage}, with about four server starts. */
-@Tag("slow")
-@Tag("own-nightly-step")
+@Tag("soak")
+@Tag("own-step")
 class FileDamageScenarioIT {
   private static final int FAULT_COUNT = 24;
 
@@ -21,7 +22,7 @@ class FileDamageScenarioIT {
 
   @Test
   void damagedFilesAreDetectedAndRepaired() throws IOException, InterruptedException {
-    Run run = Run.of(Long.getLong("ottla.seed", System.nanoTime()), directory, false);
+    Run run = Run.of(Seeds.current(), directory, false);
 
     new FileDamageScenario(run, FAULT_COUNT, Duration.ofMinutes(30)).execute();
 

@@ -2,6 +2,7 @@ package io.ottla.torture;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.testkit.Seeds;
 import io.ottla.torture.run.Run;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -11,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A short run of {@code ./ottla torture --faults kill}. */
-@Tag("slow")
+@Tag("soak")
 class KillScenarioIT {
   private static final int KILLS = 3;
   private static final int EVENTS = 10_000;
@@ -20,7 +21,7 @@ class KillScenarioIT {
   @TempDir private Path directory;
 
   @Test
-  @Tag("own-nightly-step")
+  @Tag("own-step")
   void killsUnderMixedLoadLoseNoData() throws IOException, InterruptedException {
     runScenario(3, new KillScenario.Goal(KILLS, EVENTS, MAX_DURATION));
   }
@@ -32,9 +33,7 @@ class KillScenarioIT {
 
   private void runScenario(int brokers, KillScenario.Goal goal)
       throws IOException, InterruptedException {
-    Run run =
-        Run.of(Long.getLong("ottla.seed", System.nanoTime()), directory, false)
-            .withBrokers(brokers);
+    Run run = Run.of(Seeds.current(), directory, false).withBrokers(brokers);
 
     new KillScenario(run, goal).execute();
 

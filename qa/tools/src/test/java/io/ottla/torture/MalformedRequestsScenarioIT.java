@@ -2,6 +2,7 @@ package io.ottla.torture;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.testkit.Seeds;
 import io.ottla.torture.run.Run;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -10,8 +11,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A short run of {@code ./ottla torture --faults requests}. */
-@Tag("slow")
-@Tag("own-nightly-step")
+@Tag("soak")
+@Tag("own-step")
 class MalformedRequestsScenarioIT {
   private static final int REQUESTS = 3_000;
 
@@ -20,7 +21,7 @@ class MalformedRequestsScenarioIT {
   @Test
   void malformedRequestsAreRejectedWithoutAffectingOtherClients()
       throws IOException, InterruptedException {
-    Run run = Run.of(Long.getLong("ottla.seed", System.nanoTime()), directory, false);
+    Run run = Run.of(Seeds.current(), directory, false);
 
     new MalformedRequestsScenario(run, REQUESTS).execute();
 

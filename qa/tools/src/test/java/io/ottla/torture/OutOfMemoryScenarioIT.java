@@ -2,6 +2,7 @@ package io.ottla.torture;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.testkit.Seeds;
 import io.ottla.torture.run.Run;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -10,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A short run of {@code ./ottla torture --faults heap} on a single-broker cluster. */
-@Tag("slow")
+@Tag("soak")
 class OutOfMemoryScenarioIT {
   private static final int FAULT_COUNT = 1;
   private static final int BROKERS = 1;
@@ -19,9 +20,7 @@ class OutOfMemoryScenarioIT {
 
   @Test
   void heapExhaustionTerminatesProcessWithoutDataLoss() throws IOException, InterruptedException {
-    Run run =
-        Run.of(Long.getLong("ottla.seed", System.nanoTime()), directory, false)
-            .withBrokers(BROKERS);
+    Run run = Run.of(Seeds.current(), directory, false).withBrokers(BROKERS);
 
     new OutOfMemoryScenario(run, FAULT_COUNT).execute();
 

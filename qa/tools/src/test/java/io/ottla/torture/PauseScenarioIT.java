@@ -3,6 +3,7 @@ package io.ottla.torture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
+import io.ottla.testkit.Seeds;
 import io.ottla.torture.run.Run;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -16,8 +17,8 @@ import org.junit.jupiter.api.io.TempDir;
  * A short run of {@code ./ottla torture --faults pause}, which suspends the server with SIGSTOP and
  * resumes it with SIGCONT.
  */
-@Tag("slow")
-@Tag("own-nightly-step")
+@Tag("soak")
+@Tag("own-step")
 class PauseScenarioIT {
   private static final List<Duration> PAUSES = List.of(Duration.ofSeconds(4));
 
@@ -25,7 +26,7 @@ class PauseScenarioIT {
 
   @Test
   void serverRecoversFromProcessPause() throws IOException, InterruptedException {
-    Run run = Run.of(Long.getLong("ottla.seed", System.nanoTime()), directory, false);
+    Run run = Run.of(Seeds.current(), directory, false);
 
     boolean supported = new PauseScenario(run, PAUSES).execute();
 

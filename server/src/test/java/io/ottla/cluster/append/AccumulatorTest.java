@@ -13,6 +13,7 @@ import io.ottla.state.partition.KafkaBatches;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.producer.DedupToken;
 import io.ottla.storage.record.Compression;
+import io.ottla.testkit.Seeds;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -377,7 +378,7 @@ class AccumulatorTest {
    */
   @Test
   void resultsMatchLogUnderRandomProposalOutcomes() throws InterruptedException {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     List<Caller> callers = new ArrayList<>();
     for (int i = 0; i < 64; i++) {
       callers.add(new Caller("c" + i, new Random(seed + i)));

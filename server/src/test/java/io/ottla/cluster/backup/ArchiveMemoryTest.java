@@ -38,7 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Reads forged and large backups in a JVM that exits when its heap is exhausted. The limits scale
  * with the heap, so a small one keeps the forged objects small.
  */
-@Tag("slow")
+@Tag("soak")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 class ArchiveMemoryTest {
   @TempDir Path directory;

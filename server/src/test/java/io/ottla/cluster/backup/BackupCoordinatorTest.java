@@ -617,7 +617,7 @@ class BackupCoordinatorTest {
   }
 
   @ParameterizedTest
-  @Tag("slow")
+  @Tag("soak")
   @ValueSource(longs = {1, 2, 3, 4})
   void everyRetainedRestorePointIsAPrefixOfTheHistoryDespiteRandomFaults(long seed)
       throws IOException {

@@ -23,6 +23,7 @@ import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
 import io.ottla.storage.segment.OpenFileCache;
 import io.ottla.storage.segment.SegmentSummary;
+import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -314,7 +315,7 @@ class CompactionPassTest {
 
   @Test
   void frequentPassesDelayExpiryByAtMostAnEighthOfTheRetention() throws IOException {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     Random random = new Random(seed);
     TreeMap<Long, Long> offsetsByTime = new TreeMap<>();
     for (int i = 0; i < 150; i++) {
@@ -463,7 +464,7 @@ class CompactionPassTest {
 
   @Test
   void randomHistoriesPreserveLatestValues() throws IOException {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     for (int history = 0; history < 30; history++) {
       createPartition();
       try {

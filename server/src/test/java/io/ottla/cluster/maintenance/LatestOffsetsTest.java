@@ -2,6 +2,7 @@ package io.ottla.cluster.maintenance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.testkit.Seeds;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
@@ -9,7 +10,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 class LatestOffsetsTest {
-  private final long seed = Long.getLong("ottla.seed", System.nanoTime());
+  private final long seed = Seeds.current();
   private final Random random = new Random(seed);
 
   @Test

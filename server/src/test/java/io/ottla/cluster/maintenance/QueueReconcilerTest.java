@@ -17,6 +17,7 @@ import io.ottla.state.partition.DataCommand;
 import io.ottla.state.queue.QueueCommand;
 import io.ottla.state.queue.QueueTable;
 import io.ottla.state.queue.RetryPolicy;
+import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,7 +30,7 @@ class QueueReconcilerTest {
   private static final UUID TOPIC = new UUID(7, 7);
   private static final TopicConfig CONFIG = TopicConfig.defaults(1);
 
-  private final long seed = Long.getLong("ottla.seed", System.nanoTime());
+  private final long seed = Seeds.current();
   private final Random random = new Random(seed);
   private final MetadataStateMachine metadata = new MetadataStateMachine(_ -> {});
   private final QueueTable table = new QueueTable(() -> StateLimits.UNLIMITED, () -> 1);

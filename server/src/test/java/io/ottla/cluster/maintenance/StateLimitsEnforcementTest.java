@@ -60,7 +60,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests the memory limits for producers, consumers and partitions. At a limit, new ones are
  * rejected and existing ones keep working.
  */
-@Tag("slow")
+@Tag("soak")
 class StateLimitsEnforcementTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
   private static final long AMPLE_BYTES = 1L << 30;

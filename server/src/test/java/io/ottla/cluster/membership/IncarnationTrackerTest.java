@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.cluster.directory.identity.NodeFile;
 import io.ottla.cluster.directory.identity.NodeFiles;
 import io.ottla.platform.disk.SimulatedDisk;
+import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -243,7 +244,7 @@ class IncarnationTrackerTest {
   /** Power fails at arbitrary points of a write, and statuses are delayed or dropped. */
   @Test
   void neverFencesNodeWhoseDiskWasNotCopied() throws IOException {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     Random random = new Random(seed);
     NodeProcess[] nodes = {first, second, third};
     List<NodeStatus> statuses =

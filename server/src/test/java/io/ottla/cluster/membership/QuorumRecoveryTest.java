@@ -76,7 +76,7 @@ class QuorumRecoveryTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void nodeIsNotInSyncBeforeItsVoterHasStarted() throws Exception {
     stop(1, 2);
     awaitMembership();
@@ -96,7 +96,7 @@ class QuorumRecoveryTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void interruptedRecoveryIsRepeatedWithoutLosingWhatTheOldQuorumCommitted() throws Exception {
     awaitMembership();
     var _ = recovery(4).fence(List.of(3, 4), 1);
@@ -118,7 +118,7 @@ class QuorumRecoveryTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void returningNodesWithAnUndoneLayoutChangeStayFenced() throws Exception {
     stop(3, 4);
     running.get(1).controllerClient().create(NodesTest.cluster("undone"), 0, List.of(1, 2, 3));
@@ -144,7 +144,7 @@ class QuorumRecoveryTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void recoversIfRunningNodesHaveLostTheirVoterDirectories() throws Exception {
     stop(1, 2, 3);
     for (int node : List.of(1, 2, 3)) {

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
  * Tests the migration of a standalone server with clusters to three nodes, with arbitrarily
  * interleaved steps, stale statuses, power failures and intervening standalone runs.
  */
-@Tag("slow")
+@Tag("soak")
 class SingleNodeMigrationTest {
   private static final List<String> JOIN_LIST = List.of("10.0.0.1:9", "10.0.0.2:9", "10.0.0.3:9");
 

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.parallel.Isolated;
  * only for the proxies' host, so no call can bypass them.
  */
 @Timeout(value = 4, unit = TimeUnit.MINUTES)
-@Tag("slow")
+@Tag("soak")
 @Isolated("a command's timeout allows one delayed handshake, but not an election as well")
 class SlowNodesTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(90);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.platform.disk.SimulatedDisk.PowerFailureException;
+import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -16,7 +17,7 @@ class VoterDirectoriesTest {
   private static final long MOVE_ID = 7;
   private static final List<String> FILES = List.of("journal", "vote");
 
-  private final long seed = Long.getLong("ottla.seed", System.nanoTime());
+  private final long seed = Seeds.current();
   private final Random random = new Random(seed);
   private SimulatedDisk sourceDisk = new SimulatedDisk();
   private SimulatedDisk targetDisk = new SimulatedDisk();

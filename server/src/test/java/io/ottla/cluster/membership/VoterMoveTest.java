@@ -97,14 +97,14 @@ class VoterMoveTest {
     loseAnotherVoterAt(Step.COPY);
   }
 
-  @Tag("slow")
+  @Tag("soak")
   @ParameterizedTest
   @EnumSource(names = {"RELEASE", "START"})
   void quorumSurvivesLossOfAnotherVoterAfterTheCopy(Step step) throws Exception {
     loseAnotherVoterAt(step);
   }
 
-  @Tag("slow")
+  @Tag("soak")
   @Test
   void controllerTransfersLeadershipToAVoterThatAcceptsIt() throws Exception {
     List<Integer> others = Stream.of(1, 2, 3).filter(node -> node != source).toList();
@@ -124,7 +124,7 @@ class VoterMoveTest {
     assertThat(controller()).isEqualTo(others.getLast());
   }
 
-  @Tag("slow")
+  @Tag("soak")
   @Test
   void failedVoterFollowsTheViewAndRestartsOnceItsDiskWorks() throws Exception {
     int follower = source % 3 + 1;
@@ -155,7 +155,7 @@ class VoterMoveTest {
     awaitDrained();
   }
 
-  @Tag("slow")
+  @Tag("soak")
   @ParameterizedTest
   @EnumSource
   void quorumRepairsItselfAfterLossOfTheSource(Step step) throws Exception {
@@ -167,7 +167,7 @@ class VoterMoveTest {
     awaitDrained();
   }
 
-  @Tag("slow")
+  @Tag("soak")
   @ParameterizedTest
   @EnumSource
   void quorumRepairsItselfAfterLossOfTheTarget(Step step) throws Exception {
@@ -181,7 +181,7 @@ class VoterMoveTest {
     awaitDrained();
   }
 
-  @Tag("slow")
+  @Tag("soak")
   @Test
   void abortedMoveResumesWithTheDirectoryOfTheSource() throws Exception {
     Object original = voterDirectoryKey(source);
@@ -201,7 +201,7 @@ class VoterMoveTest {
     commitTokens("skipped", "with the resumed voter");
   }
 
-  @Tag("slow")
+  @Tag("soak")
   @Test
   void abortOfFeatureLevelOneResumesWithTheDirectoryOfTheSource() throws Exception {
     Object original = voterDirectoryKey(source);
@@ -218,7 +218,7 @@ class VoterMoveTest {
     assertThat(voterDirectoryKey(source)).isEqualTo(original);
   }
 
-  @Tag("slow")
+  @Tag("soak")
   @Test
   void targetKeepsItsCopyIfTheSourceIsLostBeforeTheRelease() throws Exception {
     drainUntil(Step.RELEASE);
@@ -239,7 +239,7 @@ class VoterMoveTest {
     return Files.readAttributes(path, BasicFileAttributes.class).fileKey();
   }
 
-  @Tag("slow")
+  @Tag("soak")
   @ParameterizedTest
   @EnumSource
   void moveResumesWithoutQuorumAfterAllNodesRestart(Step step) throws Exception {
@@ -254,7 +254,7 @@ class VoterMoveTest {
     commitTokens(TOKENS_BEFORE, "during the fault");
   }
 
-  @Tag("slow")
+  @Tag("soak")
   @Test
   void replacedTargetDoesNotWaitForTheReleasedDirectory() throws Exception {
     drainUntil(Step.START);

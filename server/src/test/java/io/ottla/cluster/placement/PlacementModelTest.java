@@ -18,6 +18,7 @@ import io.ottla.cluster.placement.TopologyCommand.FinishVoterMove;
 import io.ottla.cluster.placement.TopologyCommand.MarkLost;
 import io.ottla.cluster.placement.TopologyCommand.RebuildBroker;
 import io.ottla.cluster.placement.TopologyCommand.ReturnVoter;
+import io.ottla.testkit.Seeds;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -55,7 +56,7 @@ class PlacementModelTest {
   private static final long RESERVE_BYTES = 1L << 30;
   private static final long BROKER_BYTES = 1L << 30;
 
-  private final long seed = Long.getLong("ottla.seed", System.nanoTime());
+  private final long seed = Seeds.current();
   private final Random random = new Random(seed);
   private final Map<Integer, Liveness> liveness = new TreeMap<>();
   private final Set<Integer> fullNodes = new HashSet<>();

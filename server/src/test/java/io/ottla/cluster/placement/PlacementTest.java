@@ -8,6 +8,7 @@ import io.ottla.cluster.placement.ObservedDeployment.Health;
 import io.ottla.cluster.placement.ObservedDeployment.Liveness;
 import io.ottla.cluster.placement.ObservedDeployment.ObservedBroker;
 import io.ottla.cluster.placement.ObservedDeployment.ObservedNode;
+import io.ottla.testkit.Seeds;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -49,7 +50,7 @@ class PlacementTest {
 
   @Test
   void convergesAndEmptiesDrainedNodesUnderRandomMembershipChanges() {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     Random random = new Random(seed);
     bootstrap(6);
     for (int id = 4; id < 100; id++) {

@@ -21,6 +21,7 @@ import io.ottla.replication.copy.CopyContext;
 import io.ottla.replication.copy.TransferSource;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.partition.SplitCheckpoints;
+import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -80,7 +81,7 @@ class ReassignmentModelTest {
           List.of(),
           Optional.empty());
 
-  private final long seed = Long.getLong("ottla.seed", System.nanoTime());
+  private final long seed = Seeds.current();
   private final Random random = new Random(seed);
   private final List<Topology> log = new ArrayList<>(List.of(Topology.INITIAL));
   private final List<TopologyCommand> delayedCommands = new ArrayList<>();

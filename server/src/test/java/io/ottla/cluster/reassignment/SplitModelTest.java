@@ -37,6 +37,7 @@ import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatchBuilder;
 import io.ottla.storage.segment.OpenFileCache;
+import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -60,7 +61,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * replicas may restart from their older checkpoint, disks are lost, and commands are dropped,
  * delayed or duplicated.
  */
-@Tag("slow")
+@Tag("soak")
 class SplitModelTest {
   private static final Path DATA_DIRECTORY = Path.of("/data");
   private static final UUID TOPIC = new UUID(3, 3);
@@ -69,7 +70,7 @@ class SplitModelTest {
   private static final int RECORDS = 5;
   private static final int SPLIT_INDEX = RECORDS + 1;
 
-  private final long seed = Long.getLong("ottla.seed", System.nanoTime());
+  private final long seed = Seeds.current();
   private final Random random = new Random(seed);
   private final List<Topology> log = new ArrayList<>();
   private final List<TopologyCommand> delayedCommands = new ArrayList<>();

@@ -234,7 +234,7 @@ class SelectedBackupTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void metadataWithTooManyValuesIsNotDecoded() throws IOException {
     String values = "1,".repeat((int) (Runtime.getRuntime().maxMemory() / 256));
     String key = backup.forgeCheckpoint(0, checkpoint(0, List.of(), "\1[" + values + "1]"));
@@ -244,7 +244,7 @@ class SelectedBackupTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void metadataCannotGrowWithoutLimitDuringAReplay() throws IOException {
     TopicConfig config = TopicConfig.defaults(-1);
     for (long i = 0; i < Runtime.getRuntime().maxMemory() / 64 / Topic.MAX_PARTITIONS; i++) {

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Tests that a missing compression library does not block compaction of topics with other codecs.
  */
-@Tag("slow")
+@Tag("soak")
 class CompactionWithoutCodecTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
   private static final int GROUPS = 3;

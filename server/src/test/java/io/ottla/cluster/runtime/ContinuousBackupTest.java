@@ -140,7 +140,7 @@ class ContinuousBackupTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void journalIsRetainedDuringAnOutageButOnlyUpToItsLimit() throws IOException {
     try (TestDeployment server = open("data")) {
       Cluster cluster = createCluster(server);
@@ -170,7 +170,7 @@ class ContinuousBackupTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void backupContinuesAfterARestartAndReservesItsNameUntilTheClusterIsDeleted() throws IOException {
     Manifest first;
     try (TestDeployment server = open("data")) {
@@ -199,7 +199,7 @@ class ContinuousBackupTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void unchangedFileIsUploadedAgainOnlyIfItsObjectIsLost() throws IOException {
     Path target = directory.resolve("backup");
     try (TestDeployment server = TestDeployment.open(directory.resolve("data"));
@@ -237,7 +237,7 @@ class ContinuousBackupTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void cleanStopWritesARestorePoint() throws IOException {
     Cluster cluster;
     try (TestDeployment server = open("data")) {
@@ -251,7 +251,7 @@ class ContinuousBackupTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void backupFailsVisiblyAtFeatureLevelOneAndStartsAfterTheUpgrade() throws IOException {
     Disk disk = new SystemDisk();
     List<Path> data = List.of(Files.createDirectory(directory.resolve("data")));
@@ -279,7 +279,7 @@ class ContinuousBackupTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void corruptSegmentIsRepairedFromAnotherReplicaBeforeItsUpload() throws IOException {
     Path target = directory.resolve("backup");
     try (TestDeployment server = TestDeployment.open(directory.resolve("data"));
@@ -311,7 +311,7 @@ class ContinuousBackupTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void corruptSegmentWithoutAnotherReplicaIsMarkedAndDoesNotPreventTheBackup() throws IOException {
     Path target = directory.resolve("backup");
     try (TestDeployment server = TestDeployment.open(directory.resolve("data"));

@@ -48,7 +48,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
  * replica.
  */
 @Execution(ExecutionMode.CONCURRENT)
-@Tag("slow")
+@Tag("soak")
 class GroupRecoveryTest {
   private static final Instant NOW = Instant.parse("2026-11-27T10:00:00Z");
   private static final int GROUP = 1;

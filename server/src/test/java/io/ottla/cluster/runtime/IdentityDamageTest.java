@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.service.admin.DescribeClusters;
 import io.ottla.service.admin.Readiness;
+import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -51,7 +52,7 @@ class IdentityDamageTest {
   @ParameterizedTest
   @ValueSource(ints = {1, 3})
   void randomDamageLosesNoAckedEventAndDeletesNoData(int brokers) throws IOException {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     Path stale = temp.resolve("old");
     Path current = temp.resolve("now");
     createData(brokers, current, stale);
@@ -64,7 +65,7 @@ class IdentityDamageTest {
   @ParameterizedTest
   @ValueSource(ints = {1, 3})
   void toleratesDamageToOneCopyOfEachIdentityFile(int brokers) throws IOException {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     Path stale = temp.resolve("old");
     Path current = temp.resolve("now");
     createData(brokers, current, stale);

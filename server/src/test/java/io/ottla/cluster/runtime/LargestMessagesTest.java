@@ -143,7 +143,7 @@ class LargestMessagesTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
   void largestRequestsAndResponsesArrive() throws Exception {
     var dispatcher = new RpcDispatcher();

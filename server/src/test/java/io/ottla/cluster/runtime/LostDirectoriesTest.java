@@ -32,7 +32,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Tests startup with identity files and broker directories that are missing, corrupt or stale. */
 @Execution(ExecutionMode.CONCURRENT)
-@Tag("slow")
+@Tag("soak")
 class LostDirectoriesTest {
   @TempDir Path data;
   @TempDir Path otherData;

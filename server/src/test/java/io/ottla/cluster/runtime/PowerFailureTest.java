@@ -11,6 +11,7 @@ import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.PartitionReader;
+import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -33,10 +34,10 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>{@code -Dottla.power.cuts} sets the number of failures and {@code -Dottla.seed} the random
  * seed. A seed does not control thread scheduling, so a rerun may take different snapshots.
  */
-@Tag("slow")
+@Tag("soak")
 class PowerFailureTest {
   private static final int FAILURES = Integer.getInteger("ottla.power.cuts", 120);
-  private static final long SEED = Long.getLong("ottla.seed", System.nanoTime());
+  private static final long SEED = Seeds.current();
   private static final int FAILURES_PER_RESTART = 60;
   private static final int FAILURES_PER_SNAPSHOT = 4;
 

@@ -8,6 +8,7 @@ import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueState;
 import io.ottla.state.queue.Scan;
 import io.ottla.state.queue.ScanRules;
+import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -26,14 +27,14 @@ import org.junit.jupiter.api.Timeout;
  * resets, redrives, retention, failovers, splits and a shortage of memory or time.
  */
 class ScanModelTest {
-  private final long firstSeed = Long.getLong("ottla.seed", System.nanoTime());
+  private final long firstSeed = Seeds.current();
 
   @Test
   void queuesDeliverExactlyTheirMatchesInKeyOrder() {
     run(8);
   }
 
-  @Tag("slow")
+  @Tag("soak")
   @Timeout(600)
   @Test
   void queuesMatchTheModelForManySeeds() {

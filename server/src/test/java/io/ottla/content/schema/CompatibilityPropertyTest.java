@@ -59,7 +59,7 @@ class CompatibilityPropertyTest {
     search(format, 1, 60);
   }
 
-  @Tag("slow")
+  @Tag("soak")
   @Timeout(900)
   @ParameterizedTest
   @EnumSource

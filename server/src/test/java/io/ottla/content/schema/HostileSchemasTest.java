@@ -95,7 +95,7 @@ class HostileSchemasTest {
         "imports itself");
   }
 
-  @Tag("slow")
+  @Tag("soak")
   @Test
   void longChainsOfNamesDoNotOverflowTheStack() throws Exception {
     String definitions =
@@ -117,7 +117,7 @@ class HostileSchemasTest {
     assertInvalid(() -> avro(records), "used before the end of their declarations");
   }
 
-  @Tag("slow")
+  @Tag("soak")
   @Test
   void avroParserDoesNotTakeQuadraticTime() {
     String chain =
@@ -134,7 +134,7 @@ class HostileSchemasTest {
         "100 aliases");
   }
 
-  @Tag("slow")
+  @Tag("soak")
   @Test
   void uniqueItemsWithstandsHashCollisions() {
     String colliding =
@@ -173,7 +173,7 @@ class HostileSchemasTest {
     assertViolation(() -> list.fromJson(json("{}")), "levels deep");
   }
 
-  @Tag("slow")
+  @Tag("soak")
   @Test
   void decodedValueIsLimited() {
     String name = "n".repeat(200);
@@ -250,7 +250,7 @@ class HostileSchemasTest {
         "name exceeds");
   }
 
-  @Tag("slow")
+  @Tag("soak")
   @Test
   void schemaMustFitIntoTheCache() {
     String fields = joined(12_000, i -> "'" + i + "':{'type':'null'}");
@@ -262,7 +262,7 @@ class HostileSchemasTest {
   }
 
   /** Any exception other than a violation fails this test. */
-  @Tag("slow")
+  @Tag("soak")
   @ParameterizedTest
   @EnumSource
   void damagedPayloadIsEitherRejectedOrReadable(SchemaFormat format) throws Exception {

@@ -126,7 +126,7 @@ class ProtobufSchemaTest {
     assertThatThrownBy(() -> schema.validate(hex(bytes))).hasMessageStartingWith(message);
   }
 
-  @Tag("slow")
+  @Tag("soak")
   @Test
   void textIsTheSameSchemaAsTheDescriptorFromProtoc() throws Exception {
     for (Message message :

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.JsonNode;
 
 /** Counts the parses for events that alternate between more schemas than the cache holds. */
-@Tag("slow")
+@Tag("soak")
 @Isolated("The cache and its counter belong to the process")
 @Timeout(300)
 class AlternatingSchemasTest {

@@ -46,7 +46,7 @@ class BackupAdministrationTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void outageIsVisibleUntilItEnds() throws IOException {
     try (var server = EmbeddedDeployment.openWithBucket(directory, store)) {
       Api api = server.api();
@@ -80,7 +80,7 @@ class BackupAdministrationTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void backupCanBeDeletedOnlyIfNoClusterUsesIt() throws IOException {
     try (var server = EmbeddedDeployment.openWithBucket(directory, store)) {
       Api api = server.api();
@@ -106,7 +106,7 @@ class BackupAdministrationTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void backupOfAnotherDeploymentIsDeletedOnlyByForce() throws IOException {
     try (var lost = EmbeddedDeployment.openWithBucket(directory.resolve("lost"), store)) {
       lost.api().post("/cluster", CLUSTER).ok(201);
@@ -126,7 +126,7 @@ class BackupAdministrationTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void failedGarbageCollectionIsVisibleWhileRestorePointsContinue() throws IOException {
     store.inject(
         Fault.UNAVAILABLE,
@@ -150,7 +150,7 @@ class BackupAdministrationTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void anyNodeReportsTheProgressOfBackupCopyAndDeletion() throws Exception {
     InstantSource clock = InstantSource.system();
     store.inject(Fault.STALL, request -> request.key().contains("/segment/"));
@@ -195,7 +195,7 @@ class BackupAdministrationTest {
 
   /** Broker 1 leads from node 2, while broker 2 is on another node and the controller has none. */
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void backsUpAndRestoresAfterTheMetadataLeaderHasMoved() throws Exception {
     InstantSource clock = InstantSource.system();
     BrokerSettings settings = settings(BucketSettings.of(store));

@@ -42,7 +42,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * changes between their steps.
  */
 @Timeout(300)
-@Tag("slow")
+@Tag("soak")
 class ControllerFailoverTest {
   private static final List<Integer> NODE_IDS = List.of(1, 2, 3);
 

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /** Drains node 3 of four in-process nodes while its broker cannot be handed over. */
-@Tag("slow")
+@Tag("soak")
 @Timeout(300)
 class DrainTest {
   @TempDir private Path directory;

@@ -72,7 +72,7 @@ class ErasureTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void deletedEventsLeaveAllFilesOfABusyServerAfterARestart() throws IOException {
     try (var server = EmbeddedDeployment.open(data, BrokerSettings.production())) {
       server.api().post("/cluster", "{\"name\":\"c\"}").ok(201);
@@ -95,7 +95,7 @@ class ErasureTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void erasureIsReportedAsOverdueUntilTheFeatureLevelIsRaised() throws IOException {
     SystemDisk disk = new SystemDisk();
     DeploymentFiles.open(disk, List.of(data), new ClusterFiles(disk, List.of(data)))
@@ -117,7 +117,7 @@ class ErasureTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   @Timeout(240)
   void stoppedNodeDoesNotDelayTheOthersAndErasesWhenItReturns() throws Exception {
     InstantSource clock = InstantSource.system();

@@ -45,7 +45,7 @@ import org.slf4j.LoggerFactory;
  * all data groups are running, but reject every call. Node 4 has no brokers, so it must call them.
  */
 @Isolated("captures the log of all nodes in the process")
-@Tag("slow")
+@Tag("soak")
 @Timeout(300)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class FailedNodeCallsTest {

@@ -30,7 +30,7 @@ import tools.jackson.databind.JsonNode;
  * Tests a partition that remembers as many ids as its three nodes allow. All requests go through a
  * fourth node, which hosts no broker and has far more memory.
  */
-@Tag("slow")
+@Tag("soak")
 @Timeout(300)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class FullIdWindowTest {

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Counts what idle nodes send to each other. */
-@Tag("slow")
+@Tag("soak")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 class IdleNodesTest {
   /** The heartbeats that a node receives from two peers in more than five seconds. */

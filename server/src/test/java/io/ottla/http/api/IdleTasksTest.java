@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Counts the runs of the background tasks of three nodes, with the production intervals. */
-@Tag("slow")
+@Tag("soak")
 @Timeout(300)
 class IdleTasksTest {
   private static final int NODES = 3;

@@ -167,7 +167,7 @@ class IncomingWebhooksTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void stalledAnonymousBodiesLeaveMemoryForProducersAndProviders() throws Exception {
     create("password", ",'id_from':'/id'").ok(201);
     byte[] start =
@@ -262,7 +262,7 @@ class IncomingWebhooksTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void everyNodeVerifiesDeduplicatesAndReportsRequests(@TempDir Path directory) throws Exception {
     InstantSource clock = InstantSource.system();
     try (EmbeddedNodes nodes = EmbeddedNodes.bootstrap(directory, clock, clock, clock)) {

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Follows the documented recovery after two voters are lost while the cell keeps its majority. */
-@Tag("slow")
+@Tag("soak")
 @Timeout(300)
 class LostQuorumTest {
   @TempDir private Path directory;

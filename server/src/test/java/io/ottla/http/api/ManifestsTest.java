@@ -2,6 +2,7 @@ package io.ottla.http.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.testkit.Seeds;
 import java.util.Map;
 import java.util.Random;
 import java.util.stream.Collectors;
@@ -223,7 +224,7 @@ class ManifestsTest {
 
   @Test
   void dryRunPredictsRandomChangesAndRepeatingThemChangesNothing() {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     Random random = new Random(seed);
     for (int round = 0; round < 40; round++) {
       String yaml = randomManifest(random);

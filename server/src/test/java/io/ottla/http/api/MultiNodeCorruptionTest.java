@@ -31,7 +31,7 @@ import tools.jackson.databind.JsonNode;
  * own topic.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-@Tag("slow")
+@Tag("soak")
 class MultiNodeCorruptionTest {
   private static final List<Integer> NODE_IDS = List.of(1, 2, 3);
   private static final int EVENT_COUNT = 5;

@@ -131,7 +131,7 @@ class OneOffBackupTest {
 
   /** All events have the same key, so that compaction keeps replacing the segments. */
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void backupDuringWritesAndCompactionHasTheLastAcknowledgedValue() throws Exception {
     post(
             "/topic",

@@ -96,7 +96,7 @@ class OpenApiTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void rejectsRequestsThatViolateDescription() throws IOException {
     List<String> violations = new ArrayList<>();
     int sent = 0;

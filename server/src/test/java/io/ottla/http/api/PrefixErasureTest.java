@@ -43,7 +43,7 @@ import tools.jackson.databind.JsonNode;
  * Erases the beginning of a segment twice, in the middle of each kind of batch, on three nodes.
  * Queues, backups and a split must see exactly the remaining events.
  */
-@Tag("slow")
+@Tag("soak")
 @Timeout(480)
 class PrefixErasureTest {
   private static final int PARTITIONS = 6;

@@ -313,7 +313,7 @@ class ReadGrantTest {
   }
 
   /** Runs the guide's script in Node.js. The page's first request for a token fails. */
-  @Tag("slow")
+  @Tag("soak")
   @Timeout(120)
   @Test
   void documentedScriptResumesWithANewToken() throws Exception {

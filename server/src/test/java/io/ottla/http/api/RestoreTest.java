@@ -50,7 +50,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
 /** Restores clusters and topics from one backup, of which each test gets a copy. */
-@Tag("slow")
+@Tag("soak")
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 class RestoreTest {
   private static final BackupSelector NEWEST =

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.json.JsonMapper;
 
 /** Tests the schema registry on several nodes, while its leader fails and while a node joins. */
-@Tag("slow")
+@Tag("soak")
 @Timeout(300)
 class SchemaFailoverTest {
   private static final String SUBJECTS = "/registry/c1/subjects/";

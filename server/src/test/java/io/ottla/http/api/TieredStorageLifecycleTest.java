@@ -40,7 +40,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests offloaded segments across disk pressure, erasure, restarts, rebuilds, splits and moves. */
-@Tag("slow")
+@Tag("soak")
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 class TieredStorageLifecycleTest {
   private static final String CLUSTER = "{\"name\":\"c1\",\"num_brokers\":3}";

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that all nodes validate and decode alike. */
-@Tag("slow")
+@Tag("soak")
 @Timeout(300)
 class TopicSchemasOnNodesTest {
   @Test

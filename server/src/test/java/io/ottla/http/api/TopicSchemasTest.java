@@ -143,7 +143,7 @@ class TopicSchemasTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void requestThatDefaultsEnlargeIsRejectedOrStoredInChunks() {
     register(
         "AVRO",
@@ -170,7 +170,7 @@ class TopicSchemasTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void largestDecodedValueReachesEveryReader() {
     int id =
         register(

@@ -249,7 +249,7 @@ class WebhooksTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void retryAfterAndTestMessageReachAllNodes(@TempDir Path directory) throws Exception {
     InstantSource clock = InstantSource.system();
     try (var nodes = EmbeddedNodes.bootstrap(directory, clock, clock, clock)) {
@@ -555,7 +555,7 @@ class WebhooksTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void attemptLogAndDeliverySurviveALostNode(@TempDir Path directory) throws Exception {
     InstantSource clock = InstantSource.system();
     try (var nodes = EmbeddedNodes.bootstrap(directory, clock, clock, clock)) {

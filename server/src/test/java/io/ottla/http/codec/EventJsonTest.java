@@ -16,6 +16,7 @@ import io.ottla.state.metadata.Topic;
 import io.ottla.state.metadata.TopicConfig;
 import io.ottla.storage.record.Header;
 import io.ottla.storage.record.StoredRecord;
+import io.ottla.testkit.Seeds;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -276,7 +277,7 @@ class EventJsonTest {
   }
 
   private static Random seededRandom() {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     System.out.println("seed: -Dottla.seed=" + seed);
     return new Random(seed);
   }

@@ -11,6 +11,7 @@ import io.ottla.http.json.KeyPointer;
 import io.ottla.http.json.RandomJson;
 import io.ottla.http.json.Utf8;
 import io.ottla.platform.result.ErrorDetail;
+import io.ottla.testkit.Seeds;
 import io.ottla.testkit.TestScale;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -35,10 +36,7 @@ class LinesTest {
   private static final String MUTATION_CHARS = "{}[]\",:.-+e019 \t\\/ubnrtlsf\u0001\u007fé€";
 
   static LongStream seeds() {
-    Long fixed = Long.getLong("ottla.seed");
-    return fixed != null
-        ? LongStream.of(fixed)
-        : LongStream.concat(LongStream.of(1, 2), new Random(System.nanoTime()).longs(2));
+    return LongStream.range(0, 4).map(i -> Seeds.current() + i);
   }
 
   @ParameterizedTest(name = "seed {0}")

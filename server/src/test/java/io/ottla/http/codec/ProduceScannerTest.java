@@ -6,6 +6,7 @@ import io.ottla.http.codec.ProduceBody.ProduceFields;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.Json;
 import io.ottla.http.json.Utf8;
+import io.ottla.testkit.Seeds;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -20,7 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * ProduceParser}.
  */
 class ProduceScannerTest {
-  private final long seed = Long.getLong("ottla.seed", System.nanoTime());
+  private final long seed = Seeds.current();
   private final Random random = new Random(seed);
 
   @ParameterizedTest

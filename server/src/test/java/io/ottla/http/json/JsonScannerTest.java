@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.http.json.JsonScanner.ScanResult;
+import io.ottla.testkit.Seeds;
 import java.util.Random;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -20,10 +21,7 @@ class JsonScannerTest {
       "{}[]\",:.-+eE0123456789 \t\r\n\\/ubfnrtruefalsnl\u0001\u007fé€";
 
   static LongStream seeds() {
-    Long fixed = Long.getLong("ottla.seed");
-    return fixed != null
-        ? LongStream.of(fixed)
-        : LongStream.concat(LongStream.of(1, 2), new Random(System.nanoTime()).longs(2));
+    return LongStream.range(0, 4).map(i -> Seeds.current() + i);
   }
 
   @ParameterizedTest(name = "seed {0}")

@@ -8,6 +8,7 @@ import io.ottla.http.json.JsonBuffer;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.http.wire.response.SlowClientMonitor;
+import io.ottla.testkit.Seeds;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -103,7 +104,7 @@ class RequestTimeoutRaceTest {
 
   @Test
   void requestReportedAsNotAppendedIsNeverHandled() throws IOException {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     Random random = new Random(seed);
     Set<String> reportedNotAppended = new HashSet<>();
     for (int iteration = 0; iteration < 400; iteration++) {

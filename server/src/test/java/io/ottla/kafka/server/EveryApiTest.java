@@ -12,6 +12,7 @@ import io.ottla.security.authentication.Authentication;
 import io.ottla.security.authentication.Principal;
 import io.ottla.security.authentication.RateLimits;
 import io.ottla.security.authorization.Permissions;
+import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
@@ -32,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Sends random requests to every API handler in every supported version. */
 class EveryApiTest {
-  private static final long SEED = Long.getLong("ottla.seed", System.nanoTime());
+  private static final long SEED = Seeds.current();
   private static final int REQUESTS_PER_VERSION = Integer.getInteger("ottla.kafka.requests", 3);
 
   @TempDir private static Path directory;

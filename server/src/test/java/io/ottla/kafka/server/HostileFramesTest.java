@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.kafka.handler.cluster.AutoTopicCreation;
 import io.ottla.kafka.request.Api;
+import io.ottla.testkit.Seeds;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Random;
@@ -18,7 +19,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Isolated("measures heap usage")
 class HostileFramesTest {
   private static final int FRAMES = Integer.getInteger("ottla.kafka.frames", 20_000);
-  private static final long SEED = Long.getLong("ottla.seed", System.nanoTime());
+  private static final long SEED = Seeds.current();
   private static final long MAX_HEAP_GROWTH_BYTES = 16 << 20;
 
   private final Random random = new Random(SEED);

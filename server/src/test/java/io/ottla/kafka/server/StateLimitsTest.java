@@ -72,7 +72,7 @@ class StateLimitsTest {
     assertThat(response.body()).contains("too_many_groups", "\"line\":3");
   }
 
-  @Tag("slow")
+  @Tag("soak")
   @Timeout(600)
   @Test
   void fullDueTimeIndexRejectsOnlyDelayedEvents() throws Exception {

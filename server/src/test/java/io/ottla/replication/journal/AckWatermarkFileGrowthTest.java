@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.testkit.Seeds;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -21,7 +22,7 @@ class AckWatermarkFileGrowthTest {
   private static final int GROUPS = 2_000;
 
   @TempDir Path directory;
-  private final long seed = Long.getLong("ottla.seed", System.nanoTime());
+  private final long seed = Seeds.current();
 
   private static Map<UUID, AckWatermark> watermarks(int groupCount, long index) {
     Map<UUID, AckWatermark> watermarks = new HashMap<>();

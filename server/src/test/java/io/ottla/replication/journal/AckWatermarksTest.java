@@ -6,6 +6,7 @@ import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -80,7 +81,7 @@ class AckWatermarksTest {
 
   @Test
   void tornWritePreservesPreviousWatermark() throws Exception {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     Random random = new Random(seed);
     Path file = directory.resolve("acked");
     write(1);
@@ -114,7 +115,7 @@ class AckWatermarksTest {
    */
   @Test
   void fsyncedWatermarkSurvivesCorruptionOfUnsyncedSlot() throws Exception {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     Random random = new Random(seed);
     Path path = directory.resolve("acked");
     long writtenIndex = 0;

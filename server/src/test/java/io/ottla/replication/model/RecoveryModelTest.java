@@ -21,7 +21,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
  * -Dottla.model.entries=3 -Dottla.model.lost=2}. Such a run takes minutes and several GB of heap.
  */
 @Execution(ExecutionMode.SAME_THREAD) // each test needs 100 MB of heap
-@Tag("slow")
+@Tag("soak")
 class RecoveryModelTest {
   /**
    * Rules that are not required for safety in the model as long as all other rules are enforced.

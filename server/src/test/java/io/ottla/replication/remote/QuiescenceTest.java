@@ -107,7 +107,7 @@ class QuiescenceTest {
 
   /** Needs a machine that does not delay a heartbeat, since that ends the quiescence. */
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void idleGroupKeepsItsLeaderWithoutAnyRaftRequest() {
     await()
         .atMost(TIMEOUT)
@@ -158,7 +158,7 @@ class QuiescenceTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2})
-  @Tag("slow")
+  @Tag("soak")
   void groupCommitsDuringRandomFaultsAndFallsSilentAfterEach(long seed) throws IOException {
     Random random = new Random(seed);
     List<String> committed = new ArrayList<>();

@@ -7,6 +7,7 @@ import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.replication.remote.RemoteTestCluster.TestNode;
+import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -36,7 +37,7 @@ class RemoteFaultsTest {
 
   @Test
   void ackedEntriesAreKeptExactlyOnceAndInOrder() throws Exception {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     long ackedCount = 0;
     for (int run = 0; run < RUNS; run++) {
       try (TestRun testRun = new TestRun(directory.resolve("" + run), seed + run)) {

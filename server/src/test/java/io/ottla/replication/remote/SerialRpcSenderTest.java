@@ -6,6 +6,7 @@ import io.ottla.replication.rpc.Frame;
 import io.ottla.replication.rpc.PeerClient;
 import io.ottla.replication.rpc.PeerServer;
 import io.ottla.replication.rpc.PeerService;
+import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -75,7 +76,7 @@ class SerialRpcSenderTest {
   /** A call that never completes would block the leader forever. */
   @Test
   void everyCallCompletesWhenSenderIsClosedConcurrently() throws Exception {
-    SplittableRandom random = new SplittableRandom(Long.getLong("ottla.seed", 1));
+    SplittableRandom random = new SplittableRandom(Seeds.current());
     for (int round = 0; round < 200; round++) {
       SerialRpcSender sender = new SerialRpcSender(client, Thread::new);
       long pauseNanos = random.nextLong(300_000);

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  * timeout.
  */
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
-@Tag("slow")
+@Tag("soak")
 class SlowLinksTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 

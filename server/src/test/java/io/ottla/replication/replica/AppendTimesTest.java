@@ -3,6 +3,7 @@ package io.ottla.replication.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.replication.replica.GroupReplica.AppendTimes;
+import io.ottla.testkit.Seeds;
 import java.time.Instant;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
@@ -16,7 +17,7 @@ class AppendTimesTest {
 
   @Test
   void appendTimeNeverPrecedesLastAppliedTime() {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     Random random = new Random(seed);
     long lastTimeMs = Long.MIN_VALUE;
     for (int i = 0; i < 10_000; i++) {

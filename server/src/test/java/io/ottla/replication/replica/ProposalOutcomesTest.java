@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.replication.api.Proposal;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
+import io.ottla.testkit.Seeds;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -73,7 +74,7 @@ class ProposalOutcomesTest {
 
   @Test
   void outcomesMatchCommittedEntriesAcrossLeaderChanges() throws Exception {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     Random random = new Random(seed);
     electLeader(random);
     for (int step = 0; step < 5_000; step++) {

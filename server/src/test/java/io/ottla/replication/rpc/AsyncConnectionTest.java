@@ -3,6 +3,7 @@ package io.ottla.replication.rpc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.testkit.Seeds;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -27,7 +28,7 @@ class AsyncConnectionTest {
   private static final int KIND = 7;
   private static final Frame SMALL = Frame.of(KIND, new byte[] {1});
 
-  private final SplittableRandom random = new SplittableRandom(Long.getLong("ottla.seed", 1));
+  private final SplittableRandom random = new SplittableRandom(Seeds.current());
 
   /** The responses of the service "deferred", which the test completes. */
   private final BlockingQueue<CompletableFuture<Frame>> responses = new LinkedBlockingQueue<>();

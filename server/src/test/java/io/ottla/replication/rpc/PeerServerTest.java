@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.testkit.FreePorts;
+import io.ottla.testkit.Seeds;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -270,7 +271,7 @@ class PeerServerTest {
   /** Sends random bytes, with or without a valid handshake and a plausible length prefix. */
   @Test
   void malformedFramesNeverReachService() throws Exception {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     Random random = new Random(seed);
     for (int i = 0; i < 300; i++) {
       byte[] bytes = new byte[random.nextInt(60)];

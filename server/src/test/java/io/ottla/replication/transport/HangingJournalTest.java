@@ -34,7 +34,7 @@ import org.junit.jupiter.api.parallel.Isolated;
  * which would depose the leaders of other tests.
  */
 @Isolated
-@Tag("slow")
+@Tag("soak")
 class HangingJournalTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 

@@ -7,6 +7,7 @@ import io.ottla.replication.FakeLink;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicatedState;
 import io.ottla.replication.replica.GroupReplica;
+import io.ottla.testkit.Seeds;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -428,7 +429,7 @@ class StopAndWaitAppenderTest {
    */
   @Test
   void matchIndexCoversOnlyReplicatedEntriesUnderRandomFaults() throws Exception {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     Random random = new Random(seed);
     leader.append(1 + random.nextInt(10));
     leader.term = 3;

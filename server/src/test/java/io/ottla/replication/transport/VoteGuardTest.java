@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.journal.AckWatermark;
+import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -164,7 +165,7 @@ class VoteGuardTest {
    */
   @Test
   void admitsCandidateIfAndOnlyIfNoPresentMemberIsAhead() {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     Random random = new Random(seed);
     Map<Integer, TermIndex> validated = new HashMap<>();
     Map<Integer, TermIndex> running = new HashMap<>();

@@ -61,7 +61,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests a cluster whose metadata group lost its latest entries in an unclean recovery, while the
  * data groups kept their newer state.
  */
-@Tag("slow")
+@Tag("soak")
 class RecoveredMetadataTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
   private static final String LAST_ENTRY_MARKER = "the last entry";

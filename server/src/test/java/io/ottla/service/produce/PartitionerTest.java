@@ -2,6 +2,7 @@ package io.ottla.service.produce;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.testkit.Seeds;
 import java.nio.ByteBuffer;
 import java.util.Random;
 import java.util.UUID;
@@ -16,7 +17,7 @@ class PartitionerTest {
 
   @Test
   void partitionForKeyMatchesKafkaClient() {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     Random random = new Random(seed);
     for (int i = 0; i < 20_000; i++) {
       byte[] key = new byte[random.nextInt(40)];

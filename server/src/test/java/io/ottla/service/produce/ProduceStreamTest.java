@@ -20,6 +20,7 @@ import io.ottla.state.metadata.MetadataResult;
 import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.storage.record.Compression;
+import io.ottla.testkit.Seeds;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -43,7 +44,7 @@ class ProduceStreamTest {
   private static final int PARTITIONS = 4;
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
-  private final long seed = Long.getLong("ottla.seed", System.nanoTime());
+  private final long seed = Seeds.current();
   private final Random random = new Random(seed);
   private final ScriptedCluster cluster = new ScriptedCluster();
   private final UUID topicId =

@@ -126,7 +126,7 @@ class ValueValidatorTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void requestDoesNotRetainAnEvictedSchema() {
     register(2, "{'type':'enum','name':'Evicted','symbols':['A']}");
     assertThat(prepare(event("\"A\"")).toOptional()).isPresent();

@@ -89,7 +89,7 @@ class TakeEventsTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void waitingWorkerDoesNotPollAnIdleCluster(@TempDir Path dataDir) throws Exception {
     var idle = new IdleTracker(Duration.ZERO);
     var waiters = new PartitionWaiters();

@@ -10,6 +10,7 @@ import io.ottla.state.group.GroupReply.PollPlan;
 import io.ottla.state.group.cursor.Cursor;
 import io.ottla.state.group.decision.LogBounds;
 import io.ottla.state.group.model.TopicPartition;
+import io.ottla.testkit.Seeds;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -75,7 +76,7 @@ class ConsumerLogTruncationTest {
 
   @Test
   void consumerReceivesEverySurvivingEvent() {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     Random random = new Random(seed);
     for (int run = 0; run < 1_000; run++) {
       ConsumerLogTruncationTest scenario = new ConsumerLogTruncationTest();

@@ -34,6 +34,7 @@ class RandomClassicGroupsTest {
   @Test
   void groupConvergesWithoutDoubleOwnershipOrLostCommits() {
     Seeds.tryEach(
+        20,
         seed -> {
           Simulation simulation = new Simulation(seed);
           try {

@@ -27,6 +27,7 @@ class RandomConsumerGroupsTest {
   @Test
   void groupConvergesWithoutDoubleOwnership() {
     Seeds.tryEach(
+        20,
         seed -> {
           Simulation simulation = new Simulation(seed);
           try {

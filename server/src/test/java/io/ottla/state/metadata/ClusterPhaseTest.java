@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.replication.api.Entry;
 import io.ottla.security.authorization.Owner;
+import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -15,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that the replacement of a provisional cluster cannot lose anything. */
 class ClusterPhaseTest {
-  private static final long SEED = Long.getLong("ottla.seed", System.nanoTime());
+  private static final long SEED = Seeds.current();
   private static final UUID TOPIC = new UUID(1, 1);
 
   private static ClusterView apply(ClusterView view, MetadataCommand command) throws IOException {

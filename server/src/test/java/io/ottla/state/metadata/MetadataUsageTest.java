@@ -8,6 +8,7 @@ import io.ottla.security.authorization.Owner;
 import io.ottla.state.limit.LimitExceeded;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateLimits;
+import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
@@ -131,7 +132,7 @@ class MetadataUsageTest {
 
   @Test
   void partitionCountAndChangedTopicsMatchAComparisonOfViews() throws IOException {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     Random random = new Random(seed);
     List<UUID> ids = LongStream.range(0, 100).mapToObj(n -> new UUID(1, n)).toList();
     List<ClusterView> views = new ArrayList<>();

@@ -23,6 +23,7 @@ import io.ottla.storage.log.Compaction;
 import io.ottla.storage.log.RetainedOffsets;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.Delay;
+import io.ottla.testkit.Seeds;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -33,7 +34,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 class DataEntryCodecTest {
-  private final long seed = Long.getLong("ottla.seed", System.nanoTime());
+  private final long seed = Seeds.current();
   private final Random random = new Random(seed);
 
   @Test

@@ -18,6 +18,7 @@ import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatchBuilder;
 import io.ottla.storage.segment.OpenFileCache;
+import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -33,7 +34,7 @@ class DataGroupCheckpointTest {
   private static final PartitionConfig CONFIG =
       new PartitionConfig(1 << 20, Long.MAX_VALUE, -1, -1, false);
 
-  private final long seed = Long.getLong("ottla.seed", System.nanoTime());
+  private final long seed = Seeds.current();
   private final Random random = new Random(seed);
   private final SimulatedDisk disk = new SimulatedDisk();
   private long index;

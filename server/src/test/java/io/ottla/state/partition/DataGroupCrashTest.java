@@ -15,6 +15,7 @@ import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatchBuilder;
 import io.ottla.storage.segment.OpenFileCache;
 import io.ottla.storage.segment.SegmentSummary;
+import io.ottla.testkit.Seeds;
 import io.ottla.testkit.TestScale;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -39,7 +40,7 @@ class DataGroupCrashTest {
 
   @Test
   void appliedEntriesSurvivePowerFailures() throws IOException {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     int compactions = 0;
     for (int i = 0; i < RUNS; i++) {
       Simulation simulation = new Simulation(seed + i);

@@ -20,6 +20,7 @@ import io.ottla.state.transaction.TransactionOutbox.TransactionPart;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.Delay;
 import io.ottla.storage.record.RecordBatchBuilder;
+import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -35,7 +36,7 @@ class DataGroupQueuesTest {
   private static final UUID TOPIC = new UUID(3, 4);
   private static final QueueKey KEY = new QueueKey(TOPIC, 0, 7);
 
-  private final long seed = Long.getLong("ottla.seed", System.nanoTime());
+  private final long seed = Seeds.current();
   private final Random random = new Random(seed);
   private final List<Entry> journal = new ArrayList<>();
   private final RestartableReplica reference = new RestartableReplica(journal);

@@ -39,6 +39,7 @@ import io.ottla.storage.log.RetainedOffsets;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
+import io.ottla.testkit.Seeds;
 import io.ottla.testkit.TestScale;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -65,7 +66,7 @@ import org.junit.jupiter.api.Test;
 class DataGroupTransactionsTest {
   private static final UUID TOPIC = new UUID(3, 4);
 
-  private final long seed = Long.getLong("ottla.seed", System.nanoTime());
+  private final long seed = Seeds.current();
   private final Random random = new Random(seed);
   private final Map<Integer, ReplicaPair> groups = new TreeMap<>();
   private final List<Message> network = new ArrayList<>();

@@ -10,6 +10,7 @@ import io.ottla.state.producer.IdDedupToken.Fingerprint;
 import io.ottla.state.producer.IdWindow;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatchBuilder;
+import io.ottla.testkit.Seeds;
 import io.ottla.testkit.TestScale;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -35,7 +36,7 @@ class EventIdTrackerTest {
   private static final int MAX_IDS = 200;
   private static final int LIMIT_BYTES = MAX_IDS * IdWindow.HEAP_BYTES_PER_ID + PARTITIONS * 1024;
 
-  private final long seed = Long.getLong("ottla.seed", System.nanoTime());
+  private final long seed = Seeds.current();
   private final List<Entry> journal = new ArrayList<>();
   private final RestartableReplica reference = new RestartableReplica(journal);
   private final RestartableReplica restarting = new RestartableReplica(journal);

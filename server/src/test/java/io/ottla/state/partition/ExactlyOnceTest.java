@@ -9,6 +9,7 @@ import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
 import io.ottla.storage.segment.OpenFileCache;
+import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -32,7 +33,7 @@ class ExactlyOnceTest {
   private static final UUID TOPIC = new UUID(3, 4);
   private static final int VALUES_PER_PRODUCER = 80;
 
-  private final long seed = Long.getLong("ottla.seed", System.nanoTime());
+  private final long seed = Seeds.current();
   private Random random = new Random(seed);
 
   @Test

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Compares the usage that HTTP producers are charged with the heap that they retain. */
 @Isolated
-@Tag("slow")
+@Tag("soak")
 class ProducerMemoryTest {
   /** A field, so that the partitions stay reachable during the measurement. */
   private final List<PartitionProducers> partitions = new ArrayList<>();

@@ -37,6 +37,7 @@ import io.ottla.state.transaction.TransactionStep.EndTxn;
 import io.ottla.state.transaction.TransactionStep.InitProducer;
 import io.ottla.state.transaction.TransactionalId;
 import io.ottla.storage.record.Delay;
+import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -67,7 +68,7 @@ class TransactionLimitsTest {
   private static final int LIMIT_BYTES = 40_000;
   private static final int UNAVAILABLE_GROUP = 2;
 
-  private final long seed = Long.getLong("ottla.seed", System.nanoTime());
+  private final long seed = Seeds.current();
   private final Random random = new Random(seed);
   private final List<Entry> journal = new ArrayList<>();
   private final RestartableReplica reference = new RestartableReplica(journal);

@@ -12,6 +12,7 @@ import io.ottla.state.producer.SequenceCheckResult.Fenced;
 import io.ottla.state.producer.SequenceCheckResult.Gap;
 import io.ottla.state.producer.SequenceCheckResult.InOrder;
 import io.ottla.state.producer.SequenceCheckResult.OldDuplicate;
+import io.ottla.testkit.Seeds;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -235,7 +236,7 @@ class KafkaProducerStatesTest {
    */
   @Test
   void sequenceChecksMatchModel() throws IOException {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     Random random = new Random(seed);
     Map<Long, ProducerModel> models = new HashMap<>();
     for (int step = 0; step < 50_000; step++) {

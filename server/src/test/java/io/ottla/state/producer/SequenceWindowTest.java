@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.security.authorization.Owner;
 import io.ottla.state.producer.SequenceDedupToken.Mark;
+import io.ottla.testkit.Seeds;
 import io.ottla.testkit.TestScale;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -26,7 +27,7 @@ import org.junit.jupiter.api.Test;
 class SequenceWindowTest {
   private static final Class<CorruptEntryException> CORRUPT = CorruptEntryException.class;
 
-  private final long seed = Long.getLong("ottla.seed", System.nanoTime());
+  private final long seed = Seeds.current();
   private final Random random = new Random(seed);
 
   /**

@@ -3,6 +3,7 @@ package io.ottla.state.queue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.state.queue.DueIndex.Position;
+import io.ottla.testkit.Seeds;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -13,7 +14,7 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 class DueIndexTest {
-  private final long seed = Long.getLong("ottla.seed", System.nanoTime());
+  private final long seed = Seeds.current();
   private final SplittableRandom random = new SplittableRandom(seed);
 
   @Test

@@ -9,6 +9,7 @@ import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.QueueRules;
 import io.ottla.state.queue.QueueState.AckAndTakeResult;
 import io.ottla.state.queue.QueueState.QueueCounts;
+import io.ottla.testkit.Seeds;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
@@ -34,14 +35,14 @@ class JobModelTest {
     runSeeds(24);
   }
 
-  @Tag("slow")
+  @Tag("soak")
   @Test
   void invariantsHoldForManyRandomSteps() {
     runSeeds(1500);
   }
 
   private static void runSeeds(int count) {
-    long firstSeed = Long.getLong("ottla.seed", System.nanoTime());
+    long firstSeed = Seeds.current();
     for (long seed = firstSeed; seed < firstSeed + count; seed++) {
       try {
         new Model(seed).run();

@@ -2,6 +2,7 @@ package io.ottla.state.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.testkit.Seeds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -12,7 +13,7 @@ import org.junit.jupiter.api.Test;
 class PackedLongMapTest {
   @Test
   void behavesLikeATreeMapWhileGrowingAndShrinking() {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     Random random = new Random(seed);
     PackedLongMap map = new PackedLongMap();
     TreeMap<Long, Long> model = new TreeMap<>();

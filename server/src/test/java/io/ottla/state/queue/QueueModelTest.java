@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.fasterxml.jackson.annotation.JacksonInject;
+import io.ottla.testkit.Seeds;
 import java.io.File;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -23,7 +24,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class QueueModelTest {
   @Test
   void invariantsHoldForRandomSteps() {
-    long firstSeed = Long.getLong("ottla.seed", System.nanoTime());
+    long firstSeed = Seeds.current();
     for (int i = 0; i < 64; i++) {
       new QueueModel(firstSeed + i).run();
     }
@@ -33,7 +34,7 @@ class QueueModelTest {
    * Runs the model in a separate JVM, because the test JVM has the optimizing JIT compiler
    * disabled.
    */
-  @Tag("slow")
+  @Tag("soak")
   @Test
   @Timeout(600)
   void invariantsHoldForTenMillionRandomSteps() throws Exception {
@@ -42,7 +43,7 @@ class QueueModelTest {
         Path.of(codeLocation(DeliveryRange.class).toURI())
             + File.pathSeparator
             + Path.of(codeLocation(QueueModel.class).toURI());
-    String seed = Long.getLong("ottla.seed", System.nanoTime()).toString();
+    String seed = Long.toString(Seeds.current());
     Process process =
         new ProcessBuilder(
                 java,
@@ -65,7 +66,7 @@ class QueueModelTest {
    * Mutation test: compiles one class with one seeded bug, and expects the model to report the
    * given invariant.
    */
-  @Tag("slow")
+  @Tag("soak")
   @ParameterizedTest
   @CsvSource(
       delimiter = '~',

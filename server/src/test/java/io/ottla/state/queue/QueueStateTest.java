@@ -379,7 +379,7 @@ class QueueStateTest {
     assertThat(other.take(1000)).extracting(DeliveryRange::count).containsExactly(1000L);
   }
 
-  @Tag("slow")
+  @Tag("soak")
   @Timeout(600)
   @Test
   void twoMebibytesHoldThreeHundredThousandScatteredFailures() {
@@ -391,7 +391,7 @@ class QueueStateTest {
   }
 
   /** One delivery fails every millisecond, and half of them are retries. */
-  @Tag("slow")
+  @Tag("soak")
   @Timeout(600)
   @Test
   void twoMebibytesHoldOutageOverBacklogOfOneMillion() {

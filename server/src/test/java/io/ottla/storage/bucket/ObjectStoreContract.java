@@ -158,7 +158,7 @@ abstract class ObjectStoreContract {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void listsMoreThanOnePage() throws IOException {
     for (int i = 0; i < 1_002; i++) {
       store.create("a/" + i, new byte[1]);

@@ -2,6 +2,7 @@ package io.ottla.storage.catalog;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.testkit.Seeds;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -31,7 +32,7 @@ class CatalogRandomTest {
 
   @Test
   void catalogMatchesEverySnapshotAndKeepsIdsStable() throws Exception {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     Random random = new Random(seed);
     Path file = directory.resolve("catalog.db");
     Catalog catalog = Catalog.open(file);

@@ -15,6 +15,7 @@ import io.ottla.storage.segment.LogFile;
 import io.ottla.storage.segment.OpenFileCache;
 import io.ottla.storage.segment.ReadResult;
 import io.ottla.storage.segment.ReadTarget;
+import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -45,7 +46,7 @@ class AbortIndexTest {
 
   @Test
   void readersSeeExactlyTheCommittedOffsets() throws IOException {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     System.out.println("seed " + seed);
     Random random = new Random(seed);
     PartitionLog log = create(DIRECTORY);

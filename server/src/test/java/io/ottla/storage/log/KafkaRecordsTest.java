@@ -6,6 +6,7 @@ import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.Header;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.StoredRecord;
+import io.ottla.testkit.Seeds;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -27,7 +28,7 @@ class KafkaRecordsTest {
   @ParameterizedTest
   @EnumSource(Compression.class)
   void kafkaDecodesOttlaBatches(Compression compression) throws Exception {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     Random random = new Random(seed);
     boolean codecUsed = false;
     for (int round = 0; round < ROUNDS; round++) {
@@ -59,7 +60,7 @@ class KafkaRecordsTest {
   @ParameterizedTest
   @EnumSource(Compression.class)
   void ottlaDecodesKafkaBatches(Compression compression) throws Exception {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     Random random = new Random(seed);
     for (int round = 0; round < ROUNDS; round++) {
       List<StoredRecord> records = new RandomRecords(random).generate(1 + random.nextInt(120));

@@ -82,7 +82,7 @@ class LargeCorruptionTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void limitsRepairWorkPerRead() throws IOException {
     Path peerDir = Path.of("/broker-2/liked-0");
     LogCheckpoint checkpoint;

@@ -99,7 +99,7 @@ class LogDamageTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void toleratesAnyBitFlipInIndex() throws IOException {
     for (Path path : disk.list(directory)) {
       if (!path.toString().endsWith("index")) {

@@ -7,6 +7,7 @@ import io.ottla.platform.disk.SimulatedDisk.PowerFailureException;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.segment.OpenFileCache;
 import io.ottla.storage.segment.ReadResult;
+import io.ottla.testkit.Seeds;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -39,7 +40,7 @@ class LogPowerFailureTest {
 
   @Test
   void recoveredLogMatchesLogWithoutPowerFailures() throws IOException {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     for (int iteration = 0; iteration < SIMULATIONS; iteration++) {
       try {
         new Simulation(new Random(seed + iteration)).run();

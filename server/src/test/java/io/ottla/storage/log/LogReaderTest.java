@@ -12,6 +12,7 @@ import io.ottla.storage.segment.OpenFileCache;
 import io.ottla.storage.segment.ReadResult;
 import io.ottla.storage.segment.ReadTarget;
 import io.ottla.storage.segment.TimestampAndOffset;
+import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -110,7 +111,7 @@ class LogReaderTest {
 
   @Test
   void maxTimestampIgnoresTrimmedRecords() throws IOException {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     Random random = new Random(seed);
     try (PartitionLog log = createLog()) {
       assertThat(log.timestamps().findMaxTimestamp()).isEmpty();

@@ -19,6 +19,7 @@ import io.ottla.storage.segment.RemoteSegment;
 import io.ottla.storage.segment.SegmentNames;
 import io.ottla.storage.segment.SegmentObjects;
 import io.ottla.storage.segment.SegmentSummary;
+import io.ottla.testkit.Seeds;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -61,7 +62,7 @@ class LogTieringTest {
 
   @Test
   void offloadingAndRecallingPreserveRecordsAndKeepReplicasIdentical() {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     for (int history = 0; history < 30; history++) {
       try {
         runRandomHistory(new Random(seed + history));

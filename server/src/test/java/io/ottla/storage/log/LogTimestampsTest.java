@@ -8,6 +8,7 @@ import io.ottla.platform.disk.SystemDisk;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatchBuilder;
 import io.ottla.storage.segment.OpenFileCache;
+import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -23,7 +24,7 @@ class LogTimestampsTest {
 
   @Test
   void estimatedOffsetIsExactForEvenlySpacedTimestamps() throws IOException {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     Random random = new Random(seed);
     try (PartitionLog log = createLog()) {
       long timeMs = 1_000;

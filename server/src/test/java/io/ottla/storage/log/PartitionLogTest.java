@@ -14,6 +14,7 @@ import io.ottla.storage.segment.OpenFileCache;
 import io.ottla.storage.segment.ReadResult;
 import io.ottla.storage.segment.SegmentNames;
 import io.ottla.storage.segment.SegmentSummary;
+import io.ottla.testkit.Seeds;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -161,7 +162,7 @@ class PartitionLogTest {
 
   @Test
   void findsFirstMatchingOffsetWithOutOfOrderTimestamps() throws IOException {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     Random random = new Random(seed);
     List<Integer> timestamps = new ArrayList<>();
     try (PartitionLog log = createLog(new LogConfig(2_000, 1000, 100))) {

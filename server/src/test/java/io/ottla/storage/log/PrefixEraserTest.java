@@ -12,6 +12,7 @@ import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatchBuilder;
 import io.ottla.storage.segment.OpenFileCache;
+import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -31,7 +32,7 @@ class PrefixEraserTest {
 
   @Test
   void replicasHaveIdenticalFilesWithExactlyTheRetainedRecords() {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     for (int history = 0; history < 40; history++) {
       try {
         runRandomHistory(new Random(seed + history));

@@ -11,6 +11,7 @@ import io.ottla.storage.segment.OpenFileCache;
 import io.ottla.storage.segment.ReadResult;
 import io.ottla.storage.segment.SegmentNames;
 import io.ottla.storage.segment.SegmentSummary;
+import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -39,7 +40,7 @@ class RandomCompactionTest {
 
   @Test
   void retainedRecordsMatchModel() throws IOException {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     for (int iteration = 0; iteration < SIMULATIONS; iteration++) {
       try {
         new Simulation(new Random(seed + iteration)).run();

@@ -2,6 +2,7 @@ package io.ottla.storage.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.util.List;
 import java.util.Random;
@@ -14,7 +15,7 @@ class TimestampHistogramTest {
 
   @Test
   void errorIsAtMostTheNumberOfOutliers() throws IOException {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     Random random = new Random(seed);
     for (int round = 0; round < 200; round++) {
       long[] timestamps = random.longs(2 + random.nextInt(2_000), 0, 400).sorted().toArray();

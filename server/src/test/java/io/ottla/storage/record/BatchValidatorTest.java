@@ -6,6 +6,7 @@ import io.ottla.storage.log.RandomRecords;
 import io.ottla.storage.record.BatchValidationResult.Invalid;
 import io.ottla.storage.record.BatchValidationResult.Reason;
 import io.ottla.storage.record.BatchValidationResult.Valid;
+import io.ottla.testkit.Seeds;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -36,7 +37,7 @@ class BatchValidatorTest {
   @ParameterizedTest
   @EnumSource(Compression.class)
   void acceptsOttlaAndKafkaBatchesUnchanged(Compression compression) throws Exception {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     Random random = new Random(seed);
     for (int round = 0; round < ROUNDS; round++) {
       List<StoredRecord> records = new RandomRecords(random).generate(1 + random.nextInt(120));
@@ -59,7 +60,7 @@ class BatchValidatorTest {
   @ParameterizedTest
   @EnumSource(Compression.class)
   void acceptedBatchesAreDecodableByOttlaAndKafka(Compression compression) throws Exception {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     Random random = new Random(seed);
     byte[] uncompressed = encodeRecords(new RandomRecords(random).generate(5));
     int accepted = 0;

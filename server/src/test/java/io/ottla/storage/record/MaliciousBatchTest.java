@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.github.luben.zstd.Zstd;
 import io.ottla.storage.log.Logs;
 import io.ottla.storage.log.RandomRecords;
+import io.ottla.testkit.Seeds;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.util.Random;
@@ -33,7 +34,7 @@ class MaliciousBatchTest {
   @ParameterizedTest
   @EnumSource(Compression.class)
   void rejectsCorruptRecordsWithBoundedAllocation(Compression compression) throws Exception {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     Random random = new Random(seed);
     byte[] intact = compressRandomRecords(compression, random);
     for (int round = 0; round < 1_500; round++) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.storage.log.RandomRecords;
+import io.ottla.testkit.Seeds;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -65,7 +66,7 @@ class RecordBatchBuilderTest {
 
   @Test
   void recordSizeEstimateIsUpperBound() {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     for (StoredRecord record : new RandomRecords(new Random(seed)).generate(500)) {
       RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE);
       builder.append(record.timestampMs(), record.key(), record.value(), record.headers());

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.client.wire.InMemoryServer;
 import io.ottla.client.wire.InMemoryServer.RecordedRequest;
 import io.ottla.client.wire.InMemoryServer.Reply;
+import io.ottla.testkit.Seeds;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -25,7 +26,7 @@ class ProducerFailuresTest {
 
   @Test
   void randomFailuresCauseNoLossDuplicatesOrReordering() throws Exception {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     try (InMemoryServer server = new InMemoryServer()) {
       server.topics.put("t", PARTITIONS);
       Random random = new Random(seed);

@@ -13,6 +13,7 @@ import io.ottla.client.producer.RecordMetadata;
 import io.ottla.system.TestServer;
 import io.ottla.testkit.Api;
 import io.ottla.testkit.DisconnectingProxy;
+import io.ottla.testkit.Seeds;
 import io.ottla.testkit.ServerProcess;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -30,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests the Java client under random disconnects and a server crash. Use {@code -Dottla.seed} to
  * rerun with the seed of a failed run.
  */
-@Tag("slow")
+@Tag("soak")
 class ClientChaosIT {
   private static final int RECORDS = 100_000;
   private static final int KEYS = 997;
@@ -39,7 +40,7 @@ class ClientChaosIT {
 
   @Test
   void disconnectsAndServerKillCauseNoLossDuplicatesOrReordering() throws Exception {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     TestServer fixture = new TestServer(directory);
     ServerProcess server = fixture.start();
     RandomDisconnects disconnects = new RandomDisconnects(seed);

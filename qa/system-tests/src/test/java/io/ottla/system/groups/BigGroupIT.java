@@ -6,6 +6,7 @@ import io.ottla.system.History;
 import io.ottla.system.TestServer;
 import io.ottla.testkit.Api;
 import io.ottla.testkit.LoadPause;
+import io.ottla.testkit.Seeds;
 import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -33,7 +34,7 @@ import tools.jackson.databind.JsonNode;
  * of joins and leaves.
  */
 @Isolated("timing-sensitive")
-@Tag("slow")
+@Tag("soak")
 class BigGroupIT {
   private static final int MEMBERS = 1_000;
   private static final int PARTITIONS = 200;
@@ -43,7 +44,7 @@ class BigGroupIT {
   private static final Duration MAX_STABILIZATION_TIME = Duration.ofSeconds(10);
   private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(45);
 
-  private final long seed = Long.getLong("ottla.seed", System.nanoTime());
+  private final long seed = Seeds.current();
   private final SplittableRandom random = new SplittableRandom(seed);
   private final GroupHistory history = new GroupHistory(SESSION_TIMEOUT.toNanos());
   private final Map<Long, GroupMember> members = new ConcurrentHashMap<>();

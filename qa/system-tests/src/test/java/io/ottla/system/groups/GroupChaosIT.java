@@ -10,6 +10,7 @@ import io.ottla.system.groups.GroupHistory.Outcome;
 import io.ottla.system.groups.GroupHistory.Span;
 import io.ottla.testkit.Api;
 import io.ottla.testkit.LoadPause;
+import io.ottla.testkit.Seeds;
 import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -33,7 +34,7 @@ import tools.jackson.databind.JsonNode;
  * restarted. Each round uses a new group and topic. {@code -Dottla.rounds} sets the number of
  * rounds, and {@code -Dottla.seed} reproduces the random choices of a run.
  */
-@Tag("slow")
+@Tag("soak")
 class GroupChaosIT {
   private static final int ROUNDS = Integer.getInteger("ottla.rounds", 1);
   private static final int KILLS = 2;
@@ -41,7 +42,7 @@ class GroupChaosIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final Writers.Rate WRITE_RATE = new Writers.Rate(2, Duration.ofMillis(10));
 
-  private final long seed = Long.getLong("ottla.seed", System.nanoTime());
+  private final long seed = Seeds.current();
   private final SplittableRandom random = new SplittableRandom(seed);
   private final AtomicLong counter = new AtomicLong();
   private final List<Thread> threads = new ArrayList<>();

@@ -8,6 +8,7 @@ import io.ottla.system.Writers;
 import io.ottla.testkit.Api;
 import io.ottla.testkit.EventSource;
 import io.ottla.testkit.EventSource.Event;
+import io.ottla.testkit.Seeds;
 import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -32,7 +33,7 @@ import tools.jackson.databind.JsonNode;
  * Verifies that an interrupted SSE stream resumes from the last event id without gaps or
  * duplicates. Each test uses its own topic and leaves the server running for the next test.
  */
-@Tag("slow")
+@Tag("soak")
 class StreamResumeIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
@@ -43,7 +44,7 @@ class StreamResumeIT {
   @AutoClose private static Api api;
   private static int testCount;
 
-  private final long seed = Long.getLong("ottla.seed", System.nanoTime());
+  private final long seed = Seeds.current();
   private final SplittableRandom random = new SplittableRandom(seed);
   private final History produced = new History();
   private final AtomicLong counter = new AtomicLong();

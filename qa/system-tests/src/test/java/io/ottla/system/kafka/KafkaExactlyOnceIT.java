@@ -25,8 +25,8 @@ import org.junit.jupiter.api.io.TempDir;
  *
  * <p>See {@link ProducerFaultScenario} for the system properties that extend the run.
  */
-@Tag("slow")
-@Tag("own-nightly-step")
+@Tag("soak")
+@Tag("own-step")
 class KafkaExactlyOnceIT {
   private static final String AT_LEAST_ONCE = "at-least-once";
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.system.SharedServer;
 import io.ottla.testkit.KafkaCluster;
+import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -47,7 +48,7 @@ class KafkaGroupsIT {
   private static KafkaCluster cluster;
 
   private final int rounds = Integer.getInteger("ottla.rounds", 4);
-  private final long seed = Long.getLong("ottla.seed", System.nanoTime());
+  private final long seed = Seeds.current();
   private final SplittableRandom random = new SplittableRandom(seed);
   private final List<Member> members = new ArrayList<>();
 

@@ -62,7 +62,7 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /** Tests Kafka clients against three nodes, each of which serves the Kafka port of its broker. */
-@Tag("slow")
+@Tag("soak")
 class KafkaNodesIT {
   private static final int NODES = 3;
   private static final int RECORDS = 200;

@@ -31,7 +31,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the offsets and errors that the Kafka Java producer receives for its records. */
-@Tag("slow")
+@Tag("soak")
 class KafkaProducerIT {
   private static KafkaCluster cluster;
 

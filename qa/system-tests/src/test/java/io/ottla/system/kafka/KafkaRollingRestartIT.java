@@ -3,6 +3,7 @@ package io.ottla.system.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.testkit.KafkaCluster;
+import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -14,12 +15,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Performs a rolling restart of the brokers while a Kafka producer is sending. */
-@Tag("slow")
+@Tag("soak")
 class KafkaRollingRestartIT {
   private static final String TOPIC = "numbers";
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-  private final long seed = Long.getLong("ottla.seed", System.nanoTime());
+  private final long seed = Seeds.current();
 
   @TempDir private Path directory;
 

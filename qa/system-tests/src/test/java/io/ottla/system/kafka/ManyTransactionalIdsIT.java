@@ -44,7 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Uses a new transactional id per subtask and checkpoint, as Flink's sink does, with the default
  * heap. {@code ottla.transactionalIds} sets the number of ids, which must be a multiple of 400.
  */
-@Tag("slow")
+@Tag("soak")
 class ManyTransactionalIdsIT {
   private static final int IDS = Integer.getInteger("ottla.transactionalIds", 500_000);
   private static final int SUBTASKS = 100;

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests a validating topic with Kafka's Java clients. */
-@Tag("slow")
+@Tag("soak")
 @Timeout(300)
 class SchemaValidationIT {
   private static final String TOPIC = "validated";

@@ -44,7 +44,7 @@ import tools.jackson.databind.JsonNode;
  *
  * <p>To fill only some kinds, set {@code ottla.kinds} to a regular expression.
  */
-@Tag("slow")
+@Tag("soak")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)

@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * <p>To run a part of the matrix, set {@code ottla.rows} or {@code ottla.columns} to a regular
  * expression.
  */
-@Tag("slow")
+@Tag("soak")
 class FeatureMatrixIT {
   private static final List<Column> COLUMNS = selected("ottla.columns", Column.values());
 

@@ -42,7 +42,7 @@ import tools.jackson.databind.node.ObjectNode;
  * 102 customers share one topic and one queue that is ordered by key, and each has a filtered
  * webhook. The jobs of one always fail, and the endpoint of another hangs.
  */
-@Tag("slow")
+@Tag("soak")
 @Timeout(900)
 class CustomerIsolationIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(3);

@@ -11,6 +11,7 @@ import io.ottla.testkit.FreePorts;
 import io.ottla.testkit.KafkaCluster;
 import io.ottla.testkit.LoadPause;
 import io.ottla.testkit.LocalNodes;
+import io.ottla.testkit.Seeds;
 import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -58,7 +59,7 @@ import tools.jackson.databind.JsonNode;
  * <p>{@code -Dottla.queue.kills} sets the number of kills.
  */
 @Timeout(value = 3, unit = TimeUnit.HOURS)
-@Tag("slow")
+@Tag("soak")
 class QueueChaosIT {
   private static final int KILLS = Integer.getInteger("ottla.queue.kills", 1);
   private static final int LEASE_MS = 2000;
@@ -66,7 +67,7 @@ class QueueChaosIT {
   private static final int WORKERS = 3;
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
-  private final long seed = Long.getLong("ottla.seed", System.nanoTime());
+  private final long seed = Seeds.current();
   private final Random random = new Random(seed);
   private final long startNanos = System.nanoTime();
   private final Queue<ObservedDelivery> history = new ConcurrentLinkedQueue<>();

@@ -2,6 +2,7 @@ package io.ottla.torture.combined;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.testkit.Seeds;
 import io.ottla.torture.run.Run;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -11,14 +12,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** One round of {@code ./ottla torture --faults combined} on a single server. */
-@Tag("slow")
-@Tag("own-nightly-step")
+@Tag("soak")
+@Tag("own-step")
 class CombinedScenarioIT {
   @TempDir private Path directory;
 
   @Test
   void combinedFeaturesAreSafeAndMakeProgress() throws IOException, InterruptedException {
-    Run run = Run.of(Long.getLong("ottla.seed", System.nanoTime()), directory, false);
+    Run run = Run.of(Seeds.current(), directory, false);
 
     new CombinedScenario(run, Duration.ZERO, 1).execute();
 

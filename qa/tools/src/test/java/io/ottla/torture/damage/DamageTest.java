@@ -2,6 +2,7 @@ package io.ottla.torture.damage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,7 +17,7 @@ class DamageTest {
 
   @Test
   void reportsDamageIfAndOnlyIfFileChanged() throws IOException {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     SplittableRandom random = new SplittableRandom(seed);
     Path oldCopy = Files.write(directory.resolve("old"), new byte[] {1, 2, 3});
     List<Damage> damageKinds = List.of(Damage.values());

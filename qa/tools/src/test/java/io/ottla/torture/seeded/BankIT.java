@@ -8,6 +8,7 @@ import io.ottla.testkit.Api;
 import io.ottla.testkit.DisconnectingProxy;
 import io.ottla.testkit.LoadPause;
 import io.ottla.testkit.MachineNetwork;
+import io.ottla.testkit.Seeds;
 import io.ottla.torture.nodes.Machine;
 import io.ottla.torture.nodes.NodeFaults;
 import io.ottla.torture.nodes.NodeUnderTest;
@@ -60,7 +61,7 @@ import tools.jackson.databind.node.ObjectNode;
  * <p>{@code -Dottla.bank.seconds} sets the duration.
  */
 @Timeout(value = 2, unit = TimeUnit.HOURS)
-@Tag("slow")
+@Tag("soak")
 class BankIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
   private static final List<String> LEDGERS = List.of("debits", "credits");
@@ -68,7 +69,7 @@ class BankIT {
   private static final int FORGERY_COUNT = 30;
   private static final int KAFKA_PORT = 9092;
 
-  private final long seed = Long.getLong("ottla.seed", System.nanoTime());
+  private final long seed = Seeds.current();
   private final List<NodeUnderTest> nodes = new ArrayList<>();
   private final List<Api> apis = new ArrayList<>();
   private final List<AutoCloseable> resources = new ArrayList<>();

@@ -3,6 +3,7 @@ package io.ottla.torture.seeded;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
+import io.ottla.testkit.Seeds;
 import io.ottla.torture.SeededNodesRun;
 import io.ottla.torture.SeededRun;
 import io.ottla.torture.combined.CombinedScenario;
@@ -32,14 +33,14 @@ import org.junit.jupiter.api.io.TempDir;
  * -Dottla.bugs} to {@code all} or to a comma-separated list of {@link SeededBug} names to test
  * others.
  */
-@Tag("slow")
+@Tag("soak")
 class SeededBugsIT {
   private static final String ALL = "all";
   private static final int DRILLS = 30;
   private static final String DEFAULT_BUGS =
       "BATCH_DROPPED,KEY_LOST,COMMIT_LOWERED,APPEND_GATE_REMOVED,FORWARDING_LOOP";
 
-  private final long seed = Long.getLong("ottla.seed", System.nanoTime());
+  private final long seed = Seeds.current();
 
   @TempDir private Path directory;
 

@@ -12,6 +12,7 @@ import io.ottla.platform.time.GuardedClock.TimeSource;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
+import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -345,7 +346,7 @@ class BrokerDirectoriesTest {
   /** Repeated power failures during startup must not make a valid directory appear stale. */
   @Test
   void powerFailureDuringStartupQuarantinesNoDirectory() throws IOException {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     Random random = new Random(seed);
     for (int run = 0; run < 50; run++) {
       disk = new SimulatedDisk();
@@ -375,7 +376,7 @@ class BrokerDirectoriesTest {
   /** The directory that is being replaced must never be mistaken for its replacement. */
   @Test
   void powerFailureDuringBrokerRecreationStillQuarantinesOldDirectory() throws IOException {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     Random random = new Random(seed);
     for (int run = 0; run < 50; run++) {
       disk = new SimulatedDisk();

@@ -3,6 +3,7 @@ package io.ottla.cluster.directory.layout;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.platform.result.ErrorDetail;
+import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -89,7 +90,7 @@ class LogDirectoriesTest {
 
   @Test
   void acceptedPathsStayInsideDataDirectory() {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     Random random = new Random(seed);
     var directories = new LogDirectories(List.of(dataDirectory));
     String alphabet = "ab./\\-_~%2 \0é:";

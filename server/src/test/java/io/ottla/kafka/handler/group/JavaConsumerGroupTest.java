@@ -20,6 +20,7 @@ import io.ottla.state.group.classic.ClassicRequest.RequestingMember;
 import io.ottla.state.group.model.CommittedOffset;
 import io.ottla.state.group.model.MemberClient;
 import io.ottla.state.group.model.StartFrom;
+import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -305,7 +306,7 @@ class JavaConsumerGroupTest {
 
   private static void runMembershipChurn(String group, Map<String, Object> settings)
       throws Exception {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     OwnershipTracker tracker = new OwnershipTracker();
     AtomicBoolean stopped = new AtomicBoolean();
     try (ExecutorService executor = Executors.newCachedThreadPool()) {

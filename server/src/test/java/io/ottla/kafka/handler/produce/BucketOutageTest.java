@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests Kafka clients whose first two records are offloaded to a bucket that then fails. */
-@Tag("slow")
+@Tag("soak")
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 class BucketOutageTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);

@@ -25,6 +25,7 @@ import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
 import io.ottla.testkit.DisconnectingProxy;
+import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -56,7 +57,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests that the idempotent Kafka Java producer writes each value exactly once and in order, while
  * connections drop in the middle of requests and responses, and leaders crash.
  */
-@Tag("slow")
+@Tag("soak")
 class IdempotentProducerFaultTest {
   /** The advertised host, on which only the proxies listen. */
   private static final String PROXY_HOST = "127.0.0.2";
@@ -66,7 +67,7 @@ class IdempotentProducerFaultTest {
   private static final int MAX_IN_FLIGHT = 300;
 
   @TempDir private Path directory;
-  private final long seed = Long.getLong("ottla.seed", System.nanoTime());
+  private final long seed = Seeds.current();
   private final Random random = new Random(seed);
   private final List<AutoCloseable> resources = new ArrayList<>();
 

@@ -43,6 +43,7 @@ import io.ottla.state.group.classic.KafkaGroupReply.Rejected;
 import io.ottla.state.group.classic.KafkaGroupReply.SyncResult;
 import io.ottla.state.group.model.MemberClient;
 import io.ottla.state.group.model.StartFrom;
+import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -180,7 +181,7 @@ class ClassicMembersTest {
 
   @Test
   void assignmentsStayExclusiveAndCommitsSurviveChurnAndFailover() throws Exception {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     String group = "random";
     AtomicBoolean stopped = new AtomicBoolean();
     Map<String, String> owners = new ConcurrentHashMap<>();

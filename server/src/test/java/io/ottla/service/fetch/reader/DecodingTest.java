@@ -112,7 +112,7 @@ class DecodingTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void readEndsEarlyIfItsSchemasDoNotFitIntoTheCache() throws Exception {
     String[] values = new String[40];
     for (int id = 1; id <= values.length; id++) {
@@ -125,7 +125,7 @@ class DecodingTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void parseLimitCoversAllPartitionsOfAResponse() throws Exception {
     var collector = new RecordCollector(schemas, limits(100, 1 << 20));
 

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.state.group.model.TopicPartition;
+import io.ottla.testkit.Seeds;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -52,7 +53,7 @@ class CursorTest {
 
   @Test
   void inputRoundTripsInPlainAndPackedCursors() {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     Random random = new Random(seed);
     for (int i = 0; i < 200; i++) {
       Cursor cursor = cursorWith(1 + random.nextInt(150), () -> 1L << 50);
@@ -121,7 +122,7 @@ class CursorTest {
    */
   @Test
   void cursorWithFourThousandPartitionsFitsInUrl() {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     Random random = new Random(seed);
     for (long offsetRange : new long[] {1, 300, 20_000, 1_000_000}) {
       long minOffset = offsetRange == 1 ? 0 : random.nextLong(1L << 40);
@@ -138,7 +139,7 @@ class CursorTest {
 
   @Test
   void offsetsOfAnyMagnitudeRoundTrip() {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     Random random = new Random(seed);
     for (int i = 0; i < 300; i++) {
       Cursor cursor =
@@ -185,7 +186,7 @@ class CursorTest {
 
   @Test
   void decodingArbitraryTextReturnsEmpty() {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    long seed = Seeds.current();
     Random random = new Random(seed);
     for (int i = 0; i < 20_000; i++) {
       byte[] bytes = new byte[random.nextInt(60)];

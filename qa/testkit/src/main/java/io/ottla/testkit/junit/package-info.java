@@ -1,0 +1,5 @@
+/**
+ * Settings and progress output that all test runs share. Only JUnit loads these classes: as
+ * services, or by a name in {@code junit-platform.properties}.
+ */
+package io.ottla.testkit.junit;
