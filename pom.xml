@@ -90,9 +90,10 @@
     <ottla.full>false</ottla.full>
     <!-- To save time, test sources get the warning-level checks only with -Pfull. Tests pass null deliberately. -->
     <errorprone.test.checks>-XepDisableAllWarnings -Xep:NullAway:OFF</errorprone.test.checks>
-    <!-- Tests with @Tag("slow") run only with -Pfull, or when -Dtest or -Dit.test selects them. -->
-    <unit.excluded.tags>slow</unit.excluded.tags>
-    <integration.excluded.tags>slow</integration.excluded.tags>
+    <!-- The tags of the later tiers; see qa/README.md. A test that -Dtest or -Dit.test selects runs regardless of its tag. -->
+    <excluded.tags>merge,soak</excluded.tags>
+    <unit.excluded.tags>${excluded.tags}</unit.excluded.tags>
+    <integration.excluded.tags>${excluded.tags}</integration.excluded.tags>
   </properties>
 
   <dependencyManagement>
@@ -235,6 +236,7 @@
           <configuration>
             <argLine>${test.jvm.flags}</argLine>
             <trimStackTrace>false</trimStackTrace>
+            <redirectTestOutputToFile>true</redirectTestOutputToFile>
             <excludedGroups>${unit.excluded.tags}</excludedGroups>
           </configuration>
         </plugin>
@@ -245,6 +247,7 @@
           <configuration>
             <argLine>${test.jvm.flags}</argLine>
             <trimStackTrace>false</trimStackTrace>
+            <redirectTestOutputToFile>true</redirectTestOutputToFile>
             <excludes>
               <exclude>**/*$*</exclude>
             </excludes>
@@ -306,60 +309,13 @@
           <discoverToolchains>true</discoverToolchains>
         </configuration>
       </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-checkstyle-plugin</artifactId>
-        <version>3.6.0</version>
-        <dependencies>
-          <dependency>
-            <groupId>com.puppycrawl.tools</groupId>
-            <artifactId>checkstyle</artifactId>
-            <version>${checkstyle.version}</version>
-          </dependency>
-        </dependencies>
-        <executions>
-          <execution>
-            <id>sizes</id>
-            <phase>validate</phase>
-            <goals><goal>check</goal></goals>
-            <configuration>
-              <configLocation>${maven.multiModuleProjectDirectory}/build/checkstyle.xml</configLocation>
-              <includeTestSourceDirectory>true</includeTestSourceDirectory>
-              <consoleOutput>true</consoleOutput>
-              <violationSeverity>warning</violationSeverity>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-dependency-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>declared-is-used</id>
-            <phase>process-test-classes</phase>
-            <goals><goal>analyze-only</goal></goals>
-            <configuration>
-              <failOnWarning>true</failOnWarning>
-              <ignoreNonCompile>true</ignoreNonCompile>
-              <ignoredUnusedDeclaredDependencies>
-                <ignoredUnusedDeclaredDependency>org.junit.jupiter:junit-jupiter</ignoredUnusedDeclaredDependency>
-              </ignoredUnusedDeclaredDependencies>
-              <ignoredUsedUndeclaredDependencies>
-                <ignoredUsedUndeclaredDependency>org.junit.jupiter:*</ignoredUsedUndeclaredDependency>
-              </ignoredUsedUndeclaredDependencies>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
     </plugins>
   </build>
 
   <profiles>
     <profile>
-      <!-- Error Prone and NullAway run in every compilation unless ottla.run is set, as it is by `./ottla`. -->
-      <id>error-prone</id>
-      <activation><property><name>!ottla.run</name></property></activation>
+      <!-- `mvn verify -Plint` adds the static analysis: Error Prone, NullAway, Checkstyle, the formatter, dependencies and Javadoc. -->
+      <id>lint</id>
       <properties>
         <!-- picocli injects these fields before it runs a command. -->
         <nullaway.fields>picocli.CommandLine.(Option|Parameters|ArgGroup|Mixin|Spec|ParentCommand)</nullaway.fields>
@@ -420,6 +376,54 @@
             </plugin>
           </plugins>
         </pluginManagement>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-checkstyle-plugin</artifactId>
+            <version>3.6.0</version>
+            <dependencies>
+              <dependency>
+                <groupId>com.puppycrawl.tools</groupId>
+                <artifactId>checkstyle</artifactId>
+                <version>${checkstyle.version}</version>
+              </dependency>
+            </dependencies>
+            <executions>
+              <execution>
+                <id>sizes</id>
+                <phase>validate</phase>
+                <goals><goal>check</goal></goals>
+                <configuration>
+                  <configLocation>${maven.multiModuleProjectDirectory}/build/checkstyle.xml</configLocation>
+                  <includeTestSourceDirectory>true</includeTestSourceDirectory>
+                  <consoleOutput>true</consoleOutput>
+                  <violationSeverity>warning</violationSeverity>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-dependency-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>declared-is-used</id>
+                <phase>process-test-classes</phase>
+                <goals><goal>analyze-only</goal></goals>
+                <configuration>
+                  <failOnWarning>true</failOnWarning>
+                  <ignoreNonCompile>true</ignoreNonCompile>
+                  <ignoredUnusedDeclaredDependencies>
+                    <ignoredUnusedDeclaredDependency>org.junit.jupiter:junit-jupiter</ignoredUnusedDeclaredDependency>
+                  </ignoredUnusedDeclaredDependencies>
+                  <ignoredUsedUndeclaredDependencies>
+                    <ignoredUsedUndeclaredDependency>org.junit.jupiter:*</ignoredUsedUndeclaredDependency>
+                  </ignoredUsedUndeclaredDependencies>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
       </build>
     </profile>
     <profile>
@@ -431,11 +435,17 @@
       </properties>
     </profile>
     <profile>
-      <!-- `mvn verify -Pfull` runs every test. -->
+      <!-- `mvn verify -Pmerge` also runs the tests of the merge gate. -->
+      <id>merge</id>
+      <properties>
+        <excluded.tags>soak</excluded.tags>
+      </properties>
+    </profile>
+    <profile>
+      <!-- `mvn verify -Pfull` runs the tests of all tiers, with more iterations. -->
       <id>full</id>
       <properties>
-        <unit.excluded.tags/>
-        <integration.excluded.tags/>
+        <excluded.tags/>
         <ottla.full>true</ottla.full>
         <errorprone.test.checks>-Xep:NullAway:OFF</errorprone.test.checks>
       </properties>
