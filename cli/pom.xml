@@ -77,7 +77,7 @@
             <junit.jupiter.execution.parallel.config.fixed.max-pool-size>2</junit.jupiter.execution.parallel.config.fixed.max-pool-size>
           </systemPropertyVariables>
           <excludes combine.children="append">
-            <!-- These need root and more programs: `.ci/network` runs them. -->
+            <!-- These need root and more programs: `qa/checks/network` runs them. -->
             <exclude>**/network/*IT.java</exclude>
           </excludes>
         </configuration>

@@ -22,7 +22,7 @@
   <dependencies>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
     <dependency><groupId>io.ottla</groupId><artifactId>ottla-client</artifactId></dependency>
-    <!-- Applications choose the version. `.ci/libraries` tests the jar with JUnit 5. -->
+    <!-- Applications choose the version. `qa/checks/libraries` tests the jar with JUnit 5. -->
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter-api</artifactId><scope>provided</scope></dependency>
   </dependencies>
 

@@ -1,4 +1,4 @@
-// Tests the Node client's resources, jobs, filters, transactions and tracing against a real server. .ci/libraries runs this file.
+// Tests the Node client's resources, jobs, filters, transactions and tracing against a real server. qa/checks/libraries runs this file.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Ottla, Rejected, traceContextOf, withTraceContext } from 'ottla';

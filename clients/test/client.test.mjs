@@ -1,4 +1,4 @@
-// Tests the packaged Node client against a real server. .ci/libraries copies the shop's harness next to this file and runs it.
+// Tests the packaged Node client against a real server. qa/checks/libraries copies the shop's harness next to this file and runs it.
 import assert from 'node:assert/strict';
 import { execSync } from 'node:child_process';
 import { test } from 'node:test';

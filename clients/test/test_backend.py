@@ -1,4 +1,4 @@
-"""Tests resources, jobs, filters, transactions and tracing through `AsyncOttla`, which calls `Ottla`. .ci/libraries runs this file."""
+"""Tests resources, jobs, filters, transactions and tracing through `AsyncOttla`, which calls `Ottla`. qa/checks/libraries runs this file."""
 
 import asyncio
 import json

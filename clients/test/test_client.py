@@ -1,4 +1,4 @@
-"""Tests the packaged Python client against a real server with TLS and tokens. .ci/libraries runs this file."""
+"""Tests the packaged Python client against a real server with TLS and tokens. qa/checks/libraries runs this file."""
 
 import json
 import logging

@@ -56,7 +56,7 @@
             <ottla.server.target>${project.basedir}/../../server/target</ottla.server.target>
           </systemPropertyVariables>
           <excludes combine.children="append">
-            <!-- These need third-party programs: `.ci/console`, `.ci/clients` and `.ci/ecosystem` install them, and run the tests. -->
+            <!-- These need third-party programs: `qa/checks/console`, `qa/checks/clients` and `qa/checks/ecosystem` install them, and run the tests. -->
             <exclude>io/ottla/browser/**, io/ottla/compatibility/**</exclude>
           </excludes>
         </configuration>

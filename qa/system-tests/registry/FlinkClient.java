@@ -24,7 +24,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
-/** Uses Confluent's Java client as Flink's avro-confluent format does. See .ci/registry. */
+/** Uses Confluent's Java client as Flink's avro-confluent format does. See qa/checks/registry. */
 public final class FlinkClient {
   private static final String TOPIC = "java-avro";
   private static final String TOKEN = System.getenv("TOKEN");

@@ -1,4 +1,4 @@
-// Uses Confluent's Node serializers or the registry client of KafkaJS. Both send their records with KafkaJS. See .ci/registry.
+// Uses Confluent's Node serializers or the registry client of KafkaJS. Both send their records with KafkaJS. See qa/checks/registry.
 const { Kafka, logLevel } = require('kafkajs');
 
 const [client, action, ...topics] = process.argv.slice(2);

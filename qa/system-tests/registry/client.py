@@ -1,4 +1,4 @@
-"""Uses Confluent's Python serializers with their default settings. See .ci/registry."""
+"""Uses Confluent's Python serializers with their default settings. See qa/checks/registry."""
 
 import json
 import os

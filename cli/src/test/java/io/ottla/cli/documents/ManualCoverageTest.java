@@ -36,7 +36,7 @@ class ManualCoverageTest {
           entry(
               "docs/filters.md",
               "server/src/test/java/io/ottla/server/config/ConfigurationTest.java"),
-          entry("docs/install.md", ".ci/installing.sh"),
+          entry("docs/install.md", "qa/checks/installing.sh"),
           entry("docs/integrations.md", "cli/src/test/java/io/ottla/cli/network/ProxiesIT.java"),
           entry(
               "docs/java.md",
@@ -54,7 +54,7 @@ class ManualCoverageTest {
               "server/src/test/java/io/ottla/http/api/SchemaRegistryTest.java"),
           entry("docs/schema-registry.md", "qa/system-tests/registry/FlinkClient.java"),
           entry("docs/testing.md", "clients/test/testing.test.mjs"),
-          entry("docs/tiered-storage.md", ".ci/sql"),
+          entry("docs/tiered-storage.md", "qa/checks/sql"),
           entry("docs/recipes.md", "clients/test/pages.test.mjs"),
           entry(
               "docs/security.md",

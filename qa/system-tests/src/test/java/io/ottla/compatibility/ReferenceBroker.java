@@ -20,7 +20,7 @@ import org.awaitility.Awaitility;
  * broker id is 1. Thread-safe.
  */
 public final class ReferenceBroker implements AutoCloseable {
-  /** The Kafka release, which {@code .ci/clients} and {@code .ci/ecosystem} install. */
+  /** The Kafka release, which {@code qa/checks/clients} and {@code qa/checks/ecosystem} install. */
   public static final String RELEASE = "4.4.0";
 
   private static final Duration START_TIMEOUT = Duration.ofMinutes(3);

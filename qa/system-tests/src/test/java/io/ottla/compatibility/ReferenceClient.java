@@ -26,11 +26,11 @@ import java.util.stream.Stream;
 public record ReferenceClient(String name, List<String> command) {
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
-  /** The directory into which {@code .ci/clients} installs the clients. */
+  /** The directory into which {@code qa/checks/clients} installs the clients. */
   private static final Path INSTALL_DIRECTORY =
       Path.of("../../target").toAbsolutePath().normalize();
 
-  /** The clients that {@code .ci/clients} could not install. */
+  /** The clients that {@code qa/checks/clients} could not install. */
   private static final List<String> MISSING_CLIENTS =
       List.of(System.getProperty("ottla.absent", "").split(",", -1));
 
@@ -80,7 +80,7 @@ public record ReferenceClient(String name, List<String> command) {
   /**
    * Returns a command-line tool of a Kafka release.
    *
-   * @param release a Kafka version that {@code .ci/clients} installs
+   * @param release a Kafka version that {@code qa/checks/clients} installs
    * @param tool the main class, relative to {@code org.apache.kafka.tools}
    */
   static ReferenceClient kafkaTool(String release, String tool) {

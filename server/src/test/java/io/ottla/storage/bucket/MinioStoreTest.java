@@ -10,8 +10,8 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 
 /**
- * Runs the contract against the MinIO server that {@code .ci/bucket} starts, with the credentials
- * in the environment.
+ * Runs the contract against the MinIO server that {@code qa/checks/bucket} starts, with the
+ * credentials in the environment.
  */
 @EnabledIfSystemProperty(named = "ottla.s3.endpoint", matches = ".+")
 class MinioStoreTest extends ObjectStoreContract {

@@ -79,7 +79,7 @@ final class Program implements AutoCloseable {
   /** Returns the directory with the jars of a profile of {@code ecosystem/pom.xml}. */
   static Path jars(String profile) {
     Path directory = Deployment.ROOT.resolve("target/ecosystem").resolve(profile);
-    assertThat(directory).as("jars that .ci/ecosystem installs").isDirectory();
+    assertThat(directory).as("jars that qa/checks/ecosystem installs").isDirectory();
     return directory;
   }
 

@@ -102,8 +102,8 @@ final class Deployment implements AutoCloseable {
 
   /**
    * Returns whether each node converts a delay to the correct due time. The build in {@code
-   * .ci/upgrade-from} does not if it has peers: its clock lags by their response time at startup.
-   * Thread-safe.
+   * qa/checks/upgrade-from} does not if it has peers: its clock lags by their response time at
+   * startup. Thread-safe.
    */
   boolean convertsDelaysExactly() {
     return buildByNode.size() == 1

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Sets up the isolated Docker and Kubernetes host of .ci/containers. State goes to $directory, and logs to $logs.
+# Sets up the isolated Docker and Kubernetes host of qa/checks/containers. State goes to $directory, and logs to $logs.
 
 address=10.77.0.1
 
