@@ -22,7 +22,6 @@
     <module>qa/tools</module>
     <module>cli</module>
     <module>qa/system-tests</module>
-    <module>qa/architecture</module>
   </modules>
 
   <properties>
@@ -56,6 +55,7 @@
     <logback.version>1.5.37</logback.version>
     <logstash-logback-encoder.version>9.0</logstash-logback-encoder.version>
     <kafka.version>4.4.0</kafka.version>
+    <surefire.version>3.5.4</surefire.version>
     <junit.version>6.1.3</junit.version>
     <preact.version>10.27.2</preact.version>
     <uplot.version>1.6.30</uplot.version>
@@ -88,8 +88,6 @@
     <!-- Test JVMs are short-lived, so they use only the C1 compiler. -->
     <test.jvm.flags>${jvm.flags} -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms768m -Xmx768m ${test.memory.flags} -Dottla.full=${ottla.full}</test.jvm.flags>
     <ottla.full>false</ottla.full>
-    <!-- To save time, test sources get the warning-level checks only with -Pfull. Tests pass null deliberately. -->
-    <errorprone.test.checks>-XepDisableAllWarnings -Xep:NullAway:OFF</errorprone.test.checks>
     <!-- The tags of the later tiers; see qa/README.md. A test that -Dtest or -Dit.test selects runs regardless of its tag. -->
     <excluded.tags>merge,soak</excluded.tags>
     <unit.excluded.tags>${excluded.tags}</unit.excluded.tags>
@@ -191,6 +189,7 @@
       <dependency><groupId>io.cloudevents</groupId><artifactId>cloudevents-http-basic</artifactId><version>${cloudevents.version}</version></dependency>
       <dependency><groupId>io.cloudevents</groupId><artifactId>cloudevents-json-jackson</artifactId><version>${cloudevents.version}</version></dependency>
       <dependency><groupId>io.cloudevents</groupId><artifactId>cloudevents-kafka</artifactId><version>${cloudevents.version}</version></dependency>
+      <dependency><groupId>org.apache.maven.surefire</groupId><artifactId>surefire-api</artifactId><version>${surefire.version}</version></dependency>
       <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><version>${awaitility.version}</version></dependency>
       <dependency><groupId>com.microsoft.playwright</groupId><artifactId>playwright</artifactId><version>${playwright.version}</version></dependency>
       <dependency><groupId>com.microsoft.playwright</groupId><artifactId>driver-bundle</artifactId><version>${playwright.version}</version></dependency>
@@ -229,25 +228,30 @@
             </compilerArgs>
           </configuration>
         </plugin>
+        <!-- The output of tests goes to files next to their reports. Testkit's ProgressReporter replaces the lines for each class. -->
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.5.4</version>
+          <version>${surefire.version}</version>
           <configuration>
             <argLine>${test.jvm.flags}</argLine>
             <trimStackTrace>false</trimStackTrace>
             <redirectTestOutputToFile>true</redirectTestOutputToFile>
+            <printSummary>false</printSummary>
+            <systemPropertyVariables><ottla.module>${project.artifactId}</ottla.module></systemPropertyVariables>
             <excludedGroups>${unit.excluded.tags}</excludedGroups>
           </configuration>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-failsafe-plugin</artifactId>
-          <version>3.5.4</version>
+          <version>${surefire.version}</version>
           <configuration>
             <argLine>${test.jvm.flags}</argLine>
             <trimStackTrace>false</trimStackTrace>
             <redirectTestOutputToFile>true</redirectTestOutputToFile>
+            <printSummary>false</printSummary>
+            <systemPropertyVariables><ottla.module>${project.artifactId}</ottla.module></systemPropertyVariables>
             <excludes>
               <exclude>**/*$*</exclude>
             </excludes>
@@ -316,7 +320,12 @@
     <profile>
       <!-- `mvn verify -Plint` adds the static analysis: Error Prone, NullAway, Checkstyle, the formatter, dependencies and Javadoc. -->
       <id>lint</id>
+      <modules>
+        <module>qa/architecture</module>
+      </modules>
       <properties>
+        <errorprone>-Xplugin:ErrorProne -XepExcludedPaths:.*/(${lint.unchanged})[.]java</errorprone>
+        <lint.unchanged/>
         <!-- picocli injects these fields before it runs a command. -->
         <nullaway.fields>picocli.CommandLine.(Option|Parameters|ArgGroup|Mixin|Spec|ParentCommand)</nullaway.fields>
         <!-- Treated as non-null: callers rule out a missing key, the parent of a root, or an unset reference. -->
@@ -360,15 +369,16 @@
                   <id>default-compile</id>
                   <configuration>
                     <compilerArgs combine.children="append">
-                      <arg>-Xplugin:ErrorProne -XepOpt:NullAway:AnnotatedPackages=io.ottla -XepOpt:NullAway:ExcludedFieldAnnotations=${nullaway.fields} -XepOpt:NullAway:IgnoreLibraryModelsFor=${nullaway.methods}</arg>
+                      <arg>${errorprone} -XepOpt:NullAway:AnnotatedPackages=io.ottla -XepOpt:NullAway:ExcludedFieldAnnotations=${nullaway.fields} -XepOpt:NullAway:IgnoreLibraryModelsFor=${nullaway.methods}</arg>
                     </compilerArgs>
                   </configuration>
                 </execution>
                 <execution>
+                  <!-- Tests pass null deliberately. -->
                   <id>default-testCompile</id>
                   <configuration>
                     <compilerArgs combine.children="append">
-                      <arg>-Xplugin:ErrorProne ${errorprone.test.checks}</arg>
+                      <arg>${errorprone} -Xep:NullAway:OFF</arg>
                     </compilerArgs>
                   </configuration>
                 </execution>
@@ -377,6 +387,27 @@
           </plugins>
         </pluginManagement>
         <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-clean-plugin</artifactId>
+            <executions>
+              <execution>
+                <!-- The compiler plugin would otherwise keep classes that were compiled without Error Prone. -->
+                <id>recompile</id>
+                <phase>initialize</phase>
+                <goals><goal>clean</goal></goals>
+                <configuration>
+                  <excludeDefaultDirectories>true</excludeDefaultDirectories>
+                  <filesets>
+                    <fileset>
+                      <directory>${project.build.directory}</directory>
+                      <includes><include>classes/io/ottla/**/*.class</include><include>test-classes/**/*.class</include></includes>
+                    </fileset>
+                  </filesets>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-checkstyle-plugin</artifactId>
@@ -427,6 +458,14 @@
       </build>
     </profile>
     <profile>
+      <!-- `.ci/run` names the classes that Error Prone and the formatter can skip, as A|B|C. -->
+      <id>lint-changed</id>
+      <activation><property><name>env.UNCHANGED_CLASSES</name></property></activation>
+      <properties>
+        <lint.unchanged>${env.UNCHANGED_CLASSES}</lint.unchanged>
+      </properties>
+    </profile>
+    <profile>
       <!-- A Maven that runs on Java 25 selects no toolchain. The `java` on the PATH may still be an older one. -->
       <id>own-jdk</id>
       <activation><jdk>[25,26)</jdk></activation>
@@ -447,7 +486,6 @@
       <properties>
         <excluded.tags/>
         <ottla.full>true</ottla.full>
-        <errorprone.test.checks>-Xep:NullAway:OFF</errorprone.test.checks>
       </properties>
     </profile>
     <profile>

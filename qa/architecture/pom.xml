@@ -18,6 +18,8 @@
     <dependency><groupId>com.google.googlejavaformat</groupId><artifactId>google-java-format</artifactId><scope>test</scope></dependency>
     <!-- Type-checks the console without npm. The check runs in this module so that the server's build does not wait for it. -->
     <dependency><groupId>com.google.javascript</groupId><artifactId>closure-compiler</artifactId><scope>test</scope></dependency>
+    <!-- Decides which tests a pattern of -Dtest selects. -->
+    <dependency><groupId>org.apache.maven.surefire</groupId><artifactId>surefire-api</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><scope>test</scope></dependency>
   </dependencies>

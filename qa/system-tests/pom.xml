@@ -14,9 +14,18 @@
   <name>Ottla system tests</name>
   <description>Black-box tests of the packaged server with curl, a browser, the Java client, Kafka clients and process kills.</description>
 
+  <properties>
+    <ottla.summary.skip>false</ottla.summary.skip>
+  </properties>
+
   <dependencies>
     <!-- The server that the tests start as a process of its own. -->
     <dependency><groupId>io.ottla</groupId><artifactId>ottla-server</artifactId><scope>test</scope></dependency>
+    <!-- Some tests run the CLI. As a pom, it only makes this module the last one, and adds nothing to the class path. -->
+    <dependency>
+      <groupId>io.ottla</groupId><artifactId>ottla-cli</artifactId><version>${project.version}</version><type>pom</type><scope>test</scope>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
     <dependency><groupId>io.ottla</groupId><artifactId>ottla-testkit</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.ottla</groupId><artifactId>ottla-client</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId><scope>test</scope></dependency>
@@ -56,10 +65,32 @@
             <ottla.server.target>${project.basedir}/../../server/target</ottla.server.target>
           </systemPropertyVariables>
           <excludes combine.children="append">
-            <!-- These need third-party programs: `qa/checks/console`, `qa/checks/clients` and `qa/checks/ecosystem` install them, and run the tests. -->
+            <!-- These need third-party programs. The scripts `console`, `clients` and `ecosystem` in qa/checks run them. -->
             <exclude>io/ottla/browser/**, io/ottla/compatibility/**</exclude>
           </excludes>
         </configuration>
+      </plugin>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>exec-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>summary</id>
+            <phase>verify</phase>
+            <goals><goal>exec</goal></goals>
+            <configuration>
+              <skip>${ottla.summary.skip}</skip>
+              <executable>${java.command}</executable>
+              <workingDirectory>${project.basedir}/../..</workingDirectory>
+              <arguments>
+                <argument>-XX:TieredStopAtLevel=1</argument>
+                <argument>build/TestSummary.java</argument>
+                <argument>--after-verify</argument>
+                <argument>${maven.build.timestamp}</argument>
+              </arguments>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
@@ -13,6 +14,7 @@ import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
  * Runs the contract against the MinIO server that {@code qa/checks/bucket} starts, with the
  * credentials in the environment.
  */
+@Tag("soak")
 @EnabledIfSystemProperty(named = "ottla.s3.endpoint", matches = ".+")
 class MinioStoreTest extends ObjectStoreContract {
   @Override
