@@ -1,6 +1,8 @@
 # shellcheck shell=bash
 # Functions for the scripts that follow docs/install.md. They source this file in the root of the checkout.
 
+source qa/checks/programs.sh
+
 checkout=$PWD
 debian=$checkout/target/debian-12
 
@@ -34,20 +36,10 @@ documented() {
     END { if (!found) print "echo docs/install.md lacks these commands >&2; false" }' "$checkout/docs/install.md"
 }
 
-# prepare PROGRAM:PACKAGE...: installs the missing programs, and builds Ottla's packages and a minimal Debian 12.
+# prepare PACKAGE...: installs the missing Debian packages, and builds Ottla's packages and a minimal Debian 12.
 prepare() {
-  local pair missing=()
-  [[ $EUID -eq 0 ]] || {
-    echo "skipped: this needs root" >&2
-    exit 77
-  }
-  for pair in debootstrap:debootstrap kcat:kcat "$@"; do
-    command -v "${pair%:*}" >/dev/null || missing+=("${pair#*:}")
-  done
-  if [[ ${#missing[@]} -gt 0 ]]; then
-    apt-get update -q
-    DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends "${missing[@]}"
-  fi
+  require_root
+  install_debian debootstrap kcat "$@"
   [[ -n ${PACKED:-} ]] || distribution/pack
   if [[ ! -d $debian ]]; then
     rm -rf "$debian.part"
