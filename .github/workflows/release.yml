@@ -1,4 +1,4 @@
-# A tag such as v1.2.0 runs the tests, builds the release, and attaches its files to a draft. A maintainer publishes that draft.
+# A tag such as v1.2.0 runs the release gate, builds the release, and attaches its files to a draft. A maintainer publishes that draft.
 name: release
 
 on:
@@ -6,23 +6,39 @@ on:
     tags: ["v*"]
 
 permissions:
-  contents: write
+  contents: read
 
 jobs:
-  release:
+  release-gate:
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 120
+    # Network namespaces and small file systems need a privileged root.
+    container: {image: "buildpack-deps:bookworm", options: --privileged --init}
+    steps:
+      # The upgrade test builds an earlier commit.
+      - uses: actions/checkout@v5
+        with: {persist-credentials: false, fetch-depth: 0}
+      - uses: ./.github/actions/debian
+      - name: Compare the versions with the tag
+        run: distribution/release "${GITHUB_REF_NAME#v}" --check
+      - run: .ci/release
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with: {name: release-gate, path: target/release-gate}
+
+  release:
+    needs: release-gate
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    permissions:
+      contents: write
     steps:
       - uses: actions/checkout@v5
         with: {persist-credentials: false}
-      - name: Compare the versions with the tag
-        run: distribution/release "${GITHUB_REF_NAME#v}" --check
       - uses: actions/setup-java@v5
         with: {distribution: temurin, java-version: "25"}
       - name: Install Python's build tools
         run: sudo apt-get update && sudo apt-get install -y python3-build python3-setuptools python3-wheel
-      - name: Test
-        run: .ci/run
       - name: Build
         run: distribution/release "${GITHUB_REF_NAME#v}"
       - name: Draft the release
