@@ -6,7 +6,7 @@ for_each_step() {
   local step=$1 fault seeded=-Dottla.seed=${seed:?}
   local tests=(qa/checks/long-tests "${scale:?}" "$seeded") torture=(./ottla torture --seed "$seed" --faults)
 
-  "$step" lint mvn -B -ntp package -Plint -Dtest='io/ottla/architecture/*Test,ConsoleTypesTest' -Dsurefire.failIfNoSpecifiedTests=false
+  "$step" lint qa/checks/build -Plint -Dtest='io/ottla/architecture/*Test,ConsoleTypesTest' -Dsurefire.failIfNoSpecifiedTests=false
   "$step" workflows qa/checks/workflows
 
   "$step" tests-replication "${tests[@]}" -Dtest='io/ottla/replication/**/*Test'
