@@ -2,7 +2,8 @@
 # Builds the jars of a source checkout on demand. ./ottla sources this file, and provides `root`, `java_release` and the functions
 # for messages and child processes. Packages do not contain it.
 
-# The modules with a main class. All depend on the server, so they are built together.
+# The modules with a main class. They are built together: the server takes most of the time, and a later build of the others would replace
+# the jars of a running server.
 programs=(server cli qa/tools)
 
 # Sets `version` and `modules` from the root pom. The first version in that file is the project's.
@@ -47,19 +48,21 @@ report_progress() {
   done >"$1"
 }
 
-# run_maven JDK MODULES LOG: packages the modules, without tests or static analysis.
-run_maven() {
-  (cd "$root" && env "JAVA${java_release}_HOME=$1" mvn -B -pl "$2" -am -Dottla.run -Dmaven.test.skip \
-    -Dcheckstyle.skip -Dmdep.analyze.skip -Denforcer.skip -Dmaven.javadoc.skip -Dmaven.source.skip package) 2>&1 |
-    report_progress "$3"
+# report_elapsed_time ACTIVITY: prints a line every 15 seconds, until it is killed or the launcher has ended.
+report_elapsed_time() {
+  local started=$SECONDS
+  exec 9>&-
+  while sleep 15 && kill -0 $$ 2>/dev/null; do
+    log "still $1 after $((SECONDS - started)) s"
+  done
 }
 
-# Deletes the compiler plugin's incremental state, so that the next `mvn verify` recompiles with Error Prone.
-mark_unchecked() {
-  local module
-  for module in "${modules[@]}"; do
-    rm -f "$root/$module"/target/maven-status/maven-compiler-plugin/compile/*/inputFiles.lst
-  done
+# run_maven JDK MODULES LOG: packages the modules, without tests. On this JDK, Maven compiles in its own JVM instead of starting javac for
+# each module. The JVM options prevent warnings about Maven's libraries. JAVA25_HOME is for a ~/.mavenrc that selects another JDK.
+run_maven() {
+  export JAVA_HOME=$1 "JAVA${java_release}_HOME=$1"
+  export MAVEN_OPTS="--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED ${MAVEN_OPTS:-}"
+  (cd "$root" && mvn -B -pl "$2" -am -Dmaven.test.skip package) 2>&1 | report_progress "$3"
 }
 
 # build JDK
@@ -67,16 +70,14 @@ build() {
   local jdk=$1 started=$SECONDS log_file=$root/target/ottla-build.log program code=0
   command -v mvn >/dev/null ||
     fail "building Ottla requires Maven. Install it (apt install maven, dnf install maven, brew install maven) and try again."
-  log "building the server and all commands. This takes a minute or two, and longer if Maven has to download libraries."
+  log "building the server and all commands. This takes about a minute, and longer if Maven has to download libraries."
   # Unlink the old jars instead of overwriting them, because a running server may have them open.
   for program in "${programs[@]}"; do
     rm -rf "$root/$program/target/lib" "$root/$program/target/ottla-${program##*/}.jar"
   done
-  signal_hook=mark_unchecked
   start_child run_maven "$jdk" "$(IFS=,; printf '%s' "${programs[*]}")" "$log_file"
+  start_child report_elapsed_time building
   await_child || code=$?
-  mark_unchecked
-  signal_hook=:
   if [[ $code -ne 0 ]]; then
     grep -v '^\[INFO\]' "$log_file" >&2 || true
     fail "the build failed. The full Maven output is in target/ottla-build.log."
@@ -84,8 +85,16 @@ build() {
   log "built in $((SECONDS - started)) s"
 }
 
-# build_if_needed JDK PROGRAM...: builds if a program is missing or stale. A read-only checkout uses its existing jars.
-# A file lock serializes builds. The kernel releases it even if its holders are killed.
+# lock_build [-n]: locks file descriptor 9; with -n, fails instead of waiting. The kernel releases the lock even if its holders are killed.
+lock_build() {
+  if command -v flock >/dev/null; then
+    flock "$@" 9
+  elif command -v perl >/dev/null; then
+    perl -e 'open(my $lock, ">&=", 9) or exit; exit !flock($lock, @ARGV ? 6 : 2)' -- "$@"
+  fi
+}
+
+# build_if_needed JDK PROGRAM...: builds if a program is missing or stale, one build at a time. A read-only checkout uses its existing jars.
 build_if_needed() {
   local jdk=$1 program
   shift
@@ -97,11 +106,9 @@ build_if_needed() {
     return
   fi
   exec 9>"$root/target/ottla-build.lock"
-  if command -v flock >/dev/null; then
-    start_child flock 9
-    await_child
-  elif command -v perl >/dev/null; then
-    start_child perl -e 'open(my $lock, ">&=", 9) and flock($lock, 2)'
+  if ! lock_build -n; then
+    start_child lock_build
+    start_child report_elapsed_time "waiting for the build of another command"
     await_child
   fi
   for program in "$@"; do
@@ -116,7 +123,7 @@ print_unbuilt_help() {
 Usage: ./ottla COMMAND [OPTION...]
 
 This checkout is not built, or has changed since the last build. Any other command builds it first,
-which takes a minute or two and requires JDK $java_release and Maven.
+which takes about a minute and requires JDK $java_release and Maven.
 
   ./ottla serve           run a server at http://127.0.0.1:8080, with its data in ./ottla-data
   ./ottla demo            run a tour of the features on real data

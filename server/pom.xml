@@ -144,37 +144,23 @@
           </execution>
         </executions>
       </plugin>
-      <!-- Creates the JVM start-up cache: see StartUpTraining. -->
+      <!-- The JVM does not detect a changed jar, and would load old classes from the cache of `build/start-up-cache`. -->
       <plugin>
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>exec-maven-plugin</artifactId>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-clean-plugin</artifactId>
         <executions>
           <execution>
-            <id>start-up-cache</id>
-            <phase>package</phase>
-            <goals><goal>exec</goal></goals>
+            <id>stale-start-up-cache</id>
+            <phase>prepare-package</phase>
+            <goals><goal>clean</goal></goals>
             <configuration>
-              <executable>${java.command}</executable>
-              <!-- Training has its own two-minute timeout. This one covers a JVM that hangs while writing the cache. -->
-              <timeout>600000</timeout>
-              <successCodes>
-                <!-- Failure is tolerated, because the server also starts without a cache. -->
-                <successCode>0</successCode>
-                <successCode>1</successCode>
-                <successCode>134</successCode>
-              </successCodes>
-              <arguments>
-                <argument>-XX:AOTCacheOutput=${project.build.directory}/ottla-server.aot</argument>
-                <argument>-Xlog:cds=off</argument>
-                <argument>-Xlog:aot=off</argument>
-                <argument>--sun-misc-unsafe-memory-access=allow</argument>
-                <argument>--enable-native-access=ALL-UNNAMED</argument>
-                <argument>-Xmx512m</argument>
-                <argument>-cp</argument>
-                <argument>${project.build.directory}/ottla-server.jar:${project.build.directory}/lib/*</argument>
-                <argument>io.ottla.server.StartUpTraining</argument>
-              </arguments>
-              <outputFile>${project.build.directory}/start-up-training.log</outputFile>
+              <excludeDefaultDirectories>true</excludeDefaultDirectories>
+              <filesets>
+                <fileset>
+                  <directory>${project.build.directory}</directory>
+                  <includes><include>ottla-server.aot*</include></includes>
+                </fileset>
+              </filesets>
             </configuration>
           </execution>
         </executions>
@@ -197,6 +183,21 @@
                 <junit.jupiter.execution.parallel.config.fixed.max-pool-size>4</junit.jupiter.execution.parallel.config.fixed.max-pool-size>
               </systemPropertyVariables>
             </configuration>
+          </plugin>
+          <!-- The tests of this profile start many server processes, and one of them checks the start-up cache. -->
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>start-up-cache</id>
+                <phase>package</phase>
+                <goals><goal>exec</goal></goals>
+                <configuration>
+                  <executable>${maven.multiModuleProjectDirectory}/build/start-up-cache</executable>
+                </configuration>
+              </execution>
+            </executions>
           </plugin>
         </plugins>
       </build>

@@ -3,6 +3,7 @@
 # start_server CHECKOUT: starts a server with a cluster of three brokers, which ends with the script. Sets `work`, `server` and `url`.
 start_server() {
   "$1/ottla" serve --help >/dev/null # builds what is missing
+  [[ ! -x $1/build/start-up-cache ]] || "$1/build/start-up-cache" # without that script, the build creates the cache
   work=$(mktemp -d)
   launch_server "$1"
   curl -fsS -o /dev/null "$url/cluster" -d '{"name":"measured","kafka_port":0}'

@@ -40,8 +40,8 @@ public final class StartUpTraining {
   private StartUpTraining() {}
 
   /**
-   * Runs the training; arguments are ignored. A failure does not fail the build, because servers
-   * also start with an incomplete or missing cache.
+   * Runs the training; arguments are ignored. It exits with 0 even after a failure, because an
+   * incomplete cache still speeds up servers.
    */
   public static void main(String[] arguments) throws InterruptedException {
     if (!Thread.ofPlatform()

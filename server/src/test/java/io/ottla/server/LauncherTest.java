@@ -3,12 +3,12 @@ package io.ottla.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -21,19 +21,19 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the {@code ./ottla} launcher, with shell scripts as stubs for Java and Maven. */
 class LauncherTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
-
   /** A script that hangs and has a child process, as the JVM has while it writes its AOT cache. */
   private static final String HANGING_SCRIPT =
       "/bin/sleep 600 & echo $$ $! >\"$WORK/pids.new\"; mv \"$WORK/pids.new\" \"$WORK/pids\"; wait";
 
-  @TempDir private Path workDirectory;
+  /** The root of the installation or checkout. Its name has a space. */
+  private Path workDirectory;
 
   private final List<ProcessHandle> startedProcesses = new ArrayList<>();
   private Path bin;
 
   @BeforeEach
-  void install() throws IOException {
+  void install(@TempDir Path temporary) throws IOException {
+    workDirectory = Files.createDirectory(temporary.toRealPath().resolve("work directory"));
     Files.copy(Path.of("../ottla"), workDirectory.resolve("ottla"));
     Files.createFile(
         Files.createDirectory(workDirectory.resolve("lib")).resolve("ottla-server-1.jar"));
@@ -76,9 +76,11 @@ class LauncherTest {
     Files.setLastModifiedTime(workDirectory.resolve("pom.xml"), FileTime.fromMillis(0));
     createOldFile("clients/java/pom.xml");
     Files.createDirectory(workDirectory.resolve("build"));
-    Files.copy(Path.of("../build/checkout.sh"), workDirectory.resolve("build/checkout.sh"));
+    for (String script : List.of("build/checkout.sh", "build/start-up-cache")) {
+      Files.copy(Path.of("..", script), workDirectory.resolve(script));
+    }
     stubProgram("javac", "exit 1");
-    stubProgram("mvn", "echo \"$*\"");
+    stubProgram("mvn", "echo \"$JAVA_HOME $*\"");
   }
 
   private void createBuiltCheckout() throws IOException {
@@ -90,8 +92,17 @@ class LauncherTest {
   }
 
   private Process launch(String command, Map<String, String> environment) throws IOException {
+    return runScript("ottla", command, environment);
+  }
+
+  private Process createStartUpCache() throws IOException {
+    return runScript("build/start-up-cache", "", Map.of());
+  }
+
+  private Process runScript(String script, String argument, Map<String, String> environment)
+      throws IOException {
     ProcessBuilder builder =
-        new ProcessBuilder("bash", workDirectory.resolve("ottla").toString(), command)
+        new ProcessBuilder("bash", workDirectory.resolve(script).toString(), argument)
             .redirectErrorStream(true)
             .redirectOutput(workDirectory.resolve("printed").toFile());
     builder.environment().clear();
@@ -106,7 +117,7 @@ class LauncherTest {
   }
 
   private String awaitOutput(Process launcher) throws IOException, InterruptedException {
-    assertThat(launcher.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
+    assertThat(launcher.waitFor(HangTimeout.SECONDS, TimeUnit.SECONDS))
         .as("launcher exited")
         .isTrue();
     return Files.readString(workDirectory.resolve("printed"));
@@ -117,7 +128,7 @@ class LauncherTest {
    * still running.
    */
   private List<ProcessHandle> hangingProcesses() throws IOException {
-    await().atMost(TIMEOUT).until(() -> Files.exists(workDirectory.resolve("pids")));
+    await().until(() -> Files.exists(workDirectory.resolve("pids")));
     List<ProcessHandle> processes =
         Stream.of(Files.readString(workDirectory.resolve("pids")).strip().split(" ", -1))
             .flatMap(pid -> ProcessHandle.of(Long.parseLong(pid)).stream())
@@ -136,7 +147,7 @@ class LauncherTest {
     stubProgram("java", "exit 1");
     Path launcher = workDirectory.resolve("ottla");
     Files.writeString(
-        launcher, Files.readString(launcher).replace("/usr/lib/jvm", jvmDirectory.toString()));
+        launcher, Files.readString(launcher).replace("/usr/lib/jvm", "'" + jvmDirectory + "'"));
 
     assertThat(awaitOutput(serve(Map.of()))).contains("ran ").doesNotContain("unbound variable");
   }
@@ -166,16 +177,72 @@ class LauncherTest {
 
     assertThat(workDirectory.resolve("target/ottla-build.log"))
         .content()
+        .startsWith(bin.getParent() + " ")
         .contains("-pl server,cli,qa/tools ");
+  }
+
+  @Test
+  void longBuildReportsElapsedTime() throws IOException, InterruptedException {
+    createCheckout();
+    stubProgram("sleep", "/bin/sleep 0.05");
+    stubProgram("mvn", "until grep -q 'still building' \"$WORK/printed\"; do sleep; done");
+
+    assertThat(awaitOutput(serve(Map.of()))).containsSubsequence("still building", "ran ");
+  }
+
+  @Test
+  void secondCommandWaitsForRunningBuild() throws IOException, InterruptedException {
+    createCheckout();
+    stubProgram("sleep", "/bin/sleep 0.05");
+    stubProgram("mvn", HANGING_SCRIPT);
+    Process first = serve(Map.of());
+    hangingProcesses();
+    Path printed = workDirectory.resolve("printed");
+    Files.delete(printed);
+    Files.delete(bin.resolve("mvn"));
+    stubProgram("mvn", "exit 0");
+
+    Process second = serve(Map.of());
+    await().until(() -> Files.readString(printed).contains("still waiting"));
+    assertThat(printed).content().doesNotContain("building");
+    first.destroy();
+
+    assertThat(awaitOutput(second)).contains("ran ");
+  }
+
+  @Test
+  void checkoutUsesAotCacheOnlyOnRequestAndUntilJarsChange()
+      throws IOException, InterruptedException {
+    createBuiltCheckout();
+    stubAotTraining("for a; do case $a in *AOTCacheOutput*) echo cache >\"${a#*=}\";; esac; done");
+    assertThat(awaitOutput(serve(Map.of()))).contains("ran ").doesNotContain("AOTCache");
+
+    assertThat(awaitOutput(createStartUpCache())).contains("creating");
+    assertThat(awaitOutput(createStartUpCache())).isEmpty();
+    assertThat(awaitOutput(serve(Map.of())))
+        .contains("-XX:AOTCache=" + workDirectory.resolve("server/target/ottla-server.aot"));
+
+    Files.writeString(workDirectory.resolve("server/target/ottla-server.jar"), "changed");
+
+    assertThat(awaitOutput(serve(Map.of()))).contains("ran ").doesNotContain("AOTCache");
+  }
+
+  @Test
+  void failedRequestForAotCacheIsReported() throws IOException, InterruptedException {
+    createBuiltCheckout();
+    stubAotTraining("echo reason >&2; exit 1");
+
+    Process training = createStartUpCache();
+
+    assertThat(awaitOutput(training)).contains("start-up-training.log");
+    assertThat(training.exitValue()).isOne();
+    assertThat(workDirectory.resolve("server/target/start-up-training.log")).hasContent("reason");
   }
 
   @Test
   void changedSourceInNestedModuleTriggersRebuild() throws IOException, InterruptedException {
     createBuiltCheckout();
     Path source = createOldFile("clients/java/src/main/Client.java");
-    Path compilerState =
-        createOldFile(
-            "clients/java/target/maven-status/maven-compiler-plugin/compile/main/inputFiles.lst");
     assertThat(awaitOutput(launch("demo", Map.of())))
         .contains("qa/tools/target/ottla-tools.jar")
         .doesNotContain("building");
@@ -183,7 +250,6 @@ class LauncherTest {
     Files.writeString(source, "changed");
 
     assertThat(awaitOutput(launch("demo", Map.of()))).contains("building");
-    assertThat(compilerState).doesNotExist();
   }
 
   @Test
@@ -254,7 +320,7 @@ class LauncherTest {
     launcher.destroy();
 
     assertThat(awaitOutput(launcher)).doesNotContain("ran ");
-    await().atMost(TIMEOUT).until(() -> hangingProcesses().isEmpty());
+    await().until(() -> hangingProcesses().isEmpty());
   }
 
   @Test
@@ -267,6 +333,6 @@ class LauncherTest {
     hangingProcesses();
 
     assertThat(awaitOutput(launcher)).contains("io.ottla.server.Main").doesNotContain("AOTCache");
-    await().atMost(TIMEOUT).until(() -> hangingProcesses().isEmpty());
+    await().until(() -> hangingProcesses().isEmpty());
   }
 }

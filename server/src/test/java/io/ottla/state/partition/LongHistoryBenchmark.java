@@ -31,8 +31,8 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Measures the start of a packaged server with three brokers and the default heap, without and with
  * 50,000 offloaded segments in one partition. The segments are written into the checkpoints, and
- * have no objects. Runs only if selected by name, and needs the start-up cache that {@code mvn
- * package} creates.
+ * have no objects. Runs only if selected by name, and needs the start-up cache that {@code
+ * build/start-up-cache} creates.
  */
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 class LongHistoryBenchmark {
