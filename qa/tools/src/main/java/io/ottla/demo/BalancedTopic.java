@@ -20,19 +20,21 @@ final class BalancedTopic {
     this.target = target;
   }
 
-  static BalancedTopic create(Api api, String cluster) throws IOException, InterruptedException {
+  static BalancedTopic create(RetryingApi api, String cluster)
+      throws IOException, InterruptedException {
     Target target = new Target(api, cluster, "shared");
     target.createTopic(PARTITIONS);
     return new BalancedTopic(target);
   }
 
-  /** Publishes the events round-robin across the partitions. */
+  /** Publishes the events round-robin across the partitions. Their ids make retries safe. */
   void publish(List<Earthquake> earthquakes) throws IOException, InterruptedException {
     ObjectNode request = Api.object().put("topic", target.topic()).put("cluster", target.cluster());
     ArrayNode events = request.putArray("events");
     for (Earthquake earthquake : earthquakes) {
       events
           .addObject()
+          .put("id", "event-" + published)
           .put("key", earthquake.key())
           .put("partition", published % PARTITIONS)
           .set("value", earthquake.value());

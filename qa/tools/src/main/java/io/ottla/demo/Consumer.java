@@ -9,7 +9,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
@@ -19,8 +18,8 @@ import tools.jackson.databind.node.ObjectNode;
  * the cursor of the previous response. Not thread-safe.
  */
 final class Consumer {
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
-  private static final long RETRY_BACKOFF_NANOS = Duration.ofMillis(50).toNanos();
+  /** The longest that the server allows, because the consumer is idle between chapters. */
+  private static final Duration SESSION_TIMEOUT = Duration.ofHours(1);
 
   private final Target target;
   private final List<Delivery> deliveries = new ArrayList<>();
@@ -35,29 +34,27 @@ final class Consumer {
     this.target = target;
   }
 
-  /** Polls until {@code isDone} returns true. Throws if no event arrives for 30 s. */
+  /** Polls until {@code isDone} returns true. Throws if the wait for another event expires. */
   void readUntil(BooleanSupplier isDone) throws IOException, InterruptedException {
-    long lastProgressNanos = System.nanoTime();
+    Wait wait = new Wait();
     while (!isDone.getAsBoolean()) {
       if (poll() > 0) {
-        lastProgressNanos = System.nanoTime();
-      } else if (System.nanoTime() - lastProgressNanos > TIMEOUT.toNanos()) {
-        throw new IOException("no events received for " + TIMEOUT);
+        wait = new Wait();
+      } else if (wait.hasExpired()) {
+        throw new IOException("no events received for " + Wait.TIMEOUT);
       }
     }
   }
 
   private int poll() throws IOException, InterruptedException {
-    String path = target.path("/events") + "&max_events=500&wait_ms=500&auto_commit=false";
+    String path = target.path("/events") + "&max_events=500&wait_ms=100&auto_commit=false";
     if (id >= 0) {
       path += "&consumer_id=" + id + "&cursor=" + URLEncoder.encode(cursor, StandardCharsets.UTF_8);
+    } else {
+      path += "&session_timeout_ms=" + SESSION_TIMEOUT.toMillis();
     }
     Api.Reply reply = target.api().get(path);
     polls++;
-    if (reply.status() == 503) {
-      LockSupport.parkNanos(RETRY_BACKOFF_NANOS);
-      return 0;
-    }
     JsonNode body = reply.expect(200);
     id = body.required("consumer_id").asLong();
     group = body.required("group").asString();
@@ -98,14 +95,14 @@ final class Consumer {
   }
 
   private JsonNode commit(ObjectNode request) throws IOException, InterruptedException {
-    long startedNanos = System.nanoTime();
-    while (true) {
-      Api.Reply reply = target.api().post("/offset", request);
-      if (reply.status() != 503 || System.nanoTime() - startedNanos > TIMEOUT.toNanos()) {
-        return reply.expect(200).required("committed");
-      }
-      LockSupport.parkNanos(RETRY_BACKOFF_NANOS);
+    Wait wait = new Wait();
+    Api.Reply reply = target.api().post("/offset", request);
+    // A new coordinator learns the position from the cursor of the next poll.
+    while (reply.body().path("code").asString("").equals("position_lost") && wait.backOff()) {
+      poll();
+      reply = target.api().post("/offset", request);
     }
+    return reply.expect(200).required("committed");
   }
 
   /** Fetches this consumer's offsets from the server, one entry per partition. */

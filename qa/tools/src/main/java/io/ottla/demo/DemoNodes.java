@@ -5,7 +5,6 @@ import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -14,9 +13,6 @@ import java.util.List;
  * thread-safe.
  */
 final class DemoNodes implements Outage {
-  private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
-  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(15);
-
   private final LocalNodes nodes;
 
   private DemoNodes(LocalNodes nodes) {
@@ -29,7 +25,7 @@ final class DemoNodes implements Outage {
     for (int i = 0; i < count; i++) {
       commands.add(ServerProcess.Command.inNewDirectory("demo-node-"));
     }
-    return new DemoNodes(LocalNodes.start(commands, START_TIMEOUT));
+    return new DemoNodes(LocalNodes.start(commands, Wait.TIMEOUT));
   }
 
   List<ServerProcess> processes() {
@@ -41,10 +37,7 @@ final class DemoNodes implements Outage {
     return nodes.command(node).workingDirectory().resolve("data");
   }
 
-  /**
-   * Returns the URL of the last node, which stays up: leadership is evenly balanced, so the tour
-   * crashes the first node.
-   */
+  /** Returns the URL of the last node, which is never crashed. */
   URI survivorUrl() {
     return nodes.all().getLast().url();
   }
@@ -52,6 +45,11 @@ final class DemoNodes implements Outage {
   @Override
   public String displayName(int broker) {
     return "Node " + broker;
+  }
+
+  @Override
+  public boolean canCrash(int broker) {
+    return broker != nodes.all().size();
   }
 
   @Override
@@ -70,7 +68,7 @@ final class DemoNodes implements Outage {
 
   void stop() throws InterruptedException {
     for (ServerProcess process : nodes.all()) {
-      if (process.terminate(STOP_TIMEOUT).isEmpty()) {
+      if (process.terminate(Wait.TIMEOUT).isEmpty()) {
         process.kill();
       }
     }

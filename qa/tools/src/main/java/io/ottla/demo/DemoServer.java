@@ -3,13 +3,12 @@ package io.ottla.demo;
 import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 
 /** A single-node server that the demo starts in a new directory. */
 record DemoServer(ServerProcess process, Path directory) {
   static DemoServer start(boolean keepRunning) throws IOException, InterruptedException {
     var command = ServerProcess.Command.inNewDirectory("demo-");
-    ServerProcess process = ServerProcess.start(command, Duration.ofSeconds(30));
+    ServerProcess process = ServerProcess.start(command, Wait.TIMEOUT);
     if (!keepRunning) {
       process.killAtExit();
     }

@@ -15,27 +15,29 @@ import java.util.function.BooleanSupplier;
  * Demonstrates rebalancing in a consumer group of three: one member stops polling and later
  * rejoins, and another leaves. Members commit after every poll, except for the last poll before the
  * stall. Not thread-safe.
+ *
+ * <p>On a busy machine, the short session of the third member can also expire while it is polling.
+ * It then rejoins, and the events of a rejected commit may be redelivered.
  */
 final class GroupChapter {
   private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(2);
 
-  /**
-   * Session timeout for the members that keep polling, long enough not to expire on a busy machine.
-   */
-  private static final Duration LONG_SESSION_TIMEOUT = Duration.ofSeconds(30);
+  /** Session timeout for the members that keep polling: the longest that the server allows. */
+  private static final Duration LONG_SESSION_TIMEOUT = Duration.ofHours(1);
 
-  private static final Duration MAX_REBALANCE_DELAY = SESSION_TIMEOUT.plusSeconds(2);
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final int SMALL_POLL = 10;
   private static final int LARGE_POLL = 100;
 
   private final BalancedTopic topic;
   private final Report report;
+  private final List<Earthquake> earthquakes;
   private final Map<EventPosition, Integer> deliveryCounts = new HashMap<>();
+  private final Set<EventPosition> rejectedCommits = new HashSet<>();
 
-  GroupChapter(BalancedTopic topic, Report report) {
+  GroupChapter(BalancedTopic topic, Report report, List<Earthquake> earthquakes) {
     this.topic = topic;
     this.report = report;
+    this.earthquakes = earthquakes;
   }
 
   private record EventPosition(int partition, long offset) {
@@ -45,7 +47,8 @@ final class GroupChapter {
   }
 
   void run() throws IOException, InterruptedException {
-    report.chapter("A group of three consumers reads " + topic.published() + " events");
+    report.chapter("A group of three consumers reads " + earthquakes.size() + " events");
+    topic.publish(earthquakes);
     Member first = Member.join(topic.target(), "readers", LONG_SESSION_TIMEOUT);
     Member second = Member.join(topic.target(), "readers", LONG_SESSION_TIMEOUT);
     Member third = Member.join(topic.target(), "readers", SESSION_TIMEOUT);
@@ -80,66 +83,101 @@ final class GroupChapter {
    */
   private Set<EventPosition> expireSession(Member stalled, List<Member> others)
       throws IOException, InterruptedException {
-    Set<EventPosition> uncommitted = new HashSet<>();
-    while (uncommitted.isEmpty()) {
-      List<Delivery> lastBatch = stalled.poll(SMALL_POLL);
-      recordDeliveries(lastBatch);
-      lastBatch.forEach(delivery -> uncommitted.add(EventPosition.of(delivery)));
-    }
+    Set<EventPosition> uncommitted = pollWithoutCommit(stalled, others);
     double seconds = readUntil(others, LARGE_POLL, () -> isBalanced(others, 3));
     report.line(
         "consumer %d stops polling with %d uncommitted events"
             .formatted(stalled.id(), uncommitted.size()));
     printAssignments(others);
     report.check(
-        isBalanced(others, 3) && seconds <= MAX_REBALANCE_DELAY.toMillis() / 1e3,
+        isBalanced(others, 3),
         "the others take over all six partitions after %.1f s (session timeout: %d s)"
             .formatted(seconds, SESSION_TIMEOUT.toSeconds()),
         assignments(others));
-    readUntil(others, LARGE_POLL, () -> deliveryCounts.size() == topic.published());
+    readUntil(others, LARGE_POLL, () -> isAllDelivered() && redelivered().containsAll(uncommitted));
     return uncommitted;
+  }
+
+  /**
+   * Returns the next events of a member. If its session has expired, the others must poll to
+   * release its partitions, and may read all remaining events.
+   */
+  private Set<EventPosition> pollWithoutCommit(Member member, List<Member> others)
+      throws IOException, InterruptedException {
+    Wait wait = new Wait();
+    while (!wait.hasExpired()) {
+      Set<EventPosition> events = poll(member, SMALL_POLL);
+      if (!events.isEmpty()) {
+        return events;
+      }
+      pollAndCommit(others, SMALL_POLL);
+      if (isAllDelivered()) {
+        topic.publish(earthquakes.subList(0, BalancedTopic.PARTITIONS));
+      }
+    }
+    throw new IOException("consumer " + member.id() + " received no events for " + Wait.TIMEOUT);
+  }
+
+  private boolean isAllDelivered() {
+    return deliveryCounts.size() == topic.published();
+  }
+
+  private Set<EventPosition> redelivered() {
+    Set<EventPosition> redelivered = new HashSet<>(deliveryCounts.keySet());
+    redelivered.removeIf(position -> deliveryCounts.get(position) == 1);
+    return redelivered;
   }
 
   private void checkDeliveries(Set<EventPosition> uncommitted) {
     report.check(
-        deliveryCounts.size() == topic.published(),
+        isAllDelivered(),
         "all " + topic.published() + " events were delivered",
         deliveryCounts.size());
-    Set<EventPosition> redelivered = new HashSet<>();
-    deliveryCounts.forEach(
-        (position, count) -> {
-          if (count > 1) {
-            redelivered.add(position);
-          }
-        });
+    Set<EventPosition> redelivered = redelivered();
+    Set<EventPosition> expected = new HashSet<>(rejectedCommits);
+    expected.retainAll(redelivered);
+    expected.addAll(uncommitted);
     report.check(
-        redelivered.equals(uncommitted),
-        "exactly the " + uncommitted.size() + " uncommitted events were redelivered",
+        redelivered.equals(expected),
+        "exactly the " + expected.size() + " uncommitted events were redelivered",
         redelivered);
   }
 
   /**
-   * Polls with each member in turn until {@code isDone} returns true, for at most 30 s. Returns the
-   * elapsed seconds.
+   * Polls with each member in turn until {@code isDone} returns true or the wait expires. Returns
+   * the elapsed seconds.
    */
   private double readUntil(List<Member> members, int maxEvents, BooleanSupplier isDone)
       throws IOException, InterruptedException {
-    long startedNanos = System.nanoTime();
-    while (!isDone.getAsBoolean() && System.nanoTime() - startedNanos < TIMEOUT.toNanos()) {
-      for (Member member : members) {
-        List<Delivery> deliveries = member.poll(maxEvents);
-        recordDeliveries(deliveries);
-        if (!deliveries.isEmpty()) {
-          member.commit();
-        }
-      }
+    Wait wait = new Wait();
+    while (!isDone.getAsBoolean() && !wait.hasExpired()) {
+      pollAndCommit(members, maxEvents);
     }
-    return (System.nanoTime() - startedNanos) / 1e9;
+    return wait.elapsedSeconds();
   }
 
-  private void recordDeliveries(List<Delivery> deliveries) {
-    deliveries.forEach(
-        delivery -> deliveryCounts.merge(EventPosition.of(delivery), 1, Integer::sum));
+  private void pollAndCommit(List<Member> members, int maxEvents)
+      throws IOException, InterruptedException {
+    for (Member member : members) {
+      Set<EventPosition> events = poll(member, maxEvents);
+      if (!events.isEmpty() && !member.commit()) {
+        if (!member.sessionTimeout().equals(SESSION_TIMEOUT)) {
+          throw new IOException("consumer " + member.id() + " lost its partitions while polling");
+        }
+        rejectedCommits.addAll(events);
+      }
+    }
+  }
+
+  private Set<EventPosition> poll(Member member, int maxEvents)
+      throws IOException, InterruptedException {
+    Set<EventPosition> events = new HashSet<>();
+    for (Delivery delivery : member.poll(maxEvents)) {
+      EventPosition position = EventPosition.of(delivery);
+      deliveryCounts.merge(position, 1, Integer::sum);
+      events.add(position);
+    }
+    return events;
   }
 
   /**

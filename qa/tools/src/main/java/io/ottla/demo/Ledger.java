@@ -8,12 +8,14 @@ import java.util.TreeMap;
 
 /**
  * Records which earthquake was acknowledged at each offset. Also tracks those that are in doubt:
- * their publish had an unknown outcome and was retried, so they may be stored twice. Thread-safe.
+ * their publish had an unknown outcome and was retried, so they may be stored repeatedly.
+ * Thread-safe.
  */
 final class Ledger {
-  private final Map<Integer, Map<Long, Earthquake>> acked = new TreeMap<>();
+  private final Map<Integer, TreeMap<Long, Earthquake>> acked = new TreeMap<>();
   private final Set<Integer> inDoubt = new HashSet<>();
   private int ackCount;
+  private int inDoubtCount;
 
   /** Records an acknowledgement. Returns false if the offset had already been acknowledged. */
   synchronized boolean recordAck(Earthquake earthquake, int partition, long offset) {
@@ -23,14 +25,23 @@ final class Ledger {
 
   synchronized void markInDoubt(Earthquake earthquake) {
     inDoubt.add(earthquake.index());
+    inDoubtCount++;
   }
 
   synchronized int ackCount() {
     return ackCount;
   }
 
+  /** Returns the maximum number of duplicates: an earthquake counts once per unknown outcome. */
   synchronized int inDoubtCount() {
-    return inDoubt.size();
+    return inDoubtCount;
+  }
+
+  /** Returns whether every acknowledged offset is below the next offset of its partition. */
+  synchronized boolean isCoveredBy(Map<Integer, Long> nextOffsets) {
+    return acked.entrySet().stream()
+        .allMatch(
+            entry -> nextOffsets.getOrDefault(entry.getKey(), 0L) > entry.getValue().lastKey());
   }
 
   /** Returns a snapshot of the acknowledged earthquakes, by partition and offset. */

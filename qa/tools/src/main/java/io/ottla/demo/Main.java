@@ -1,6 +1,5 @@
 package io.ottla.demo;
 
-import io.ottla.testkit.Api;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
@@ -24,8 +23,8 @@ import picocli.CommandLine.Option;
     version = "ottla ${sys:ottla.version}",
     description = "Demonstrates a server on real data and verifies each step.")
 public final class Main implements Callable<Integer> {
-  private static final Duration MAX_RUN_TIME = Duration.ofMinutes(4);
-  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(15);
+  /** For hangs that no single wait detects, such as a stream that sends only keep-alives. */
+  private static final Duration MAX_RUN_TIME = Duration.ofMinutes(30);
 
   @Option(names = "--keep", description = "Leave the server running afterwards.")
   private boolean keep;
@@ -62,6 +61,15 @@ public final class Main implements Callable<Integer> {
         Earthquake.read(ottlaHome.resolve("examples/earthquakes.ndjson"));
     Report report = Report.onStandardOutput();
     report.title("Ottla: a tour with " + earthquakes.size() + " earthquakes");
+    int exitCode = run(report, earthquakes);
+    if (exitCode == 0) {
+      printNextSteps(report);
+    }
+    return exitCode;
+  }
+
+  private int run(Report report, List<Earthquake> earthquakes)
+      throws IOException, InterruptedException {
     if (url != null) {
       report.line("server     %s".formatted(url));
       String cluster = "demo-" + Long.toString(System.currentTimeMillis(), Character.MAX_RADIX);
@@ -101,7 +109,7 @@ public final class Main implements Callable<Integer> {
       }
       URI survivor = demoNodes.survivorUrl();
       report.line("endpoint   %s".formatted(survivor));
-      try (Api api = new Api(survivor, REQUEST_TIMEOUT)) {
+      try (RetryingApi api = new RetryingApi(survivor)) {
         return runTour(
             report,
             new Target(api, "demo", "earthquakes"),
@@ -122,7 +130,7 @@ public final class Main implements Callable<Integer> {
       List<Earthquake> earthquakes,
       Optional<Replicas> replicas)
       throws IOException, InterruptedException {
-    try (Api api = new Api(url, REQUEST_TIMEOUT)) {
+    try (RetryingApi api = new RetryingApi(url)) {
       Target target = new Target(api, cluster, "earthquakes");
 
       Outage outage = new Outage.BrokerCrash(target);
@@ -151,12 +159,27 @@ public final class Main implements Callable<Integer> {
           "The server is still running. To inspect it: curl %s/cluster"
               .formatted(server.process().url()));
       report.line("To stop it: kill %d".formatted(server.process().pid()));
-    } else if (server.process().terminate(Duration.ofSeconds(15)).isEmpty()) {
+    } else if (server.process().terminate(Wait.TIMEOUT).isEmpty()) {
       server.process().kill();
     }
     report.line(
         "The server's data and log were kept. To remove them: rm -r %s"
-            .formatted(server.directory()));
+            .formatted(shellQuote(server.directory().toString())));
+  }
+
+  private static String shellQuote(String word) {
+    return word.matches("[\\w/.-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
+  }
+
+  private void printNextSteps(Report report) {
+    report.heading("What to try next");
+    report.line("./ottla serve            run your own server at http://localhost:8080");
+    report.line("                         and open its console, http://localhost:8080/console");
+    report.line("README.md                publish and read events in five requests");
+    if (nodes == 1) {
+      report.line("./ottla demo --nodes 3   watch a failover between three processes");
+    }
+    report.line("docs/README.md           find the guides to Kafka clients, queues and backups");
   }
 
   /** Exits the process after the timeout, in case the demo hangs. */

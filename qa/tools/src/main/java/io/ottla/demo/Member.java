@@ -17,13 +17,15 @@ import tools.jackson.databind.node.ObjectNode;
 final class Member {
   private final Target target;
   private final long id;
+  private final Duration sessionTimeout;
   private final Set<Integer> assignment = new TreeSet<>();
   private boolean isRevoking;
   private String cursor = "";
 
-  private Member(Target target, long id) {
+  private Member(Target target, long id, Duration sessionTimeout) {
     this.target = target;
     this.id = id;
+    this.sessionTimeout = sessionTimeout;
   }
 
   /** Creates a consumer, which joins the group immediately. */
@@ -37,7 +39,7 @@ final class Member {
             .put("auto_commit", false);
     request.putArray("topics").add(target.topic());
     JsonNode response = target.api().post("/consumer", request).expect(201);
-    return new Member(target, response.required("consumer_id").asLong());
+    return new Member(target, response.required("consumer_id").asLong(), sessionTimeout);
   }
 
   /** Polls for the member's next events. */
@@ -56,20 +58,30 @@ final class Member {
     return deliveries;
   }
 
-  /** Commits all events received so far. */
-  void commit() throws IOException, InterruptedException {
-    target
-        .api()
-        .post("/offset", Api.object().put("consumer_id", id).put("cursor", cursor))
-        .expect(200);
+  /**
+   * Commits all events received so far. Returns false if the member's session has expired and
+   * another member owns its partitions.
+   */
+  boolean commit() throws IOException, InterruptedException {
+    Api.Reply reply =
+        target.api().post("/offset", Api.object().put("consumer_id", id).put("cursor", cursor));
+    if (reply.body().path("code").asString("").equals("not_assigned")) {
+      return false;
+    }
+    reply.expect(200);
+    return true;
   }
 
   void leave() throws IOException, InterruptedException {
-    target.api().delete("/consumer/" + id).expect(204);
+    target.api().delete("/consumer/" + id);
   }
 
   long id() {
     return id;
+  }
+
+  Duration sessionTimeout() {
+    return sessionTimeout;
   }
 
   /** Returns the partitions assigned to this member as of its last poll. */

@@ -10,6 +10,9 @@ interface Outage {
   /** Returns the capitalized name of the component that fails, such as "Broker 1" or "Node 1". */
   String displayName(int broker);
 
+  /** Returns whether the demo can still reach the cluster after a crash of this broker. */
+  boolean canCrash(int broker);
+
   /** Crashes a broker, or the node on which it runs. */
   void crash(int broker) throws IOException, InterruptedException;
 
@@ -21,6 +24,11 @@ interface Outage {
     @Override
     public String displayName(int broker) {
       return "Broker " + broker;
+    }
+
+    @Override
+    public boolean canCrash(int broker) {
+      return true;
     }
 
     @Override

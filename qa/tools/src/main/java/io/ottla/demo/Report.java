@@ -2,6 +2,7 @@ package io.ottla.demo;
 
 import java.io.Console;
 import java.io.PrintStream;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -13,6 +14,7 @@ final class Report {
   private final PrintStream out;
   private final boolean colored;
   private final List<String> failures = new ArrayList<>();
+  private final long startedNanos = System.nanoTime();
   private int checks;
   private int chapters;
 
@@ -35,9 +37,13 @@ final class Report {
   }
 
   void chapter(String text) {
-    out.println();
     chapters++;
-    out.println(colorize("1", "%-3d%s".formatted(chapters, text)));
+    heading("%-3d%s".formatted(chapters, text));
+  }
+
+  void heading(String text) {
+    out.println();
+    title(text);
   }
 
   void line(String text) {
@@ -67,7 +73,8 @@ final class Report {
   boolean printSummary() {
     out.println();
     if (failures.isEmpty()) {
-      out.println(colorize("1;32", "all " + checks + " checks passed"));
+      long seconds = Duration.ofNanos(System.nanoTime() - startedNanos).toSeconds();
+      out.println(colorize("1;32", "all " + checks + " checks passed in " + seconds + " s"));
     } else {
       out.println(colorize("1;31", failures.size() + " of " + checks + " checks failed:"));
       failures.forEach(failure -> out.println(INDENT + failure));

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
@@ -17,7 +18,9 @@ import tools.jackson.databind.node.ObjectNode;
  * back from its bucket. Starts a server of its own. Not thread-safe.
  */
 final class RestoreChapter {
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  /** No lease may expire, because its jobs would be delivered again. */
+  private static final Duration LEASE = Duration.ofHours(1);
+
   private static final String CLUSTER = "backed-up";
   private static final String TOPIC = "earthquakes";
   private static final String QUEUE = "/queue/alerts";
@@ -30,6 +33,7 @@ final class RestoreChapter {
   private final Ledger ledger = new Ledger();
   private final List<String> finishedJobs = new ArrayList<>();
   private List<String> committedOffsets = List.of();
+  private int takes;
 
   RestoreChapter(Report report, List<Earthquake> earthquakes) {
     this.report = report;
@@ -42,8 +46,8 @@ final class RestoreChapter {
     Path directory = command.workingDirectory();
     command = command.withArguments("--bucket", directory.resolve("bucket").toString());
     report.line("bucket     " + directory.resolve("bucket"));
-    try (ServerProcess server = ServerProcess.start(command, TIMEOUT);
-        Api api = new Api(server.url())) {
+    try (ServerProcess server = ServerProcess.start(command, Wait.TIMEOUT);
+        RetryingApi api = new RetryingApi(server.url())) {
       server.killAtExit();
       populate(new Target(api, CLUSTER, TOPIC));
       // The next restore point would come within five seconds anyway.
@@ -53,8 +57,8 @@ final class RestoreChapter {
     DirectoryTrees.delete(directory.resolve("data"));
     report.line("killed the server, and deleted " + directory.resolve("data"));
 
-    try (ServerProcess server = ServerProcess.start(command, TIMEOUT);
-        Api api = new Api(server.url())) {
+    try (ServerProcess server = ServerProcess.start(command, Wait.TIMEOUT);
+        RetryingApi api = new RetryingApi(server.url())) {
       server.killAtExit();
       Api.Reply cluster = api.get("/cluster/" + CLUSTER);
       report.check(cluster.status() == 404, "the restarted server is empty", cluster);
@@ -69,20 +73,19 @@ final class RestoreChapter {
   }
 
   private void populate(Target target) throws IOException, InterruptedException {
-    Api api = target.api();
-    api.post("/cluster", Api.object().put("name", CLUSTER).put("num_brokers", 1)).expect(201);
+    RetryingApi api = target.api();
+    api.create("/cluster", Api.object().put("name", CLUSTER).put("num_brokers", 1));
     target.createTopic(PARTITIONS);
-    ObjectNode queue = Api.object().put("name", "alerts");
+    ObjectNode queue = Api.object().put("name", "alerts").put("lease_ms", LEASE.toMillis());
     queue.putArray("topics").add(TOPIC);
-    api.post("/queue", queue).expect(201);
+    api.create("/queue", queue);
 
-    TourProducer producer = new TourProducer(target, ledger);
     int half = earthquakes.size() / 2;
-    producer.publish(earthquakes.subList(0, half));
+    publish(target, earthquakes.subList(0, half));
     api.post("/offset", Api.object().put("group", "maps").put("topic", TOPIC).put("to", "latest"))
         .expect(200);
     committedOffsets = api.get(OFFSETS).expect(200).findValuesAsString("committed");
-    producer.publish(earthquakes.subList(half, earthquakes.size()));
+    publish(target, earthquakes.subList(half, earthquakes.size()));
 
     finishJobs(api, "reject", 1);
     finishJobs(api, "accept", ACCEPTED_JOBS);
@@ -91,24 +94,46 @@ final class RestoreChapter {
             .formatted(earthquakes.size(), half, finishedJobs.size()));
   }
 
-  private void finishJobs(Api api, String acknowledgement, int count)
+  /** Publishes with ids, so that a retry adds no second job for an earthquake. */
+  private void publish(Target target, List<Earthquake> batch)
+      throws IOException, InterruptedException {
+    ObjectNode request = Api.object().put("topic", TOPIC).put("cluster", CLUSTER);
+    ArrayNode events = request.putArray("events");
+    for (Earthquake earthquake : batch) {
+      ObjectNode event = events.addObject().put("id", "earthquake-" + earthquake.index());
+      event.put("key", earthquake.key()).set("value", earthquake.value());
+    }
+    JsonNode acks = target.api().post("/events", request).expect(201).required("events");
+    for (int i = 0; i < batch.size(); i++) {
+      JsonNode ack = acks.required(i);
+      ledger.recordAck(
+          batch.get(i), ack.required("partition").asInt(), ack.required("offset").asLong());
+    }
+  }
+
+  private void finishJobs(RetryingApi api, String acknowledgement, int count)
       throws IOException, InterruptedException {
     int total = finishedJobs.size() + count;
+    Wait wait = new Wait();
     while (finishedJobs.size() < total) {
-      ObjectNode take =
-          Api.object().put("max_events", total - finishedJobs.size()).put("wait_ms", 10_000);
-      JsonNode taken = api.post(QUEUE + "/take", take).expect(200);
-      if (taken.required("events").isEmpty()) {
+      if (wait.hasExpired()) {
         throw new IOException("the queue has delivered only " + finishedJobs.size() + " jobs");
       }
-      finishedJobs.addAll(taken.findValuesAsString("uid"));
-      api.post(QUEUE + "/ack", Api.object().set(acknowledgement, taken.required("lease")))
-          .expect(200);
+      takes++;
+      // The id makes a retry return the same jobs.
+      ObjectNode take = Api.object().put("id", "take-" + takes).put("wait_ms", 10_000);
+      take.put("max_events", total - finishedJobs.size());
+      JsonNode taken = api.post(QUEUE + "/take", take).expect(200);
+      if (!taken.required("events").isEmpty()) {
+        finishedJobs.addAll(taken.findValuesAsString("uid"));
+        api.post(QUEUE + "/ack", Api.object().set(acknowledgement, taken.required("lease")))
+            .expect(200);
+      }
     }
   }
 
   private void checkEventsAndOffsets(Target target) throws IOException, InterruptedException {
-    Verification events = Verification.of(target, ledger, earthquakes);
+    Verification events = Verification.await(target, ledger, earthquakes);
     report.check(
         events.lost().isEmpty() && events.unexpected().isEmpty(),
         "all " + ledger.ackCount() + " events are at their acknowledged offsets",
@@ -120,8 +145,12 @@ final class RestoreChapter {
         offsets);
   }
 
-  private void checkQueue(Api api) throws IOException, InterruptedException {
-    List<String> dead = api.get(QUEUE + "/dead").expect(200).findValuesAsString("uid");
+  private void checkQueue(RetryingApi api) throws IOException, InterruptedException {
+    List<String> dead =
+        new Wait()
+            .until(
+                () -> api.get(QUEUE + "/dead").expect(200).findValuesAsString("uid"),
+                uids -> !uids.isEmpty());
     report.check(
         dead.equals(List.of(finishedJobs.getFirst())), "the queue has its dead letter", dead);
     int remaining = earthquakes.size() - finishedJobs.size();

@@ -3,7 +3,6 @@ package io.ottla.demo;
 import io.ottla.testkit.Api;
 import io.ottla.testkit.DisconnectingProxy;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ArrayNode;
@@ -14,13 +13,12 @@ import tools.jackson.databind.node.ObjectNode;
  * duplicated.
  */
 final class RetryChapter {
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final int PARTITIONS = 3;
 
   private final Target target;
   private final Report report;
 
-  RetryChapter(Api api, String cluster, Report report) {
+  RetryChapter(RetryingApi api, String cluster, Report report) {
     this.target = new Target(api, cluster, "retried");
     this.report = report;
   }
@@ -32,8 +30,13 @@ final class RetryChapter {
         Api.object().put("name", "seismograph").put("cluster", target.cluster());
     JsonNode producer = target.api().post("/producer", registration).expect(201);
     ObjectNode request = buildRequest(batch, producer.required("producer_id").asLong());
-    String outcome = sendAndDropResponse(request);
-    long events = TopicState.read(target).eventCount();
+    Wait wait = new Wait();
+    String outcome;
+    long events;
+    do { // the lost response may have been an error
+      outcome = sendAndDropResponse(request);
+      events = TopicState.await(target, _ -> true).eventCount();
+    } while (events < batch.size() && wait.backOff());
     report.line("producer %s, sequence 0: %s".formatted(producer.path("producer_id"), outcome));
     report.line(
         "the topic has %d events, but the producer received no acknowledgement".formatted(events));
@@ -43,10 +46,11 @@ final class RetryChapter {
         first.path("events").size() == batch.size() && second.equals(first),
         "every retry returns the same offsets",
         second);
+    long stored = TopicState.await(target, t -> t.eventCount() >= batch.size()).eventCount();
     report.check(
-        TopicState.read(target).eventCount() == batch.size(),
+        stored == batch.size(),
         "each of the " + batch.size() + " events is stored exactly once",
-        TopicState.read(target).eventCount());
+        stored);
   }
 
   private ObjectNode buildRequest(List<Earthquake> batch, long producerId) {
@@ -70,7 +74,7 @@ final class RetryChapter {
   private String sendAndDropResponse(ObjectNode request) throws IOException, InterruptedException {
     try (DisconnectingProxy proxy =
             DisconnectingProxy.open(target.api().url(), new DisconnectAfter("HTTP/1.1 ".length()));
-        Api api = new Api(proxy.url(), TIMEOUT)) {
+        Api api = new Api(proxy.url(), Wait.TIMEOUT)) {
       return "status " + api.post("/events", request).status();
     } catch (IOException e) {
       return "no response";

@@ -2,7 +2,7 @@ package io.ottla.demo;
 
 import io.ottla.testkit.EventSource;
 import java.io.IOException;
-import java.time.Duration;
+import java.net.ConnectException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -16,13 +16,13 @@ import java.util.Set;
  */
 final class StreamChapter {
   private static final int DISCONNECTS = 3;
-  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   private final BalancedTopic topic;
   private final Report report;
   private final List<Delivery> deliveries = new ArrayList<>();
   private final Set<String> consumerIds = new HashSet<>();
   private String lastEventId = "";
+  private int connections;
 
   StreamChapter(BalancedTopic topic, Report report) {
     this.topic = topic;
@@ -43,7 +43,7 @@ final class StreamChapter {
     readUpTo(topic.published());
     report.line(
         "%d events over %d connections, %d of them published while disconnected"
-            .formatted(deliveries.size(), DISCONNECTS + 1, offlineEvents.size()));
+            .formatted(deliveries.size(), connections, offlineEvents.size()));
     report.check(
         consumerIds.size() == 1,
         "the last event id was enough to resume as the same consumer",
@@ -56,22 +56,40 @@ final class StreamChapter {
   }
 
   /**
-   * Connects, reads until {@code totalEvents} have been received across all connections, and
-   * disconnects.
+   * Reads until {@code totalEvents} have been received across all connections, and disconnects.
+   * Reconnects if the stream fails before that, as it may during an election.
    */
-  private void readUpTo(int totalEvents) throws IOException {
+  private void readUpTo(int totalEvents) throws IOException, InterruptedException {
+    Wait wait = new Wait();
+    while (deliveries.size() < totalEvents) {
+      try {
+        readStream(totalEvents);
+      } catch (IOException e) {
+        if (e instanceof ConnectException || !wait.backOff()) {
+          throw e;
+        }
+        report.line("reconnecting: " + e.getMessage());
+      }
+    }
+  }
+
+  private void readStream(int totalEvents) throws IOException {
     Target target = topic.target();
     try (EventSource source =
         EventSource.open(target.api().url(), target.path("/events"), lastEventId)) {
-      consumerIds.add(source.header("Ottla-Consumer-Id").orElse("none"));
+      connections++;
       while (deliveries.size() < totalEvents) {
         EventSource.Event event =
             source
-                .readEvent(TIMEOUT)
+                .readEvent(Wait.TIMEOUT)
                 .orElseThrow(() -> new IOException("the stream ended unexpectedly"));
+        if (event.type().equals("problem")) {
+          throw new IOException("the stream failed: " + event.data());
+        }
         deliveries.add(Delivery.of(event.json()));
+        consumerIds.add(source.header("Ottla-Consumer-Id").orElse("none"));
+        lastEventId = source.lastId();
       }
-      lastEventId = source.lastId();
     }
   }
 

@@ -6,11 +6,11 @@ import java.io.IOException;
 /**
  * A topic used by the demo, and the client for accessing it. Immutable; {@code api} is thread-safe.
  */
-record Target(Api api, String cluster, String topic) {
+record Target(RetryingApi api, String cluster, String topic) {
   void createTopic(int partitions) throws IOException, InterruptedException {
     var request =
         Api.object().put("name", topic).put("cluster", cluster).put("partitions", partitions);
-    api.post("/topic", request).expect(201);
+    api.create("/topic", request);
   }
 
   /**

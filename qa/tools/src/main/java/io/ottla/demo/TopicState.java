@@ -2,10 +2,14 @@ package io.ottla.demo;
 
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.TreeMap;
+import java.util.function.IntPredicate;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import tools.jackson.databind.JsonNode;
 
 /** A snapshot of a topic, as returned by {@code GET /topic/{name}}. Immutable. */
@@ -53,6 +57,17 @@ record TopicState(List<Partition> partitions) {
     return new TopicState(List.copyOf(partitions));
   }
 
+  /**
+   * Reads the topic until every partition has a leader and the condition holds. Returns the last
+   * state, also if the wait expires.
+   */
+  static TopicState await(Target target, Predicate<TopicState> condition)
+      throws IOException, InterruptedException {
+    return new Wait()
+        .until(
+            () -> read(target), topic -> topic.allPartitionsHaveLeaders() && condition.test(topic));
+  }
+
   private static OptionalInt parseLeader(JsonNode leader) {
     return leader.isNumber() ? OptionalInt.of(leader.asInt()) : OptionalInt.empty();
   }
@@ -76,6 +91,14 @@ record TopicState(List<Partition> partitions) {
         .sum();
   }
 
+  Map<Integer, Long> endOffsets() {
+    return partitions.stream().collect(Collectors.toMap(Partition::number, Partition::endOffset));
+  }
+
+  boolean replicasInSync() {
+    return partitions.stream().allMatch(Partition::replicasInSync);
+  }
+
   boolean allPartitionsHaveLeaders() {
     return partitions.stream().allMatch(partition -> partition.leader().isPresent());
   }
@@ -89,13 +112,12 @@ record TopicState(List<Partition> partitions) {
     return counts;
   }
 
-  /** Returns the broker with the most partition leaders. Ties go to the lowest id. */
-  int busiestBroker() {
+  /** Returns the eligible broker with the most partition leaders. Ties go to the lowest id. */
+  int busiestBroker(IntPredicate isEligible) {
     Map<Integer, Integer> counts = leaderCounts();
-    int maxCount = counts.values().stream().mapToInt(Integer::intValue).max().orElseThrow();
     return counts.keySet().stream()
-        .filter(broker -> counts.get(broker) == maxCount)
-        .findFirst()
+        .filter(isEligible::test)
+        .min(Comparator.comparing((Integer broker) -> -counts.get(broker)).thenComparing(id -> id))
         .orElseThrow();
   }
 }

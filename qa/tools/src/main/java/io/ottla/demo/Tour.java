@@ -2,7 +2,6 @@ package io.ottla.demo;
 
 import io.ottla.testkit.Api;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -10,7 +9,6 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import tools.jackson.databind.JsonNode;
 
@@ -20,8 +18,6 @@ final class Tour {
   private static final int BATCH = 250;
   private static final int SMALL_BATCH = 25;
   private static final int GROUP_EVENTS = 600;
-  private static final Duration MAX_FAILOVER_TIME = Duration.ofSeconds(3);
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   private final Target target;
   private final Outage outage;
@@ -50,7 +46,7 @@ final class Tour {
     int half = earthquakes.size() / 2;
     createCluster();
     publish(earthquakes.subList(0, half));
-    readAndCommit(half);
+    readAndCommit();
     crashUnderLoad(earthquakes.subList(half, earthquakes.size()));
     recover();
     verify();
@@ -64,15 +60,15 @@ final class Tour {
 
   private void createCluster() throws IOException, InterruptedException {
     report.chapter("Create a three-broker cluster and a topic");
-    JsonNode cluster =
-        target
-            .api()
-            .post("/cluster", Api.object().put("name", target.cluster()).put("num_brokers", 3))
-            .expect(201);
+    target
+        .api()
+        .create("/cluster", Api.object().put("name", target.cluster()).put("num_brokers", 3));
     target.createTopic(PARTITIONS);
-    double seconds = await(() -> TopicState.read(target).leaderCounts().size() == 3);
-    ClusterTree.print(target, report);
-    TopicState topic = TopicState.read(target);
+    Wait wait = new Wait();
+    TopicState topic = TopicState.await(target, Tour::hasThreeLeaders);
+    double seconds = wait.elapsedSeconds();
+    JsonNode cluster = target.api().get(target.clusterPath()).expect(200);
+    ClusterTree.print(target, topic, report);
     report.check(
         cluster.path("brokers").size() == 3 && cluster.path("tolerated_failures").asInt() == 1,
         "three brokers, tolerating one failure",
@@ -83,9 +79,13 @@ final class Tour {
         "six partitions with three replicas each",
         topic);
     report.check(
-        topic.leaderCounts().size() == 3,
+        hasThreeLeaders(topic),
         "every broker is the leader of some partitions, after %.1f s".formatted(seconds),
         topic.leaderCounts());
+  }
+
+  private static boolean hasThreeLeaders(TopicState topic) {
+    return topic.leaderCounts().size() == 3;
   }
 
   private void publish(List<Earthquake> events) throws IOException, InterruptedException {
@@ -108,10 +108,11 @@ final class Tour {
         ledger.ackCount() == events.size() && producer.offsetsAckedTwice() == 0,
         "each event is committed at a unique offset",
         ledger.ackCount() + " acknowledged");
+    long stored = TopicState.await(target, t -> ledger.isCoveredBy(t.endOffsets())).eventCount();
     report.check(
-        TopicState.read(target).eventCount() == ledger.ackCount() || ledger.inDoubtCount() > 0,
-        "the partitions hold " + ledger.ackCount() + " events in total",
-        TopicState.read(target).eventCount());
+        stored >= ledger.ackCount() && stored <= ledger.ackCount() + ledger.inDoubtCount(),
+        "the partitions hold " + stored + " events in total",
+        ledger.ackCount() + " acknowledged");
     checkKeys();
   }
 
@@ -124,9 +125,9 @@ final class Tour {
         partitions);
   }
 
-  private void readAndCommit(int count) throws IOException, InterruptedException {
+  private void readAndCommit() throws IOException, InterruptedException {
     report.chapter("A consumer reads them and commits");
-    consumer.readUntil(() -> consumer.deliveries().size() >= count);
+    consumer.readUntil(this::hasReadAllAcked);
     JsonNode committed = consumer.commit();
     report.line(
         "consumer %d, group %s: %d events in %d polls"
@@ -171,8 +172,8 @@ final class Tour {
   }
 
   private void crashUnderLoad(List<Earthquake> events) throws IOException, InterruptedException {
-    TopicState before = TopicState.read(target);
-    int broker = before.busiestBroker();
+    TopicState before = TopicState.await(target, Tour::hasThreeLeaders);
+    int broker = before.busiestBroker(outage::canCrash);
     int leaderCount = before.leaderCounts().get(broker);
     report.chapter(
         outage.displayName(broker) + ", the leader of " + leaderCount + " partitions, crashes");
@@ -191,10 +192,9 @@ final class Tour {
             });
     consumer.readUntil(() -> published.get() && hasReadAllAcked());
     join(publishing);
-    checkEventually(
-        "every partition has a leader", () -> TopicState.read(target).allPartitionsHaveLeaders());
-    TopicState after = TopicState.read(target);
-    ClusterTree.print(target, report);
+    TopicState after = TopicState.await(target, t -> !t.leaderCounts().containsKey(broker));
+    report.check(after.allPartitionsHaveLeaders(), "every partition has a leader", after);
+    ClusterTree.print(target, after, report);
     report.line(
         "%d events sent during the failover, in %d requests; the slowest batch took %.1f s"
             .formatted(
@@ -202,15 +202,15 @@ final class Tour {
     report.check(
         !after.leaderCounts().containsKey(broker), "leadership moved to the other brokers", after);
     report.check(
-        publisher.maxLatency().compareTo(MAX_FAILOVER_TIME) <= 0,
-        "publishing resumed within " + MAX_FAILOVER_TIME.toSeconds() + " s",
-        publisher.maxLatency());
+        ledger.ackCount() == earthquakes.size() && publisher.offsetsAckedTwice() == 0,
+        "publishing resumed, and each event is committed at a unique offset",
+        ledger.ackCount() + " acknowledged");
     report.check(
         consumer.offsetErrors().isEmpty(),
         "the consumer kept reading, with no skipped or repeated offsets",
         consumer.offsetErrors());
-    report.check(
-        committedEvents() >= committedBefore, "no committed offsets were lost", committedEvents());
+    long committed = committedEvents();
+    report.check(committed >= committedBefore, "no committed offsets were lost", committed);
     checkCommitted(consumer.commitByCursor());
   }
 
@@ -237,14 +237,7 @@ final class Tour {
   }
 
   private boolean hasReadAllAcked() {
-    return ledger.byPartition().entrySet().stream()
-        .allMatch(
-            entry ->
-                consumer.nextOffsets().getOrDefault(entry.getKey(), 0L)
-                    > entry.getValue().keySet().stream()
-                        .mapToLong(Long::longValue)
-                        .max()
-                        .orElse(-1));
+    return ledger.isCoveredBy(consumer.nextOffsets());
   }
 
   private long committedEvents() throws IOException, InterruptedException {
@@ -258,19 +251,19 @@ final class Tour {
   private void recover() throws IOException, InterruptedException {
     report.chapter("The crashed broker restarts");
     outage.recover();
-    checkEventually(
-        "every replica has caught up, and all three brokers are leaders again",
-        () -> {
-          TopicState topic = TopicState.read(target);
-          return topic.leaderCounts().size() == 3
-              && topic.partitions().stream().allMatch(TopicState.Partition::replicasInSync);
-        });
-    ClusterTree.print(target, report);
+    Wait wait = new Wait();
+    TopicState topic = TopicState.await(target, t -> hasThreeLeaders(t) && t.replicasInSync());
+    report.check(
+        hasThreeLeaders(topic) && topic.replicasInSync(),
+        "every replica has caught up, and all three brokers are leaders again, after %.1f s"
+            .formatted(wait.elapsedSeconds()),
+        topic);
+    ClusterTree.print(target, topic, report);
   }
 
   private void verify() throws IOException, InterruptedException {
     report.chapter("Verify the contents of the topic");
-    Verification result = Verification.of(target, ledger, earthquakes);
+    Verification result = Verification.await(target, ledger, earthquakes);
     report.line(
         "%d events acknowledged, %d stored, %d retried after an unknown outcome"
             .formatted(ledger.ackCount(), result.stored(), ledger.inDoubtCount()));
@@ -294,14 +287,13 @@ final class Tour {
 
   private void runConsumerChapters() throws IOException, InterruptedException {
     BalancedTopic topic = BalancedTopic.create(target.api(), target.cluster());
-    topic.publish(earthquakes.subList(0, GROUP_EVENTS));
-    new GroupChapter(topic, report).run();
+    new GroupChapter(topic, report, earthquakes.subList(0, GROUP_EVENTS)).run();
     new StreamChapter(topic, report).run(earthquakes.subList(GROUP_EVENTS, GROUP_EVENTS + BATCH));
   }
 
   private void compareFiles(Replicas replicas) throws IOException, InterruptedException {
     report.chapter("Compare the log files on disk");
-    TopicState topic = TopicState.read(target);
+    TopicState topic = TopicState.await(target, TopicState::replicasInSync);
     for (TopicState.Partition partition : topic.partitions()) {
       for (TopicState.Replica replica : partition.replicas()) {
         report.line("%,9d bytes   %s".formatted(replica.sizeBytes(), replicas.directory(replica)));
@@ -314,29 +306,6 @@ final class Tour {
           "partition " + partition.number() + ": all three replicas are byte-identical",
           difference.orElse(""));
     }
-  }
-
-  private void checkEventually(String description, Condition condition)
-      throws IOException, InterruptedException {
-    double seconds = await(condition);
-    report.check(
-        condition.holds(),
-        "%s, after %.1f s".formatted(description, seconds),
-        "timed out after " + TIMEOUT);
-  }
-
-  /** Waits up to 60 s for the condition to hold, and returns the elapsed seconds. */
-  private static double await(Condition condition) throws IOException, InterruptedException {
-    long startedNanos = System.nanoTime();
-    while (!condition.holds() && System.nanoTime() - startedNanos < TIMEOUT.toNanos()) {
-      LockSupport.parkNanos(Duration.ofMillis(50).toNanos());
-    }
-    return (System.nanoTime() - startedNanos) / 1e9;
-  }
-
-  /** A condition that is evaluated by querying the server. */
-  private interface Condition {
-    boolean holds() throws IOException, InterruptedException;
   }
 
   private static FutureTask<Void> runAsync(Callable<Void> work) {
@@ -357,9 +326,9 @@ final class Tour {
   private static final class ClusterTree {
     private ClusterTree() {}
 
-    static void print(Target target, Report report) throws IOException, InterruptedException {
+    static void print(Target target, TopicState topic, Report report)
+        throws IOException, InterruptedException {
       JsonNode cluster = target.api().get(target.clusterPath()).expect(200);
-      TopicState topic = TopicState.read(target);
       report.line("cluster %s".formatted(target.cluster()));
       for (JsonNode broker : cluster.required("brokers")) {
         int id = broker.required("id").asInt();

@@ -2,10 +2,11 @@ package io.ottla.demo;
 
 import io.ottla.testkit.Api;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
-import java.util.concurrent.locks.LockSupport;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
@@ -15,12 +16,9 @@ import tools.jackson.databind.node.ObjectNode;
  * thread-safe.
  */
 final class TourProducer {
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
-  private static final long RETRY_BACKOFF_NANOS = Duration.ofMillis(50).toNanos();
-
   private final Target target;
   private final Ledger ledger;
-  private long maxLatencyNanos;
+  private Duration maxLatency = Duration.ZERO;
   private int attempts;
   private int offsetsAckedTwice;
 
@@ -31,24 +29,20 @@ final class TourProducer {
 
   /** Publishes a batch and blocks until all of its events are committed. */
   void publish(List<Earthquake> batch) throws IOException, InterruptedException {
-    long startedNanos = System.nanoTime();
-    List<Earthquake> pending = batch;
+    Wait wait = new Wait();
+    List<Earthquake> pending = trySend(batch);
     while (!pending.isEmpty()) {
-      pending = trySend(pending);
-      long elapsedNanos = System.nanoTime() - startedNanos;
-      if (!pending.isEmpty()) {
-        if (elapsedNanos > TIMEOUT.toNanos()) {
-          throw new IOException(pending.size() + " events were not committed within " + TIMEOUT);
-        }
-        LockSupport.parkNanos(RETRY_BACKOFF_NANOS);
+      if (!wait.backOff()) {
+        throw new IOException(pending.size() + " events were not committed within " + Wait.TIMEOUT);
       }
+      pending = trySend(pending);
     }
-    maxLatencyNanos = Math.max(maxLatencyNanos, System.nanoTime() - startedNanos);
+    maxLatency = Collections.max(List.of(maxLatency, wait.elapsed()));
   }
 
   /** Returns the latency of the slowest batch, including retries. */
   Duration maxLatency() {
-    return Duration.ofNanos(maxLatencyNanos);
+    return maxLatency;
   }
 
   int attempts() {
@@ -65,7 +59,9 @@ final class TourProducer {
     attempts++;
     Api.Reply reply;
     try {
-      reply = target.api().post("/events", buildRequest(batch));
+      reply = target.api().withoutRetries().post("/events", buildRequest(batch));
+    } catch (ConnectException e) {
+      throw new IOException("the server is not running", e);
     } catch (IOException e) {
       batch.forEach(ledger::markInDoubt);
       return batch;

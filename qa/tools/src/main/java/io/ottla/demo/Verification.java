@@ -28,10 +28,17 @@ final class Verification {
     this.sent = sent;
   }
 
-  static Verification of(Target target, Ledger ledger, List<Earthquake> sent)
+  /** Waits until the topic's end offsets include the acknowledged events, and verifies it. */
+  static Verification await(Target target, Ledger ledger, List<Earthquake> sent)
+      throws IOException, InterruptedException {
+    return of(
+        target, TopicState.await(target, t -> ledger.isCoveredBy(t.endOffsets())), ledger, sent);
+  }
+
+  static Verification of(Target target, TopicState topic, Ledger ledger, List<Earthquake> sent)
       throws IOException, InterruptedException {
     Verification verification = new Verification(target, ledger, sent);
-    for (TopicState.Partition partition : TopicState.read(target).partitions()) {
+    for (TopicState.Partition partition : topic.partitions()) {
       verification.compare(partition);
     }
     return verification;
@@ -78,7 +85,7 @@ final class Verification {
                       + partition.number()
                       + "&offset="
                       + offset
-                      + "&max_events=1000")
+                      + "&max_events=1000&wait_ms=60000")
               .expect(200);
       response.required("events").forEach(event -> deliveries.add(Delivery.of(event)));
       long nextOffset = response.required("next_offset").asLong();

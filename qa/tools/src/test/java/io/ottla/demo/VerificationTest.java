@@ -10,7 +10,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -98,8 +97,9 @@ class VerificationTest {
 
   private Verification verify() throws IOException, InterruptedException {
     URI url = URI.create("http://127.0.0.1:" + server.getAddress().getPort());
-    try (Api api = new Api(url, Duration.ofSeconds(5))) {
-      return Verification.of(new Target(api, "c", "t"), ledger, SENT);
+    try (RetryingApi api = new RetryingApi(url)) {
+      Target target = new Target(api, "c", "t");
+      return Verification.of(target, TopicState.read(target), ledger, SENT);
     }
   }
 
