@@ -24,8 +24,8 @@ import tools.jackson.databind.node.ObjectNode;
 public final class Api implements AutoCloseable {
   private static final JsonMapper MAPPER = new JsonMapper();
 
-  /** Longer than the server's own timeouts, so that those expire first. */
-  private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(60);
+  /** For clients with a short request timeout, which expect that a server may be unreachable. */
+  private static final Duration SHORT_CONNECT_TIMEOUT = Duration.ofSeconds(5);
 
   private final URI url;
   private final URI baseUrl;
@@ -33,9 +33,9 @@ public final class Api implements AutoCloseable {
   private final Duration timeout;
   private final HttpClient client;
 
-  /** Creates a client with a request timeout of 60 s. */
+  /** Creates a client whose requests time out only if they hang. */
   public Api(URI url) {
-    this(url, DEFAULT_TIMEOUT);
+    this(url, HangTimeout.DURATION);
   }
 
   /**
@@ -53,7 +53,8 @@ public final class Api implements AutoCloseable {
     this.client =
         HttpClient.newBuilder()
             .version(HttpClient.Version.HTTP_1_1)
-            .connectTimeout(Duration.ofSeconds(5))
+            .connectTimeout(
+                timeout.compareTo(HangTimeout.DURATION) < 0 ? SHORT_CONNECT_TIMEOUT : timeout)
             .build();
   }
 

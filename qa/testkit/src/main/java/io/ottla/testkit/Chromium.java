@@ -36,7 +36,6 @@ public final class Chromium implements AutoCloseable {
           "--disable-component-update",
           "--disable-sync",
           "--remote-debugging-port=0");
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   private final Process process;
   private final HttpClient client;
@@ -114,7 +113,7 @@ public final class Chromium implements AutoCloseable {
   private static <T> T await(Process process, BrowserCondition<T> condition)
       throws IOException, InterruptedException {
     long startNanos = System.nanoTime();
-    while (System.nanoTime() - startNanos < TIMEOUT.toNanos()) {
+    while (System.nanoTime() - startNanos < HangTimeout.DURATION.toNanos()) {
       Optional<T> result = condition.poll();
       if (result.isPresent()) {
         return result.get();
@@ -139,7 +138,7 @@ public final class Chromium implements AutoCloseable {
 
   private static URI pageSocket(Process process, URI debugger, URI page)
       throws IOException, InterruptedException {
-    try (Api api = new Api(debugger, TIMEOUT)) {
+    try (Api api = new Api(debugger, HangTimeout.DURATION)) {
       JsonNode target = await(process, () -> pageTarget(api.get("/json/list").expect(200), page));
       return URI.create(target.required("webSocketDebuggerUrl").asString());
     }
@@ -189,7 +188,7 @@ public final class Chromium implements AutoCloseable {
    * be JSON-serializable.
    */
   public JsonNode evaluate(String expression) throws IOException, InterruptedException {
-    return evaluate(expression, TIMEOUT);
+    return evaluate(expression, HangTimeout.DURATION);
   }
 
   /** Evaluates an expression that yields a string or a Promise of a string. */

@@ -22,7 +22,6 @@ import java.util.TreeMap;
  * thread-safe, except for {@link #close}.
  */
 public final class LineStream implements AutoCloseable {
-  private static final Duration HEADER_TIMEOUT = Duration.ofSeconds(20);
 
   private final Socket socket;
   private final InputStream in;
@@ -61,11 +60,19 @@ public final class LineStream implements AutoCloseable {
    */
   public static LineStream open(URI server, String path, Map<String, String> requestHeaders)
       throws IOException {
+    return open(server, path, requestHeaders, HangTimeout.DURATION);
+  }
+
+  /** Sends the request, with the given timeout for connecting and for the response headers. */
+  public static LineStream open(
+      URI server, String path, Map<String, String> requestHeaders, Duration timeout)
+      throws IOException {
+    int timeoutMs = Math.toIntExact(timeout.toMillis());
     Socket socket = new Socket();
     try {
       socket.setTcpNoDelay(true);
-      socket.setSoTimeout((int) HEADER_TIMEOUT.toMillis());
-      socket.connect(new InetSocketAddress(server.getHost(), server.getPort()), 5_000);
+      socket.setSoTimeout(timeoutMs);
+      socket.connect(new InetSocketAddress(server.getHost(), server.getPort()), timeoutMs);
       StringBuilder request =
           new StringBuilder("GET " + path + " HTTP/1.1\r\n" + UserInfo.headerLines(server));
       requestHeaders.forEach((name, value) -> request.append(name + ": " + value + "\r\n"));

@@ -51,19 +51,23 @@ public record PackagedServer(Path target) {
   }
 
   /**
-   * Returns JVM options for a short-lived server. They load classes from the build's AOT cache, and
-   * limit JIT compilation to leave CPU for other processes.
+   * Returns JVM options for a short-lived server. They load classes from the start-up cache if it
+   * exists, and limit JIT compilation to leave CPU for other processes.
    */
   public List<String> jvmOptions() {
-    return List.of(
-        "--sun-misc-unsafe-memory-access=allow",
-        "--enable-native-access=ALL-UNNAMED",
-        "-XX:AOTCache=" + target.resolve("ottla-server.aot"),
-        // The cache is optional, so suppress warnings if it is unusable.
-        "-Xlog:cds=off",
-        "-Xlog:aot=off",
-        "-XX:TieredStopAtLevel=1",
-        "-Xms64m",
-        "-Xmx512m");
+    List<String> options =
+        new ArrayList<>(
+            List.of(
+                "--sun-misc-unsafe-memory-access=allow",
+                "--enable-native-access=ALL-UNNAMED",
+                "-XX:TieredStopAtLevel=1",
+                "-Xms64m",
+                "-Xmx512m"));
+    Path cache = target.resolve("ottla-server.aot");
+    if (Files.exists(cache)) {
+      // The cache is optional, so suppress warnings if it is unusable.
+      options.addAll(List.of("-XX:AOTCache=" + cache, "-Xlog:cds=off", "-Xlog:aot=off"));
+    }
+    return List.copyOf(options);
   }
 }

@@ -7,7 +7,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.concurrent.TimeUnit;
 
 /**
  * A fault scenario for a Kafka client's idempotent producer. While the producer sends consecutive
@@ -25,7 +24,6 @@ public final class ProducerFaultScenario implements AutoCloseable {
 
   private static final int DISCONNECTS_PER_ROUND = 50;
   private static final int MIN_RECORDS_PER_ROUND = 6_000;
-  private static final long STALL_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(60);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
 
   /** The advertised host, on which only the proxies listen. */
@@ -101,8 +99,7 @@ public final class ProducerFaultScenario implements AutoCloseable {
   /**
    * Injects the faults while the producer is sending, and then lets it finish.
    *
-   * @throws IOException if the producer reports an error or receives no acknowledgement for a
-   *     minute
+   * @throws IOException if the producer reports an error or hangs
    */
   public Outcome run(Sender sender) throws IOException, InterruptedException {
     try {
@@ -182,8 +179,8 @@ public final class ProducerFaultScenario implements AutoCloseable {
     private void poll() throws IOException {
       long currentAcked = sender.acked();
       long stallNanos = System.nanoTime() - lastProgressNanos;
-      if (stallNanos > STALL_TIMEOUT_NANOS) {
-        throw new IOException("nothing was acknowledged for a minute after " + acked + " records");
+      if (stallNanos > HangTimeout.DURATION.toNanos()) {
+        throw new IOException("acknowledgements stopped after " + acked + " records");
       }
       if (currentAcked > acked) {
         acked = currentAcked;

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A socket that sends arbitrary bytes and parses HTTP/1.1 responses. Not thread-safe. */
 public final class RawConnection implements AutoCloseable {
-  private static final int CONNECT_TIMEOUT_MS = 5_000;
+  private static final int MIN_CONNECT_TIMEOUT_MS = 5_000;
   private static final int BUFFER_BYTES = 16 * 1024;
   private static final int NO_CONTENT = 204;
 
@@ -68,9 +68,10 @@ public final class RawConnection implements AutoCloseable {
       throws IOException {
     Socket socket = new Socket();
     try {
-      socket.connect(server, CONNECT_TIMEOUT_MS);
+      int timeoutMs = Math.toIntExact(readTimeout.toMillis());
+      socket.connect(server, Math.max(MIN_CONNECT_TIMEOUT_MS, timeoutMs));
       socket.setTcpNoDelay(true);
-      socket.setSoTimeout(Math.toIntExact(readTimeout.toMillis()));
+      socket.setSoTimeout(timeoutMs);
       return new RawConnection(socket);
     } catch (IOException e) {
       socket.close();
@@ -135,18 +136,23 @@ public final class RawConnection implements AutoCloseable {
     return body;
   }
 
-  /** Reads a chunked body until the connection is idle or closed. */
+  /** Reads a chunked body until its last chunk, or until the connection is idle or closed. */
   private byte[] readStream() throws IOException {
     ByteArrayOutputStream body = new ByteArrayOutputStream();
+    int readTimeoutMs = socket.getSoTimeout();
     socket.setSoTimeout(STREAM_IDLE_TIMEOUT_MS);
     try {
       for (String size = readLine(); size != null; size = readLine()) {
         body.write(in.readNBytes(Integer.parseInt(size, 16)));
         in.skipNBytes(2);
+        if (size.equals("0")) {
+          break;
+        }
       }
     } catch (SocketTimeoutException e) {
       // Return what has arrived so far.
     }
+    socket.setSoTimeout(readTimeoutMs);
     return body.toByteArray();
   }
 

@@ -16,7 +16,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class DisconnectingProxyTest {
-  private static final int TIMEOUT_MILLIS = 10_000;
 
   @AutoClose private ServerSocket server;
 
@@ -26,7 +25,7 @@ class DisconnectingProxyTest {
   @BeforeEach
   void listen() throws IOException {
     server = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
-    server.setSoTimeout(TIMEOUT_MILLIS);
+    server.setSoTimeout(HangTimeout.MILLIS);
   }
 
   @Test
@@ -72,7 +71,7 @@ class DisconnectingProxyTest {
             proxy(new DisconnectAfter(2, DisconnectingProxy.DisconnectPolicy.NEVER, false));
         Socket client = connect(proxy);
         Socket serverSide = server.accept()) {
-      serverSide.setSoTimeout(TIMEOUT_MILLIS);
+      serverSide.setSoTimeout(HangTimeout.MILLIS);
       client.getOutputStream().write(new byte[] {1, 2, 3});
 
       assertThat(serverSide.getInputStream().readAllBytes()).containsExactly(1, 2);
@@ -144,7 +143,7 @@ class DisconnectingProxyTest {
 
   private static Socket connect(DisconnectingProxy proxy) throws IOException {
     Socket socket = new Socket(InetAddress.getLoopbackAddress(), proxy.url().getPort());
-    socket.setSoTimeout(TIMEOUT_MILLIS);
+    socket.setSoTimeout(HangTimeout.MILLIS);
     return socket;
   }
 }

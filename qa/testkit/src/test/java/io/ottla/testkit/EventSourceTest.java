@@ -5,14 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.testkit.EventSource.Event;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class EventSourceTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(5);
   private static final String STREAM_REQUEST = "GET /events";
 
   @AutoClose private FakeServer server;
@@ -31,20 +29,21 @@ class EventSourceTest {
   void readsEventsAndTracksLastId() throws IOException {
     String body = "retry: 1000\nid: a\n\n:\n\nid: b\ndata: 1\n\ndata: 2\ndata: 3\n\n";
     try (EventSource source = openWithBody(body)) {
-      assertThat(source.readBlock(TIMEOUT)).contains(new Event("message", "a", ""));
+      assertThat(source.readBlock(HangTimeout.DURATION)).contains(new Event("message", "a", ""));
       assertThat(source.lastId()).isEqualTo("a");
-      assertThat(source.readEvent(TIMEOUT)).contains(new Event("message", "b", "1"));
-      assertThat(source.readEvent(TIMEOUT)).contains(new Event("message", "b", "2\n3"));
+      assertThat(source.readEvent(HangTimeout.DURATION)).contains(new Event("message", "b", "1"));
+      assertThat(source.readEvent(HangTimeout.DURATION))
+          .contains(new Event("message", "b", "2\n3"));
       assertThat(source.lastId()).isEqualTo("b");
-      assertThat(source.readEvent(TIMEOUT)).isEmpty();
+      assertThat(source.readEvent(HangTimeout.DURATION)).isEmpty();
     }
   }
 
   @Test
   void eventTypeAppliesOnlyToItsBlock() throws IOException {
     try (EventSource source = openWithBody("event: x\n\nevent: problem\ndata: {}\n\ndata: 1\n\n")) {
-      assertThat(source.readEvent(TIMEOUT)).contains(new Event("problem", "", "{}"));
-      assertThat(source.readEvent(TIMEOUT)).contains(new Event("message", "", "1"));
+      assertThat(source.readEvent(HangTimeout.DURATION)).contains(new Event("problem", "", "{}"));
+      assertThat(source.readEvent(HangTimeout.DURATION)).contains(new Event("message", "", "1"));
     }
   }
 
@@ -52,8 +51,8 @@ class EventSourceTest {
   @Test
   void ignoresTruncatedBlock() throws IOException {
     try (EventSource source = openWithBody("id: a\ndata: 1\n\nid: b\ndata: 2\n")) {
-      assertThat(source.readEvent(TIMEOUT)).contains(new Event("message", "a", "1"));
-      assertThat(source.readEvent(TIMEOUT)).isEmpty();
+      assertThat(source.readEvent(HangTimeout.DURATION)).contains(new Event("message", "a", "1"));
+      assertThat(source.readEvent(HangTimeout.DURATION)).isEmpty();
       assertThat(source.lastId()).isEqualTo("a");
     }
   }

@@ -21,7 +21,6 @@ import org.junit.jupiter.api.Test;
 
 /** Tests {@link LineStream} against a socket that sends scripted responses. */
 class LineStreamTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   private final BlockingQueue<String> fragments = new LinkedBlockingQueue<>();
   @AutoClose private ServerSocket server;
@@ -39,11 +38,11 @@ class LineStreamTest {
     try (LineStream lines = openWithResponse(headers + body)) {
       assertThat(lines.status()).isEqualTo(200);
       assertThat(lines.header("ottla-consumer-id")).contains("7");
-      assertThat(lines.readLine(TIMEOUT)).contains("one");
-      assertThat(lines.readLine(TIMEOUT)).contains("two");
-      assertThat(lines.readLine(TIMEOUT)).contains("");
-      assertThat(lines.readLine(TIMEOUT)).contains("last");
-      assertThat(lines.readLine(TIMEOUT)).isEmpty();
+      assertThat(lines.readLine(HangTimeout.DURATION)).contains("one");
+      assertThat(lines.readLine(HangTimeout.DURATION)).contains("two");
+      assertThat(lines.readLine(HangTimeout.DURATION)).contains("");
+      assertThat(lines.readLine(HangTimeout.DURATION)).contains("last");
+      assertThat(lines.readLine(HangTimeout.DURATION)).isEmpty();
     }
   }
 
@@ -51,9 +50,9 @@ class LineStreamTest {
   void readsBodyWithContentLength() throws IOException, InterruptedException {
     try (LineStream lines = openWithResponse("HTTP/1.1 404 No\r\nContent-Length: 4\r\n\r\na\nbc")) {
       assertThat(lines.status()).isEqualTo(404);
-      assertThat(lines.readLine(TIMEOUT)).contains("a");
-      assertThat(lines.readLine(TIMEOUT)).contains("bc");
-      assertThat(lines.readLine(TIMEOUT)).isEmpty();
+      assertThat(lines.readLine(HangTimeout.DURATION)).contains("a");
+      assertThat(lines.readLine(HangTimeout.DURATION)).contains("bc");
+      assertThat(lines.readLine(HangTimeout.DURATION)).isEmpty();
     }
   }
 
@@ -61,8 +60,9 @@ class LineStreamTest {
   void throwsEofOnTruncatedResponse() throws IOException, InterruptedException {
     String response = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n5\r\nab\n";
     try (LineStream lines = openWithResponse(response)) {
-      assertThat(lines.readLine(TIMEOUT)).contains("ab");
-      assertThatThrownBy(() -> lines.readLine(TIMEOUT)).isInstanceOf(EOFException.class);
+      assertThat(lines.readLine(HangTimeout.DURATION)).contains("ab");
+      assertThatThrownBy(() -> lines.readLine(HangTimeout.DURATION))
+          .isInstanceOf(EOFException.class);
     }
   }
 
@@ -73,11 +73,11 @@ class LineStreamTest {
       assertThatThrownBy(() -> lines.readLine(Duration.ofMillis(20)))
           .isInstanceOf(SocketTimeoutException.class);
       fragments.put("c\n\r\n1");
-      assertThat(lines.readLine(TIMEOUT)).contains("abc");
+      assertThat(lines.readLine(HangTimeout.DURATION)).contains("abc");
       assertThatThrownBy(() -> lines.readLine(Duration.ofMillis(20)))
           .isInstanceOf(SocketTimeoutException.class);
       fragments.put("0\r\n0123456789abcde\n\r\n");
-      assertThat(lines.readLine(TIMEOUT)).contains("0123456789abcde");
+      assertThat(lines.readLine(HangTimeout.DURATION)).contains("0123456789abcde");
     }
   }
 

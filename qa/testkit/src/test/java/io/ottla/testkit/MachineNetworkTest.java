@@ -10,11 +10,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the cleanup of network namespaces left by a killed test process. Requires root. */
+@Tag("merge")
 class MachineNetworkTest {
-  private static final long TIMEOUT_SECONDS = 20;
 
   /** A child process that owns a network namespace and runs a program in it. */
   private record NetworkOwner(Process process, String namespace, ProcessHandle program) {
@@ -73,7 +74,7 @@ class MachineNetworkTest {
 
       MachineNetwork.create(1).close();
 
-      killed.program().onExit().get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+      killed.program().onExit().get(HangTimeout.SECONDS, TimeUnit.SECONDS);
       assertThat(killed.namespaceExists()).isFalse();
       assertThat(running.program().isAlive()).isTrue();
       assertThat(running.namespaceExists()).isTrue();

@@ -19,6 +19,7 @@ import tools.jackson.databind.JsonNode;
  * stream. Confined to the thread that runs it.
  */
 final class RandomReader implements Runnable {
+  private static final Duration OPEN_TIMEOUT = Duration.ofSeconds(20);
   private static final Duration MAX_FOLLOW_TIME = Duration.ofSeconds(3);
   private static final int MAX_EVENTS = 2_000;
 
@@ -108,7 +109,8 @@ final class RandomReader implements Runnable {
           "/events?topic=%s&partition=%d&offset=%d&follow=true"
               .formatted(partition.topic(), partition.partition(), offset);
       try (LineStream lines =
-          LineStream.open(context.api().url(), path, Map.of("Accept", "application/x-ndjson"))) {
+          LineStream.open(
+              context.api().url(), path, Map.of("Accept", "application/x-ndjson"), OPEN_TIMEOUT)) {
         if (lines.status() == 200) {
           follow(partition, lines, continuity);
         } else {
