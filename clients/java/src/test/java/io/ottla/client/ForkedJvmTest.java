@@ -7,6 +7,7 @@ import io.ottla.client.producer.OttlaProducer;
 import io.ottla.client.producer.ProducerConfig;
 import io.ottla.client.producer.ProducerRecord;
 import io.ottla.testkit.FakeServer;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -50,7 +51,7 @@ class ForkedJvmTest {
   /** Sends records with two producers, and closes only one of them in a shutdown hook. */
   static final class UnclosedProducerApp {
     public static void main(String[] urls) {
-      var config = ProducerConfig.builder(urls[0]).linger(Duration.ofSeconds(20)).build();
+      var config = ProducerConfig.builder(urls[0]).linger(Duration.ofHours(1)).build();
       OttlaProducer unclosed = new OttlaProducer(config);
       OttlaProducer closed = new OttlaProducer(config);
       Runtime.getRuntime().addShutdownHook(new Thread(() -> closed.close(Duration.ZERO)));
@@ -74,7 +75,7 @@ class ForkedJvmTest {
     builder.environment().remove("JAVA_TOOL_OPTIONS");
     Process process = builder.redirectErrorStream(true).redirectOutput(outputFile.toFile()).start();
     try {
-      assertThat(process.waitFor(60, TimeUnit.SECONDS)).isTrue();
+      assertThat(process.waitFor(HangTimeout.SECONDS, TimeUnit.SECONDS)).isTrue();
     } finally {
       process.destroyForcibly();
     }

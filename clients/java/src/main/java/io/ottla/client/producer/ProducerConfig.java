@@ -2,6 +2,7 @@ package io.ottla.client.producer;
 
 import io.ottla.client.ServerAddress;
 import java.time.Duration;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** The configuration of an {@link OttlaProducer}. Immutable. */
@@ -31,6 +32,7 @@ public final class ProducerConfig {
   final Duration deliveryTimeout;
   final Duration retryBackoff;
   final boolean enableIdempotence;
+  final LongSupplier deliveryClock;
 
   private ProducerConfig(Builder builder) {
     server = builder.server;
@@ -44,6 +46,7 @@ public final class ProducerConfig {
     deliveryTimeout = builder.deliveryTimeout;
     retryBackoff = builder.retryBackoff;
     enableIdempotence = builder.enableIdempotence;
+    deliveryClock = builder.deliveryClock;
     checkRange(!linger.isNegative(), "linger", linger);
     checkRange(
         maxRequestSize > 0 && maxRequestSize <= MAX_REQUEST_BYTES,
@@ -92,9 +95,16 @@ public final class ProducerConfig {
     private Duration deliveryTimeout = Duration.ofMinutes(2);
     private Duration retryBackoff = Duration.ofMillis(100);
     private boolean enableIdempotence = true;
+    private LongSupplier deliveryClock = System::nanoTime;
 
     private Builder(ServerAddress server) {
       this.server = server;
+    }
+
+    /** Lets a test expire the delivery timeout, with a clock ahead of {@link System#nanoTime}. */
+    Builder deliveryClock(LongSupplier nanos) {
+      deliveryClock = nanos;
+      return this;
     }
 
     /**

@@ -81,7 +81,8 @@ final class TopicSender {
   }
 
   private long remainingNanos(PendingRecord record) {
-    return record.createdNanos + NANOSECONDS.convert(config.deliveryTimeout) - System.nanoTime();
+    long ageNanos = config.deliveryClock.getAsLong() - record.createdNanos;
+    return NANOSECONDS.convert(config.deliveryTimeout) - ageNanos;
   }
 
   /** The retry loop and its state for one batch. */

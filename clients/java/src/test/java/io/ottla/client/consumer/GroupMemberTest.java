@@ -8,11 +8,13 @@ import io.ottla.client.TopicPartition;
 import io.ottla.client.wire.FakeGroup;
 import io.ottla.client.wire.InMemoryServer;
 import io.ottla.client.wire.InMemoryServer.Reply;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -23,7 +25,6 @@ import org.junit.jupiter.api.Test;
  * position: 203 is partition 2, offset 3.
  */
 class GroupMemberTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   private InMemoryServer server;
   private FakeGroup group;
@@ -55,7 +56,7 @@ class GroupMemberTest {
   }
 
   private List<Integer> poll() {
-    return consumer.poll(TIMEOUT).stream()
+    return consumer.poll(HangTimeout.DURATION).stream()
         .map(record -> Integer.valueOf(record.valueText()))
         .toList();
   }
@@ -147,15 +148,23 @@ class GroupMemberTest {
   @Test
   void coalescesAsyncCommits() throws Exception {
     group.append(0, 500);
+    CountDownLatch release = new CountDownLatch(1);
+    server.stub(
+        "POST /offset",
+        (request, number) -> {
+          release.await();
+          return group.commit(request);
+        });
     openConsumer(config());
     CompletableFuture<Void> lastCommit = CompletableFuture.completedFuture(null);
-    for (ConsumerRecord _ : consumer.poll(TIMEOUT)) {
+    for (ConsumerRecord _ : consumer.poll(HangTimeout.DURATION)) {
       lastCommit = consumer.commitAsync();
     }
-    lastCommit.get(20, TimeUnit.SECONDS);
+    release.countDown();
+    lastCommit.get(HangTimeout.SECONDS, TimeUnit.SECONDS);
 
     assertThat(group.committed).containsEntry(0, 500L);
-    assertThat(server.received("POST /offset")).hasSizeLessThan(250);
+    assertThat(server.received("POST /offset")).hasSizeLessThanOrEqualTo(2);
   }
 
   @Test
@@ -182,7 +191,7 @@ class GroupMemberTest {
     consumer.poll(Duration.ZERO);
     group.unassign(1);
 
-    consumer.close(TIMEOUT);
+    consumer.close(HangTimeout.DURATION);
 
     assertThat(group.committed).containsEntry(0, 2L).doesNotContainKey(1);
     assertThat(server.received("DELETE /consumer/1")).hasSize(1);
@@ -260,7 +269,7 @@ class GroupMemberTest {
     group.unassign(0);
 
     assertThat(consumer.commitAsync())
-        .failsWithin(TIMEOUT)
+        .failsWithin(HangTimeout.DURATION)
         .withThrowableThat()
         .withMessageContaining("not_assigned");
     assertThat(group.committed).containsEntry(0, 3L);

@@ -10,6 +10,7 @@ import io.ottla.client.wire.FakeTopic;
 import io.ottla.client.wire.InMemoryServer;
 import io.ottla.client.wire.InMemoryServer.RecordedRequest;
 import io.ottla.client.wire.InMemoryServer.Reply;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -26,7 +27,6 @@ import org.junit.jupiter.api.Test;
 
 class OttlaConsumerTest {
   private static final TopicPartition PARTITION = new TopicPartition("t", 0);
-  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   private InMemoryServer server;
   private FakeTopic topic;
@@ -62,7 +62,7 @@ class OttlaConsumerTest {
   }
 
   private List<String> poll() {
-    return consumer.poll(TIMEOUT).stream().map(ConsumerRecord::valueText).toList();
+    return consumer.poll(HangTimeout.DURATION).stream().map(ConsumerRecord::valueText).toList();
   }
 
   @Test
@@ -70,7 +70,7 @@ class OttlaConsumerTest {
     openConsumer(config().autoOffsetReset("latest").sessionTimeout(Duration.ofSeconds(5)));
     addNumbers(1);
 
-    List<ConsumerRecord> records = consumer.poll(TIMEOUT);
+    List<ConsumerRecord> records = consumer.poll(HangTimeout.DURATION);
 
     assertThat(records)
         .singleElement()
@@ -118,7 +118,7 @@ class OttlaConsumerTest {
             + "{\"name\":\"a\",\"value_base64\":\"/wE=\"},{\"name\":\"b\",\"value\":null}]");
     openConsumer(config());
 
-    List<ConsumerRecord> records = consumer.poll(TIMEOUT);
+    List<ConsumerRecord> records = consumer.poll(HangTimeout.DURATION);
 
     assertThat(records.get(0).key()).containsExactly(0xff, 1);
     assertThat(records.get(0).value()).containsExactly(0, 0xff);
@@ -192,7 +192,7 @@ class OttlaConsumerTest {
         .isInstanceOf(ConcurrentModificationException.class);
     release.countDown();
 
-    assertThat(pendingPoll.get(20, TimeUnit.SECONDS)).containsExactly("0");
+    assertThat(pendingPoll.get(HangTimeout.SECONDS, TimeUnit.SECONDS)).containsExactly("0");
     consumer.commitSync();
     assertThat(topic.committed).isEqualTo(1);
   }
@@ -204,7 +204,8 @@ class OttlaConsumerTest {
 
     poll();
 
-    Awaitility.await().until(() -> server.received("POST /consumer/1/heartbeat").size() > 1);
+    // With the default session timeout, so many would take longer than the test waits.
+    Awaitility.await().until(() -> server.received("POST /consumer/1/heartbeat").size() > 8);
   }
 
   @Test
@@ -213,7 +214,7 @@ class OttlaConsumerTest {
     server.stub(
         "GET /events", (request, number) -> Reply.problem(404, "consumer_not_found", false, null));
 
-    assertThatThrownBy(() -> consumer.poll(TIMEOUT))
+    assertThatThrownBy(() -> consumer.poll(HangTimeout.DURATION))
         .isInstanceOfSatisfying(
             OttlaException.class, e -> assertThat(e.code()).isEqualTo("consumer_not_found"));
     assertThat(server.received("GET /events")).hasSize(1);
@@ -259,7 +260,7 @@ class OttlaConsumerTest {
             });
     waker.start();
 
-    assertThatThrownBy(() -> consumer.poll(Duration.ofMinutes(5)))
+    assertThatThrownBy(() -> consumer.poll(Duration.ofHours(1)))
         .isInstanceOfSatisfying(
             OttlaException.class, e -> assertThat(e.code()).isEqualTo("wakeup"));
     waker.join();
@@ -278,7 +279,7 @@ class OttlaConsumerTest {
 
     assertThat(topic.committed).isEqualTo(2);
     assertThat(server.received("DELETE /consumer/1")).hasSize(1);
-    assertThatThrownBy(() -> consumer.poll(TIMEOUT))
+    assertThatThrownBy(() -> consumer.poll(HangTimeout.DURATION))
         .isInstanceOfSatisfying(
             OttlaException.class, e -> assertThat(e.code()).isEqualTo("closed"));
   }

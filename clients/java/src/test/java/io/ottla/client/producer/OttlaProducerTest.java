@@ -8,6 +8,7 @@ import io.ottla.client.OttlaException.Appended;
 import io.ottla.client.wire.InMemoryServer;
 import io.ottla.client.wire.InMemoryServer.RecordedRequest;
 import io.ottla.client.wire.InMemoryServer.Reply;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -25,21 +26,20 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 @SuppressWarnings("FutureReturnValueIgnored") // tests wait with flush() instead
 class OttlaProducerTest {
-  /**
-   * A delivery timeout that tests let expire. It must be long enough for the first attempt to
-   * start, even on a loaded machine.
-   */
-  private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(2);
 
-  private static final Duration LONG_WAIT = Duration.ofSeconds(30);
+  /** Far longer than a test waits, so that a producer that waits this long fails the test. */
+  private static final Duration LONG_WAIT = Duration.ofHours(1);
+
   private static final String POST_EVENTS = "POST /events";
 
   private InMemoryServer server;
   private OttlaProducer producer;
+
+  /** How far the clock of the delivery timeout is ahead. */
+  private volatile Duration clockOffset = Duration.ZERO;
 
   @BeforeEach
   void start() throws IOException {
@@ -56,7 +56,10 @@ class OttlaProducerTest {
   }
 
   private ProducerConfig.Builder config() {
-    return ProducerConfig.builder(server.url().toString()).retryBackoff(Duration.ofMillis(1));
+    return ProducerConfig.builder(server.url().toString())
+        .retryBackoff(Duration.ofMillis(1))
+        .deliveryTimeout(LONG_WAIT)
+        .deliveryClock(() -> System.nanoTime() + clockOffset.toNanos());
   }
 
   private void openProducer(ProducerConfig.Builder config) {
@@ -68,13 +71,13 @@ class OttlaProducerTest {
   }
 
   private static RecordMetadata await(CompletableFuture<RecordMetadata> future) throws Exception {
-    return future.get(LONG_WAIT.toSeconds(), TimeUnit.SECONDS);
+    return future.get(HangTimeout.SECONDS, TimeUnit.SECONDS);
   }
 
   private static OttlaException awaitFailure(CompletableFuture<RecordMetadata> future)
       throws Exception {
     try {
-      future.get(LONG_WAIT.toSeconds(), TimeUnit.SECONDS);
+      future.get(HangTimeout.SECONDS, TimeUnit.SECONDS);
       throw new AssertionError("expected the send to fail");
     } catch (ExecutionException e) {
       return (OttlaException) e.getCause();
@@ -430,8 +433,13 @@ class OttlaProducerTest {
 
   @Test
   void failsRecordAfterDeliveryTimeout() throws Exception {
-    server.stub(POST_EVENTS, (request, number) -> Reply.problem(503, "no_leader", true, false));
-    openProducer(config().deliveryTimeout(SHORT_TIMEOUT).retryBackoff(LONG_WAIT));
+    server.stub(
+        POST_EVENTS,
+        (request, number) -> {
+          clockOffset = LONG_WAIT.minusSeconds(1);
+          return Reply.problem(503, "no_leader", true, false);
+        });
+    openProducer(config().retryBackoff(LONG_WAIT));
 
     CompletableFuture<RecordMetadata> future = send(0, "1");
 
@@ -442,9 +450,14 @@ class OttlaProducerTest {
   void deliveryTimeoutAfterLostResponseReportsUnknownOutcome() throws Exception {
     server.stub(
         POST_EVENTS,
-        (request, number) ->
-            number == 1 ? Reply.disconnect() : Reply.problem(503, "no_leader", true, false));
-    openProducer(config().deliveryTimeout(SHORT_TIMEOUT));
+        (request, number) -> {
+          if (number == 1) {
+            return Reply.disconnect();
+          }
+          clockOffset = LONG_WAIT;
+          return Reply.problem(503, "no_leader", true, false);
+        });
+    openProducer(config());
 
     CompletableFuture<RecordMetadata> future = send(0, "1");
 
@@ -460,7 +473,14 @@ class OttlaProducerTest {
           release.await();
           return Reply.disconnect();
         });
-    openProducer(config().deliveryTimeout(SHORT_TIMEOUT));
+    // The producer registers immediately before it sends the record.
+    server.stub(
+        "POST /producer",
+        (request, number) -> {
+          clockOffset = LONG_WAIT;
+          return server.registerProducer();
+        });
+    openProducer(config());
 
     CompletableFuture<RecordMetadata> future = send(0, "1");
 
@@ -470,11 +490,13 @@ class OttlaProducerTest {
 
   @Test
   void unreachableServerCausesDeliveryTimeout() throws Exception {
-    openProducer(config().deliveryTimeout(SHORT_TIMEOUT));
+    openProducer(config());
     await(send(0, "1"));
     server.close();
 
     CompletableFuture<RecordMetadata> future = send(0, "2");
+    Awaitility.await().until(() -> producer.requests() > 1);
+    clockOffset = LONG_WAIT;
 
     OttlaException failure = awaitFailure(future);
     assertThat(failure.code()).isEqualTo("delivery_timeout");
@@ -483,7 +505,7 @@ class OttlaProducerTest {
 
   @Test
   void recordIsNotAppendedIfServerWasNeverReachable() throws Exception {
-    openProducer(config().deliveryTimeout(SHORT_TIMEOUT));
+    openProducer(config().deliveryTimeout(Duration.ofMillis(200)));
     server.close();
 
     assertFailed(send(0, "1"), "delivery_timeout", Appended.NO);
@@ -608,7 +630,6 @@ class OttlaProducerTest {
   }
 
   @Test
-  @Timeout(60)
   void closeFlushesPendingRecords() throws Exception {
     openProducer(config().linger(LONG_WAIT));
     CompletableFuture<RecordMetadata> future = send(0, "1");
@@ -620,7 +641,6 @@ class OttlaProducerTest {
   }
 
   @Test
-  @Timeout(60)
   void callbackMayCloseProducer() throws Exception {
     openProducer(config());
 
@@ -631,7 +651,6 @@ class OttlaProducerTest {
   }
 
   @Test
-  @Timeout(60)
   void interruptAbortsFlushAndClose() throws Exception {
     CountDownLatch release = new CountDownLatch(1);
     server.stub(

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.client.OttlaException;
 import io.ottla.client.wire.InMemoryServer;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -16,16 +17,16 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * Tests that every future completes and the producer remains usable, regardless of what a callback
  * does.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // tests wait with flush() instead
-@Timeout(60)
 class ProducerCallbacksTest {
-  private static final Duration LONG_WAIT = Duration.ofSeconds(30);
+
+  /** Far longer than a test waits, so that a producer that waits this long fails the test. */
+  private static final Duration LONG_WAIT = Duration.ofHours(1);
 
   private InMemoryServer server;
   private OttlaProducer producer;
@@ -56,7 +57,7 @@ class ProducerCallbacksTest {
   }
 
   private static RecordMetadata await(CompletableFuture<RecordMetadata> future) throws Exception {
-    return future.get(LONG_WAIT.toSeconds(), TimeUnit.SECONDS);
+    return future.get(HangTimeout.SECONDS, TimeUnit.SECONDS);
   }
 
   @Test
@@ -149,7 +150,7 @@ class ProducerCallbacksTest {
                     ProducerRecord.ofJson("missing", null, "1"),
                     (ignored, error) -> callbackError.complete(error))));
 
-    assertThat(callbackError.get(LONG_WAIT.toSeconds(), TimeUnit.SECONDS).code())
+    assertThat(callbackError.get(HangTimeout.SECONDS, TimeUnit.SECONDS).code())
         .isEqualTo("topic_not_found");
   }
 
@@ -195,7 +196,7 @@ class ProducerCallbacksTest {
         CompletableFuture.runAsync(() -> producer.close(Duration.ZERO));
 
     try {
-      assertThat(closing).succeedsWithin(LONG_WAIT);
+      assertThat(closing).succeedsWithin(HangTimeout.DURATION);
     } finally {
       closed.complete(null);
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.client.wire.InMemoryServer;
 import io.ottla.client.wire.InMemoryServer.RecordedRequest;
 import io.ottla.client.wire.InMemoryServer.Reply;
+import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.Seeds;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -14,6 +15,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -40,9 +42,11 @@ class ProducerFailuresTest {
         }
       }
 
+      List<List<Object>> values =
+          IntStream.range(0, PARTITIONS).mapToObj(i -> server.readField(i, "value")).toList();
       for (int i = 0; i < RECORDS; i++) {
-        RecordMetadata metadata = futures.get(i).get(1, TimeUnit.SECONDS);
-        assertThat(server.readField(metadata.partition(), "value").get((int) metadata.offset()))
+        RecordMetadata metadata = futures.get(i).get(HangTimeout.SECONDS, TimeUnit.SECONDS);
+        assertThat(values.get(metadata.partition()).get((int) metadata.offset()))
             .as("record %d, seed %d", i, seed)
             .isEqualTo((long) i);
       }
@@ -56,6 +60,7 @@ class ProducerFailuresTest {
         .maxRequestSize(8_000)
         .bufferMemory(64_000)
         .retryBackoff(Duration.ofMillis(1))
+        .maxBlock(HangTimeout.DURATION)
         .build();
   }
 

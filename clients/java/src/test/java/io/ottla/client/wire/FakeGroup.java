@@ -160,7 +160,8 @@ public final class FakeGroup {
     return applyIfOwned(offsets, () -> positions.putAll(offsets));
   }
 
-  private synchronized Reply commit(RecordedRequest request) {
+  /** Handles {@code POST /offset}. */
+  public synchronized Reply commit(RecordedRequest request) {
     boolean byCursor = request.json().get("cursor") instanceof String;
     Map<Integer, Long> offsets =
         byCursor ? parseCursor((String) request.json().get("cursor")) : parseOffsets(request);

@@ -25,6 +25,7 @@ import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -50,6 +51,7 @@ class TlsServerTest {
     Path file = directory.resolve("store.p12");
     Path keytool = Path.of(System.getProperty("java.home"), "bin", "keytool");
     ProcessBuilder builder = new ProcessBuilder(keytool.toString(), "-genkeypair", "-keyalg", "EC");
+    builder.command().addAll(List.of("-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC"));
     builder.command().addAll(List.of("-alias", "server", "-dname", "CN=a"));
     builder.command().addAll(List.of("-ext", "san=dns:localhost"));
     builder.command().addAll(List.of("-keystore", file.toString(), "-storepass", PASSWORD));
@@ -125,6 +127,7 @@ class TlsServerTest {
   }
 
   @Test
+  @Tag("merge")
   void connectsDespiteSlowHandshakeAndReusesConnection() {
     try (Transport transport = transportToSlowNodes()) {
       assertThat(transport.send(Request.get("cluster")).status()).isEqualTo(204);
@@ -136,6 +139,7 @@ class TlsServerTest {
   }
 
   @Test
+  @Tag("merge")
   void uploadSucceedsDespiteSlowHandshake() {
     try (Transport transport = transportToSlowNodes()) {
       Request request = Request.post("events").json(new byte[10]);
