@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cli.CliProcess.Result;
-import io.ottla.testkit.ServerProcess;
+import io.ottla.testkit.HangTimeout;
 import java.io.BufferedReader;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -17,11 +17,14 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
+@Isolated("one test creates a second cluster")
 class CliIT {
   private static final int COPIES = 12;
 
@@ -40,27 +43,21 @@ class CliIT {
       %v %k \\n
       """;
 
+  @RegisterExtension private static final SharedServer SERVER = new SharedServer();
+
   @TempDir static Path directory;
-  private static ServerProcess server;
   private static CliProcess cli;
   private static Path earthquakes;
 
   @BeforeAll
-  static void start() throws IOException, InterruptedException {
-    server = CliProcess.startServer(directory);
-    cli = CliProcess.forServer(server, directory);
+  static void connect() throws IOException {
+    cli = CliProcess.forServer(SERVER.process(), directory);
     Path sample = Path.of(System.getProperty("ottla.root", ".."), "examples", "earthquakes.ndjson");
     ByteArrayOutputStream lines = new ByteArrayOutputStream();
     for (int i = 0; i < COPIES; i++) {
       lines.write(Files.readAllBytes(sample));
     }
     earthquakes = Files.write(directory.resolve("earthquakes"), lines.toByteArray());
-    runSuccessfully("cluster", "create", "c1");
-  }
-
-  @AfterAll
-  static void stop() throws InterruptedException {
-    server.kill();
   }
 
   private static Result runSuccessfully(String... arguments) throws IOException {
@@ -69,15 +66,21 @@ class CliIT {
     return result;
   }
 
-  private static void produce(Path stdinFile, String... arguments)
+  private static void produce(Path stdinFile, String... arguments) throws IOException {
+    Result result = cli.runWithText(Files.readString(stdinFile), Map.of(), arguments);
+    assertThat(result.exitCode()).as(result.err()).isZero();
+  }
+
+  private static void produceInChildProcess(Path stdinFile, String... arguments)
       throws IOException, InterruptedException {
     Result result = cli.runWithInput(stdinFile, arguments);
     assertThat(result.exitCode()).as(result.err()).isZero();
   }
 
   @Test
+  @Tag("merge")
   void createsVerifiesAndRestoresBackup() throws IOException, InterruptedException {
-    runSuccessfully("topic", "create", "saved");
+    runSuccessfully("topic", "create", "saved", "--partitions", "3");
     produce(earthquakes, "produce", "saved");
     Path original = directory.resolve("backup");
     String copy = directory.resolve("copy").toString();
@@ -98,18 +101,18 @@ class CliIT {
     assertThat(verifyIntact.lines().getFirst()).startsWith("intact: cluster c1 at ");
     assertThat(verifyCorrupt.exitCode()).isEqualTo(1);
     assertThat(verifyCorrupt.err()).contains("checksum");
-    Path emptyInput = Files.writeString(directory.resolve("no-input"), "");
+
     long count = Files.readAllLines(earthquakes).size();
-    Result consumed =
-        cli.runWithInput(emptyInput, "consume", "restored", "-c", Long.toString(count));
+    Result consumed = runSuccessfully("consume", "restored", "-c", Long.toString(count));
     assertThat(Files.mismatch(earthquakes, consumed.out())).isEqualTo(-1);
   }
 
   @Test
+  @Tag("merge")
   void keylessLinesRoundTripUnchangedAndInOrder() throws IOException, InterruptedException {
-    runSuccessfully("topic", "create", "quakes");
+    runSuccessfully("topic", "create", "quakes", "--partitions", "3");
 
-    produce(earthquakes, "produce", "quakes");
+    produceInChildProcess(earthquakes, "produce", "quakes");
     long count = Files.readAllLines(earthquakes).size();
     Path emptyInput = Files.writeString(directory.resolve("nothing"), "");
     Result consumed = cli.runWithInput(emptyInput, "consume", "quakes", "-c", Long.toString(count));
@@ -123,13 +126,14 @@ class CliIT {
     runSuccessfully("topic", "create", "odd", "--partitions", "1");
     Path input = Files.writeString(directory.resolve("odd"), EDGE_CASE_LINES);
 
-    produce(input, "produce", "odd");
+    produceInChildProcess(input, "produce", "odd");
 
     assertThat(new String(runSuccessfully("consume", "odd").bytes(), StandardCharsets.UTF_8))
         .isEqualTo(EDGE_CASE_LINES);
   }
 
   @Test
+  @Tag("merge")
   void keyedLinesAreConsumedOnceAndInOrderPerKey() throws IOException, InterruptedException {
     runSuccessfully("topic", "create", "several", "--partitions", "5");
     List<String> numbered =
@@ -141,7 +145,7 @@ class CliIT {
     runSuccessfully("produce", "several", file.toString(), "--key-pointer", "/id");
     List<String> consumed = runSuccessfully("consume", "several").lines();
 
-    assertThat(consumed).containsExactlyInAnyOrderElementsOf(numbered);
+    assertThat(consumed).hasSameSizeAs(numbered);
     assertThat(groupById(consumed)).isEqualTo(groupById(numbered));
   }
 
@@ -151,6 +155,7 @@ class CliIT {
   }
 
   @Test
+  @Tag("merge")
   void keylessLinesUseAllPartitionsAndKeepTotalOrder() throws IOException, InterruptedException {
     runSuccessfully("topic", "create", "keyless", "--partitions", "3");
     List<String> numbers = IntStream.range(0, 10_000).mapToObj(String::valueOf).toList();
@@ -190,6 +195,7 @@ class CliIT {
   }
 
   @Test
+  @Tag("merge")
   void followWithGroupCommitsPrintedEventsOnTermination() throws IOException, InterruptedException {
     runSuccessfully("topic", "create", "followed", "--partitions", "1");
     Path file = Files.writeString(directory.resolve("two"), "1\n2\n");
@@ -200,7 +206,7 @@ class CliIT {
       assertThat(out.readLine()).isEqualTo("1");
       assertThat(out.readLine()).isEqualTo("2");
       consumer.destroy();
-      assertThat(consumer.waitFor(30, TimeUnit.SECONDS)).isTrue();
+      assertThat(consumer.waitFor(HangTimeout.SECONDS, TimeUnit.SECONDS)).isTrue();
     } finally {
       consumer.destroyForcibly();
     }
@@ -211,6 +217,7 @@ class CliIT {
   }
 
   @Test
+  @Tag("merge")
   void interruptedProduceReportsWhereToContinue() throws IOException, InterruptedException {
     runSuccessfully("topic", "create", "resumed", "--partitions", "1");
     Process producer = cli.start("produce", "resumed", "--skip", "1");
@@ -221,7 +228,7 @@ class CliIT {
 
       producer.toHandle().destroy();
 
-      assertThat(producer.waitFor(30, TimeUnit.SECONDS)).isTrue();
+      assertThat(producer.waitFor(HangTimeout.SECONDS, TimeUnit.SECONDS)).isTrue();
       assertThat(producer.exitValue()).isEqualTo(5);
       assertThat(producer.errorReader().readAllAsString())
           .contains("2 events committed", "--skip 3");
@@ -235,6 +242,7 @@ class CliIT {
   }
 
   @Test
+  @Tag("merge")
   void followWithoutGroupPrintsNewEvents() throws IOException, InterruptedException {
     runSuccessfully("topic", "create", "live", "--partitions", "3");
 
@@ -243,7 +251,7 @@ class CliIT {
       produce(Files.writeString(directory.resolve("live-lines"), "1\n2\n"), "produce", "live");
 
       assertThat(List.of(out.readLine(), out.readLine())).containsExactlyInAnyOrder("1", "2");
-      assertThat(consumer.waitFor(30, TimeUnit.SECONDS)).isTrue();
+      assertThat(consumer.waitFor(HangTimeout.SECONDS, TimeUnit.SECONDS)).isTrue();
       assertThat(consumer.exitValue()).isZero();
     } finally {
       consumer.destroyForcibly();
@@ -251,6 +259,7 @@ class CliIT {
   }
 
   @Test
+  @Tag("merge")
   void consumeExitsQuietlyWhenStdoutIsClosed() throws IOException, InterruptedException {
     runSuccessfully("topic", "create", "long", "--partitions", "2");
     produce(earthquakes, "produce", "long");
@@ -260,12 +269,13 @@ class CliIT {
       assertThat(out.readLine()).startsWith("{");
     }
 
-    assertThat(consume.waitFor(30, TimeUnit.SECONDS)).isTrue();
+    assertThat(consume.waitFor(HangTimeout.SECONDS, TimeUnit.SECONDS)).isTrue();
     assertThat(consume.exitValue()).isZero();
     assertThat(consume.errorReader().lines()).isEmpty();
   }
 
   @Test
+  @Tag("merge")
   void idleFollowExitsQuietlyWhenStdoutIsClosed() throws IOException, InterruptedException {
     runSuccessfully("topic", "create", "quiet", "--partitions", "1");
     produce(Files.writeString(directory.resolve("one"), "1\n"), "produce", "quiet");
@@ -278,26 +288,45 @@ class CliIT {
         assertThat(out.readLine()).isEqualTo("1");
       }
 
-      assertThat(consumer.waitFor(30, TimeUnit.SECONDS)).isTrue();
+      assertThat(consumer.waitFor(HangTimeout.SECONDS, TimeUnit.SECONDS)).isTrue();
       assertThat(consumer.exitValue()).isZero();
       assertThat(consumer.errorReader().lines()).isEmpty();
     }
   }
 
   @Test
+  @Tag("merge")
   void adminCommandsWorkAgainstRealServer() throws IOException, InterruptedException {
-    runSuccessfully("topic", "create", "t1", "--retention-hours", "0.5", "--compression", "zstd");
-    runSuccessfully("topic", "alter", "t1", "--partitions", "4");
-    Result described = runSuccessfully("topic", "describe", "t1");
-    runSuccessfully("broker", "stop", "c1", "2", "--mode", "crash");
-    Result stopped = runSuccessfully("cluster", "describe", "c1");
-    runSuccessfully("broker", "start", "c1", "2");
-    runSuccessfully("topic", "delete", "t1");
-    Result describeDeleted = cli.run("topic", "describe", "t1");
+    runSuccessfully("cluster", "create", "c3");
+    try {
+      administerClusterOfThreeBrokers();
+    } finally {
+      await().until(() -> cli.run("cluster", "delete", "c3", "--yes").exitCode() == 0);
+    }
+  }
+
+  private static void administerClusterOfThreeBrokers() throws IOException {
+    runSuccessfully(
+        "topic",
+        "create",
+        "t1",
+        "--cluster",
+        "c3",
+        "--retention-hours",
+        "0.5",
+        "--compression",
+        "zstd");
+    runSuccessfully("topic", "alter", "t1", "--cluster", "c3", "--partitions", "4");
+    Result described = runSuccessfully("topic", "describe", "t1", "--cluster", "c3");
+    runSuccessfully("broker", "stop", "c3", "2", "--mode", "crash");
+    Result stopped = runSuccessfully("cluster", "describe", "c3");
+    runSuccessfully("broker", "start", "c3", "2");
+    runSuccessfully("topic", "delete", "t1", "--cluster", "c3");
+    Result describeDeleted = cli.run("topic", "describe", "t1", "--cluster", "c3");
     // The Raft groups whose leader was on the crashed broker need time to elect a new one.
     Result status = await().until(() -> cli.run("status"), result -> result.exitCode() == 0);
 
-    assertThat(described.lines()).anyMatch(line -> line.matches("t1 +c1 +4 +0 +30 min .*zstd"));
+    assertThat(described.lines()).anyMatch(line -> line.matches("t1 +c3 +4 +0 +30 min .*zstd"));
     assertThat(stopped.lines()).anyMatch(line -> line.matches(" +2 +stopped .*"));
     assertThat(describeDeleted.exitCode()).isEqualTo(3);
     assertThat(describeDeleted.err()).startsWith("ottla: ").endsWith("(topic_not_found)\n");

@@ -1,6 +1,7 @@
 package io.ottla.cli;
 
 import io.ottla.cli.terminal.Console;
+import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.PackagedServer;
 import io.ottla.testkit.ServerProcess;
 import java.io.ByteArrayInputStream;
@@ -11,7 +12,6 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -20,8 +20,6 @@ import java.util.concurrent.TimeUnit;
 
 /** Runs CLI commands against a server in a separate process. Thread-safe. */
 final class CliProcess {
-  private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
-  private static final long COMMAND_TIMEOUT_SECONDS = 60;
 
   private final Path directory;
   private final URI url;
@@ -56,7 +54,7 @@ final class CliProcess {
                 arguments,
                 directory,
                 directory.resolve("server.log")),
-            START_TIMEOUT);
+            HangTimeout.DURATION);
     server.killAtExit();
     return server;
   }
@@ -115,7 +113,7 @@ final class CliProcess {
             .redirectOutput(out.toFile())
             .redirectError(err.toFile())
             .start();
-    if (!process.waitFor(COMMAND_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+    if (!process.waitFor(HangTimeout.SECONDS, TimeUnit.SECONDS)) {
       process.destroyForcibly();
       throw new IOException("command timed out: " + String.join(" ", arguments));
     }

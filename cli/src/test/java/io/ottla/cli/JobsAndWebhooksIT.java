@@ -5,11 +5,10 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.cli.CliProcess.Result;
 import io.ottla.testkit.FakeServer;
-import io.ottla.testkit.ServerProcess;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -17,31 +16,27 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.core.ThrowingRunnable;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the commands for filters, jobs, workers, webhooks and transactions against one server. */
+@Tag("merge")
 class JobsAndWebhooksIT {
   private static final String TRACEPARENT = "00-" + "a".repeat(32) + "-" + "b".repeat(16) + "-01";
   private static final Map<String, String> TRACE =
       Map.of("TRACEPARENT", TRACEPARENT, "TRACESTATE", "v=1");
 
+  @RegisterExtension private static final SharedServer SERVER = new SharedServer();
+
   @TempDir static Path directory;
-  private static ServerProcess server;
   private static CliProcess cli;
 
   @BeforeAll
-  static void start() throws IOException, InterruptedException {
-    server = CliProcess.startServer(directory);
-    cli = CliProcess.forServer(server, directory);
-    run("cluster create c1 --brokers 1 --partitions 1");
-  }
-
-  @AfterAll
-  static void stop() throws InterruptedException {
-    server.kill();
+  static void connect() {
+    cli = CliProcess.forServer(SERVER.process(), directory);
   }
 
   @Test
@@ -245,7 +240,7 @@ class JobsAndWebhooksIT {
     } finally {
       run("queue delete " + queue);
     }
-    assertThat(worker.get(1, TimeUnit.MINUTES).err()).contains("queue_not_found");
+    assertThat(worker.get(HangTimeout.SECONDS, TimeUnit.SECONDS).err()).contains("queue_not_found");
   }
 
   private static FutureTask<Result> inBackground(Callable<Result> command) {
@@ -259,7 +254,7 @@ class JobsAndWebhooksIT {
   }
 
   private static void eventually(ThrowingRunnable assertion) {
-    await().atMost(Duration.ofMinutes(1)).untilAsserted(assertion);
+    await().untilAsserted(assertion);
   }
 
   private static String run(String command) throws IOException {

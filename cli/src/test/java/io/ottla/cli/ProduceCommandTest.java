@@ -62,7 +62,9 @@ class ProduceCommandTest {
 
     assertThat(result.exitCode()).isZero();
     assertThat(result.out()).isEmpty();
-    assertThat(result.err()).startsWith("3 events committed in ").contains("(19 bytes read");
+    assertThat(result.err().lines().toList().getLast())
+        .startsWith("3 events committed in ")
+        .contains("(19 bytes read");
     assertThat(sentJson()).contains("\"value\":{\"a\":1}", "\"value\":[2]", "\"value\":\"last\"");
     assertThat(sentJson().indexOf("[2]"))
         .isBetween(sentJson().indexOf("{\"a\""), sentJson().indexOf("last"));

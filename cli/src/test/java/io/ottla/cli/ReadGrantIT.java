@@ -11,10 +11,12 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs {@code consume} with tokens that may read a topic, but not describe it. */
+@Tag("merge")
 class ReadGrantIT {
   @TempDir static Path directory;
   private static ServerProcess server;
@@ -32,7 +34,9 @@ class ReadGrantIT {
             .run("token", "create", "me", "--role", "admin", "--tokens", tokens)
             .lines()
             .getLast();
-    server = CliProcess.startServer(directory, "--tokens", tokens, "--config", config.toString());
+    server =
+        CliProcess.startServer(
+            directory, "--tokens", tokens, "--config", config.toString(), "--kafka-port", "off");
     cli = CliProcess.forServer(server, directory);
     run(admin, "cluster create c1 --brokers 1 --partitions 2");
     run(admin, "topic create notes");

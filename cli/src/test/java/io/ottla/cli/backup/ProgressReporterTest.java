@@ -8,7 +8,6 @@ import io.ottla.cli.terminal.Console;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -23,7 +22,7 @@ class ProgressReporterTest {
     try (var _ =
         ProgressReporter.start(
             console, () -> new ProgressReporter.Step("downloading", 1 << 20, 4 << 20))) {
-      await().atMost(Duration.ofMinutes(1)).until(() -> err.size() > 0);
+      await().until(() -> err.size() > 0);
     }
 
     assertThat(err.toString(UTF_8))

@@ -1,11 +1,11 @@
 package io.ottla.cli.documents;
 
+import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.PackagedServer;
 import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -88,7 +88,7 @@ class DocumentsIT {
                 List.of("--port", "0"),
                 directory,
                 directory.resolve("server.log")),
-            Duration.ofSeconds(60));
+            HangTimeout.DURATION);
     server.killAtExit();
     return server;
   }

@@ -2,6 +2,7 @@ package io.ottla.cli.documents;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.testkit.HangTimeout;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.Writer;
@@ -73,7 +74,7 @@ public final class ShellSession implements AutoCloseable {
       }
     } finally {
       process.destroy();
-      if (!process.waitFor(30, TimeUnit.SECONDS)) {
+      if (!process.waitFor(HangTimeout.SECONDS, TimeUnit.SECONDS)) {
         process.destroyForcibly();
       }
     }

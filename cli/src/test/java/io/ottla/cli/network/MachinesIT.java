@@ -13,7 +13,6 @@ import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -29,7 +28,6 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class MachinesIT {
   private static final int MACHINES = 3;
-  private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
   /** Repository paths that the documented commands use, symlinked into the working directory. */
   private static final List<String> LINKS = List.of("ottla", "examples");
@@ -135,7 +133,6 @@ class MachinesIT {
   private static String awaitFollowerUrl(String bootstrapUrl) {
     try (OttlaAdmin admin = new OttlaAdmin(bootstrapUrl)) {
       return Awaitility.await()
-          .atMost(TIMEOUT)
           .ignoreExceptions()
           .until(() -> findFollowerUrl(admin.listNodes()), Optional::isPresent)
           .orElseThrow();
@@ -155,9 +152,7 @@ class MachinesIT {
   }
 
   private static void awaitSuccess(ShellSession shell, String command) {
-    Awaitility.await()
-        .atMost(TIMEOUT)
-        .untilAsserted(() -> assertThat(shell.run(command).exitCode()).isZero());
+    Awaitility.await().untilAsserted(() -> assertThat(shell.run(command).exitCode()).isZero());
   }
 
   @Test

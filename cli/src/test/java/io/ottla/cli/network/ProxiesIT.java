@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.ottla.cli.documents.ShellSession;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -139,7 +139,6 @@ class ProxiesIT {
 
   private void assertProxyWorks(String topic) throws IOException, InterruptedException {
     Awaitility.await()
-        .atMost(Duration.ofSeconds(20))
         .untilAsserted(
             () -> {
               assertThat(proxy.isAlive()).isTrue();
@@ -165,8 +164,8 @@ class ProxiesIT {
     // Data must arrive while the response is still open, so the proxy must not buffer it.
     String streamed =
         shell.readFirstLines(
-            "curl -N --max-time 20 -H 'Accept: text/event-stream' '%s/events?from=latest&topic=%s'"
-                .formatted(URL, topic),
+            "curl -N --max-time %d -H 'Accept: text/event-stream' '%s/events?from=latest&topic=%s'"
+                .formatted(HangTimeout.SECONDS, URL, topic),
             2);
     assertThat(streamed).contains("retry: ", "id: ");
   }

@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cli.documents.ShellSession;
 import io.ottla.client.ServerAddress;
+import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.PackagedServer;
 import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -96,7 +96,7 @@ final class SecuredServer implements AutoCloseable {
             arguments,
             workDir,
             workDir.resolve("server.log")),
-        Duration.ofSeconds(60));
+        HangTimeout.DURATION);
   }
 
   /** Runs a command, asserts that it succeeds, and returns the last line of its output. */

@@ -9,6 +9,7 @@ import io.ottla.client.producer.OttlaProducer;
 import io.ottla.client.producer.ProducerConfig;
 import io.ottla.client.producer.ProducerRecord;
 import io.ottla.testkit.Api;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -134,7 +135,9 @@ class SecurityErrorsIT {
 
   private static void send(ServerAddress address) throws Exception {
     try (OttlaProducer producer = new OttlaProducer(ProducerConfig.builder(address).build())) {
-      producer.send(ProducerRecord.ofJson("orders", "k", "1")).get(20, TimeUnit.SECONDS);
+      producer
+          .send(ProducerRecord.ofJson("orders", "k", "1"))
+          .get(HangTimeout.SECONDS, TimeUnit.SECONDS);
     }
   }
 

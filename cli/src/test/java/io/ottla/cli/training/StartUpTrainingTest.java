@@ -3,6 +3,7 @@ package io.ottla.cli.training;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.client.OttlaException;
+import io.ottla.testkit.HangTimeout;
 import java.io.File;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -20,6 +21,8 @@ class StartUpTrainingTest {
     Process training =
         new ProcessBuilder(
                 ProcessHandle.current().info().command().orElseThrow(),
+                "-XX:TieredStopAtLevel=1",
+                "-XX:+UseSerialGC",
                 "-cp",
                 classPathWithoutClient(),
                 StartUpTraining.class.getName())
@@ -27,7 +30,7 @@ class StartUpTrainingTest {
             .redirectOutput(ProcessBuilder.Redirect.DISCARD)
             .start();
     try {
-      assertThat(training.waitFor(60, TimeUnit.SECONDS)).isTrue();
+      assertThat(training.waitFor(HangTimeout.SECONDS, TimeUnit.SECONDS)).isTrue();
       assertThat(training.exitValue()).isEqualTo(1);
     } finally {
       training.destroyForcibly();

@@ -1,0 +1,58 @@
+package io.ottla.cli;
+
+import io.ottla.testkit.Api;
+import io.ottla.testkit.DirectoryTrees;
+import io.ottla.testkit.ServerProcess;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.extension.BeforeAllCallback;
+import org.junit.jupiter.api.extension.ExtensionContext;
+
+/**
+ * A JUnit extension that provides one server to several test classes. Its cluster {@code c1} has
+ * one broker, and topics have one partition by default. Each class must use its own names.
+ * Thread-safe.
+ */
+final class SharedServer implements BeforeAllCallback {
+  private volatile RunningServer server;
+
+  /** The shared server, which JUnit closes after the last test of the run. */
+  private record RunningServer(Path directory, ServerProcess process) implements AutoCloseable {
+    static RunningServer start() {
+      try {
+        Path directory = Files.createTempDirectory("ottla-shared-");
+        ServerProcess process = CliProcess.startServer(directory, "--kafka-port", "off");
+        try (Api api = new Api(process.url())) {
+          var cluster = Api.object().put("name", "c1").put("num_brokers", 1).put("partitions", 1);
+          api.post("/cluster", cluster).expect(201);
+        }
+        return new RunningServer(directory, process);
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      } catch (InterruptedException e) {
+        throw new IllegalStateException("interrupted while starting the server", e);
+      }
+    }
+
+    @Override
+    public void close() throws IOException {
+      process.close();
+      DirectoryTrees.delete(directory);
+    }
+  }
+
+  @Override
+  public void beforeAll(ExtensionContext context) {
+    server =
+        context
+            .getRoot()
+            .getStore(ExtensionContext.Namespace.GLOBAL)
+            .computeIfAbsent(RunningServer.class, _ -> RunningServer.start(), RunningServer.class);
+  }
+
+  ServerProcess process() {
+    return server.process();
+  }
+}
