@@ -2,6 +2,7 @@ package io.ottla.torture;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.PackagedServer;
 import io.ottla.testkit.Seeds;
 import io.ottla.testkit.ServerProcess;
@@ -14,8 +15,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -23,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  * clock set to 1970.
  */
 @Tag("soak")
+@Timeout(value = 12, unit = TimeUnit.HOURS)
 class ClockJumpScenarioIT {
   private static final int JUMPS = 2;
 
@@ -55,7 +59,7 @@ class ClockJumpScenarioIT {
     var command =
         new ServerProcess.Command(packaged.classPath(), options, arguments, directory, log);
 
-    ServerProcess.start(command, Duration.ofMinutes(1)).close();
+    ServerProcess.start(command, HangTimeout.DURATION).close();
 
     assertThat(ClockShifter.parseShifts(Files.readString(log)))
         .containsExactly(Duration.ofDays(365));

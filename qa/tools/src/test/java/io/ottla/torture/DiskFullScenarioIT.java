@@ -8,8 +8,10 @@ import io.ottla.torture.run.Run;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -17,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
  * permission to mount a file system; the server's {@code FullDiskTest} does not.
  */
 @Tag("soak")
+@Timeout(value = 12, unit = TimeUnit.HOURS)
 @Tag("own-step")
 class DiskFullScenarioIT {
   private static final int FAULT_COUNT = 1;

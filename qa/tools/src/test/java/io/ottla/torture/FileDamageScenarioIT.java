@@ -8,12 +8,15 @@ import io.ottla.torture.run.Run;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A short run of {@code ./ottla torture --faults damage}, with about four server starts. */
 @Tag("soak")
+@Timeout(value = 12, unit = TimeUnit.HOURS)
 @Tag("own-step")
 class FileDamageScenarioIT {
   private static final int FAULT_COUNT = 24;

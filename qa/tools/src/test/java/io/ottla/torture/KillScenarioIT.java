@@ -7,12 +7,15 @@ import io.ottla.torture.run.Run;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A short run of {@code ./ottla torture --faults kill}. */
 @Tag("soak")
+@Timeout(value = 12, unit = TimeUnit.HOURS)
 class KillScenarioIT {
   private static final int KILLS = 3;
   private static final int EVENTS = 10_000;

@@ -6,12 +6,15 @@ import io.ottla.testkit.Seeds;
 import io.ottla.torture.run.Run;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A short run of {@code ./ottla torture --faults heap} on a single-broker cluster. */
 @Tag("soak")
+@Timeout(value = 12, unit = TimeUnit.HOURS)
 class OutOfMemoryScenarioIT {
   private static final int FAULT_COUNT = 1;
   private static final int BROKERS = 1;

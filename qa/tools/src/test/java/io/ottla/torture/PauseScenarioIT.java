@@ -9,8 +9,10 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -18,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
  * resumes it with SIGCONT.
  */
 @Tag("soak")
+@Timeout(value = 12, unit = TimeUnit.HOURS)
 @Tag("own-step")
 class PauseScenarioIT {
   private static final List<Duration> PAUSES = List.of(Duration.ofSeconds(4));

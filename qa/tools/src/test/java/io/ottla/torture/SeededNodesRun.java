@@ -14,7 +14,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import org.awaitility.Awaitility;
-import org.awaitility.core.ConditionTimeoutException;
 
 /**
  * Runs three local nodes with the bug-seeding agent under load, until an expected anomaly is found.
@@ -37,7 +36,7 @@ public record SeededNodesRun(
    */
   private static final Workload.Size WORKLOAD_SIZE = new Workload.Size(6, 1, 1);
 
-  private static final Duration FAILOVER_TIMEOUT = Duration.ofSeconds(20);
+  private static final Duration MAX_PAUSE = Duration.ofSeconds(20);
 
   /**
    * Runs the scenario to completion.
@@ -89,19 +88,18 @@ public record SeededNodesRun(
     }
   }
 
-  /** Suspends a node until another node has acknowledged an event, or the timeout expires. */
+  /** Suspends a node until another node has acknowledged an event, or at most for MAX_PAUSE. */
   private static void pauseUntilFailover(MultiNodeHarness deployment, NodeUnderTest node)
       throws IOException, InterruptedException {
     long startNanos = System.nanoTime();
     node.signal("STOP");
-    try {
-      Awaitility.await()
-          .atMost(FAILOVER_TIMEOUT)
-          .pollInterval(Duration.ofMillis(10))
-          .until(() -> deployment.probes().failoverNanos(startNanos, node.id()).isPresent());
-    } catch (ConditionTimeoutException e) {
-      // The other nodes may be unable to make progress without this one. Resume it anyway.
-    }
+    // The other nodes may be unable to make progress without this one. It is then resumed anyway.
+    Awaitility.await()
+        .pollInterval(Duration.ofMillis(10))
+        .until(
+            () ->
+                deployment.probes().failoverNanos(startNanos, node.id()).isPresent()
+                    || System.nanoTime() - startNanos > MAX_PAUSE.toNanos());
     LoadPause.pause(Duration.ofSeconds(1));
     node.signal("CONT");
   }

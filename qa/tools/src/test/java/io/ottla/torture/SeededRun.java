@@ -13,7 +13,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import org.awaitility.Awaitility;
-import org.awaitility.core.ConditionTimeoutException;
 import tools.jackson.databind.JsonNode;
 
 /**
@@ -33,7 +32,7 @@ public record SeededRun(
     String agentOption,
     long eventsPerStep,
     Set<Anomaly> expectedAnomalies) {
-  private static final Duration STEP_TIMEOUT = Duration.ofSeconds(20);
+  private static final Duration MAX_STEP_DURATION = Duration.ofSeconds(20);
   private static final int COMMITS_PER_STEP = 5;
 
   /**
@@ -121,18 +120,16 @@ public record SeededRun(
   private boolean awaitProgressOrAnomaly(Run run, SingleNodeHarness loadedServer) {
     long targetAcks = loadedServer.history().ackedCount() + eventsPerStep;
     long targetCommits = loadedServer.workload().commitCount() + COMMITS_PER_STEP;
-    try {
-      Awaitility.await()
-          .atMost(STEP_TIMEOUT)
-          .pollInterval(Duration.ofMillis(10))
-          .until(
-              () ->
-                  hasExpectedAnomaly(run)
-                      || (loadedServer.history().ackedCount() >= targetAcks
-                          && loadedServer.workload().commitCount() >= targetCommits));
-    } catch (ConditionTimeoutException e) {
-      // The bug may make the server unresponsive. Continue with the next step anyway.
-    }
+    long deadlineNanos = System.nanoTime() + MAX_STEP_DURATION.toNanos();
+    // There is no progress without a majority, or if the bug makes the server unresponsive.
+    Awaitility.await()
+        .pollInterval(Duration.ofMillis(10))
+        .until(
+            () ->
+                hasExpectedAnomaly(run)
+                    || System.nanoTime() - deadlineNanos > 0
+                    || (loadedServer.history().ackedCount() >= targetAcks
+                        && loadedServer.workload().commitCount() >= targetCommits));
     return hasExpectedAnomaly(run);
   }
 

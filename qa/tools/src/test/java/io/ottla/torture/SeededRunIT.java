@@ -7,10 +7,12 @@ import io.ottla.testkit.Api;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Verifies that a failure of {@link SeededRun} itself is not mistaken for a detected bug. */
+@Tag("merge")
 class SeededRunIT {
   @TempDir private Path directory;
 

@@ -7,12 +7,15 @@ import io.ottla.torture.run.Run;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** One round of {@code ./ottla torture --faults combined} on a single server. */
 @Tag("soak")
+@Timeout(value = 12, unit = TimeUnit.HOURS)
 @Tag("own-step")
 class CombinedScenarioIT {
   @TempDir private Path directory;

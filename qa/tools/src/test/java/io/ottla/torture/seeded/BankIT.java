@@ -21,11 +21,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -63,6 +63,7 @@ import tools.jackson.databind.node.ObjectNode;
 @Timeout(value = 2, unit = TimeUnit.HOURS)
 @Tag("soak")
 class BankIT {
+  private static final Random RANDOM = new Random(Seeds.current());
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
   private static final List<String> LEDGERS = List.of("debits", "credits");
   private static final int PARTITIONS = 6;
@@ -135,7 +136,7 @@ class BankIT {
 
                 @Override
                 public long responseBytes() {
-                  return ThreadLocalRandom.current().nextInt(20_000);
+                  return RANDOM.nextInt(20_000);
                 }
 
                 @Override
@@ -308,9 +309,7 @@ class BankIT {
                       .required("transactions")
                       .isEmpty());
       try {
-        await()
-            .atMost(Duration.ofSeconds(20))
-            .until(() -> imbalance("debits", 0), Map.of("honest", entryCount)::equals);
+        await().until(() -> imbalance("debits", 0), Map.of("honest", entryCount)::equals);
       } catch (ConditionTimeoutException e) {
         return true;
       }
@@ -364,7 +363,7 @@ class BankIT {
   }
 
   private static void pauseRandomly(int maxMs) throws InterruptedException {
-    LoadPause.pause(Duration.ofMillis(ThreadLocalRandom.current().nextInt(maxMs)));
+    LoadPause.pause(Duration.ofMillis(RANDOM.nextInt(maxMs)));
   }
 
   private int produceTransfers() throws Exception {
@@ -573,7 +572,7 @@ class BankIT {
                                 "\"kafka" + record.value() + "\""));
                   }));
       producer.sendOffsetsToTransaction(records.nextOffsets(), member);
-      committed = ThreadLocalRandom.current().nextInt(5) > 0;
+      committed = RANDOM.nextInt(5) > 0;
       if (committed) {
         producer.commitTransaction();
       } else {
@@ -597,7 +596,7 @@ class BankIT {
 
   private Optional<Api.Reply> trySend(ApiCall call) throws InterruptedException {
     try {
-      return Optional.of(call.send(apis.get(ThreadLocalRandom.current().nextInt(3))))
+      return Optional.of(call.send(apis.get(RANDOM.nextInt(3))))
           .filter(reply -> reply.status() != 503);
     } catch (IOException e) {
       countOutcome("no response");

@@ -26,6 +26,9 @@ record ForkedTestRunner(Path projectRoot, String test) {
   private static final int FAILED = 1;
   private static final int NOT_RUN = 2;
 
+  /** Shorter than the default, because some bugs are detected by a wait that never ends. */
+  private static final int HANG_SECONDS = 30;
+
   /** The outcome and output of the test. */
   record Result(boolean passed, String output) {}
 
@@ -44,6 +47,7 @@ record ForkedTestRunner(Path projectRoot, String test) {
             "--enable-native-access=ALL-UNNAMED",
             "-XX:+EnableDynamicAgentLoading",
             "-XX:TieredStopAtLevel=1",
+            "-Dottla.hang.seconds=" + HANG_SECONDS,
             "-Xmx512m"));
     command.addAll(List.of("-cp", classPath(), ForkedTestRunner.class.getName(), test));
     bug.ifPresent(seededBug -> command.add(seededBug.name()));
