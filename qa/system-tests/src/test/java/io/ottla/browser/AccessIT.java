@@ -4,7 +4,6 @@ import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertTha
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.microsoft.playwright.Locator;
-import com.microsoft.playwright.assertions.LocatorAssertions.ContainsTextOptions;
 import com.microsoft.playwright.options.AriaRole;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.security.authorization.Permissions;
@@ -92,8 +91,7 @@ class AccessIT {
 
     tokens.revoke("shop");
 
-    assertThat(console.page().getByRole(AriaRole.ALERT))
-        .containsText("This token is invalid", new ContainsTextOptions().setTimeout(15_000));
+    assertThat(console.page().getByRole(AriaRole.ALERT)).containsText("This token is invalid");
   }
 
   private static Locator.FilterOptions withText(String text) {

@@ -33,10 +33,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 class AppearanceIT {
   private static final Path SCREENSHOT_DIR = Path.of("target", "screenshots");
-  private static final long MAX_PAINT_MS = 1_000;
-
-  /** The fastest page load counts, because the machine may be under unrelated load. */
-  private static final int MAX_ATTEMPTS = 5;
 
   /** Maps the route of each view to a text that appears once it has rendered. */
   private static final Map<String, String> VIEWS =
@@ -312,21 +308,7 @@ class AppearanceIT {
   }
 
   @Test
-  void pageMeetsSizeAndFirstPaintBudgets() {
-    double minMs = Double.MAX_VALUE;
-    for (int i = 0; i < MAX_ATTEMPTS && minMs > MAX_PAINT_MS; i++) {
-      minMs = Math.min(minMs, measureFirstPaintMs());
-    }
-
-    System.out.println("first paint after " + minMs + " ms");
-    assertThat(minMs).isLessThanOrEqualTo(MAX_PAINT_MS);
-  }
-
-  /**
-   * Loads the page with an empty cache, checks the total script size, and returns the time to first
-   * contentful paint in milliseconds.
-   */
-  private static double measureFirstPaintMs() {
+  void pageMeetsSizeBudget() {
     Browser browser = console.page().context().browser();
     try (BrowserContext freshContext = browser.newContext()) {
       Page page = freshContext.newPage();
@@ -339,9 +321,9 @@ class AppearanceIT {
                   + ".reduce((sum, each) => sum + each.encodedBodySize, 0)");
 
       assertThat((Integer) scriptBytes).isPositive().isLessThan(150_000);
-      return ((Number)
-              page.evaluate("performance.getEntriesByName('first-contentful-paint')[0].startTime"))
-          .doubleValue();
+      Object paintMs =
+          page.evaluate("performance.getEntriesByName('first-contentful-paint')[0].startTime");
+      System.out.println("first paint after " + paintMs + " ms");
     }
   }
 

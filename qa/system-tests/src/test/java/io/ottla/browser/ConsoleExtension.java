@@ -10,6 +10,7 @@ import com.microsoft.playwright.Page;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import com.microsoft.playwright.options.AriaRole;
 import io.ottla.testkit.Api;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -34,8 +35,6 @@ import tools.jackson.databind.JsonNode;
  */
 final class ConsoleExtension
     implements BeforeAllCallback, BeforeEachCallback, AfterEachCallback, AfterAllCallback {
-  /** The maximum wait for a view to show the expected content, allowing for a loaded machine. */
-  private static final double ASSERTION_TIMEOUT_MS = 20_000;
 
   /**
    * The browser's time zone, chosen to differ from UTC and from that of a typical build machine.
@@ -76,7 +75,7 @@ final class ConsoleExtension
 
   @Override
   public void beforeAll(ExtensionContext testContext) {
-    PlaywrightAssertions.setDefaultAssertionTimeout(ASSERTION_TIMEOUT_MS);
+    PlaywrightAssertions.setDefaultAssertionTimeout(HangTimeout.MILLIS);
     Store store = testContext.getRoot().getStore(NAMESPACE);
     Browser browser =
         store
@@ -94,6 +93,7 @@ final class ConsoleExtension
                 .setPermissions(List.of("clipboard-read", "clipboard-write"))
                 .setTimezoneId(TIME_ZONE)
                 .setViewportSize(1400, 900));
+    browserContext.setDefaultTimeout(HangTimeout.MILLIS);
     browserContext.onConsoleMessage(message -> onConsoleMessage(message.type(), message.text()));
     browserContext.onWebError(error -> browserErrors.add(error.error()));
     browserContext.onRequest(

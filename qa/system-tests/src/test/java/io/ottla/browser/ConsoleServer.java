@@ -2,6 +2,7 @@ package io.ottla.browser;
 
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.testkit.Api;
+import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.PackagedServer;
 import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
@@ -10,7 +11,6 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -23,7 +23,6 @@ import tools.jackson.databind.JsonNode;
  * @param stopAction stops the server
  */
 record ConsoleServer(URI url, Path directory, Runnable stopAction) implements AutoCloseable {
-  private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
 
   /**
    * Starts a server in a temporary directory, which is deleted on close.
@@ -49,7 +48,7 @@ record ConsoleServer(URI url, Path directory, Runnable stopAction) implements Au
                   allArguments,
                   directory,
                   directory.resolve("server.log")),
-              START_TIMEOUT);
+              HangTimeout.DURATION);
       return new ConsoleServer(server.url(), directory, () -> stopAndDelete(server, directory));
     } catch (IOException e) {
       throw new UncheckedIOException(e);

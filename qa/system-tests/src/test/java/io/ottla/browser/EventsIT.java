@@ -11,6 +11,7 @@ import com.microsoft.playwright.Page;
 import com.microsoft.playwright.Route;
 import com.microsoft.playwright.options.AriaRole;
 import io.ottla.testkit.Api;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.net.URLDecoder;
 import java.nio.file.Files;
@@ -138,7 +139,7 @@ class EventsIT {
 
     Process shell = new ProcessBuilder("sh", "-c", command + " -sf -o /dev/null").start();
 
-    assertThat(shell.waitFor(30, TimeUnit.SECONDS)).isTrue();
+    assertThat(shell.waitFor(HangTimeout.SECONDS, TimeUnit.SECONDS)).isTrue();
     assertThat(shell.exitValue()).isZero();
     JsonNode events = console.api().get("/search?topic=copied").expect(200).required("events");
     assertThat(events).hasSize(2);

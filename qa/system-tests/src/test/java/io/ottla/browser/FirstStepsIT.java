@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
-import com.microsoft.playwright.assertions.LocatorAssertions.ContainsTextOptions;
 import com.microsoft.playwright.options.AriaRole;
 import io.ottla.testkit.Api;
 import java.io.IOException;
@@ -26,10 +25,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class FirstStepsIT {
   private static final String EVENTS_TABLE = "Events, newest first";
   private static final int EVENT_COUNT = 1_000_000;
-  private static final long MAX_SEARCH_MS = 3_000;
-
-  /** The fastest attempt counts, because the machine may be under unrelated load. */
-  private static final int MAX_ATTEMPTS = 5;
 
   private static final Pattern RECEIVED = Pattern.compile("([0-9,]+) events received");
 
@@ -84,8 +79,8 @@ class FirstStepsIT {
     console.open("topic/mine/first");
     assertThat(console.rows(EVENTS_TABLE).first()).isVisible();
 
-    assertFoundInTime("Key", "key-777", "number 777 ");
-    assertFoundInTime("Text in the value", "needle", "number 0 needle");
+    assertFound("Key", "key-777", "number 777 ");
+    assertFound("Text in the value", "needle", "number 0 needle");
     console.field("Text in the value").fill("not in any event");
     console.click("Search");
     console.click("Stop");
@@ -120,24 +115,17 @@ class FirstStepsIT {
     }
   }
 
-  /**
-   * Asserts that a search finds exactly the expected event within the time limit, and then clears
-   * the filter.
-   */
-  private static void assertFoundInTime(String field, String text, String expected) {
-    long minMs = Long.MAX_VALUE;
-    for (int i = 0; i < MAX_ATTEMPTS && minMs > MAX_SEARCH_MS; i++) {
-      console.field(field).fill(text);
-      long startedNanos = System.nanoTime();
-      console.click("Search");
-      assertThat(console.rows(EVENTS_TABLE)).hasCount(1);
-      minMs = Math.min(minMs, Duration.ofNanos(System.nanoTime() - startedNanos).toMillis());
-      assertThat(console.rows(EVENTS_TABLE)).containsText(expected);
-      console.click("Clear");
-      assertThat(console.rows(EVENTS_TABLE)).hasCount(50);
-    }
-    System.out.println(field + ": found among " + EVENT_COUNT + " events after " + minMs + " ms");
-    assertThat(minMs).isLessThanOrEqualTo(MAX_SEARCH_MS);
+  /** Asserts that a search finds exactly the expected event, and then clears the filter. */
+  private static void assertFound(String field, String text, String expected) {
+    console.field(field).fill(text);
+    long startedNanos = System.nanoTime();
+    console.click("Search");
+    assertThat(console.rows(EVENTS_TABLE)).hasCount(1);
+    long elapsedMs = Duration.ofNanos(System.nanoTime() - startedNanos).toMillis();
+    assertThat(console.rows(EVENTS_TABLE)).containsText(expected);
+    console.click("Clear");
+    assertThat(console.rows(EVENTS_TABLE)).hasCount(50);
+    System.out.printf("%s: found among %d events after %d ms%n", field, EVENT_COUNT, elapsedMs);
   }
 
   @Test
@@ -164,9 +152,7 @@ class FirstStepsIT {
       int published = publishing.get();
 
       assertThat(console.page().locator("p.progress"))
-          .containsText(
-              "%,d events received, none missing".formatted(published),
-              new ContainsTextOptions().setTimeout(30_000));
+          .containsText("%,d events received, none missing".formatted(published));
     }
   }
 

@@ -4,16 +4,14 @@ import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertTha
 import static org.awaitility.Awaitility.await;
 
 import com.microsoft.playwright.Locator;
-import com.microsoft.playwright.assertions.LocatorAssertions.ContainsTextOptions;
-import com.microsoft.playwright.assertions.LocatorAssertions.IsVisibleOptions;
 import io.ottla.testkit.Api;
+import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.LocalNodes;
 import io.ottla.testkit.PackagedServer;
 import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
@@ -33,7 +31,7 @@ class NodesIT {
 
   private static ConsoleServer startNodes() {
     try {
-      nodes = LocalNodes.start(List.of(command(1), command(2), command(3)), Duration.ofMinutes(2));
+      nodes = LocalNodes.start(List.of(command(1), command(2), command(3)), HangTimeout.DURATION);
       return new ConsoleServer(nodes.node(2).url(), directory, nodes::close);
     } catch (Exception e) {
       throw new IllegalStateException(e);
@@ -58,15 +56,12 @@ class NodesIT {
     console.api().post("/cluster", Api.object().put("name", "c1")).expect(201);
     Locator nodeItems = console.page().locator("ul.plain li");
     assertThat(nodeItems).hasCount(3);
-    assertThat(nodeItems.first())
-        .containsText("1 broker", new ContainsTextOptions().setTimeout(30_000));
+    assertThat(nodeItems.first()).containsText("1 broker");
 
     nodes.node(3).kill();
 
-    assertThat(nodeItems.nth(2))
-        .containsText("is unreachable", new ContainsTextOptions().setTimeout(30_000));
-    assertThat(console.text("1 of 3 not running"))
-        .isVisible(new IsVisibleOptions().setTimeout(30_000));
+    assertThat(nodeItems.nth(2)).containsText("is unreachable");
+    assertThat(console.text("1 of 3 not running")).isVisible();
   }
 
   @Test
@@ -83,7 +78,6 @@ class NodesIT {
     assertThat(console.text("is unreachable")).hasCount(2);
     try (Api other = new Api(nodes.node(4).url())) {
       await("the other survivor has noticed the loss too")
-          .atMost(Duration.ofSeconds(30))
           .until(() -> other.post("/quorum/recover", Api.object()).status() == 200);
     }
 

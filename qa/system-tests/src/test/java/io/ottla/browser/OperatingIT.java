@@ -6,13 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.Route.FulfillOptions;
-import com.microsoft.playwright.assertions.LocatorAssertions.HasAttributeOptions;
 import com.microsoft.playwright.options.AriaRole;
 import io.ottla.testkit.Api;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.regex.Pattern;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
@@ -23,8 +21,6 @@ import tools.jackson.databind.JsonNode;
 class OperatingIT {
   private static final Pattern RATE_LABEL = Pattern.compile(".*published: highest [1-9.].*");
   private static final Pattern LAG_LABEL = Pattern.compile(".*lag: highest [1-9].*");
-  private static final HasAttributeOptions CHART_TIMEOUT =
-      new HasAttributeOptions().setTimeout(40_000);
 
   @RegisterExtension static final ConsoleExtension console = ConsoleExtension.ofSharedServer();
 
@@ -134,11 +130,11 @@ class OperatingIT {
     publish("busy", 30);
     console.api().get("/events?topic=busy&group=late&max_events=1").expect(200);
     console.open("cluster/c1");
-    assertThat(chart("Events per second")).hasAttribute("aria-label", RATE_LABEL, CHART_TIMEOUT);
+    assertThat(chart("Events per second")).hasAttribute("aria-label", RATE_LABEL);
 
     console.open("group/c1/late");
 
-    assertThat(chart("Lag")).hasAttribute("aria-label", LAG_LABEL, CHART_TIMEOUT);
+    assertThat(chart("Lag")).hasAttribute("aria-label", LAG_LABEL);
     console.open("topic/c1/busy/partitions");
     assertThat(chart("Bytes per second")).isVisible();
   }
@@ -239,9 +235,7 @@ class OperatingIT {
    * console polls for alerts infrequently.
    */
   private static void awaitReadiness(int status) {
-    Awaitility.await()
-        .atMost(Duration.ofSeconds(30))
-        .until(() -> console.api().get("/health/ready").status() == status);
+    Awaitility.await().until(() -> console.api().get("/health/ready").status() == status);
   }
 
   private static void controlBroker(int broker, String action)

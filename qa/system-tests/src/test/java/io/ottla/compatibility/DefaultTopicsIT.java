@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
 import io.ottla.testkit.Api;
+import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.MachineNetwork;
 import io.ottla.testkit.PackagedServer;
 import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -24,7 +24,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
@@ -34,7 +33,6 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
  * configuring a codec. The secured server is set up with the commands in {@code docs/install.md},
  * and its clients use the settings in {@code docs/security.md}.
  */
-@Timeout(300)
 @Execution(ExecutionMode.SAME_THREAD)
 class DefaultTopicsIT {
   private static final Path ROOT = Path.of("../..").toAbsolutePath().normalize();
@@ -129,7 +127,7 @@ class DefaultTopicsIT {
                 List.of(arguments),
                 directory,
                 directory.resolve("server.log")),
-            Duration.ofMinutes(1));
+            HangTimeout.DURATION);
     server.killAtExit();
   }
 

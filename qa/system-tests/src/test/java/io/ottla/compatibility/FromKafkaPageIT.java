@@ -3,6 +3,7 @@ package io.ottla.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.testkit.FreePorts;
+import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.KafkaCluster;
 import io.ottla.testkit.PackagedServer;
 import io.ottla.testkit.ServerProcess;
@@ -10,7 +11,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -90,7 +90,7 @@ class FromKafkaPageIT {
                 arguments,
                 directory,
                 directory.resolve("server.log")),
-            Duration.ofMinutes(1));
+            HangTimeout.DURATION);
     server.killAtExit();
     return server;
   }

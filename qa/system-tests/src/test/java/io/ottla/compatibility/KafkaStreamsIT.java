@@ -6,7 +6,6 @@ import io.ottla.testkit.Api;
 import io.ottla.testkit.KafkaCluster;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import org.awaitility.Awaitility;
@@ -16,7 +15,6 @@ import tools.jackson.databind.JsonNode;
 
 /** Tests a Kafka Streams application that uses state stores, windows and a repartition topic. */
 class KafkaStreamsIT {
-  private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
   /** The timestamp of all events, so that they fall into the same window. */
   private static final long TIMESTAMP_MS = 1_700_000_000_000L;
@@ -67,7 +65,6 @@ class KafkaStreamsIT {
 
   private static void awaitCounts(KafkaCluster cluster, Map<String, Integer> expected) {
     Awaitility.await()
-        .atMost(TIMEOUT)
         .untilAsserted(
             () -> {
               assertThat(readCounts(cluster, "counts")).isEqualTo(expected);
@@ -92,7 +89,6 @@ class KafkaStreamsIT {
 
   private static void awaitCommits(KafkaCluster cluster, String topic) {
     Awaitility.await()
-        .atMost(TIMEOUT)
         .untilAsserted(
             () -> {
               JsonNode offsets =
@@ -108,7 +104,6 @@ class KafkaStreamsIT {
   /** Waits until the application has consumed and purged all records of its repartition topic. */
   private static void awaitRepartitionPurge(KafkaCluster cluster) {
     Awaitility.await()
-        .atMost(TIMEOUT)
         .untilAsserted(
             () ->
                 assertThat(

@@ -7,7 +7,6 @@ import io.ottla.testkit.KafkaCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -20,7 +19,6 @@ import tools.jackson.databind.JsonNode;
 
 /** Tests a consumer group whose members are kcat, the Java client and kafka-python. */
 class MixedGroupIT {
-  private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final String TOPIC = "shared";
   private static final String GROUP = "mixed";
   private static final int EVENTS = 300;
@@ -100,7 +98,6 @@ class MixedGroupIT {
   /** Waits until the group has {@code count} members, each with assigned partitions. */
   private static void awaitMembers(KafkaCluster cluster, int count) {
     Awaitility.await()
-        .atMost(TIMEOUT)
         .ignoreExceptions()
         .untilAsserted(
             () -> {
@@ -126,7 +123,6 @@ class MixedGroupIT {
     Set<String> expected =
         Set.copyOf(IntStream.range(0, count).mapToObj(Integer::toString).toList());
     Awaitility.await()
-        .atMost(TIMEOUT)
         .untilAsserted(
             () -> {
               Set<String> consumed = new HashSet<>();

@@ -7,7 +7,6 @@ import io.ottla.testkit.KafkaCluster;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -131,7 +130,6 @@ class OtherLanguagesIT {
   void clientReadsCompactedTopicToEnd(ReferenceClient client)
       throws IOException, InterruptedException {
     Awaitility.await()
-        .atMost(Duration.ofMinutes(1))
         .until(
             () -> {
               var events =
@@ -229,7 +227,6 @@ class OtherLanguagesIT {
     Process consumer = client.start("follow", cluster.bootstrapServers(), name, name);
     try {
       Awaitility.await()
-          .atMost(Duration.ofMinutes(1))
           .untilAsserted(
               () ->
                   assertThat(

@@ -7,20 +7,17 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiPredicate;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Runs the same commands of Kafka's tools against Kafka and Ottla. Each succeeds on both, or Ottla
  * gives a reason.
  */
-@Timeout(value = 6, unit = TimeUnit.MINUTES)
 class ToolCommandsIT {
   private static final Path COMMANDS = Path.of("clients/tool-commands.txt");
   private static final Pattern LINE = Pattern.compile("(.+) ([=!])> ?(.*)");

@@ -26,14 +26,12 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.config.ConfigResource;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Sends the same admin requests to Kafka and to Ottla, for every topic setting that Kafka
  * describes. The differences must be exactly those that the manual lists.
  */
-@Timeout(600)
 class TopicSettingsIT {
   private static final Path PAGE = Path.of("../../docs/topic-settings.md");
   private static final Pattern DOCUMENTED_DIFFERENCE =
@@ -216,7 +214,6 @@ class TopicSettingsIT {
   private static Config awaitConfig(Admin admin, Predicate<Config> condition) {
     return Awaitility.await()
         .pollInterval(Duration.ofMillis(5))
-        .atMost(Duration.ofMinutes(1))
         .ignoreExceptions()
         .until(() -> admin.describeConfigs(List.of(TOPIC)).all().get().get(TOPIC), condition);
   }

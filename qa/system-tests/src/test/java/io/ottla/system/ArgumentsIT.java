@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -11,6 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests that invalid options make the server print an error and exit with code 2 without creating a
  * data directory.
  */
+@Tag("merge")
 class ArgumentsIT {
   @TempDir private Path directory;
 

@@ -29,7 +29,6 @@ import tools.jackson.databind.JsonNode;
 @Tag("soak")
 class BrowserStreamIT {
   private static final String TOPIC = "orders";
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final String OPEN_STREAM_SCRIPT =
       """
       window.got = [];
@@ -92,7 +91,7 @@ class BrowserStreamIT {
 
   private void startServer(TestServer fixture, int port) throws IOException, InterruptedException {
     server = fixture.start(port);
-    api = new Api(server.url(), TIMEOUT);
+    api = new Api(server.url());
     TestServer.awaitReady(server, api);
   }
 
@@ -106,7 +105,6 @@ class BrowserStreamIT {
 
   private static void awaitCount(Chromium chromium, int count) {
     Awaitility.await()
-        .atMost(TIMEOUT)
         .pollInterval(Duration.ofMillis(50))
         .untilAsserted(
             () ->

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.testkit.Api;
+import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -13,9 +14,9 @@ import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,8 +24,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
 /** Black-box tests of the configuration file and of {@code ottla config}. */
+@Tag("merge")
 class ConfigurationIT {
-  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   @TempDir private Path directory;
 
@@ -33,12 +34,14 @@ class ConfigurationIT {
     Files.createDirectories(file.getParent());
     Files.write(file, List.of(settings));
     return ServerProcess.start(
-        new TestServer(directory).command("--config", file.toString(), "--port", "0"), TIMEOUT);
+        new TestServer(directory)
+            .command("--config", file.toString(), "--port", "0", "--kafka-port", "off"),
+        HangTimeout.DURATION);
   }
 
   private static Socket connect(ServerProcess server) throws IOException {
     Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.url().getPort());
-    socket.setSoTimeout((int) TIMEOUT.toMillis());
+    socket.setSoTimeout(HangTimeout.MILLIS);
     return socket;
   }
 
@@ -70,9 +73,9 @@ class ConfigurationIT {
                 "data_dir: data",
                 "limits:",
                 "  request_body: 1MiB",
-                "  request_timeout: 1s",
-                "  reader_timeout: 1s",
-                "  idle_timeout: 1s",
+                "  request_timeout: 5s",
+                "  reader_timeout: 2s",
+                "  idle_timeout: 5s",
                 "  topic_partitions: 2",
                 "log:",
                 "  format: json",
@@ -85,8 +88,8 @@ class ConfigurationIT {
           api.post("/topic", Api.object().put("name", "u").put("partitions", 3)).expect(400);
       assertThat(error.path("detail").asString()).isEqualTo("partitions must be between 1 and 2");
       api.post("/events?topic=t", "application/octet-stream", new byte[(1 << 20) + 1]).expect(413);
-      assertSlowClientsTimeOut(server);
       assertStalledReaderTimesOut(server, api);
+      assertSlowClientsTimeOut(server);
 
       assertThat(accessLog())
           .anySatisfy(
@@ -131,7 +134,6 @@ class ConfigurationIT {
           """);
 
       await()
-          .atMost(TIMEOUT)
           .untilAsserted(
               () ->
                   assertThat(accessLog())
@@ -155,7 +157,7 @@ class ConfigurationIT {
 
       first.shutdownOutput();
 
-      second.setSoTimeout((int) TIMEOUT.toMillis());
+      second.setSoTimeout(HangTimeout.MILLIS);
       assertThat(readStatusLine(second)).contains("200");
     }
   }
@@ -169,7 +171,7 @@ class ConfigurationIT {
       }
 
       first.shutdownOutput();
-      await().atMost(TIMEOUT).until(() -> canConnect(server));
+      await().until(() -> canConnect(server));
     }
   }
 
@@ -178,10 +180,7 @@ class ConfigurationIT {
    * closing, and counts toward the limit until it is closed.
    */
   private static Socket awaitConnection(ServerProcess server) {
-    return await()
-        .atMost(TIMEOUT)
-        .until(() -> tryConnect(server), Optional::isPresent)
-        .orElseThrow();
+    return await().until(() -> tryConnect(server), Optional::isPresent).orElseThrow();
   }
 
   private static boolean canConnect(ServerProcess server) throws IOException {

@@ -1,5 +1,6 @@
 package io.ottla.system;
 
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -9,7 +10,6 @@ import java.util.Map;
 
 /** An HTTP client that disconnects in the middle of a response. */
 final class DisconnectingClient {
-  private static final int TIMEOUT_MILLIS = 20_000;
 
   private DisconnectingClient() {}
 
@@ -28,11 +28,11 @@ final class DisconnectingClient {
     headers.forEach((name, value) -> request.append(name + ": " + value + "\r\n"));
     request.append("Connection: close\r\n\r\n");
     try (Socket socket = new Socket()) {
-      socket.setSoTimeout(TIMEOUT_MILLIS);
+      socket.setSoTimeout(HangTimeout.MILLIS);
       if (reset) {
         socket.setSoLinger(true, 0);
       }
-      socket.connect(new InetSocketAddress(server.getHost(), server.getPort()), TIMEOUT_MILLIS);
+      socket.connect(new InetSocketAddress(server.getHost(), server.getPort()), HangTimeout.MILLIS);
       socket.getOutputStream().write(request.toString().getBytes(StandardCharsets.US_ASCII));
       return socket.getInputStream().readNBytes(limitBytes);
     }

@@ -10,6 +10,7 @@ import io.ottla.security.token.TokenFile;
 import io.ottla.security.token.Tokens;
 import io.ottla.testkit.Api;
 import io.ottla.testkit.Golden;
+import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.ServerProcess;
 import io.ottla.testkit.openapi.ApiDescription;
 import io.ottla.testkit.openapi.ApiRequest;
@@ -23,12 +24,12 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
@@ -42,8 +43,8 @@ import tools.jackson.databind.node.ArrayNode;
  * <p>Most examples run against a single-broker cluster, which rules out replica lag and leader
  * changes.
  */
+@Tag("merge")
 class ExampleResponsesIT {
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   /**
    * Operations that run last and in this order, because each deletes something that earlier ones
@@ -164,9 +165,7 @@ class ExampleResponsesIT {
   private HttpResponse<String> sendUntilComplete(ApiRequest example)
       throws IOException, InterruptedException {
     return isSearch(example.operation())
-        ? await()
-            .atMost(TIMEOUT)
-            .until(() -> send(example), response -> !response.body().contains("\"cursor\""))
+        ? await().until(() -> send(example), response -> !response.body().contains("\"cursor\""))
         : send(example);
   }
 
@@ -187,7 +186,7 @@ class ExampleResponsesIT {
                 tokenFile.toString(),
                 "--kafka-port",
                 "off"),
-            TIMEOUT);
+            HangTimeout.DURATION);
   }
 
   private HttpResponse<String> send(ApiRequest example) throws IOException, InterruptedException {
@@ -207,7 +206,7 @@ class ExampleResponsesIT {
 
   private HttpRequest.Builder request(String target) {
     return HttpRequest.newBuilder(server.url().resolve(target))
-        .timeout(TIMEOUT)
+        .timeout(HangTimeout.DURATION)
         .header("Authorization", "Bearer " + token);
   }
 

@@ -27,7 +27,6 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
@@ -38,7 +37,6 @@ import tools.jackson.databind.JsonNode;
  * full. Single quotes stand for double quotes.
  */
 @Tag("soak")
-@Timeout(300)
 @Execution(ExecutionMode.SAME_THREAD)
 class HostileSchemasIT {
   @TempDir private static Path directory;

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.testkit.Api;
 import io.ottla.testkit.Api.Reply;
+import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.LoadPause;
 import io.ottla.testkit.LocalNodes;
 import io.ottla.testkit.Seeds;
@@ -40,7 +41,6 @@ class InterruptedChangesIT {
   private static final int ROUNDS = Integer.getInteger("ottla.rounds", 2);
   private static final long SEED = Seeds.current();
   private static final List<Integer> NODE_IDS = List.of(1, 2, 3);
-  private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final int EVENTS = 900;
   private static final int NO_RESPONSE = 0;
 
@@ -70,7 +70,7 @@ class InterruptedChangesIT {
                   "--data-dir",
                   dataDirectory(id).toString()));
     }
-    nodes = LocalNodes.start(commands, TIMEOUT);
+    nodes = LocalNodes.start(commands, HangTimeout.DURATION);
   }
 
   private static Path dataDirectory(int node) {
@@ -78,21 +78,19 @@ class InterruptedChangesIT {
   }
 
   private static Reply sendTo(int node, Request request) throws IOException, InterruptedException {
-    try (Api api = new Api(nodes.node(node).url(), TIMEOUT)) {
+    try (Api api = new Api(nodes.node(node).url())) {
       return request.send(api);
     }
   }
 
   /** Sends a request to node 1, retrying while the status is 503. */
   private static Reply sendWithRetries(Request request) {
-    return await().atMost(TIMEOUT).until(() -> sendTo(1, request), reply -> reply.status() != 503);
+    return await().until(() -> sendTo(1, request), reply -> reply.status() != 503);
   }
 
   private static void awaitReady() {
     for (int node : NODE_IDS) {
-      await()
-          .atMost(TIMEOUT)
-          .until(() -> sendTo(node, api -> api.get("/health/ready?scope=node")).status() == 200);
+      await().until(() -> sendTo(node, api -> api.get("/health/ready?scope=node")).status() == 200);
     }
   }
 
@@ -172,7 +170,7 @@ class InterruptedChangesIT {
 
   private static void awaitDirectoriesDeleted(String cluster) {
     for (int node : NODE_IDS) {
-      await().atMost(TIMEOUT).until(() -> Files.notExists(dataDirectory(node).resolve(cluster)));
+      await().until(() -> Files.notExists(dataDirectory(node).resolve(cluster)));
     }
   }
 

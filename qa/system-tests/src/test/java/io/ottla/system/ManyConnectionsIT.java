@@ -12,7 +12,6 @@ import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.awaitility.Awaitility;
@@ -28,7 +27,6 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("soak")
 class ManyConnectionsIT {
-  private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final byte[] HEALTH_REQUEST =
       "GET /health/live HTTP/1.1\r\nHost: ottla\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
 
@@ -65,7 +63,7 @@ class ManyConnectionsIT {
       int maxConnections, List<String> launcher, List<String> jvmOptions)
       throws IOException, InterruptedException {
     server = new TestServer(directory).start(launcher, jvmOptions);
-    try (Api api = new Api(server.url(), TIMEOUT)) {
+    try (Api api = new Api(server.url())) {
       api.post("/cluster", Api.object().put("name", "c1")).expect(201);
       api.post("/topic", Api.object().put("name", "t")).expect(201);
       publish(api, 0);
@@ -80,7 +78,7 @@ class ManyConnectionsIT {
       }
       assertThat(servedCount).isLessThan(maxConnections);
       closeAll();
-      Awaitility.await().atMost(TIMEOUT).until(this::probeNewConnection);
+      Awaitility.await().until(this::probeNewConnection);
       assertThat(api.get("/events?topic=t").expect(200).path("events").size()).isEqualTo(50);
       assertThat(api.get("/health/ready").status()).isEqualTo(200);
       return servedCount;

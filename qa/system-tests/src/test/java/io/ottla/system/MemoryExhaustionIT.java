@@ -10,7 +10,6 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -27,7 +26,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("soak")
 class MemoryExhaustionIT {
   private static final int MEBIBYTE = 1 << 20;
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @TempDir private Path directory;
 
@@ -97,7 +95,6 @@ class MemoryExhaustionIT {
 
       closeFloodSockets();
       Awaitility.await()
-          .atMost(TIMEOUT)
           .until(
               () ->
                   ServerMemory.measure(server.pid()).heapBytes() < baselineBytes + 48L * MEBIBYTE);

@@ -10,7 +10,6 @@ import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -22,12 +21,14 @@ import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /** Tests file uploads with curl. */
+@Tag("merge")
 class NdjsonUploadIT {
   private static final Path FILE = Path.of("../../examples/earthquakes.ndjson");
   private static final String NDJSON_HEADER = "Content-Type: application/x-ndjson";
@@ -44,7 +45,7 @@ class NdjsonUploadIT {
 
   @BeforeAll
   static void connect() {
-    api = new Api(SERVER.url(), Duration.ofSeconds(30));
+    api = new Api(SERVER.url());
   }
 
   @BeforeEach

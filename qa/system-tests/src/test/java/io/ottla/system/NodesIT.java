@@ -7,6 +7,7 @@ import io.ottla.client.producer.ProducerConfig;
 import io.ottla.client.producer.ProducerRecord;
 import io.ottla.client.producer.RecordMetadata;
 import io.ottla.testkit.Api;
+import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.LoadPause;
 import io.ottla.testkit.LocalNodes;
 import io.ottla.testkit.ServerProcess;
@@ -28,7 +29,6 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
@@ -40,7 +40,6 @@ import tools.jackson.databind.JsonNode;
 class NodesIT {
   private static final int NODES = 3;
   private static final String TOPIC = "orders";
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   private final History history = new History();
   private final AtomicLong counter = new AtomicLong();
@@ -57,7 +56,7 @@ class NodesIT {
           new TestServer(nodeDirectory)
               .command("--port", "0", "--data-dir", nodeDirectory.resolve("data").toString()));
     }
-    nodes = LocalNodes.start(commands, TIMEOUT);
+    nodes = LocalNodes.start(commands, HangTimeout.DURATION);
     try (Api api = api(2)) {
       api.post("/cluster", Api.object().put("name", "c1")).expect(201);
       api.post("/topic", Api.object().put("name", TOPIC)).expect(201);
@@ -65,7 +64,7 @@ class NodesIT {
   }
 
   private Api api(int node) {
-    return new Api(nodes.node(node).url(), Duration.ofSeconds(20));
+    return new Api(nodes.node(node).url());
   }
 
   private int findController() throws IOException, InterruptedException {
@@ -100,14 +99,13 @@ class NodesIT {
 
   private void awaitAcks(int count) {
     int target = history.ackedCount() + count;
-    Awaitility.await().atMost(TIMEOUT).until(() -> history.ackedCount() >= target);
+    Awaitility.await().until(() -> history.ackedCount() >= target);
   }
 
   private void assertAllNodesHaveAllEvents() throws IOException, InterruptedException {
     for (int node = 1; node <= NODES; node++) {
       try (Api api = api(node)) {
         Awaitility.await()
-            .atMost(TIMEOUT)
             .untilAsserted(
                 () -> {
                   for (JsonNode partition : api.get("/topic/" + TOPIC).body().path("partitions")) {
@@ -170,7 +168,6 @@ class NodesIT {
                   });
           try (Api api = api(lostNode % NODES + 1)) {
             Awaitility.await()
-                .atMost(TIMEOUT)
                 .until(
                     () -> api.post("/node/" + lostNode + "/replace", Api.object()).status() == 200);
           }
@@ -189,7 +186,9 @@ class NodesIT {
     try (OttlaProducer producer = new OttlaProducer(ProducerConfig.builder(urls).build())) {
       Thread sender = Thread.ofVirtual().start(() -> sendUntil(stopped, producer, futures));
       for (int id = 1; id <= NODES; id++) {
-        assertThat(nodes.node(id).terminate(TIMEOUT)).as("exit code of node %d", id).contains(0);
+        assertThat(nodes.node(id).terminate(HangTimeout.DURATION))
+            .as("exit code of node %d", id)
+            .contains(0);
         nodes.restart(id);
       }
       stopped.set(true);
@@ -209,7 +208,6 @@ class NodesIT {
   }
 
   @Test
-  @Timeout(180)
   void bitFlipsOnAllNodesDoNotAffectReadsAndAreRepairedWithinAMinute() throws Exception {
     int controller = findController();
     try (Api api = api(controller)) {
@@ -236,9 +234,7 @@ class NodesIT {
       assertThat(response.required("events").get(0).required("value").asString()).isEqualTo(value);
       for (int node = 1; node <= NODES; node++) {
         Path segment = firstSegment(node);
-        Awaitility.await()
-            .atMost(Duration.ofMinutes(1))
-            .until(() -> Arrays.equals(Files.readAllBytes(segment), intactBytes));
+        Awaitility.await().until(() -> Arrays.equals(Files.readAllBytes(segment), intactBytes));
       }
       awaitIdenticalReplicas(api);
     }
@@ -252,7 +248,6 @@ class NodesIT {
 
   private static void awaitIdenticalReplicas(Api api) {
     Awaitility.await()
-        .atMost(TIMEOUT)
         .untilAsserted(
             () -> {
               JsonNode check = api.get("/cluster/c1/check?topic=corrupt").expect(200);
@@ -266,7 +261,6 @@ class NodesIT {
   @Test
   void forwardedResponseHasUrlOfHandlingNode() {
     Awaitility.await()
-        .atMost(TIMEOUT)
         .untilAsserted(
             () -> {
               List<String> nodeHeaders = new ArrayList<>();
@@ -301,7 +295,7 @@ class NodesIT {
     }
 
     try (ServerProcess standalone = survivor.start();
-        Api api = new Api(standalone.url(), Duration.ofSeconds(20))) {
+        Api api = new Api(standalone.url())) {
       TestServer.awaitReady(standalone, api);
       assertThat(history.findViolations(TopicReader.readAll(api, TOPIC))).isEmpty();
       api.post("/events", Api.object().put("topic", TOPIC).put("value", 1)).expect(201);

@@ -6,6 +6,7 @@ import com.sun.net.httpserver.HttpServer;
 import io.ottla.testkit.Api;
 import io.ottla.testkit.LoadPause;
 import io.ottla.testkit.LocalNodes;
+import io.ottla.testkit.Seeds;
 import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -17,13 +18,13 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
@@ -37,6 +38,7 @@ import tools.jackson.databind.node.ObjectNode;
  * failures and 503 responses.
  */
 final class NumberedLoad implements AutoCloseable {
+  private static final Random RANDOM = new Random(Seeds.current());
   private static final int PARTITIONS = 9;
 
   /**
@@ -99,10 +101,7 @@ final class NumberedLoad implements AutoCloseable {
   Api.Reply sendWithRetries(Request request) throws InterruptedException {
     while (true) {
       List<ServerProcess> servers = nodes.all();
-      Api api =
-          apis.computeIfAbsent(
-              servers.get(ThreadLocalRandom.current().nextInt(servers.size())).url(),
-              url -> new Api(url, Duration.ofSeconds(30)));
+      Api api = apis.computeIfAbsent(servers.get(RANDOM.nextInt(servers.size())).url(), Api::new);
       try {
         Api.Reply reply = request.send(api);
         if (reply.status() != 503) {
@@ -207,7 +206,6 @@ final class NumberedLoad implements AutoCloseable {
       publisher.get();
     }
     Awaitility.await()
-        .atMost(Duration.ofMinutes(2))
         .untilAsserted(
             () -> {
               for (Future<?> reader : readers) {

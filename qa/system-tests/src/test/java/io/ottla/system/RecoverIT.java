@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.testkit.Api;
+import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -21,7 +21,6 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("soak")
 class RecoverIT {
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final int EVENTS = 30;
 
   @TempDir private Path directory;
@@ -31,7 +30,7 @@ class RecoverIT {
       throws IOException, InterruptedException {
     var server = new TestServer(directory);
     ServerProcess process = server.start();
-    try (Api api = new Api(process.url(), TIMEOUT)) {
+    try (Api api = new Api(process.url())) {
       api.post("/cluster", Api.object().put("name", "c1")).expect(201);
       api.post("/topic", Api.object().put("name", "t").put("partitions", 3)).expect(201);
       for (int i = 0; i < EVENTS; i++) {
@@ -42,7 +41,7 @@ class RecoverIT {
       assertThat(whileRunning.exitCode()).isEqualTo(1);
       assertThat(whileRunning.output()).contains("cannot recover").doesNotContain("\tat ");
     } finally {
-      process.terminate(TIMEOUT);
+      process.terminate(HangTimeout.DURATION);
     }
 
     assertThat(recover(server).output()).contains("c1");
@@ -73,7 +72,7 @@ class RecoverIT {
     assertThat(executed.exitCode()).as(executed.output()).isZero();
 
     ServerProcess restarted = server.start();
-    try (Api api = new Api(restarted.url(), TIMEOUT)) {
+    try (Api api = new Api(restarted.url())) {
       TestServer.awaitReady(restarted, api);
       int eventCount = 0;
       for (int partition = 0; partition < 3; partition++) {
@@ -82,7 +81,7 @@ class RecoverIT {
       }
       assertThat(eventCount).isEqualTo(EVENTS);
     } finally {
-      restarted.terminate(TIMEOUT);
+      restarted.terminate(HangTimeout.DURATION);
     }
   }
 

@@ -5,13 +5,13 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.ottla.testkit.Api;
+import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.LocalNodes;
 import io.ottla.testkit.ServerProcess;
 import io.ottla.testkit.TmpfsDisk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -39,7 +39,6 @@ class ReturningNodeIT {
   private static final long MIB = 1 << 20;
   private static final int LARGE_EVENT_BYTES = 512 * 1024;
   private static final int PARTITIONS = 12;
-  private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
   @TempDir private Path directory;
   private LocalNodes nodes;
@@ -50,14 +49,12 @@ class ReturningNodeIT {
     Optional<TmpfsDisk> mounted = TmpfsDisk.mount(diskOf(3), (2L * STORED_MIB + 2_048) * MIB);
     assumeTrue(mounted.isPresent(), "cannot mount a tmpfs");
     try (TmpfsDisk disk = mounted.get();
-        LocalNodes started = LocalNodes.start(commands(), TIMEOUT);
-        Api api = new Api(started.node(1).url(), TIMEOUT)) {
+        LocalNodes started = LocalNodes.start(commands(), HangTimeout.DURATION);
+        Api api = new Api(started.node(1).url())) {
       nodes = started;
       createTopic(api, "kept", PARTITIONS);
       publish(api, "kept", PARTITIONS, 2 * STORED_MIB, LARGE_EVENT_BYTES);
-      await("journals purged")
-          .atMost(TIMEOUT)
-          .until(() -> disk.usedBytes() < (STORED_MIB + 80) * MIB);
+      await("journals purged").until(() -> disk.usedBytes() < (STORED_MIB + 80) * MIB);
       nodes.node(3).close();
       disk.resizeToUsage(80);
 
@@ -76,7 +73,6 @@ class ReturningNodeIT {
     nodes.restart(3);
     try (Api api = new Api(nodes.node(3).url())) {
       await()
-          .atMost(TIMEOUT)
           .ignoreExceptionsInstanceOf(IOException.class)
           .untilAsserted(
               () -> {
@@ -139,7 +135,7 @@ class ReturningNodeIT {
   }
 
   private static void createTopic(Api api, String name, int partitions) throws Exception {
-    await().atMost(TIMEOUT).until(() -> api.get("/health/ready").status() == 200);
+    await().until(() -> api.get("/health/ready").status() == 200);
     api.post(
             "/topic",
             Api.object().put("name", name).put("partitions", partitions).put("compression", "none"))
@@ -168,7 +164,7 @@ class ReturningNodeIT {
               Callable<Api.Reply> post = () -> api.post(path, "application/octet-stream", value);
               Api.Reply reply = post.call();
               if (reply.status() == 503) {
-                reply = await().atMost(TIMEOUT).until(post, next -> next.status() != 503);
+                reply = await().until(post, next -> next.status() != 503);
               }
               reply.expect(201);
             }

@@ -4,28 +4,33 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
 import io.ottla.testkit.Api;
+import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer.OrderAnnotation;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Isolated;
 
 /**
- * Tests startup, startup failures and shutdown of the server process. Each test must leave a
- * running server for the next.
+ * Tests startup, startup failures and shutdown of the server process. The tests share a server, and
+ * the last one stops it.
  */
-@Isolated("timing-sensitive")
+@TestMethodOrder(OrderAnnotation.class)
+@Tag("merge")
 class ServerProcessIT {
+  /** Restores the default action. Under nohup, the server would inherit an ignored SIGHUP. */
+  private static final List<String> WITH_DEFAULT_SIGHUP =
+      List.of("perl", "-e", "$SIG{HUP} = 'DEFAULT'; exec @ARGV");
+
   @TempDir private static Path directory;
 
   private static TestServer fixture;
@@ -34,15 +39,15 @@ class ServerProcessIT {
   @BeforeAll
   static void start() throws IOException, InterruptedException {
     fixture = new TestServer(directory);
-    server = fixture.start();
-    try (Api api = new Api(server.url(), Duration.ofSeconds(20))) {
+    server = fixture.start(WITH_DEFAULT_SIGHUP, List.of());
+    try (Api api = new Api(server.url())) {
       api.post("/cluster", Api.object().put("name", "c1")).expect(201);
     }
   }
 
   @Test
   void secondProcessOnSameDataDirectoryFailsToStart() throws IOException, InterruptedException {
-    try (Api api = new Api(server.url(), Duration.ofSeconds(20))) {
+    try (Api api = new Api(server.url())) {
       api.post("/topic", Api.object().put("name", "beside")).expect(201);
 
       var second =
@@ -66,10 +71,9 @@ class ServerProcessIT {
   void serverStaysReadyAfterReportingReady() throws IOException, InterruptedException {
     for (int restart = 0; restart < 3; restart++) {
       server.kill();
-      server = fixture.start();
-      try (Api api = new Api(server.url(), Duration.ofSeconds(20))) {
-        long startedNanos = System.nanoTime();
-        while (System.nanoTime() - startedNanos < TimeUnit.MILLISECONDS.toNanos(500)) {
+      server = fixture.start(WITH_DEFAULT_SIGHUP, List.of());
+      try (Api api = new Api(server.url())) {
+        for (int check = 0; check < 500; check++) {
           Api.Reply readiness = api.get("/health/ready");
           if (readiness.status() != 200) {
             fail(readiness.body() + "\n" + Files.readString(server.log()));
@@ -93,32 +97,27 @@ class ServerProcessIT {
 
   /** When a terminal is closed, both the shell and the kernel send SIGHUP. */
   @Test
+  @Order(Integer.MAX_VALUE)
   void sighupShutsDownCleanly() throws IOException, InterruptedException {
-    server.kill();
-    // Restore the default action. Under nohup, the server would inherit an ignored SIGHUP.
-    server = fixture.start(List.of("perl", "-e", "$SIG{HUP} = 'DEFAULT'; exec @ARGV"), List.of());
 
     String sendSighupTwice = "kill -HUP $0; kill -HUP $0";
     new ProcessBuilder("sh", "-c", sendSighupTwice, Long.toString(server.pid())).start().waitFor();
 
-    Optional<Integer> exitCode = server.awaitExit(Duration.ofSeconds(10));
-    server.kill();
-    server = fixture.start();
-    assertThat(exitCode).contains(0);
+    assertThat(server.awaitExit(HangTimeout.DURATION)).contains(0);
   }
 
   @Test
   void sigtermShutsDownCleanlyWithoutDataLoss() throws IOException, InterruptedException {
-    try (Api api = new Api(server.url(), Duration.ofSeconds(20))) {
+    try (Api api = new Api(server.url())) {
       api.post("/topic", Api.object().put("name", "t")).expect(201);
       api.post("/events", Api.object().put("topic", "t").put("key", "k").put("value", "kept"))
           .expect(201);
     }
 
-    assertThat(server.terminate(Duration.ofSeconds(10))).contains(0);
+    assertThat(server.terminate(HangTimeout.DURATION)).contains(0);
 
-    server = fixture.start();
-    try (Api api = new Api(server.url(), Duration.ofSeconds(20))) {
+    server = fixture.start(WITH_DEFAULT_SIGHUP, List.of());
+    try (Api api = new Api(server.url())) {
       var _ = TestServer.awaitReady(server, api);
       assertThat(TopicReader.readAll(api, "t").values())
           .anySatisfy(values -> assertThat(values).containsOnly(Map.entry(0L, "kept")));

@@ -8,7 +8,6 @@ import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Comparator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.extension.AfterAllCallback;
@@ -23,7 +22,6 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  * create a cluster or stop a broker. Thread-safe.
  */
 public final class SharedServer implements BeforeAllCallback, AfterAllCallback {
-  private static final Duration READY_TIMEOUT = Duration.ofSeconds(30);
 
   private volatile RunningServer server;
 
@@ -67,7 +65,6 @@ public final class SharedServer implements BeforeAllCallback, AfterAllCallback {
   @Override
   public void afterAll(ExtensionContext context) {
     await()
-        .atMost(READY_TIMEOUT)
         .ignoreExceptions()
         .untilAsserted(() -> cluster().api().get("/health/ready").expect(200));
   }

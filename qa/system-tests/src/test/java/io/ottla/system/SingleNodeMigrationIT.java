@@ -34,7 +34,6 @@ class SingleNodeMigrationIT {
   private static final int ORIGINAL_NODE = 2;
   private static final int REQUESTS = 20;
   private static final int EVENTS_PER_REQUEST = 250;
-  private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
   private final List<Integer> ports = new ArrayList<>();
   private final List<String> peers = new ArrayList<>();
@@ -96,7 +95,7 @@ class SingleNodeMigrationIT {
   }
 
   private Api api(int node) {
-    return new Api(URI.create("http://127.0.0.1:" + ports.get(node - 1)), Duration.ofSeconds(20));
+    return new Api(URI.create("http://127.0.0.1:" + ports.get(node - 1)));
   }
 
   private Path dataDirectory(int node) {
@@ -133,7 +132,6 @@ class SingleNodeMigrationIT {
 
   private static void await(Callable<Boolean> condition) {
     Awaitility.await()
-        .atMost(TIMEOUT)
         .pollInterval(Duration.ofMillis(10))
         .ignoreExceptionsInstanceOf(IOException.class)
         .until(condition);
@@ -181,7 +179,6 @@ class SingleNodeMigrationIT {
   /** Retries a request until it succeeds. Nodes reject requests during a controller failover. */
   private static <T> T withRetries(Callable<T> request) {
     return Awaitility.await()
-        .atMost(TIMEOUT)
         .ignoreExceptionsInstanceOf(IOException.class)
         .until(request, _ -> true);
   }

@@ -3,6 +3,7 @@ package io.ottla.system;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.testkit.Api;
+import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,7 +18,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("soak")
 class StartupLogIT {
   private static final int MAX_LINES = 12;
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   /** How long background startup tasks may continue to log after the ready line. */
   private static final Duration SETTLE_TIME = Duration.ofSeconds(2);
@@ -35,7 +35,7 @@ class StartupLogIT {
 
       assertLogStaysShort(server);
       assertThat(server.log()).content().contains("cluster created").doesNotContain("leader lost");
-      assertThat(server.terminate(TIMEOUT)).contains(0);
+      assertThat(server.terminate(HangTimeout.DURATION)).contains(0);
       Files.delete(server.log());
     }
 
@@ -61,7 +61,6 @@ class StartupLogIT {
 
   static void awaitLogLine(ServerProcess server, String pattern) {
     Awaitility.await()
-        .atMost(TIMEOUT)
         .untilAsserted(() -> assertThat(server.log()).content().containsPattern(pattern));
   }
 }

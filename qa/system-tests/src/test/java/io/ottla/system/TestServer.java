@@ -1,6 +1,7 @@
 package io.ottla.system;
 
 import io.ottla.testkit.Api;
+import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.PackagedServer;
 import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
@@ -18,7 +19,6 @@ import org.awaitility.Awaitility;
  * @param directory the working directory, which also holds the logs and the data directory
  */
 public record TestServer(Path directory) {
-  private static final Duration START_TIMEOUT = Duration.ofSeconds(30);
 
   /**
    * Returns the command that runs the server with exactly the given arguments and logs to {@code
@@ -43,7 +43,9 @@ public record TestServer(Path directory) {
   public ServerProcess start(int port) throws IOException, InterruptedException {
     String portArgument = Integer.toString(port);
     return ServerProcess.start(
-        command("--port", portArgument, "--data-dir", dataDirectory().toString()), START_TIMEOUT);
+        command(
+            "--port", portArgument, "--kafka-port", "0", "--data-dir", dataDirectory().toString()),
+        HangTimeout.DURATION);
   }
 
   /**
@@ -54,13 +56,14 @@ public record TestServer(Path directory) {
    */
   public ServerProcess start(List<String> launcher, List<String> jvmOptions)
       throws IOException, InterruptedException {
-    var base = command("--port", "0", "--data-dir", dataDirectory().toString());
+    var base =
+        command("--port", "0", "--kafka-port", "0", "--data-dir", dataDirectory().toString());
     List<String> options = new ArrayList<>(base.jvmOptions());
     options.addAll(jvmOptions);
     return ServerProcess.start(
         new ServerProcess.Command(
             launcher, base.classPath(), options, base.arguments(), directory, base.log()),
-        START_TIMEOUT);
+        HangTimeout.DURATION);
   }
 
   public Path dataDirectory() {
@@ -75,7 +78,6 @@ public record TestServer(Path directory) {
   public static Duration awaitReady(ServerProcess server, Api api) {
     long startedNanos = System.nanoTime();
     Awaitility.await()
-        .atMost(START_TIMEOUT)
         .pollInterval(Duration.ofMillis(20))
         .until(() -> api.get("/health/ready").status() == 200);
     return server.startupTime().plusNanos(System.nanoTime() - startedNanos);
@@ -111,7 +113,7 @@ public record TestServer(Path directory) {
             .redirectErrorStream(true)
             .redirectOutput(log.toFile())
             .start();
-    boolean exited = process.waitFor(START_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+    boolean exited = process.waitFor(HangTimeout.DURATION.toMillis(), TimeUnit.MILLISECONDS);
     process.destroyForcibly().waitFor();
     return new ProcessResult(exited ? process.exitValue() : -1, Files.readString(log));
   }

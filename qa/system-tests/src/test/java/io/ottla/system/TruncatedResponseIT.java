@@ -3,11 +3,11 @@ package io.ottla.system;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.testkit.Api;
+import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.LineStream;
 import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -17,6 +17,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -26,11 +27,11 @@ import tools.jackson.databind.JsonNode;
  * Tests that a consumer that disconnects in the middle of a response loses no events when it
  * retries with its previous cursor.
  */
+@Tag("merge")
 class TruncatedResponseIT {
   private static final int EVENTS = 600;
   private static final int DISCONNECTS = 12;
   private static final int SUPERSEDED = 409;
-  private static final Duration READ_TIMEOUT = Duration.ofSeconds(10);
   private static final Map<String, String> NDJSON = Map.of("Accept", "application/x-ndjson");
 
   @RegisterExtension private static final SharedServer SERVER = new SharedServer();
@@ -51,7 +52,7 @@ class TruncatedResponseIT {
 
   @BeforeAll
   static void connect() {
-    api = new Api(SERVER.url(), Duration.ofSeconds(20));
+    api = new Api(SERVER.url());
   }
 
   @BeforeEach
@@ -141,10 +142,10 @@ class TruncatedResponseIT {
         return pollNdjson(path);
       }
       assertThat(stream.status()).isEqualTo(200);
-      Optional<String> line = stream.readLine(READ_TIMEOUT);
+      Optional<String> line = stream.readLine(HangTimeout.DURATION);
       while (line.isPresent()) {
         lines.add(line.get());
-        line = stream.readLine(READ_TIMEOUT);
+        line = stream.readLine(HangTimeout.DURATION);
       }
       return new NdjsonResponse(lines, stream.header("Ottla-Cursor").orElseThrow());
     }

@@ -22,6 +22,7 @@ import io.ottla.client.producer.OttlaProducer;
 import io.ottla.client.producer.ProducerConfig;
 import io.ottla.client.producer.ProducerRecord;
 import io.ottla.system.SharedServer;
+import io.ottla.testkit.HangTimeout;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -29,14 +30,15 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests the Java client's jobs, webhooks, filters and transactions against a running server. */
+@Tag("merge")
 class BackendClientIT {
   @RegisterExtension private static final SharedServer SERVER = new SharedServer();
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   private final String url = SERVER.url().toString();
   private final OttlaAdmin admin = new OttlaAdmin(url);
@@ -74,7 +76,7 @@ class BackendClientIT {
     var jobs = admin.jobs("c1");
     admin.createQueue(null, name, List.of(name), Settings.NONE.with("ordered", "key"));
     publish("0", "1.10", "2");
-    await().atMost(TIMEOUT).until(() -> admin.describeQueue(null, name).blocked() == 2);
+    await().until(() -> admin.describeQueue(null, name).blocked() == 2);
 
     var first = jobs.list(name, "blocked", 1, null);
     var rest = jobs.list(name, "blocked", 10, first.next());
@@ -103,9 +105,7 @@ class BackendClientIT {
     var succeeded = Settings.NONE.with("outcome", "succeeded");
 
     publish("7");
-    await()
-        .atMost(TIMEOUT)
-        .until(() -> !webhooks.attempts(name, succeeded, 1, null).items().isEmpty());
+    await().until(() -> !webhooks.attempts(name, succeeded, 1, null).items().isEmpty());
 
     assertThat(stored()).extracting(ConsumerRecord::valueText).containsExactly("7", "7");
     assertThat(webhook.toString()).doesNotContain(secret);
@@ -122,7 +122,8 @@ class BackendClientIT {
   @Test
   void filteredTopicReadContinuesAtItsCursor() {
     publish("{}", "{\"n\":5}", "{\"n\":1}", "{\"n\":6}");
-    var request = new ReadRequest(null, name, 1, 1000, TIMEOUT).withFilter("value.n > 2");
+    var request =
+        new ReadRequest(null, name, 1, 1000, Duration.ofMinutes(1)).withFilter("value.n > 2");
 
     Page first = reader.readTopic(request, "earliest", null);
     Page second = reader.readTopic(request, "earliest", first.cursor());
@@ -140,7 +141,7 @@ class BackendClientIT {
     producer.sendTransaction(records, name, trace);
 
     assertThat(producer.sendTransaction(records, name)).isTrue();
-    await().atMost(TIMEOUT).until(() -> !stored().isEmpty());
+    await().until(() -> !stored().isEmpty());
     assertThat(stored()).extracting(ConsumerRecord::traceContext).containsExactly(trace);
   }
 
@@ -151,7 +152,7 @@ class BackendClientIT {
         ConsumerConfig.builder(url).group(name).filter("value == 1").autoCommit(false).build();
     try (var consumer = new OttlaConsumer(config)) {
       consumer.subscribe(name);
-      assertThat(consumer.poll(TIMEOUT)).hasSize(1);
+      assertThat(consumer.poll(HangTimeout.DURATION)).hasSize(1);
       var invalid = List.of(ProducerRecord.ofJson(name + "-absent", null, "2"));
       assertThatThrownBy(() -> consumer.commitWith(invalid)).isInstanceOf(OttlaException.class);
       assertThatThrownBy(consumer::commitSync).hasMessageContaining("closed");
@@ -159,13 +160,13 @@ class BackendClientIT {
 
     try (var consumer = new OttlaConsumer(config)) {
       consumer.subscribe(name);
-      assertThat(consumer.poll(TIMEOUT)).hasSize(1);
+      assertThat(consumer.poll(HangTimeout.DURATION)).hasSize(1);
       var results = List.of(ProducerRecord.ofJson(name, null, "2"));
       consumer.commitWith(results);
       consumer.commitWith(results);
     }
 
-    await().atMost(TIMEOUT).until(() -> stored().size() > 2);
+    await().until(() -> stored().size() > 2);
     assertThat(stored()).extracting(ConsumerRecord::valueText).containsExactly("0", "1", "2");
   }
 

@@ -13,6 +13,7 @@ import io.ottla.client.producer.RecordMetadata;
 import io.ottla.system.TestServer;
 import io.ottla.testkit.Api;
 import io.ottla.testkit.DisconnectingProxy;
+import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.Seeds;
 import io.ottla.testkit.ServerProcess;
 import java.nio.file.Path;
@@ -74,7 +75,7 @@ class ClientChaosIT {
   }
 
   private static void createTopic(ServerProcess server) throws Exception {
-    try (Api api = new Api(server.url(), Duration.ofSeconds(20))) {
+    try (Api api = new Api(server.url())) {
       api.post("/cluster", Api.object().put("name", "c1")).expect(201);
       api.post("/topic", Api.object().put("name", "t").put("cluster", "c1")).expect(201);
     }
@@ -100,7 +101,7 @@ class ClientChaosIT {
     try (OttlaConsumer consumer = new OttlaConsumer(config)) {
       consumer.subscribe("t");
       while (consumedCount < RECORDS) {
-        List<ConsumerRecord> records = consumer.poll(Duration.ofSeconds(30));
+        List<ConsumerRecord> records = consumer.poll(HangTimeout.DURATION);
         assertThat(records).as("after %d records, seed %d", consumedCount, seed).isNotEmpty();
         for (ConsumerRecord record : records) {
           int number = Integer.parseInt(record.valueText());

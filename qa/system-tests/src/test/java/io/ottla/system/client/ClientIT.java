@@ -20,6 +20,7 @@ import io.ottla.client.producer.ProducerRecord;
 import io.ottla.client.producer.RecordMetadata;
 import io.ottla.system.SharedServer;
 import io.ottla.testkit.Api;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -35,13 +36,17 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests the Java client library against a server in a separate process. */
+@Tag("merge")
 class ClientIT {
   private static final int RECORDS = 10_000;
-  private static final Duration TIMEOUT = Duration.ofSeconds(20);
+
+  /** Longer than any test, so that only a flush or a close sends the records. */
+  private static final Duration LONG_LINGER = Duration.ofHours(1);
 
   @RegisterExtension private static final SharedServer SERVER = new SharedServer();
 
@@ -53,7 +58,7 @@ class ClientIT {
 
   @BeforeAll
   static void connect() {
-    api = new Api(SERVER.url(), Duration.ofSeconds(20));
+    api = new Api(SERVER.url());
   }
 
   @BeforeEach
@@ -90,7 +95,7 @@ class ClientIT {
     }
     List<RecordMetadata> appended = new ArrayList<>();
     for (CompletableFuture<RecordMetadata> future : futures) {
-      appended.add(future.get(1, TimeUnit.SECONDS));
+      appended.add(future.get(HangTimeout.SECONDS, TimeUnit.SECONDS));
     }
     return appended;
   }
@@ -98,7 +103,7 @@ class ClientIT {
   private static List<ConsumerRecord> read(OttlaConsumer consumer, int count) {
     List<ConsumerRecord> records = new ArrayList<>();
     while (records.size() < count) {
-      List<ConsumerRecord> batch = consumer.poll(TIMEOUT);
+      List<ConsumerRecord> batch = consumer.poll(HangTimeout.DURATION);
       assertThat(batch).as("after %d records", records.size()).isNotEmpty();
       records.addAll(batch);
     }
@@ -135,10 +140,10 @@ class ClientIT {
     produce(100);
     int committedCount;
     try (OttlaConsumer consumer = newConsumer()) {
-      committedCount = consumer.poll(TIMEOUT).size();
+      committedCount = consumer.poll(HangTimeout.DURATION).size();
       consumer.commitSync();
       produce(100);
-      consumer.poll(TIMEOUT); // left uncommitted
+      consumer.poll(HangTimeout.DURATION); // left uncommitted
     }
 
     try (OttlaConsumer consumer = newConsumer()) {
@@ -172,9 +177,11 @@ class ClientIT {
                     .withHeader(Header.of("a", "é"))
                     .withHeader(new Header("a", binary))
                     .withHeader(new Header("b", null)))
-            .get(20, TimeUnit.SECONDS);
+            .get(HangTimeout.SECONDS, TimeUnit.SECONDS);
       }
-      producer.send(ProducerRecord.of("t", utf8("k"), null)).get(20, TimeUnit.SECONDS);
+      producer
+          .send(ProducerRecord.of("t", utf8("k"), null))
+          .get(HangTimeout.SECONDS, TimeUnit.SECONDS);
     }
 
     try (OttlaConsumer consumer = newConsumer()) {
@@ -195,7 +202,7 @@ class ClientIT {
   @Test
   void oversizedRecordFailsWithoutAffectingRestOfBatch() throws Exception {
     ProducerConfig config =
-        ProducerConfig.builder(SERVER.url().toString()).linger(Duration.ofMinutes(1)).build();
+        ProducerConfig.builder(SERVER.url().toString()).linger(LONG_LINGER).build();
     try (OttlaProducer producer = new OttlaProducer(config)) {
       CompletableFuture<RecordMetadata> valid = producer.send(ProducerRecord.ofJson("t", "k", "1"));
       CompletableFuture<RecordMetadata> oversized =
@@ -206,7 +213,7 @@ class ClientIT {
       assertThat(valid.get().offset()).isZero();
       assertThat(next.get().offset()).isEqualTo(1);
       assertThat(oversized)
-          .failsWithin(TIMEOUT)
+          .failsWithin(HangTimeout.DURATION)
           .withThrowableOfType(ExecutionException.class)
           .havingCause()
           .isInstanceOfSatisfying(
@@ -237,7 +244,7 @@ class ClientIT {
 
   @Test
   void reusedIdFailsOnlyThatRecordAndPreservesOrder() {
-    var config = ProducerConfig.builder(SERVER.url().toString()).linger(TIMEOUT).build();
+    var config = ProducerConfig.builder(SERVER.url().toString()).linger(LONG_LINGER).build();
     ProducerRecord record = ProducerRecord.ofJson("t", "k", "1").withPartition(0);
     ProducerRecord reused = ProducerRecord.ofJson("t", "k", "2").withPartition(0).withId("a");
     List<CompletableFuture<RecordMetadata>> futures;
@@ -272,22 +279,26 @@ class ClientIT {
   void consumerThatStopsPollingLosesItsPartitions() throws Exception {
     produce(10);
     Duration oneSecond = Duration.ofSeconds(1);
-    var config =
-        consumerConfig()
-            .clientId("stuck")
-            .sessionTimeout(oneSecond)
-            .maxPollInterval(oneSecond)
-            .build();
+    var config = consumerConfig().sessionTimeout(oneSecond).maxPollInterval(oneSecond).build();
     try (OttlaConsumer stuck = new OttlaConsumer(config);
-        OttlaConsumer other = newConsumer();
-        OttlaAdmin admin = new OttlaAdmin(SERVER.url().toString())) {
+        OttlaConsumer other = newConsumer()) {
       stuck.subscribe("t");
       read(stuck, 10);
-      assertThat(admin.describeGroup(null, group).members())
-          .extracting("clientId")
-          .containsExactly("stuck");
 
       assertThat(read(other, 10)).hasSize(10);
+    }
+  }
+
+  @Test
+  void groupListsMemberByItsClientId() {
+    try (OttlaConsumer consumer = new OttlaConsumer(consumerConfig().clientId("web-1").build());
+        OttlaAdmin admin = new OttlaAdmin(SERVER.url().toString())) {
+      consumer.subscribe("t");
+      consumer.poll(Duration.ZERO);
+
+      assertThat(admin.describeGroup(null, group).members())
+          .extracting("clientId")
+          .containsExactly("web-1");
     }
   }
 

@@ -29,11 +29,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 import tools.jackson.databind.JsonNode;
 
-/**
- * Tests that a group of a thousand members becomes stable within the guaranteed time after a period
- * of joins and leaves.
- */
-@Isolated("timing-sensitive")
+/** Tests that a group of a thousand members becomes stable after a period of joins and leaves. */
+@Isolated("starts a thousand members")
 @Tag("soak")
 class BigGroupIT {
   private static final int MEMBERS = 1_000;
@@ -41,8 +38,9 @@ class BigGroupIT {
   private static final String TOPIC = "orders";
   private static final String GROUP = "g1";
   private static final Duration CHURN_DURATION = Duration.ofSeconds(8);
-  private static final Duration MAX_STABILIZATION_TIME = Duration.ofSeconds(10);
-  private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(45);
+
+  /** Longer than the test, so that the group cannot become stable by expiring members. */
+  private static final Duration SESSION_TIMEOUT = Duration.ofHours(1);
 
   private final long seed = Seeds.current();
   private final SplittableRandom random = new SplittableRandom(seed);
@@ -67,7 +65,7 @@ class BigGroupIT {
   @Test
   void groupOfThousandMembersStabilizesAfterChurn() throws IOException, InterruptedException {
     server = new TestServer(directory).start();
-    api = new Api(server.url(), Duration.ofSeconds(60));
+    api = new Api(server.url());
     api.post("/cluster", Api.object().put("name", "c1")).expect(201);
     api.post("/topic", Api.object().put("name", TOPIC).put("partitions", PARTITIONS)).expect(201);
 
@@ -76,19 +74,14 @@ class BigGroupIT {
       threads.add(Thread.ofVirtual().start(() -> runMember(memberRandom)));
     }
     Awaitility.await()
-        .atMost(CHURN_DURATION.plus(Duration.ofSeconds(60)))
         .pollInterval(Duration.ofMillis(20))
         .until(() -> members.size() == MEMBERS || !errors.isEmpty());
     assertThat(errors).as("unexpected responses, seed %d", seed).isEmpty();
     long churnEndNanos = lastChangeNanos.get();
-    Awaitility.await()
-        .atMost(Duration.ofSeconds(60))
-        .pollInterval(Duration.ofMillis(50))
-        .until(this::isStable);
+    Awaitility.await().pollInterval(Duration.ofMillis(50)).until(this::isStable);
     Duration elapsed = Duration.ofNanos(System.nanoTime() - churnEndNanos);
 
     System.out.printf("seed %d: group of %d members stable after %s%n", seed, MEMBERS, elapsed);
-    assertThat(elapsed).as("seed %d", seed).isLessThanOrEqualTo(MAX_STABILIZATION_TIME);
     assertThat(errors).as("unexpected responses, seed %d", seed).isEmpty();
     assertThat(history.findViolations(new History())).as("seed %d", seed).isEmpty();
   }

@@ -18,6 +18,7 @@ import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
@@ -26,10 +27,10 @@ import tools.jackson.databind.JsonNode;
  * Tests that committed offsets appear in the SQLite catalog of every broker, and as plain JSON in
  * {@code __consumer_offsets}.
  */
+@Tag("merge")
 class CommitVisibilityIT {
   private static final String TOPIC = "catalogued";
   private static final String GROUP = "cataloguers";
-  private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final String COMMITS_QUERY =
       "SELECT c.partition_number, c.\"offset\" FROM offset_commitments c"
           + " JOIN consumer_groups g ON g.id = c.consumer_group_id"
@@ -42,7 +43,7 @@ class CommitVisibilityIT {
 
   @BeforeAll
   static void start() throws IOException, InterruptedException {
-    api = new Api(SERVER.url(), Duration.ofSeconds(20));
+    api = new Api(SERVER.url());
     api.post("/topic", Api.object().put("name", TOPIC)).expect(201);
     Writers.produce(api, TOPIC, new History(), new AtomicLong(), 300);
   }
@@ -71,7 +72,7 @@ class CommitVisibilityIT {
   }
 
   private static ConditionFactory await() {
-    return Awaitility.await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(50));
+    return Awaitility.await().pollInterval(Duration.ofMillis(50));
   }
 
   /** Polls and commits, then returns the committed offsets reported by {@code GET /offset}. */

@@ -20,12 +20,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
@@ -35,11 +37,11 @@ import tools.jackson.databind.JsonNode;
  * rounds, and {@code -Dottla.seed} reproduces the random choices of a run.
  */
 @Tag("soak")
+@Timeout(value = 12, unit = TimeUnit.HOURS)
 class GroupChaosIT {
   private static final int ROUNDS = Integer.getInteger("ottla.rounds", 1);
   private static final int KILLS = 2;
   private static final Duration SESSION_TIMEOUT = Duration.ofMillis(1_500);
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final Writers.Rate WRITE_RATE = new Writers.Rate(2, Duration.ofMillis(10));
 
   private final long seed = Seeds.current();
@@ -75,7 +77,7 @@ class GroupChaosIT {
   /** Starts or restarts the server and makes it visible to the members once it is ready. */
   private void startServer() throws IOException, InterruptedException {
     process = fixture.start();
-    Api api = new Api(process.url(), Duration.ofSeconds(20));
+    Api api = new Api(process.url());
     TestServer.awaitReady(process, api);
     int incarnation = server == null ? 0 : server.incarnation() + 1;
     if (server != null) {
@@ -153,7 +155,6 @@ class GroupChaosIT {
       GroupMember finalMember = GroupMember.join(server.api(), context.joinRequest(), history);
       Map<Integer, Long> endOffsets = endOffsets();
       Awaitility.await()
-          .atMost(TIMEOUT)
           .pollInterval(Duration.ofMillis(5))
           .until(
               () -> {
@@ -196,7 +197,6 @@ class GroupChaosIT {
    */
   private void awaitCoordinators(Map<Integer, Integer> leaders) {
     Awaitility.await()
-        .atMost(TIMEOUT)
         .pollInterval(Duration.ofMillis(20))
         .until(() -> coordinators().equals(leaders));
   }

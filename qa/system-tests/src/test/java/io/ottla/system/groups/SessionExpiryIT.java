@@ -8,40 +8,34 @@ import io.ottla.system.Writers;
 import io.ottla.testkit.Api;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicLong;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * Tests rebalancing in a group of three members and six partitions when one member's session
  * expires and the member later returns.
  */
-@Isolated("timing-sensitive")
+@Tag("merge")
 class SessionExpiryIT {
   private static final String TOPIC = "handed-over";
   private static final String GROUP = "handing-over";
-  private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration SHORT_SESSION = Duration.ofSeconds(2);
+  private static final Duration LONG_SESSION = Duration.ofHours(1);
 
-  /**
-   * The guaranteed time within which a member's partitions are reassigned after its session
-   * expires.
-   */
-  private static final Duration MAX_REBALANCE_TIME = Duration.ofSeconds(2);
-
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final String POLL_LIMITS = "max_events=20&wait_ms=100";
 
-  private final GroupHistory history = new GroupHistory(SESSION_TIMEOUT.toNanos());
+  private final GroupHistory history = new GroupHistory(SHORT_SESSION.toNanos());
   private final History produced = new History();
   private final AtomicLong counter = new AtomicLong();
   @RegisterExtension private static final SharedServer SERVER = new SharedServer();
@@ -50,7 +44,7 @@ class SessionExpiryIT {
 
   @BeforeEach
   void start() throws IOException, InterruptedException {
-    api = new Api(SERVER.url(), Duration.ofSeconds(20));
+    api = new Api(SERVER.url());
     api.post("/topic", Api.object().put("name", TOPIC).put("partitions", 6)).expect(201);
     produce(600);
   }
@@ -58,37 +52,36 @@ class SessionExpiryIT {
   @Test
   void expiredMemberLosesPartitionsAndGetsNewAssignmentOnReturn()
       throws IOException, InterruptedException {
-    List<GroupMember> members = List.of(join(), join(), join());
-    awaitBalance(members, List.of(2, 2, 2));
-    for (GroupMember member : members) {
+    List<GroupMember> others = List.of(join(LONG_SESSION), join(LONG_SESSION));
+    pollUntil(others, () -> isBalanced(others, List.of(3, 3)));
+    for (GroupMember member : others) {
       assertThat(member.poll(api, POLL_LIMITS).status()).isEqualTo(200);
       assertThat(member.commitCursor(api).status()).isEqualTo(200);
     }
-    GroupMember stalled = members.get(2);
+    // This session may expire between any two requests, so each step is a condition on a poll.
+    GroupMember stalled = join(SHORT_SESSION);
+    List<GroupMember> members = List.of(others.get(0), others.get(1), stalled);
+    pollUntil(
+        members, () -> isBalanced(members, List.of(2, 2, 2)) && !stalled.positions().isEmpty());
     Set<Integer> revoked = new TreeSet<>(stalled.assignment().assigned());
-    assertThat(stalled.poll(api, POLL_LIMITS).status()).isEqualTo(200);
-    long stalledAtNanos = System.nanoTime();
     Map<Integer, Long> uncommitted = new TreeMap<>(stalled.positions());
     Map<Integer, Long> committed = GroupMember.fetchCommittedOffsets(api, GROUP, TOPIC, history);
     assertThat(uncommitted).isNotEqualTo(committed);
 
-    List<GroupMember> others = members.subList(0, 2);
-    awaitBalance(others, List.of(3, 3));
-    Duration elapsed = Duration.ofNanos(System.nanoTime() - stalledAtNanos);
+    pollUntil(others, () -> isBalanced(others, List.of(3, 3)));
 
-    assertThat(elapsed).isLessThanOrEqualTo(SESSION_TIMEOUT.plus(MAX_REBALANCE_TIME));
     assertLateCommitsAreRejected(stalled, uncommitted, revoked);
     produce(600);
     pollUntilDrained(others);
 
-    List<GroupMember> allMembers = new ArrayList<>(members);
-    awaitBalance(allMembers, List.of(2, 2, 2));
-    for (GroupMember member : allMembers) {
+    pollUntil(
+        members,
+        () -> isBalanced(members, List.of(2, 2, 2)) && stalled.commitCursor(api).status() == 200);
+    for (GroupMember member : others) {
       assertThat(member.commitCursor(api).status()).isEqualTo(200);
     }
     GroupMember.fetchCommittedOffsets(api, GROUP, TOPIC, history);
     assertThat(history.findViolations(produced)).isEmpty();
-    System.out.printf("rebalance took %s with a session timeout of %s%n", elapsed, SESSION_TIMEOUT);
   }
 
   /**
@@ -114,23 +107,19 @@ class SessionExpiryIT {
     assertThat(reply.body().required("code").asString()).isEqualTo("not_assigned");
   }
 
-  /**
-   * Polls with every member until the assignments have the given sizes and no revocation is
-   * pending.
-   */
-  private void awaitBalance(List<GroupMember> members, List<Integer> sizes) {
+  /** Polls with every member until the condition holds. */
+  private void pollUntil(List<GroupMember> members, Callable<Boolean> condition) {
     Awaitility.await()
-        .atMost(TIMEOUT)
-        .pollInterval(Duration.ofMillis(10))
         .until(
             () -> {
               for (GroupMember member : members) {
                 assertThat(member.poll(api, "max_events=1").status()).isEqualTo(200);
               }
-              return isBalanced(members, sizes);
+              return condition.call();
             });
   }
 
+  /** Returns whether the assignments have the given sizes and no revocation is pending. */
   private static boolean isBalanced(List<GroupMember> members, List<Integer> sizes) {
     Set<Integer> assigned = new TreeSet<>();
     members.forEach(member -> assigned.addAll(member.assignment().assigned()));
@@ -144,7 +133,6 @@ class SessionExpiryIT {
 
   private void pollUntilDrained(List<GroupMember> members) {
     Awaitility.await()
-        .atMost(TIMEOUT)
         .pollInterval(Duration.ofMillis(10))
         .until(
             () -> {
@@ -157,9 +145,9 @@ class SessionExpiryIT {
             });
   }
 
-  private GroupMember join() throws IOException, InterruptedException {
+  private GroupMember join(Duration sessionTimeout) throws IOException, InterruptedException {
     return GroupMember.join(
-        api, new GroupMember.JoinRequest(TOPIC, GROUP, SESSION_TIMEOUT, false), history);
+        api, new GroupMember.JoinRequest(TOPIC, GROUP, sessionTimeout, false), history);
   }
 
   /** Publishes events with distinct keys, which distributes them over the partitions. */

@@ -8,6 +8,7 @@ import io.ottla.system.Writers;
 import io.ottla.testkit.Api;
 import io.ottla.testkit.EventSource;
 import io.ottla.testkit.EventSource.Event;
+import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.Seeds;
 import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
@@ -35,7 +36,6 @@ import tools.jackson.databind.JsonNode;
  */
 @Tag("soak")
 class StreamResumeIT {
-  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   @TempDir private static Path directory;
 
@@ -56,7 +56,7 @@ class StreamResumeIT {
   static void start() throws IOException, InterruptedException {
     fixture = new TestServer(directory);
     server = fixture.start();
-    api = new Api(server.url(), TIMEOUT);
+    api = new Api(server.url());
     api.post("/cluster", Api.object().put("name", "c1")).expect(201);
   }
 
@@ -87,7 +87,7 @@ class StreamResumeIT {
       writers.stop();
       api.close();
       server = fixture.start();
-      api = new Api(server.url(), TIMEOUT);
+      api = new Api(server.url());
       TestServer.awaitReady(server, api);
     }
 
@@ -104,7 +104,7 @@ class StreamResumeIT {
     for (int connection = 0; connection < 5; connection++) {
       try (EventSource source = openStream(path)) {
         for (int i = 0; i < 40; i++) {
-          JsonNode event = source.readEvent(TIMEOUT).orElseThrow().json();
+          JsonNode event = source.readEvent(HangTimeout.DURATION).orElseThrow().json();
           assertThat(event.required("offset").asLong()).isEqualTo(nextOffset++);
         }
         lastEventId = source.lastId();
@@ -137,14 +137,14 @@ class StreamResumeIT {
   private void readUntil(BooleanSupplier isDone) throws IOException {
     while (!isDone.getAsBoolean()) {
       try (EventSource source = openStream("/events?topic=" + topic)) {
-        Optional<Event> message = source.readEvent(TIMEOUT);
+        Optional<Event> message = source.readEvent(HangTimeout.DURATION);
         while (message.isPresent() && message.get().type().equals("message")) {
           recordEvent(message.get().json());
           lastEventId = source.lastId();
           if (isDone.getAsBoolean()) {
             return;
           }
-          message = source.readEvent(TIMEOUT);
+          message = source.readEvent(HangTimeout.DURATION);
         }
         message.ifPresent(
             problem ->
@@ -182,7 +182,6 @@ class StreamResumeIT {
    */
   private EventSource openStream(String path) {
     return Awaitility.await()
-        .atMost(TIMEOUT)
         .pollInterval(Duration.ofMillis(20))
         .ignoreExceptionsInstanceOf(IOException.class)
         .until(() -> EventSource.open(server.url(), path, lastEventId), source -> true);

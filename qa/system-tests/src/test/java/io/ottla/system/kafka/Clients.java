@@ -1,7 +1,7 @@
 package io.ottla.system.kafka;
 
+import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.KafkaCluster;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -40,7 +40,8 @@ final class Clients {
   /**
    * Reads all partitions of a topic from the beginning, without a consumer group.
    *
-   * @return at least the expected number of records, or fewer if none arrives for 20 seconds
+   * @return at least the expected number of records, or fewer if none arrives within the hang
+   *     timeout
    */
   static List<ConsumerRecord<byte[], byte[]>> readAll(
       KafkaCluster cluster, String topic, int partitionCount, int expectedCount) {
@@ -51,7 +52,7 @@ final class Clients {
       consumer.assign(topicPartitions);
       consumer.seekToBeginning(topicPartitions);
       while (consumed.size() < expectedCount) {
-        ConsumerRecords<byte[], byte[]> batch = consumer.poll(Duration.ofSeconds(20));
+        ConsumerRecords<byte[], byte[]> batch = consumer.poll(HangTimeout.DURATION);
         if (batch.isEmpty()) {
           return consumed;
         }

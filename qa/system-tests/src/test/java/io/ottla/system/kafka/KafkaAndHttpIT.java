@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.system.SharedServer;
 import io.ottla.testkit.Api;
+import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.KafkaCluster;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -28,6 +29,7 @@ import org.apache.kafka.common.errors.InconsistentGroupProtocolException;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeader;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
@@ -36,8 +38,8 @@ import tools.jackson.databind.node.ObjectNode;
 /**
  * Verifies that Kafka Java clients and HTTP clients can use the same topics and consumer groups.
  */
+@Tag("merge")
 class KafkaAndHttpIT {
-  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   @RegisterExtension private static final SharedServer SHARED = new SharedServer();
 
@@ -176,7 +178,7 @@ class KafkaAndHttpIT {
     try (KafkaConsumer<byte[], byte[]> rejectedConsumer =
         Clients.consumer(cluster, consumerConfig)) {
       rejectedConsumer.subscribe(List.of("shared"));
-      assertThatThrownBy(() -> rejectedConsumer.poll(TIMEOUT))
+      assertThatThrownBy(() -> rejectedConsumer.poll(HangTimeout.DURATION))
           .isInstanceOf(InconsistentGroupProtocolException.class);
     }
     cluster.api().delete("/consumer/" + httpConsumerId).expect(204);
@@ -184,7 +186,7 @@ class KafkaAndHttpIT {
     try (KafkaConsumer<byte[], byte[]> kafkaConsumer = Clients.consumer(cluster, consumerConfig)) {
       kafkaConsumer.subscribe(List.of("shared"));
       List<String> values = new ArrayList<>();
-      long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
+      long deadlineNanos = System.nanoTime() + HangTimeout.DURATION.toNanos();
       while (values.size() < 10 && System.nanoTime() < deadlineNanos) {
         kafkaConsumer
             .poll(Duration.ofMillis(200))
@@ -208,6 +210,7 @@ class KafkaAndHttpIT {
 
   private static Api.Reply join(String group) throws IOException, InterruptedException {
     ObjectNode request = Api.object().put("group", group).put("from", "earliest");
+    request.put("session_timeout_ms", 3_600_000);
     request.put("auto_commit", false).putArray("topics").add("shared");
     return cluster.api().post("/consumer", request);
   }
@@ -218,7 +221,7 @@ class KafkaAndHttpIT {
 
   private static JsonNode poll(long consumerId, int maxEvents)
       throws IOException, InterruptedException {
-    String path = "/events?wait_ms=5000&max_events=" + maxEvents + "&consumer_id=" + consumerId;
+    String path = "/events?wait_ms=60000&max_events=" + maxEvents + "&consumer_id=" + consumerId;
     return cluster.api().get(path).expect(200).required("events");
   }
 

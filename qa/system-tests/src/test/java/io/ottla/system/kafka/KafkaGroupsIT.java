@@ -31,6 +31,7 @@ import org.apache.kafka.common.errors.RebalanceInProgressException;
 import org.apache.kafka.common.errors.WakeupException;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -39,9 +40,9 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests groups of Kafka Java consumers whose members join, leave and time out. Use {@code
  * -Dottla.rounds=200} for more membership changes.
  */
+@Tag("merge")
 class KafkaGroupsIT {
   private static final int PARTITIONS = 6;
-  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   @RegisterExtension private static final SharedServer SHARED = new SharedServer();
 
@@ -83,7 +84,6 @@ class KafkaGroupsIT {
       }
       int totalSent = sent;
       Awaitility.await("all records are consumed, seed " + seed)
-          .atMost(TIMEOUT)
           .until(() -> deliveryCounts.size() == totalSent);
     } finally {
       for (Member member : members) {
@@ -96,7 +96,6 @@ class KafkaGroupsIT {
 
   private void awaitOneOwnerPerPartition(int round) {
     Awaitility.await("round " + round + ", seed " + seed)
-        .atMost(TIMEOUT)
         .pollInterval(Duration.ofMillis(20))
         .untilAsserted(
             () -> {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.system.TestServer;
 import io.ottla.testkit.Api;
+import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.LocalNodes;
 import io.ottla.testkit.ServerProcess;
 import java.io.DataInputStream;
@@ -67,7 +68,6 @@ class KafkaNodesIT {
   private static final int NODES = 3;
   private static final int RECORDS = 200;
   private static final String TOPIC = "orders";
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @AutoClose private LocalNodes nodes;
   @TempDir private Path directory;
@@ -86,20 +86,19 @@ class KafkaNodesIT {
                   nodeDirectory.resolve("data").toString(),
                   "--kafka-auto-create-topics"));
     }
-    nodes = LocalNodes.start(commands, TIMEOUT);
+    nodes = LocalNodes.start(commands, HangTimeout.DURATION);
     try (Api api = api(1)) {
       api.post("/cluster", Api.object().put("name", "c1").put("kafka_port", 0)).expect(201);
     }
   }
 
   private Api api(int node) {
-    return new Api(nodes.node(node).url(), Duration.ofSeconds(20));
+    return new Api(nodes.node(node).url());
   }
 
   /** Waits until all nodes have reported their Kafka ports, and returns the broker addresses. */
   private List<String> awaitBrokerAddresses() {
     return Awaitility.await()
-        .atMost(TIMEOUT)
         .until(
             () -> {
               List<String> addresses = new ArrayList<>();
@@ -141,9 +140,10 @@ class KafkaNodesIT {
     String otherAddress = addresses.get(controllerId % NODES);
 
     try (Admin admin = Admin.create(Map.of("bootstrap.servers", otherAddress))) {
-      assertThat(admin.describeCluster().nodes().get(1, TimeUnit.MINUTES)).hasSize(NODES);
+      assertThat(admin.describeCluster().nodes().get(HangTimeout.SECONDS, TimeUnit.SECONDS))
+          .hasSize(NODES);
       NewTopic topic = new NewTopic(TOPIC, 3, (short) -1);
-      admin.createTopics(List.of(topic)).all().get(1, TimeUnit.MINUTES);
+      admin.createTopics(List.of(topic)).all().get(HangTimeout.SECONDS, TimeUnit.SECONDS);
     }
     Map<String, Object> settings =
         Map.of("bootstrap.servers", otherAddress, "delivery.timeout.ms", 120_000);
@@ -197,7 +197,7 @@ class KafkaNodesIT {
                 .lowWatermarks()
                 .get(partition);
 
-        assertThat(deletion.get(1, TimeUnit.MINUTES).lowWatermark()).isEqualTo(1);
+        assertThat(deletion.get(HangTimeout.SECONDS, TimeUnit.SECONDS).lowWatermark()).isEqualTo(1);
       }
     }
   }
@@ -223,7 +223,6 @@ class KafkaNodesIT {
         assertThat(consumer.partitionsFor("rejected")).isEmpty();
         assertThat(consumer.partitionsFor("declared").getFirst().replicas()).hasSize(2);
         Awaitility.await()
-            .atMost(Duration.ofMinutes(1))
             .until(
                 () ->
                     consumer.partitionsFor("__consumer_offsets").stream()
@@ -240,7 +239,8 @@ class KafkaNodesIT {
           new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
         var record = new ProducerRecord<String, String>(address.replace(':', '-'), "x");
 
-        assertThat(producer.send(record).get(1, TimeUnit.MINUTES).offset()).isZero();
+        assertThat(producer.send(record).get(HangTimeout.SECONDS, TimeUnit.SECONDS).offset())
+            .isZero();
       }
     }
   }
@@ -277,7 +277,7 @@ class KafkaNodesIT {
     int leaderId = 1; // broker 1 is the preferred leader of a cluster's first partition
     String address = addresses.get(leaderId - 1);
     for (AbstractRequest request : requests) {
-      Awaitility.await().atMost(TIMEOUT).until(() -> succeeds(address, request));
+      Awaitility.await().until(() -> succeeds(address, request));
     }
 
     for (int followerId : List.of(leaderId % NODES + 1, (leaderId + 1) % NODES + 1)) {
@@ -307,7 +307,7 @@ class KafkaNodesIT {
     ByteBuffer bytes = request.serializeWithHeader(header);
     try (Socket socket =
         new Socket(InetAddress.getLoopbackAddress(), Integer.parseInt(address.split(":", 2)[1]))) {
-      socket.setSoTimeout((int) TIMEOUT.toMillis());
+      socket.setSoTimeout(HangTimeout.MILLIS);
       DataOutputStream out = new DataOutputStream(socket.getOutputStream());
       out.writeInt(bytes.remaining());
       out.write(bytes.array(), bytes.arrayOffset(), bytes.remaining());
@@ -330,7 +330,6 @@ class KafkaNodesIT {
         new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
       consumer.subscribe(List.of(TOPIC));
       Awaitility.await()
-          .atMost(TIMEOUT)
           .until(
               () -> {
                 for (ConsumerRecord<String, String> record :

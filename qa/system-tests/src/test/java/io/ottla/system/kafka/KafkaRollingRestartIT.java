@@ -7,7 +7,6 @@ import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.SplittableRandom;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
@@ -18,7 +17,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("soak")
 class KafkaRollingRestartIT {
   private static final String TOPIC = "numbers";
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   private final long seed = Seeds.current();
 
@@ -55,8 +53,6 @@ class KafkaRollingRestartIT {
 
   /** Waits until all brokers are running and in sync. */
   private static void awaitInSync(KafkaCluster cluster) {
-    Awaitility.await()
-        .atMost(TIMEOUT)
-        .until(() -> cluster.api().get("/health/ready?scope=node").status() == 200);
+    Awaitility.await().until(() -> cluster.api().get("/health/ready?scope=node").status() == 200);
   }
 }

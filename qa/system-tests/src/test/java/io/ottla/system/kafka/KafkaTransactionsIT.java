@@ -17,7 +17,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ProducerState;
@@ -33,6 +32,7 @@ import org.apache.kafka.common.errors.ProducerFencedException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -44,11 +44,16 @@ import tools.jackson.databind.JsonNode;
  * Tests how transactions of the Kafka Java client appear to Kafka consumers, HTTP readers, queues,
  * searches and backups.
  */
+@Tag("merge")
 class KafkaTransactionsIT {
   @RegisterExtension static final SharedServer SERVER = new SharedServer();
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-  private final String name = "t" + UUID.randomUUID();
+  /** Longer than a test, so that a transaction stays open until the test ends it. */
+  private static final int LONG_TIMEOUT_MS = 900_000;
+
+  private static int testCounter;
+
+  private final String name = "transactions-" + (1_000_000 + testCounter++) + "-topic";
   private final TopicPartition firstPartition = new TopicPartition(name, 0);
   private final KafkaCluster cluster = SERVER.cluster();
   private final Api api = cluster.api();
@@ -61,7 +66,7 @@ class KafkaTransactionsIT {
   @Test
   void readersSeeOnlyCommittedRecordsAndTopicReportsBlockingTransaction(@TempDir Path backup)
       throws Exception {
-    try (var producer = producer(60_000)) {
+    try (var producer = producer(LONG_TIMEOUT_MS)) {
       beginAndSend(producer, 1).commitTransaction();
       beginAndSend(producer, 2).abortTransaction();
       beginAndSend(producer, 3);
@@ -107,7 +112,7 @@ class KafkaTransactionsIT {
   @Test
   void operatorDeletesAnIdOnlyAfterItsTransactionHasEnded() throws Exception {
     String path = "/transactional-id?cluster=c1";
-    try (var producer = producer(60_000)) {
+    try (var producer = producer(LONG_TIMEOUT_MS)) {
       beginAndSend(producer, 1);
       api.delete(path + "&name=" + name).expect(404);
       producer.commitTransaction();
@@ -123,7 +128,7 @@ class KafkaTransactionsIT {
 
   @Test
   void responsesNameBothEndsWhileTransactionIsOpen() throws Exception {
-    try (var producer = beginAndSend(producer(60_000), 1)) {
+    try (var producer = beginAndSend(producer(LONG_TIMEOUT_MS), 1)) {
       api.post("/events", Api.object().put("topic", name).put("partition", 0).put("value", 2))
           .expect(201);
       api.post("/offset", Api.object().put("group", name).put("topic", name).put("to", "latest"))
@@ -151,7 +156,7 @@ class KafkaTransactionsIT {
     api.post("/events", Api.object().put("topic", name).put("partition", 0).put("value", 1))
         .expect(201);
     var partition = new TopicPartition(name, 2);
-    try (var producer = producer(60_000);
+    try (var producer = producer(LONG_TIMEOUT_MS);
         Admin admin = Admin.create(Map.of("bootstrap.servers", cluster.bootstrapServers()))) {
       producer.beginTransaction();
       producer.send(new ProducerRecord<>(name, 2, null, new byte[] {'2'})).get();
@@ -169,7 +174,7 @@ class KafkaTransactionsIT {
 
   @Test
   void queueCanStartAtTimeAfterStartOfOpenTransaction() throws Exception {
-    try (var producer = beginAndSend(producer(60_000), 1)) {
+    try (var producer = beginAndSend(producer(LONG_TIMEOUT_MS), 1)) {
       var event = Api.object().put("topic", name).put("partition", 0);
       api.post("/events", event.put("value", 2)).expect(201);
       var queue = Api.object().put("name", name).put("from", "2100-01-01");
@@ -180,7 +185,7 @@ class KafkaTransactionsIT {
 
       producer.commitTransaction();
 
-      assertThat(await().atMost(TIMEOUT).until(this::takeFromQueue, values -> !values.isEmpty()))
+      assertThat(await().until(this::takeFromQueue, values -> !values.isEmpty()))
           .containsExactly("3");
     }
   }
@@ -189,7 +194,7 @@ class KafkaTransactionsIT {
   @SuppressWarnings("removal") // Only this constructor creates a commit without a member id.
   void offsetsBeyondTheLimitAreNotAcknowledged() throws Exception {
     var offsets = Map.of(firstPartition, new OffsetAndMetadata(0, "\1".repeat(4000)));
-    try (var producer = producer(600_000)) {
+    try (var producer = producer(LONG_TIMEOUT_MS)) {
       producer.beginTransaction();
       var staging =
           CompletableFuture.runAsync(
@@ -201,9 +206,7 @@ class KafkaTransactionsIT {
               },
               Thread::startVirtualThread);
 
-      await()
-          .atMost(TIMEOUT.multipliedBy(2))
-          .until(() -> staging.isDone() || hasRejectedPendingOffsets());
+      await().until(() -> staging.isDone() || hasRejectedPendingOffsets());
       api.delete("/transaction/" + name + "?cluster=c1").expect(204);
 
       assertThat(hasRejectedPendingOffsets()).isTrue();
@@ -222,7 +225,7 @@ class KafkaTransactionsIT {
           new TopicPartition(name + "-wide", partition),
           new OffsetAndMetadata(0, "\1".repeat(4000)));
     }
-    try (var producer = producer(60_000)) {
+    try (var producer = producer(LONG_TIMEOUT_MS)) {
       producer.beginTransaction();
 
       assertThatThrownBy(
@@ -243,7 +246,7 @@ class KafkaTransactionsIT {
 
   @Test
   void singleEventTakeSkipsLargeAbortedTransaction() throws Exception {
-    try (var producer = producer(60_000)) {
+    try (var producer = producer(LONG_TIMEOUT_MS)) {
       producer.beginTransaction();
       for (int i = 0; i < 50_000; i++) {
         var _ = producer.send(new ProducerRecord<>(name, 0, null, new byte[] {'0'}));
@@ -278,7 +281,7 @@ class KafkaTransactionsIT {
     api.post("/events", Api.object().put("topic", name).put("partition", 1).put("value", 0))
         .expect(201);
     var partition = new TopicPartition(name, 1);
-    try (var producer = beginAndSend(producer(60_000), 1);
+    try (var producer = beginAndSend(producer(LONG_TIMEOUT_MS), 1);
         Admin admin = Admin.create(Map.of("bootstrap.servers", cluster.bootstrapServers()))) {
       producer.send(new ProducerRecord<>(name, 1, null, new byte[] {'2'})).get();
       var transaction = admin.describeTransactions(List.of(name)).description(name).get();
@@ -303,8 +306,8 @@ class KafkaTransactionsIT {
 
   @Test
   void openTransactionIsAbortedByNewProducerOperatorOrTimeout() throws Exception {
-    try (var oldProducer = beginAndSend(producer(60_000), 1);
-        var newProducer = beginAndSend(producer(60_000), 2);
+    try (var oldProducer = beginAndSend(producer(LONG_TIMEOUT_MS), 1);
+        var newProducer = beginAndSend(producer(LONG_TIMEOUT_MS), 2);
         Admin admin = Admin.create(Map.of("bootstrap.servers", cluster.bootstrapServers()))) {
       assertThatThrownBy(oldProducer::commitTransaction)
           .isInstanceOf(ProducerFencedException.class);
@@ -338,7 +341,7 @@ class KafkaTransactionsIT {
   @ParameterizedTest
   @ValueSource(strings = {"classic", "consumer"})
   void offsetsArePendingUntilCommitAndFormerMemberIsFenced(String protocol) throws Exception {
-    try (var producer = producer(60_000);
+    try (var producer = producer(LONG_TIMEOUT_MS);
         var consumer =
             Clients.consumer(
                 cluster,
@@ -346,10 +349,7 @@ class KafkaTransactionsIT {
                     "group.id", name, "enable.auto.commit", false, "group.protocol", protocol))) {
       beginAndSend(producer, 1).commitTransaction();
       consumer.subscribe(List.of(name));
-      await()
-          .atMost(TIMEOUT)
-          .pollInSameThread()
-          .until(() -> !consumer.poll(Duration.ofMillis(100)).isEmpty());
+      await().pollInSameThread().until(() -> !consumer.poll(Duration.ofMillis(100)).isEmpty());
       ConsumerGroupMetadata member = consumer.groupMetadata();
       beginAndSend(producer, 2)
           .sendOffsetsToTransaction(Map.of(firstPartition, new OffsetAndMetadata(1)), member);
@@ -362,9 +362,7 @@ class KafkaTransactionsIT {
       assertThat(consumer.committed(Set.of(firstPartition)).get(firstPartition).offset())
           .isEqualTo(1);
       consumer.unsubscribe();
-      await()
-          .atMost(TIMEOUT)
-          .until(() -> !api.get("/group/" + name).body().toString().contains(member.memberId()));
+      await().until(() -> !api.get("/group/" + name).body().toString().contains(member.memberId()));
       assertThatThrownBy(
               () ->
                   beginAndSend(producer, 4)
@@ -381,8 +379,15 @@ class KafkaTransactionsIT {
     var group = new ConsumerGroupMetadata(name);
     var secondPartition = new TopicPartition(name, 1);
     var thirdPartition = new TopicPartition(name, 2);
-    try (var older = producer(60_000);
-        var newer = Clients.producer(cluster, Map.of("transactional.id", name + "-newer"));
+    try (var older = producer(LONG_TIMEOUT_MS);
+        var newer =
+            Clients.producer(
+                cluster,
+                Map.of(
+                    "transactional.id",
+                    name + "-newer",
+                    "transaction.timeout.ms",
+                    LONG_TIMEOUT_MS));
         Admin admin = Admin.create(Map.of("bootstrap.servers", cluster.bootstrapServers()))) {
       newer.initTransactions();
       beginAndSend(older, 1).commitTransaction();
@@ -398,7 +403,7 @@ class KafkaTransactionsIT {
       newer.beginTransaction();
       newer.sendOffsetsToTransaction(Map.of(thirdPartition, new OffsetAndMetadata(2)), group);
       newer.commitTransaction();
-      await().atMost(TIMEOUT).until(() -> committedOffsets().size() == 2);
+      await().until(() -> committedOffsets().size() == 2);
 
       JsonNode blocked =
           api.get("/events?auto_commit=false&topic=" + name + "&group=" + name).expect(200);
@@ -408,7 +413,6 @@ class KafkaTransactionsIT {
       String poll = "/events?consumer_id=" + blocked.get("consumer_id");
       assertThat(
               await()
-                  .atMost(TIMEOUT)
                   .until(
                       () -> api.get(poll).expect(200).findValuesAsString("value"),
                       values -> !values.isEmpty()))

@@ -2,13 +2,13 @@ package io.ottla.system.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.KafkaCluster;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -229,7 +229,7 @@ class ManyTransactionalIdsIT {
 
     /** Tries the brokers in turn for as long as a Kafka client would retry. */
     private AbstractResponse call(ApiMessage request, int version) throws IOException {
-      long deadlineNanos = System.nanoTime() + Duration.ofMinutes(1).toNanos();
+      long deadlineNanos = System.nanoTime() + HangTimeout.DURATION.toNanos();
       while (true) {
         AbstractResponse response = exchange(request, (short) version);
         Errors error =

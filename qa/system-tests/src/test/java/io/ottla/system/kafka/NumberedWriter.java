@@ -22,7 +22,6 @@ import org.awaitility.Awaitility;
  */
 final class NumberedWriter implements ProducerFaultScenario.Sender, AutoCloseable {
   private static final int MAX_IN_FLIGHT_RECORDS = 2_000;
-  private static final Duration ACK_TIMEOUT = Duration.ofSeconds(60);
   private static final Duration PAUSE = Duration.ofNanos(100_000);
 
   private final KafkaProducer<byte[], byte[]> producer;
@@ -115,10 +114,7 @@ final class NumberedWriter implements ProducerFaultScenario.Sender, AutoCloseabl
   /** Waits until the given number of additional records have been acknowledged. */
   void awaitAcks(int count) throws IOException {
     long targetCount = acked() + count;
-    Awaitility.await()
-        .atMost(ACK_TIMEOUT)
-        .pollInterval(Duration.ofMillis(5))
-        .until(() -> acked() >= targetCount);
+    Awaitility.await().pollInterval(Duration.ofMillis(5)).until(() -> acked() >= targetCount);
   }
 
   @Override

@@ -22,12 +22,10 @@ import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests a validating topic with Kafka's Java clients. */
 @Tag("soak")
-@Timeout(300)
 class SchemaValidationIT {
   private static final String TOPIC = "validated";
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.testkit.Api;
 import io.ottla.testkit.Api.Reply;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -51,7 +52,7 @@ record Caller(HttpClient client, int httpPort, int kafkaPort, String token) {
       String method, String target, byte[] body, String... headers) throws Exception {
     HttpRequest.Builder request =
         HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + httpPort + target))
-            .timeout(MatrixAssertions.TIMEOUT)
+            .timeout(HangTimeout.DURATION)
             .header("Authorization", "Bearer " + token)
             .method(method, BodyPublishers.ofByteArray(body));
     if (headers.length > 0) {

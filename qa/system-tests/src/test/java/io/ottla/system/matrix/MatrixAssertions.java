@@ -12,15 +12,11 @@ import tools.jackson.databind.JsonNode;
 
 /** Assertions on responses. */
 final class MatrixAssertions {
-  /** Ends a test that is stuck. It is longer than the server's retention interval. */
-  static final Duration TIMEOUT = Duration.ofSeconds(90);
-
   private MatrixAssertions() {}
 
   /** Waits until the assertion holds. */
   static void eventually(ThrowingRunnable assertion) {
     Awaitility.await()
-        .atMost(TIMEOUT)
         .pollInSameThread()
         .pollDelay(Duration.ZERO)
         .pollInterval(Duration.ofMillis(50))

@@ -9,6 +9,7 @@ import io.ottla.security.token.TokenFile;
 import io.ottla.security.token.Tokens;
 import io.ottla.state.limit.StateKind;
 import io.ottla.testkit.FreePorts;
+import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.PackagedServer;
 import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
@@ -180,7 +181,7 @@ final class MatrixServer implements AutoCloseable {
   }
 
   private void stop() throws InterruptedException {
-    assertThat(process.terminate(MatrixAssertions.TIMEOUT)).as("exit code").isPresent();
+    assertThat(process.terminate(HangTimeout.DURATION)).as("exit code").isPresent();
   }
 
   private void awaitReady() {

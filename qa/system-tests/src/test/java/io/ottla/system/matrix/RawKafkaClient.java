@@ -3,6 +3,7 @@ package io.ottla.system.matrix;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.testkit.HangTimeout;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -32,7 +33,7 @@ final class RawKafkaClient implements AutoCloseable {
 
   static RawKafkaClient connect(int port, String token) throws IOException {
     var socket = new Socket(InetAddress.getLoopbackAddress(), port);
-    socket.setSoTimeout((int) MatrixAssertions.TIMEOUT.toMillis());
+    socket.setSoTimeout(HangTimeout.MILLIS);
     var client = new RawKafkaClient(socket);
     client.send(1, new SaslHandshakeRequestData().setMechanism("PLAIN"));
     var login =

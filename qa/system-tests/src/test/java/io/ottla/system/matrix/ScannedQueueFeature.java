@@ -3,7 +3,6 @@ package io.ottla.system.matrix;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.function.Executable;
@@ -24,7 +23,7 @@ final class ScannedQueueFeature extends Feature {
             .formatted(queue.name(), topic.name(), MatrixServer.LONGER_THAN_TEST_MS));
     topic.publish("x", "leased", "second", "third");
     lease = queue.take("leased");
-    await().atMost(Duration.ofMinutes(1)).until(() -> status().required("blocked").asInt() == 2);
+    await().until(() -> status().required("blocked").asInt() == 2);
   }
 
   @Override

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.testkit.Api;
 import io.ottla.testkit.Api.Reply;
 import io.ottla.testkit.EventSource;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -162,7 +163,7 @@ final class TestTopic {
       while (received.size() < count) {
         received.add(
             source
-                .readEvent(MatrixAssertions.TIMEOUT)
+                .readEvent(HangTimeout.DURATION)
                 .orElseThrow()
                 .json()
                 .required("value")

@@ -11,6 +11,7 @@ import io.ottla.testkit.Api;
 import io.ottla.testkit.FreePorts;
 import io.ottla.testkit.LoadPause;
 import io.ottla.testkit.LocalNodes;
+import io.ottla.testkit.Seeds;
 import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -21,13 +22,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -45,6 +46,7 @@ import tools.jackson.databind.node.ObjectNode;
 @Tag("soak")
 @Timeout(900)
 class CustomerIsolationIT {
+  private static final Random RANDOM = new Random(Seeds.current());
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
   private static final int EVENTS_PER_CUSTOMER = 12;
   private static final int WORKERS = 8;
@@ -216,8 +218,7 @@ class CustomerIsolationIT {
   private JsonNode post(String path, JsonNode body) throws InterruptedException {
     while (true) {
       try {
-        Api.Reply reply =
-            apis.get(ThreadLocalRandom.current().nextInt(apis.size())).post(path, body);
+        Api.Reply reply = apis.get(RANDOM.nextInt(apis.size())).post(path, body);
         if (reply.status() != 503 && reply.status() != 504) {
           assertThat(reply.status()).as("%s", reply.body()).isIn(200, 201, 409);
           return reply.body();

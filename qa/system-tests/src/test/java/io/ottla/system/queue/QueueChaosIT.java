@@ -8,6 +8,7 @@ import com.sun.net.httpserver.HttpServer;
 import io.ottla.system.TestServer;
 import io.ottla.testkit.Api;
 import io.ottla.testkit.FreePorts;
+import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.KafkaCluster;
 import io.ottla.testkit.LoadPause;
 import io.ottla.testkit.LocalNodes;
@@ -383,7 +384,7 @@ class QueueChaosIT {
             .formatted(body == null ? "GET" : "POST", path, json.length(), json);
     while (true) {
       try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), urls.get().getPort())) {
-        socket.setSoTimeout(60_000);
+        socket.setSoTimeout(HangTimeout.MILLIS);
         socket.getOutputStream().write(request.getBytes(UTF_8));
         if (path.endsWith("/take") && shouldInject(10) && socket.getInputStream().read() >= 0) {
           droppedResponses.incrementAndGet();

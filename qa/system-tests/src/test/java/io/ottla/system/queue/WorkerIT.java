@@ -2,8 +2,10 @@ package io.ottla.system.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.ottla.client.OttlaException;
+import io.ottla.client.admin.JobSelector;
 import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.client.admin.Settings;
 import io.ottla.client.consumer.OttlaWorker;
@@ -14,12 +16,16 @@ import io.ottla.system.SharedServer;
 import io.ottla.testkit.Api;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests {@link OttlaWorker} against a running server. */
+@Tag("merge")
 class WorkerIT {
   @RegisterExtension private static final SharedServer SERVER = new SharedServer();
 
@@ -35,7 +41,7 @@ class WorkerIT {
           null,
           "workers",
           List.of("worked"),
-          Settings.NONE.with("lease_ms", 4000).with("ordered", true));
+          Settings.NONE.with("lease_ms", 15_000).with("ordered", true));
       for (int n = 0; n < 3; n++) {
         producer
             .send(ProducerRecord.ofJson("worked", "k", "" + n).withDelay(Duration.ofHours(n / 2)))
@@ -52,8 +58,9 @@ class WorkerIT {
                   : new IOException();
             }
             worker.close();
+            awaitRenewal(admin, JobSelector.at("worked", job.event().partition(), 1));
             deliveredValues.addAll(
-                api.post("/queue/workers/take", Api.object().put("wait_ms", 4500))
+                api.post("/queue/workers/take", Api.object())
                     .expect(200)
                     .findValuesAsString("value"));
           });
@@ -66,5 +73,12 @@ class WorkerIT {
           .isInstanceOf(OttlaException.class)
           .hasMessageContaining("queue workers does not exist");
     }
+  }
+
+  private static void awaitRenewal(OttlaAdmin admin, JobSelector job) {
+    Supplier<Instant> leaseEnd =
+        () -> admin.jobs(null).describe("workers", job).getFirst().leaseExpiresAt();
+    Instant firstEnd = leaseEnd.get();
+    await().until(leaseEnd::get, end -> end.isAfter(firstEnd));
   }
 }
