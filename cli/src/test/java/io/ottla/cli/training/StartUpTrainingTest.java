@@ -21,6 +21,8 @@ class StartUpTrainingTest {
     Process training =
         new ProcessBuilder(
                 ProcessHandle.current().info().command().orElseThrow(),
+                "-XX:TieredStopAtLevel=1",
+                "-XX:+UseSerialGC",
                 "-cp",
                 classPathWithoutClient(),
                 StartUpTraining.class.getName())
