@@ -76,7 +76,7 @@ final class ReplicaServer implements AutoCloseable {
             .setThreadGroup(new RatisThreadGroup(config.brokerId(), onError))
             .build();
     RaftSettings.setStorage(properties, raftDirectory);
-    RaftSettings.setPauseThresholds(properties, config.settings());
+    RaftSettings.setStepDownWait(properties, config.settings());
     server.start();
     return new ReplicaServer(config, server, startingReplicas);
   }

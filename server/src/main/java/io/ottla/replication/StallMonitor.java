@@ -9,6 +9,7 @@ import io.ottla.replication.transport.ClusterNetwork;
 import io.ottla.replication.transport.ElectionTimeouts;
 import io.ottla.replication.transport.LeadershipTransfer;
 import io.ottla.replication.transport.RaftBrokerConfig;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -36,11 +37,8 @@ import org.slf4j.LoggerFactory;
 public final class StallMonitor implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(StallMonitor.class);
 
-  /**
-   * Number of watchdog checks after which an election is stalled: half the stall timeout. With a
-   * fast disk, a candidate requests votes at least twice per second.
-   */
-  private static final int ELECTION_STALL_CHECKS = Watchdog.CHECKS_PER_TIMEOUT / 2;
+  /** Minimum number of election timeouts without a vote request before an election is stalled. */
+  private static final int ELECTION_STALL_TIMEOUTS = 3;
 
   /**
    * The operation reported as stalled when a replica applies no entries although its leader is
@@ -103,7 +101,7 @@ public final class StallMonitor implements AutoCloseable {
   }
 
   private void probe() {
-    electionTimeouts.adjust(replicas.stream().map(hosted -> hosted.replica().division()).toList());
+    electionTimeouts.adjust(replicas.stream().map(HostedReplica::replica).toList());
     replicas.forEach(hosted -> hosted.replica().progress().probeJournal());
   }
 
@@ -162,7 +160,7 @@ public final class StallMonitor implements AutoCloseable {
         new TaskKey(replica, "election"),
         "election of group " + replica.spec().logName(),
         replica.progress()::electionProgress,
-        ELECTION_STALL_CHECKS * electionTimeouts.peakScaleFactor(),
+        electionStallChecks() * electionTimeouts.peakScaleFactor(),
         timeoutCount -> {
           if (timeoutCount > 0) {
             failBroker(
@@ -170,6 +168,17 @@ public final class StallMonitor implements AutoCloseable {
                 new StalledElectionException(group));
           }
         });
+  }
+
+  /**
+   * Returns the number of watchdog checks after which an election is stalled: half the stall
+   * timeout, unless a healthy candidate may wait almost as long for its votes.
+   */
+  private int electionStallChecks() {
+    Duration checkInterval =
+        config.settings().stallTimeout().dividedBy(Watchdog.CHECKS_PER_TIMEOUT);
+    Duration minimum = config.settings().electionTimeoutMax().multipliedBy(ELECTION_STALL_TIMEOUTS);
+    return (int) Math.max(Watchdog.CHECKS_PER_TIMEOUT / 2, minimum.dividedBy(checkInterval));
   }
 
   /**

@@ -27,11 +27,13 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 
 /**
@@ -121,10 +123,9 @@ public final class TestCluster implements AutoCloseable {
         defaults.erasureDeadline());
   }
 
+  /** Starts all brokers for the first time, concurrently, as a real cluster does. */
   public TestCluster startAll() throws IOException {
-    for (int id = 1; id <= brokerCount; id++) {
-      start(id, false);
-    }
+    startConcurrently(IntStream.rangeClosed(1, brokerCount).boxed().toList(), false);
     return this;
   }
 
@@ -132,24 +133,22 @@ public final class TestCluster implements AutoCloseable {
    * Restarts existing members concurrently, as a real cluster does. The starts are submitted in the
    * given order, but may overtake each other.
    */
-  void startConcurrently(List<Integer> ids) throws Exception {
+  void startConcurrently(List<Integer> ids) throws IOException {
+    startConcurrently(ids, true);
+  }
+
+  private void startConcurrently(List<Integer> ids, boolean existingMembers) throws IOException {
     network.expectStartups(ids);
-    try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
+    try (ExecutorService executor = Executors.newCachedThreadPool()) {
       List<Future<?>> starts = new ArrayList<>();
       for (int id : ids) {
-        starts.add(
-            executor.submit(
-                () -> {
-                  try {
-                    return start(id, true);
-                  } finally {
-                    network.onStartupFinished(id);
-                  }
-                }));
+        starts.add(executor.submit(() -> start(id, existingMembers)));
       }
       for (Future<?> start : starts) {
         start.get();
       }
+    } catch (ExecutionException | InterruptedException e) {
+      throw new IOException("failed to start brokers " + ids, e);
     }
   }
 

@@ -73,7 +73,10 @@ public record ReplicationSettings(
         ErasureDeadline.DEFAULT);
   }
 
-  /** Returns test settings, with limits and timeouts small enough to trigger within a second. */
+  /**
+   * Returns test settings, with limits and timeouts small enough to trigger within a second. On a
+   * single node, the short election timeouts cause no election while the leader is healthy.
+   */
   public static ReplicationSettings forTests() {
     return new ReplicationSettings(
         Duration.ofMillis(300),

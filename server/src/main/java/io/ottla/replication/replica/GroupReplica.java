@@ -529,6 +529,11 @@ public final class GroupReplica extends JournalledStateMachine {
     return current != null && current.getInfo().isLeader();
   }
 
+  /** Returns whether the replica is running an election. Never blocks. */
+  public boolean isCandidate() {
+    return progress.electionProgress().isPresent();
+  }
+
   @Override
   public void notifyLogFailed(Throwable cause, LogEntryProto failedEntry) {
     if (!wasWriterInterrupted()) {

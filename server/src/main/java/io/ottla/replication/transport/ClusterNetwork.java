@@ -51,6 +51,7 @@ public final class ClusterNetwork {
   private final ConcurrentMap<Integer, BrokerLink> brokers = new ConcurrentHashMap<>();
   private final ConcurrentMap<Integer, RaftPeerId> peerIds = new ConcurrentHashMap<>();
   private final VoteGuard voteGuard = new VoteGuard();
+  private final CandidateSelector candidateSelector = new CandidateSelector(this);
   private final WriteBarrier writeBarrier = new WriteBarrier();
 
   /** If true, leadership is not moved back to the preferred brokers. */
@@ -133,6 +134,10 @@ public final class ClusterNetwork {
 
   public VoteGuard voteGuard() {
     return voteGuard;
+  }
+
+  CandidateSelector candidateSelector() {
+    return candidateSelector;
   }
 
   /** Sets the condition for {@link #canServe}. It must not block. */
@@ -358,14 +363,17 @@ public final class ClusterNetwork {
   public Map<Integer, TermIndex> lastDurableEntries(GroupSpec spec) {
     Map<Integer, TermIndex> entries = new HashMap<>();
     for (int member : spec.memberBrokerIds()) {
-      LinkRpc rpc = localEndpoint(peerId(member));
-      if (rpc != null) {
-        rpc.connectedReplica(RaftGroupId.valueOf(spec.id()))
-            .flatMap(GroupReplica::lastDurableEntry)
-            .ifPresent(entry -> entries.put(member, entry));
-      }
+      connectedReplica(spec, member)
+          .flatMap(GroupReplica::lastDurableEntry)
+          .ifPresent(entry -> entries.put(member, entry));
     }
     return entries;
+  }
+
+  /** Returns a member's replica, or empty unless it runs on a connected broker in this process. */
+  Optional<GroupReplica> connectedReplica(GroupSpec spec, int member) {
+    return Optional.ofNullable(localEndpoint(peerId(member)))
+        .flatMap(rpc -> rpc.connectedReplica(RaftGroupId.valueOf(spec.id())));
   }
 
   /** Throws if the {@link VoteGuard} does not allow this vote. */
@@ -388,13 +396,20 @@ public final class ClusterNetwork {
    */
   void requireNoLeader(RaftGroupId group, RaftPeerId candidate, long term) throws IOException {
     GroupSpec spec = spec(group).orElseThrow(() -> new IOException("unknown group " + group));
-    for (int member : spec.memberBrokerIds()) {
-      LinkRpc rpc = peerId(member).equals(candidate) ? null : localEndpoint(peerId(member));
-      if (rpc != null
-          && rpc.connectedReplica(group).filter(r -> isHealthyLeader(r, term)).isPresent()) {
-        throw new IOException("vote rejected: broker " + member + " is the leader");
-      }
+    Optional<Integer> leader = healthyLeader(spec, brokerId(candidate), term);
+    if (leader.isPresent()) {
+      throw new IOException("vote rejected: broker " + leader.get() + " is the leader");
     }
+  }
+
+  /** Returns a local member other than the candidate that is a healthy leader, if there is one. */
+  Optional<Integer> healthyLeader(GroupSpec spec, int candidate, long term) {
+    return spec.memberBrokerIds().stream()
+        .filter(member -> member != candidate)
+        .filter(
+            member ->
+                connectedReplica(spec, member).filter(r -> isHealthyLeader(r, term)).isPresent())
+        .findAny();
   }
 
   /**

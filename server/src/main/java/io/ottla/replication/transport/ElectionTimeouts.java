@@ -1,8 +1,11 @@
 package io.ottla.replication.transport;
 
 import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.replica.GroupReplica;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.server.RaftServer;
@@ -12,10 +15,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Extends a broker's election timeouts while other nodes respond slowly. With fixed timeouts, slow
- * votes would always arrive too late, and the group would never elect a leader. Timeouts affect
- * only liveness, not safety. A single thread calls {@link #adjust}; any thread may call {@link
- * #peakScaleFactor}.
+ * Extends a broker's election timeouts while other nodes respond slowly or, on a single node, while
+ * one of its replicas has to repeat its vote requests. With fixed timeouts, slow votes would always
+ * arrive too late, and the group would never elect a leader. Timeouts affect only liveness, not
+ * safety. A single thread calls {@link #adjust}; any thread may call {@link #peakScaleFactor}.
  *
  * <p>The timeouts are written to the server's properties, which a patch makes Ratis reread. Ratis
  * reads the minimum and maximum non-atomically and fails if the minimum is greater. The maximum is
@@ -36,6 +39,11 @@ public final class ElectionTimeouts {
   private TimeoutRange current;
   private TimeoutRange currentFirstElection;
   private volatile int peakScaleFactor = 1;
+
+  /** The number of vote requests that each candidate had sent at the last adjustment, by group. */
+  private Map<Integer, Long> voteRequestCounts = Map.of();
+
+  private int backoffFactor = 1;
 
   /** The bounds of a randomized election timeout. */
   record TimeoutRange(long minMs, long maxMs) {
@@ -70,13 +78,22 @@ public final class ElectionTimeouts {
     return peakScaleFactor;
   }
 
-  /** Recomputes the timeouts from the recent response latency and applies them to the replicas. */
-  public void adjust(List<RaftServer.Division> replicas) {
+  /** Recomputes the timeouts and applies them to the replicas. */
+  public void adjust(List<GroupReplica> replicas) {
+    if (!config.network().isMultiNode()) {
+      updateBackoff(replicas);
+    }
     long latencyMs = config.network().maxResponseLatency().toMillis();
     long requiredMinMs =
-        Math.min(LATENCY_MULTIPLIER * latencyMs, MAX_SCALE_FACTOR * configured.minMs());
+        Math.min(
+            Math.max(
+                LATENCY_MULTIPLIER * latencyMs,
+                backoffFactor == 1 ? 0 : backoffFactor * configured.minMs()),
+            MAX_SCALE_FACTOR * configured.minMs());
     TimeoutRange next = configured.extend(current, requiredMinMs);
-    if (next.minMs() > configured.minMs() && current.minMs() == configured.minMs()) {
+    if (latencyMs > 0
+        && next.minMs() > configured.minMs()
+        && current.minMs() == configured.minMs()) {
       LOG.warn(
           "peers are responding slowly, extending election timeouts: clusterId={} {}"
               + " latencyMs={}",
@@ -88,10 +105,32 @@ public final class ElectionTimeouts {
     currentFirstElection = configuredFirstElection.extend(currentFirstElection, requiredMinMs);
     peakScaleFactor =
         Math.max(peakScaleFactor, (int) Math.ceilDiv(current.maxMs(), configured.maxMs()));
-    replicas.forEach(this::applyTo);
+    replicas.forEach(replica -> applyTo(replica.division()));
     if (!current.equals(configured)) {
       // An idle cluster would stop calling this method, and keep the extended timeouts.
       config.network().idleTracker().markActive();
+    }
+  }
+
+  /**
+   * Doubles the backoff if a replica is still a candidate and has requested further votes. Resets
+   * it when there is no candidate.
+   */
+  private void updateBackoff(List<GroupReplica> replicas) {
+    Map<Integer, Long> counts = new HashMap<>();
+    for (GroupReplica replica : replicas) {
+      replica.progress().electionProgress().ifPresent(n -> counts.put(replica.spec().number(), n));
+    }
+    boolean hasRepeated =
+        counts.entrySet().stream()
+            .anyMatch(
+                now ->
+                    voteRequestCounts.getOrDefault(now.getKey(), Long.MAX_VALUE) < now.getValue());
+    voteRequestCounts = counts;
+    if (counts.isEmpty()) {
+      backoffFactor = 1;
+    } else if (hasRepeated) {
+      backoffFactor = Math.min(2 * backoffFactor, MAX_SCALE_FACTOR);
     }
   }
 

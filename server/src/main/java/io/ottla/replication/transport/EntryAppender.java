@@ -24,7 +24,7 @@ abstract class EntryAppender implements LogAppender {
   final AwaitForSignal signal;
 
   /** The configured minimum election timeout. The follower may not have extended its own. */
-  private final long configuredTimeoutMs;
+  final long configuredTimeoutMs;
 
   EntryAppender(RaftServer.Division division, LeaderState leaderState, FollowerInfo follower) {
     this.division = division;
@@ -51,7 +51,7 @@ abstract class EntryAppender implements LogAppender {
    * Returns the time until the next heartbeat in an idle cluster, where the period is slightly less
    * than the election timeout. Wakeups are aligned across appenders, which is cheaper than waking
    * each separately. A late heartbeat is harmless within one process (see {@link
-   * ClusterNetwork#requireNoLeader}).
+   * CandidateSelector}).
    */
   long nanosUntilIdleHeartbeat() {
     long periodNanos = TimeUnit.MILLISECONDS.toNanos(configuredTimeoutMs) / 10 * 9;
@@ -83,11 +83,6 @@ abstract class EntryAppender implements LogAppender {
   @Override
   public LeaderState getLeaderState() {
     return leaderState;
-  }
-
-  @Override
-  public FollowerInfo getFollower() {
-    return follower;
   }
 
   @Override

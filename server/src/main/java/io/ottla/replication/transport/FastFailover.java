@@ -2,8 +2,6 @@ package io.ottla.replication.transport;
 
 import io.ottla.replication.api.GroupSpec;
 import java.io.IOException;
-import java.util.Comparator;
-import java.util.Map;
 import java.util.Optional;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
@@ -33,7 +31,7 @@ public final class FastFailover {
    */
   public static void trigger(ClusterNetwork network, GroupSpec spec, RaftPeerId failedLeader) {
     try {
-      Optional<Integer> candidate = mostUpToDateMember(network, spec);
+      Optional<Integer> candidate = network.candidateSelector().bestCandidate(spec);
       if (candidate.isPresent()) {
         startElection(network, spec, failedLeader, network.peerId(candidate.get()));
       }
@@ -41,22 +39,6 @@ public final class FastFailover {
       LOG.debug(
           "fast failover failed, waiting for the election timeout: group={}", spec.number(), e);
     }
-  }
-
-  private static Optional<Integer> mostUpToDateMember(ClusterNetwork network, GroupSpec spec) {
-    return network.lastDurableEntries(spec).entrySet().stream()
-        .filter(entry -> isEligible(network, spec, entry.getKey()))
-        .max(Map.Entry.comparingByValue(Comparator.naturalOrder()))
-        .map(Map.Entry::getKey);
-  }
-
-  private static boolean isEligible(ClusterNetwork network, GroupSpec spec, int member) {
-    return network
-        .broker(member)
-        .filter(broker -> !broker.declinesLeadership())
-        .map(broker -> broker.status(spec.number()))
-        .filter(status -> status.running() && status.stalled().isEmpty())
-        .isPresent();
   }
 
   private static void startElection(

@@ -1,8 +1,10 @@
 package io.ottla.replication.transport;
 
+import io.ottla.ratis.ElectionPolicy;
 import io.ottla.replication.replica.GroupReplica;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Optional;
@@ -33,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * A broker that has left the network can neither send nor receive, even if its server is still
  * running.
  */
-public final class LinkRpc implements RaftServerRpc, TransportEndpoint {
+public final class LinkRpc implements RaftServerRpc, TransportEndpoint, ElectionPolicy {
   private final RpcType type;
   private final ClusterNetwork network;
   private final RaftServer server;
@@ -122,6 +124,15 @@ public final class LinkRpc implements RaftServerRpc, TransportEndpoint {
 
   private TransportEndpoint target(RaftRpcRequestProto request) throws IOException {
     return peer(RaftPeerId.valueOf(request.getReplyId()));
+  }
+
+  @Override
+  public boolean mayStartElection(RaftGroupId group) {
+    Duration timeout =
+        Duration.ofMillis(RaftSettings.baseElectionTimeoutMs(server.getProperties()));
+    return connectedReplica(group)
+        .filter(replica -> network.candidateSelector().mayStartElection(replica, timeout))
+        .isPresent();
   }
 
   /**

@@ -47,7 +47,7 @@ public final class RaftSettings {
 
   /**
    * Keeps a server that is built with these properties from reacting to process pauses. Its
-   * replicas read the same two settings when they are added, so call {@link #setPauseThresholds}
+   * replicas read the same two settings when they are added, so call {@link #setStepDownWait}
    * before that.
    */
   public static void ignoreProcessPauses(RaftProperties properties) {
@@ -55,11 +55,11 @@ public final class RaftSettings {
     RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(properties, NEVER);
   }
 
-  /** Sets the two thresholds that apply both to process pauses and to elections. */
-  public static void setPauseThresholds(RaftProperties properties, ReplicationSettings settings) {
-    // A follower whose timer is later than this was paused itself, so it does not start an
-    // election.
-    RaftServerConfigKeys.setSleepDeviationThreshold(properties, toTimeDuration(MAX_TIMER_DELAY));
+  /**
+   * Sets how long a leader that has stepped down waits before an election. Ratis also makes leaders
+   * step down after a process pause of this length.
+   */
+  public static void setStepDownWait(RaftProperties properties, ReplicationSettings settings) {
     // A leader that has lost its majority often has the longest journal, so no other member can
     // win. Let it become a candidate again as quickly as any follower. Pre-vote prevents it from
     // disrupting a successor.
@@ -143,7 +143,10 @@ public final class RaftSettings {
     RaftServerConfigKeys.Rpc.setSlownessTimeout(properties, seconds(60));
     properties.setLong(BASE_TIMEOUT_KEY, settings.electionTimeoutMin().toMillis());
     RaftServerConfigKeys.LeaderElection.setPreVote(properties, true);
-    setPauseThresholds(properties, settings);
+    // A follower whose timer is later than this was paused itself, so it does not start an
+    // election.
+    RaftServerConfigKeys.setSleepDeviationThreshold(properties, toTimeDuration(MAX_TIMER_DELAY));
+    setStepDownWait(properties, settings);
     // The retry cache only wastes heap, because the state machines do their own deduplication.
     RaftServerConfigKeys.RetryCache.setExpiryTime(properties, seconds(5));
     // Do not close the server after a process pause.

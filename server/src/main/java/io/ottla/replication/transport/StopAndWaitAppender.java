@@ -81,6 +81,7 @@ final class StopAndWaitAppender extends EntryAppender {
   /** The latest period of quiescence, or null. Written by the thread that handles a reply. */
   private volatile @Nullable Quiescence quiescence;
 
+  private volatile boolean lastRequestFailed;
   private volatile boolean hasCommittedInTerm;
   private final Runnable heartbeatTrigger = this::sendConfirmationHeartbeat;
   private final HeartbeatSender heartbeatSender;
@@ -158,6 +159,33 @@ final class StopAndWaitAppender extends EntryAppender {
         failIfError(leader(), e);
       }
     }
+  }
+
+  /**
+   * Returns the follower's state, from which Ratis reads the time of the last response. A leader
+   * steps down if that is too long ago for a majority. A connected follower in this process is
+   * silent only because the process was paused or is short of CPU time, so it counts as having
+   * responded now.
+   */
+  @Override
+  public FollowerInfo getFollower() {
+    if (isLocalFollowerOverdue()) {
+      follower.updateLastRpcResponseTime();
+      triggerHeartbeat(); // The update would otherwise postpone it.
+    }
+    return follower;
+  }
+
+  private boolean isLocalFollowerOverdue() {
+    if (lastRequestFailed
+        || thread == null
+        || follower.getLastRpcResponseTime().elapsedTimeMs() < configuredTimeoutMs) {
+      return false;
+    }
+    LinkRpc endpoint = localEndpoint.network().localEndpoint(follower.getId());
+    return localEndpoint.isConnected()
+        && endpoint != null
+        && endpoint.connectedReplica(group).isPresent();
   }
 
   /** Reads the quiescence last, since waiting for a journal lock may consume a wakeup. */
@@ -315,7 +343,8 @@ final class StopAndWaitAppender extends EntryAppender {
     try {
       // A broker that has left the network must not receive replies. Replies from a closed replica
       // are ignored, because a rebuild deletes its journal.
-      if (failure == null && isReachable(attempt)) {
+      lastRequestFailed = failure != null || !isReachable(attempt);
+      if (!lastRequestFailed) {
         accepted = handleReply(attempt, Objects.requireNonNull(reply));
       } else {
         retryAtNanos = System.nanoTime() + RETRY_BACKOFF_NANOS;

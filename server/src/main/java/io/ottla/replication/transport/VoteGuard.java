@@ -47,6 +47,7 @@ public final class VoteGuard {
   private final Set<Integer> publishedBrokers = new HashSet<>();
   private final Map<Integer, GroupState> groups = new HashMap<>();
   private final Map<String, Long> loggedAtNanos = new HashMap<>();
+  private long startupBeganNanos;
   private boolean isShutDown;
 
   /** Not guarded by the monitor, because it is read for each append. */
@@ -80,6 +81,13 @@ public final class VoteGuard {
   synchronized void onBrokersStarting(Collection<Integer> brokers) {
     startingBrokers.addAll(brokers);
     publishedBrokers.removeAll(brokers);
+    startupBeganNanos = System.nanoTime();
+  }
+
+  /** Returns whether a broker is starting, and has not yet exceeded the time limit for that. */
+  synchronized boolean isStarting(int broker) {
+    return startingBrokers.contains(broker)
+        && System.nanoTime() - startupBeganNanos < STARTUP_TIMEOUT_NANOS;
   }
 
   /** Records that a broker's startup has finished, successfully or not. */

@@ -316,6 +316,8 @@ class RatisAssumptionsTest {
             1887896270L,
             "server.impl.DivisionPropertiesImpl",
             4081225669L,
+            "server.impl.FollowerState",
+            3356576253L,
             "server.leader.LogAppender",
             2828677308L,
             "server.leader.LogAppenderBase",

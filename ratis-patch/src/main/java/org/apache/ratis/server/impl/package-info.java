@@ -1,4 +1,4 @@
-/** A replacement for one Ratis class. The rest of ratis-server is repackaged unchanged. */
+/** Replacements for two Ratis classes. The rest of ratis-server is repackaged unchanged. */
 @NullMarked
 package org.apache.ratis.server.impl;
 
