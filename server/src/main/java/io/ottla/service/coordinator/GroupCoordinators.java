@@ -49,7 +49,9 @@ public final class GroupCoordinators implements AutoCloseable {
       new RecurringTask(
           "orphan-consumer-cleanup", ORPHAN_CLEANUP_INTERVAL, this::deleteOrphanConsumers);
   private final RecurringTask timer;
+  private final PauseDetector pauses = new PauseDetector(System::nanoTime);
   private long lastRunNanos = System.nanoTime(); // timer thread only
+  private boolean wasInGracePeriod; // timer thread only
 
   private record RuntimeKey(UUID clusterId, int dataGroup) {}
 
@@ -114,8 +116,13 @@ public final class GroupCoordinators implements AutoCloseable {
 
   private Duration runOnce() {
     long startNanos = System.nanoTime();
-    Duration timeUntilDue = tick(!resolver.controlPlaneTracker().isIdleSince(lastRunNanos));
+    // Changes during a grace period are handled after it.
+    boolean hasChanged =
+        wasInGracePeriod || !resolver.controlPlaneTracker().isIdleSince(lastRunNanos);
+    wasInGracePeriod = pauses.isInGracePeriod();
+    Duration timeUntilDue = tick(hasChanged || wasInGracePeriod);
     lastRunNanos = startNanos;
+    pauses.onTimerRun(Collections.max(List.of(timeUntilDue, TICK_INTERVAL)));
     return timeUntilDue;
   }
 
@@ -137,7 +144,7 @@ public final class GroupCoordinators implements AutoCloseable {
           CoordinatorRuntime runtime = runtimeFor(cluster, dataGroup);
           Duration delay = hasChanged ? Duration.ZERO : runtime.timeUntilDue();
           if (delay.isZero()) {
-            Thread.ofVirtual().start(() -> tick(cluster, runtime));
+            Thread.ofVirtual().start(() -> tickUnlessPaused(cluster, runtime));
           }
           delays.add(delay);
         }
@@ -176,6 +183,12 @@ public final class GroupCoordinators implements AutoCloseable {
    */
   public void expireSessions(ServingCluster cluster, String group) {
     tick(cluster, runtimeFor(cluster, group));
+  }
+
+  private void tickUnlessPaused(ServingCluster cluster, CoordinatorRuntime runtime) {
+    if (!pauses.isInGracePeriod()) {
+      tick(cluster, runtime);
+    }
   }
 
   private void tick(ServingCluster cluster, CoordinatorRuntime runtime) {

@@ -1,0 +1,47 @@
+package io.ottla.service.coordinator;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+
+class PauseDetectorTest {
+  private static final Duration INTERVAL = Duration.ofSeconds(5);
+
+  private final AtomicLong nowNanos = new AtomicLong();
+  private final PauseDetector detector = new PauseDetector(nowNanos::get);
+
+  private void runTimerAndAdvance(Duration duration) {
+    detector.onTimerRun(INTERVAL);
+    nowNanos.addAndGet(duration.toNanos());
+  }
+
+  @Test
+  void slightlyLateTimerIsNoPause() {
+    runTimerAndAdvance(INTERVAL.plusMillis(999));
+
+    assertThat(detector.isInGracePeriod()).isFalse();
+  }
+
+  @Test
+  void gracePeriodIsAsLongAsAShortPause() {
+    runTimerAndAdvance(INTERVAL.plusSeconds(2));
+    assertThat(detector.isInGracePeriod()).as("before the timer runs").isTrue();
+
+    runTimerAndAdvance(Duration.ofMillis(1_999));
+    assertThat(detector.isInGracePeriod()).isTrue();
+    runTimerAndAdvance(Duration.ofMillis(1));
+    assertThat(detector.isInGracePeriod()).isFalse();
+  }
+
+  @Test
+  void gracePeriodAfterALongPauseIsTenSeconds() {
+    runTimerAndAdvance(Duration.ofHours(1));
+
+    runTimerAndAdvance(INTERVAL);
+    assertThat(detector.isInGracePeriod()).isTrue();
+    runTimerAndAdvance(INTERVAL);
+    assertThat(detector.isInGracePeriod()).isFalse();
+  }
+}
