@@ -12,10 +12,10 @@ import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.replication.transport.ClusterNetwork;
 import io.ottla.replication.transport.RaftBrokerConfig;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.List;
@@ -56,7 +56,11 @@ class ApplyErrorTest {
   private void submit() throws Exception {
     Awaitility.await().until(() -> network.group(1).leadership().isPresent());
     long term = network.group(1).leadership().orElseThrow().term();
-    var _ = network.group(1).submit(term, ByteBuffer.allocate(4)).get(20, TimeUnit.SECONDS);
+    var _ =
+        network
+            .group(1)
+            .submit(term, ByteBuffer.allocate(4))
+            .get(HangTimeout.SECONDS, TimeUnit.SECONDS);
   }
 
   private void submitInTerm(ReplicationGroup.Leadership leadership) {
@@ -88,9 +92,9 @@ class ApplyErrorTest {
 
     submit();
 
-    assertThat(failed.await(20, TimeUnit.SECONDS)).isTrue();
+    assertThat(failed.await(HangTimeout.SECONDS, TimeUnit.SECONDS)).isTrue();
     assertThat(checkpoint)
-        .failsWithin(Duration.ofSeconds(20))
+        .failsWithin(HangTimeout.DURATION)
         .withThrowableThat()
         .withStackTraceContaining("state machine has failed");
     broker.close();

@@ -65,6 +65,7 @@ class CheckpointRetentionTest {
   }
 
   @Test
+  @Tag("merge")
   void singleReplicaRecoversFromCorruptNewestCheckpoint() throws Exception {
     try (TestCluster cluster =
         new TestCluster(directory, 1, 1, settings(10_000, Duration.ofHours(1))).startAll()) {
@@ -90,6 +91,7 @@ class CheckpointRetentionTest {
   }
 
   @Test
+  @Tag("merge")
   void groupRecoversWhenNewestCheckpointIsCorruptOnAllReplicas() throws Exception {
     try (TestCluster cluster =
         new TestCluster(directory, 3, 1, settings(10_000, Duration.ofHours(1))).startAll()) {
@@ -115,6 +117,7 @@ class CheckpointRetentionTest {
   }
 
   @Test
+  @Tag("merge")
   void idleReplicaReplacesOlderCheckpointWithCopyOfNewest() throws Exception {
     try (TestCluster cluster =
         new TestCluster(directory, 1, 1, settings(10_000, Duration.ofMillis(300))).startAll()) {
@@ -150,7 +153,6 @@ class CheckpointRetentionTest {
       }
 
       Awaitility.await()
-          .atMost(Duration.ofSeconds(5))
           .until(
               () ->
                   1_020 - RebuildTest.journalStartIndex(cluster, 1)
@@ -163,6 +165,7 @@ class CheckpointRetentionTest {
   }
 
   @Test
+  @Tag("merge")
   void checkpointThatACrashLeftIncompleteIsDeleted() throws IOException {
     Path incomplete = Files.createFile(directory.resolve("00000000000000000007.checkpoint.tmp"));
 
@@ -172,6 +175,7 @@ class CheckpointRetentionTest {
   }
 
   @Test
+  @Tag("merge")
   void checkpointWithNewerVersionIsNotTreatedAsCorrupt() throws Exception {
     UUID group = new UUID(1, 2);
     byte[] bytes = new Checkpoint(group, 1, 2, List.of(), ByteBuffer.allocate(8)).toBytes();

@@ -13,6 +13,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  * majority that lacks acked entries, so they must not elect a leader without the third, intact
  * replica.
  */
+@Tag("merge")
 class DamagedAndLaggingTest {
   private static final int ROUNDS = Integer.getInteger("ottla.rounds", 1);
 
@@ -123,7 +125,6 @@ class DamagedAndLaggingTest {
   private static void assertNoLeader(TestCluster cluster) {
     Awaitility.await()
         .during(Duration.ofMillis(1_200))
-        .atMost(Duration.ofSeconds(3))
         .until(() -> cluster.network.group(1).leadership().isEmpty());
   }
 

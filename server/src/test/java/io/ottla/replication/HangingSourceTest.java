@@ -2,17 +2,19 @@ package io.ottla.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.testkit.HangTimeout;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests rebuilding a replica while the disk of its first source hangs. */
+@Tag("merge")
 class HangingSourceTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   @TempDir Path directory;
   private final HangingDisk disk = new HangingDisk();
@@ -34,13 +36,12 @@ class HangingSourceTest {
     cluster.brokers.get(2).rebuild(1);
 
     Awaitility.await()
-        .atMost(TIMEOUT)
         .until(() -> cluster.state(2, 1) != oldState && cluster.brokers.get(2).status(1).running());
     assertThat(cluster.state(2, 1).payloads()).contains("first");
     CompletableFuture<Void> stopped =
         CompletableFuture.runAsync(
             () -> cluster.stop(2), task -> Thread.ofPlatform().daemon().start(task));
-    stopped.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+    stopped.get(HangTimeout.SECONDS, TimeUnit.SECONDS);
   }
 
   @Test

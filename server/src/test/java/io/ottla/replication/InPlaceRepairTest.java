@@ -16,6 +16,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests that damage that loses no acked entries is repaired in place, so that the replica rejoins
  * its group without a rebuild.
  */
+@Tag("merge")
 class InPlaceRepairTest {
   @TempDir Path directory;
   private final long seed = Seeds.current();

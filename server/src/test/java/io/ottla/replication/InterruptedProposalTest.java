@@ -21,10 +21,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests proposals that are in flight when their leader steps down or its broker stops. */
+@Tag("merge")
 class InterruptedProposalTest {
   private static final int SUBMITTERS = 8;
   private static final int PROPOSALS_BETWEEN_FAULTS = 50;

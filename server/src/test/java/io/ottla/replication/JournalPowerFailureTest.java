@@ -13,6 +13,7 @@ import java.util.Queue;
 import java.util.Random;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Simulates a power failure immediately after an entry is acked or a vote is granted. The simulated
  * disk can also lose directory entries that were not fsynced.
  */
+@Tag("merge")
 class JournalPowerFailureTest {
   private static final int POWER_FAILURES = 50;
 

@@ -12,6 +12,8 @@ import io.ottla.replication.journal.JournalStatus;
 import io.ottla.testkit.Seeds;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -326,9 +328,12 @@ class JournalScanTest {
     bytes[8] = 0x7f;
     Files.write(file, bytes);
 
-    long startedNanos = System.nanoTime();
+    ThreadMXBean threads = ManagementFactory.getThreadMXBean();
+    long cpuNanosBefore = threads.getCurrentThreadCpuTime();
     assertThat(validate(journal, -1).dataLoss()).isEmpty();
 
-    assertThat(System.nanoTime() - startedNanos).isLessThan(20_000_000_000L);
+    assertThat(threads.getCurrentThreadCpuTime() - cpuNanosBefore)
+        .as("CPU time, which does not depend on the load")
+        .isLessThan(10_000_000_000L);
   }
 }

@@ -5,12 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.api.ReplicationSettings;
 import java.nio.file.Path;
-import java.time.Duration;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests groups in which a replica needs entries that the leader has already purged. */
+@Tag("merge")
 class LaggingReplicaTest {
   @TempDir Path directory;
 
@@ -31,7 +32,6 @@ class LaggingReplicaTest {
     cluster.crash(2);
     write(cluster, "away", 300);
     Awaitility.await()
-        .atMost(Duration.ofSeconds(5))
         .until(
             () ->
                 Math.min(
@@ -105,9 +105,7 @@ class LaggingReplicaTest {
 
       cluster.start(1, true);
 
-      Awaitility.await()
-          .atMost(Duration.ofSeconds(8))
-          .until(() -> cluster.awaitLeader(1).brokerId() == 1);
+      Awaitility.await().until(() -> cluster.awaitLeader(1).brokerId() == 1);
       cluster.awaitConvergence(1);
       assertThat(cluster.state(1, 1).payloads()).hasSize(20);
     }

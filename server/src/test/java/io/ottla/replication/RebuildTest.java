@@ -9,6 +9,7 @@ import io.ottla.replication.api.ReplicatedState;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.replication.journal.AckWatermarks;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -26,6 +27,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -60,13 +62,13 @@ class RebuildTest {
   }
 
   @Test
+  @Tag("merge")
   void replicaIsRebuiltAfterOutageLongerThanJournalRetention() throws Exception {
     try (TestCluster cluster = startCluster()) {
       write(cluster, "first", 20);
       cluster.stop(3);
       write(cluster, "away", 300);
       Awaitility.await()
-          .atMost(Duration.ofSeconds(5))
           .until(() -> Math.min(journalStartIndex(cluster, 1), journalStartIndex(cluster, 2)) > 30);
 
       cluster.start(3, true);
@@ -80,6 +82,7 @@ class RebuildTest {
   }
 
   @Test
+  @Tag("merge")
   void laggingFollowerPreventsJournalPurge() throws Exception {
     try (TestCluster cluster = startCluster()) {
       write(cluster, "first", 20);
@@ -110,6 +113,7 @@ class RebuildTest {
   }
 
   @Test
+  @Tag("merge")
   void leaderResumesReplicationToFollowerRebuiltWithEntriesInFlight() throws Exception {
     try (TestCluster cluster = startCluster()) {
       write(cluster, "first", 1);
@@ -128,7 +132,7 @@ class RebuildTest {
         var inFlight = submitConcurrently(cluster, "round-" + round, 200);
         awaitRebuilt(cluster, follower, oldState);
 
-        inFlight.get(20, TimeUnit.SECONDS);
+        inFlight.get(HangTimeout.SECONDS, TimeUnit.SECONDS);
         cluster.awaitConvergence(1);
         assertThat(cluster.state(follower, 1).payloads()).hasSize(1 + 200 * round);
       }
@@ -136,6 +140,7 @@ class RebuildTest {
   }
 
   @Test
+  @Tag("merge")
   void rebuiltReplicaHasAllAckedEntriesEvenIfLeaderAppliesSlowly() throws Exception {
     try (TestCluster cluster = startCluster()) {
       write(cluster, "first", 1);
@@ -160,6 +165,7 @@ class RebuildTest {
   }
 
   @Test
+  @Tag("merge")
   void leadershipIsNotTransferredToPreferredReplicaDuringRebuild() throws Exception {
     try (TestCluster cluster = startCluster()) {
       write(cluster, "first", 10);
@@ -172,14 +178,13 @@ class RebuildTest {
       write(cluster, "meanwhile", 1);
 
       List<ProposalOutcome> outcomes = new ArrayList<>();
-      long startedNanos = System.nanoTime();
-      while (System.nanoTime() - startedNanos < TimeUnit.MILLISECONDS.toNanos(800)) {
-        outcomes.add(cluster.submit(1, "then-" + outcomes.size()));
-      }
+      // The leader balancer runs several times in this period.
+      Awaitility.await()
+          .during(Duration.ofMillis(800))
+          .until(() -> outcomes.add(cluster.submit(1, "then-" + outcomes.size())));
       writesFinished.countDown();
 
-      assertThat(outcomes)
-          .noneMatch(outcome -> outcome.toString().contains("LeaderSteppingDownException"));
+      assertThat(outcomes).hasOnlyElementsOfType(ProposalOutcome.Applied.class);
       Awaitility.await().until(() -> cluster.state(preferred, 1) != oldState);
       cluster.awaitPreferredLeader(1);
       cluster.awaitConvergence(1);
@@ -188,7 +193,7 @@ class RebuildTest {
 
   private static void await(CountDownLatch latch) {
     try {
-      assertThat(latch.await(20, TimeUnit.SECONDS)).isTrue();
+      assertThat(latch.await(HangTimeout.SECONDS, TimeUnit.SECONDS)).isTrue();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -226,6 +231,7 @@ class RebuildTest {
    * members.
    */
   @Test
+  @Tag("merge")
   void watermarkOfUncommittedEntryDoesNotTriggerSecondRebuild() throws Exception {
     try (TestCluster cluster = startCluster()) {
       write(cluster, "first", 5);
@@ -264,6 +270,7 @@ class RebuildTest {
 
   /** Another follower may lack the same entry, so only the leader is a safe source. */
   @Test
+  @Tag("merge")
   void replicaMissingAckedEntriesIsNotRebuiltFromFollower() throws Exception {
     try (TestCluster cluster = startCluster()) {
       write(cluster, "first", 5);
@@ -305,6 +312,7 @@ class RebuildTest {
   }
 
   @Test
+  @Tag("merge")
   void replicaWithMidJournalCorruptionDoesNotVote() throws Exception {
     try (TestCluster cluster =
         new TestCluster(directory, 3, 1, TestCluster.withManualCheckpoints()).startAll()) {
@@ -325,6 +333,7 @@ class RebuildTest {
   }
 
   @Test
+  @Tag("merge")
   void tornJournalTailIsTruncatedWithoutRebuild() throws Exception {
     try (TestCluster cluster = startCluster()) {
       write(cluster, "first", 10);
@@ -347,6 +356,7 @@ class RebuildTest {
   }
 
   @Test
+  @Tag("merge")
   void journalFailureFailsOnlyItsBroker() throws Exception {
     try (TestCluster cluster = startCluster()) {
       write(cluster, "first", 10);
@@ -370,6 +380,7 @@ class RebuildTest {
   }
 
   @Test
+  @Tag("merge")
   void stateMachineFailureFailsOnlyItsBroker() throws Exception {
     try (TestCluster cluster = startCluster()) {
       write(cluster, "first", 10);
@@ -388,6 +399,7 @@ class RebuildTest {
   }
 
   @Test
+  @Tag("merge")
   void followerWithLostStateIsRebuiltWhileWritesContinue() throws Exception {
     try (TestCluster cluster = startCluster()) {
       write(cluster, "first", 10);
@@ -396,6 +408,7 @@ class RebuildTest {
   }
 
   @Test
+  @Tag("merge")
   void leaderWithLostStateIsRebuiltFromNextLeader() throws Exception {
     try (TestCluster cluster = startCluster()) {
       write(cluster, "first", 10);
@@ -419,7 +432,6 @@ class RebuildTest {
   private static void assertNoLeader(TestCluster cluster) {
     Awaitility.await()
         .during(Duration.ofMillis(800))
-        .atMost(Duration.ofSeconds(2))
         .until(() -> cluster.network.group(1).leadership().isEmpty());
   }
 

@@ -14,6 +14,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -21,6 +22,7 @@ class RecoveryTest {
   @TempDir Path directory;
 
   @Test
+  @Tag("merge")
   void entriesAreAppliedExactlyOnceAcrossRandomCrashesAndRestarts() throws Exception {
     long seed = Seeds.current();
     Random random = new Random(seed);

@@ -22,12 +22,14 @@ import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.slf4j.LoggerFactory;
 
 @Isolated("captures the log of all replicas in the process")
+@Tag("merge")
 class StallLoggingTest {
   private static final Logger LOG =
       (Logger) LoggerFactory.getLogger(Watchdog.class.getPackageName());
@@ -65,7 +67,7 @@ class StallLoggingTest {
         RaftBroker.start(
             config, _ -> new RegisterState(config.disk(), directory, 0), (_, _, _) -> {});
     try {
-      await().atMost(Duration.ofMinutes(1)).until(() -> !lines("not catching up").isEmpty());
+      await().until(() -> !lines("not catching up").isEmpty());
     } finally {
       voter.crash();
     }

@@ -6,12 +6,12 @@ import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.api.GroupSpec;
-import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.replication.transport.ClusterNetwork;
 import io.ottla.replication.transport.RaftBrokerConfig;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -33,6 +33,8 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 
@@ -41,6 +43,8 @@ import org.awaitility.Awaitility;
  * RegisterState}.
  */
 public final class TestCluster implements AutoCloseable {
+  private static final long RETRY_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+
   public final ClusterNetwork network;
   public final Map<Integer, RaftBroker> brokers = new ConcurrentSkipListMap<>();
   final List<String> failures = new CopyOnWriteArrayList<>();
@@ -210,12 +214,9 @@ public final class TestCluster implements AutoCloseable {
     brokers.remove(id).stop();
   }
 
+  /** Waits for a ready leader. */
   public Leadership awaitLeader(int group) {
-    return Awaitility.await()
-        .pollInterval(Duration.ofMillis(2))
-        .atMost(Duration.ofSeconds(10))
-        .until(() -> network.group(group).leadership(), Optional::isPresent)
-        .orElseThrow();
+    return awaitLeader(group, -1);
   }
 
   /**
@@ -248,7 +249,7 @@ public final class TestCluster implements AutoCloseable {
     return network
         .group(group)
         .submit(term, ByteBuffer.wrap(payload.getBytes(StandardCharsets.UTF_8)))
-        .get(20, TimeUnit.SECONDS);
+        .get(HangTimeout.SECONDS, TimeUnit.SECONDS);
   }
 
   /**
@@ -258,14 +259,14 @@ public final class TestCluster implements AutoCloseable {
    * all surviving entries of earlier terms, so a payload that it lacks can never be committed.
    */
   public void submitUntilApplied(int group, String payload) throws Exception {
-    long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
+    long deadlineNanos = System.nanoTime() + HangTimeout.DURATION.toNanos();
     while (System.nanoTime() < deadlineNanos) {
       long term = awaitLeader(group).term();
       switch (submit(group, term, payload)) {
         case ProposalOutcome.Applied applied -> {
           return;
         }
-        case ProposalOutcome.NotAppended notAppended -> awaitLeader(group);
+        case ProposalOutcome.NotAppended notAppended -> LockSupport.parkNanos(RETRY_BACKOFF_NANOS);
         case ProposalOutcome.Unknown unknown -> {
           Leadership nextLeader = awaitLeader(group, term);
           if (state(nextLeader.brokerId(), group).payloads().contains(payload)) {
@@ -279,24 +280,18 @@ public final class TestCluster implements AutoCloseable {
 
   /** Waits for a ready leader in a term greater than {@code afterTerm}. */
   private Leadership awaitLeader(int group, long afterTerm) {
-    ReplicationGroup replicationGroup = network.group(group);
-    Awaitility.await()
-        .pollInterval(Duration.ofMillis(5))
-        .atMost(Duration.ofSeconds(20))
-        .until(
-            () ->
-                replicationGroup
-                    .leadership()
-                    .filter(leader -> leader.term() > afterTerm)
-                    .isPresent());
-    return replicationGroup.leadership().orElseThrow();
+    Supplier<Optional<Leadership>> leader =
+        () -> network.group(group).leadership().filter(current -> current.term() > afterTerm);
+    // Awaitility starts a thread for each wait, which costs more than a proposal.
+    return leader
+        .get()
+        .or(() -> Awaitility.await().until(leader::get, Optional::isPresent))
+        .orElseThrow();
   }
 
   /** Waits until the replicas on all started brokers are running and have identical state. */
   public void awaitConvergence(int group) {
     Awaitility.await()
-        .pollInterval(Duration.ofMillis(10))
-        .atMost(Duration.ofSeconds(15))
         .untilAsserted(
             () -> {
               List<Long> checksums = new ArrayList<>();

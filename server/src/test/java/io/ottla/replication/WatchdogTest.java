@@ -6,6 +6,7 @@ import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.replication.Watchdog.MonitoredTask;
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.testkit.HangTimeout;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -15,6 +16,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -79,6 +81,7 @@ class WatchdogTest {
   }
 
   @Test
+  @Tag("merge")
   void groupFailsOverWhenLeaderHangsInApply() throws Exception {
     CountDownLatch resume = new CountDownLatch(1);
     try (TestCluster cluster = startCluster()) {
@@ -90,7 +93,6 @@ class WatchdogTest {
           cluster.network.group(1).submit(cluster.awaitLeader(1).term(), ByteBuffer.allocate(4));
 
       Awaitility.await()
-          .atMost(Duration.ofSeconds(20))
           .until(
               () ->
                   cluster
@@ -101,7 +103,7 @@ class WatchdogTest {
                       .isPresent());
       cluster.submitUntilApplied(1, "others");
 
-      assertThat(blockedProposal.get(20, TimeUnit.SECONDS))
+      assertThat(blockedProposal.get(HangTimeout.SECONDS, TimeUnit.SECONDS))
           .isInstanceOfAny(
               ReplicationGroup.ProposalOutcome.Unknown.class,
               ReplicationGroup.ProposalOutcome.Applied.class);
@@ -112,6 +114,7 @@ class WatchdogTest {
   }
 
   @Test
+  @Tag("merge")
   void hangingCheckpointIsReportedWithoutFailingBroker() throws Exception {
     CountDownLatch resume = new CountDownLatch(1);
     try (TestCluster cluster = startCluster()) {
@@ -120,7 +123,6 @@ class WatchdogTest {
       cluster.submitUntilApplied(1, "then");
 
       Awaitility.await()
-          .atMost(Duration.ofSeconds(20))
           .until(() -> cluster.brokers.get(follower).status(1).stalled().contains("checkpoint"));
       cluster.submitUntilApplied(1, "meanwhile");
       resume.countDown();
@@ -133,9 +135,10 @@ class WatchdogTest {
     }
   }
 
+  /** Blocks for longer than the test waits, so that the end of the wait cannot make it pass. */
   private static void await(CountDownLatch latch) {
     try {
-      assertThat(latch.await(60, TimeUnit.SECONDS)).isTrue();
+      assertThat(latch.await(2 * HangTimeout.SECONDS, TimeUnit.SECONDS)).isTrue();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

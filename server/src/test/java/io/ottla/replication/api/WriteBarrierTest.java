@@ -3,6 +3,7 @@ package io.ottla.replication.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.testkit.HangTimeout;
 import java.time.Duration;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -20,14 +21,14 @@ class WriteBarrierTest {
 
     barrier.release(id);
 
-    assertThat(proposal.join(Duration.ofMinutes(1))).isTrue();
+    assertThat(proposal.join(HangTimeout.DURATION)).isTrue();
   }
 
   @Test
   void holdExpiresWithoutARelease() throws InterruptedException {
     barrier.hold(id, Duration.ofMillis(1));
 
-    assertThat(Thread.startVirtualThread(barrier::pass).join(Duration.ofMinutes(1))).isTrue();
+    assertThat(Thread.startVirtualThread(barrier::pass).join(HangTimeout.DURATION)).isTrue();
     barrier.release(id);
     assertThat(barrier.durations().snapshot().sum()).isEqualTo(1_000_000);
   }

@@ -14,10 +14,12 @@ import java.util.OptionalLong;
 import java.util.Random;
 import java.util.UUID;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the ack watermark file with more groups than fit into slots of the minimum size. */
+@Tag("merge")
 class AckWatermarkFileGrowthTest {
   private static final int GROUPS = 2_000;
 

@@ -3,6 +3,7 @@ package io.ottla.replication.journal;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.ratis.ElectionPolicy;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.replication.transport.RaftSettings;
 import java.io.IOException;
@@ -14,6 +15,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.apache.ratis.RaftConfigKeys;
@@ -74,6 +76,9 @@ final class BareReplica implements AutoCloseable {
   volatile LeaderState leaderState;
 
   volatile FollowerInfo follower;
+
+  /** The number of times that the transport's {@link ElectionPolicy} has refused an election. */
+  final AtomicInteger refusedElections = new AtomicInteger();
 
   BareReplica(Path directory, StateMachine stateMachine) throws IOException {
     this(directory, stateMachine, _ -> {});
@@ -189,6 +194,8 @@ final class BareReplica implements AutoCloseable {
     }
   }
 
+  private interface StubRpc extends RaftServerRpc, ElectionPolicy {}
+
   private record StubFactory(RpcType type, BareReplica replica) implements ServerFactory {
     @Override
     public RpcType getRpcType() {
@@ -203,8 +210,16 @@ final class BareReplica implements AutoCloseable {
                   RaftRpcReplyProto.newBuilder().setReplyId(PEER.toByteString()).setSuccess(true))
               .build();
       return stub(
-          RaftServerRpc.class,
-          (_, method, _) -> method.getName().equals("requestVote") ? vote : null);
+          StubRpc.class,
+          (_, method, _) ->
+              switch (method.getName()) {
+                case "requestVote" -> vote;
+                case "mayStartElection" -> {
+                  replica.refusedElections.incrementAndGet();
+                  yield false;
+                }
+                default -> null;
+              });
     }
 
     @Override

@@ -3,10 +3,10 @@ package io.ottla.replication.journal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.testkit.HangTimeout;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -166,6 +166,6 @@ class JournalledStateMachineTest {
     opened.set(false);
     state.wakeWriter(() -> journal);
 
-    assertThat(thread.join(Duration.ofSeconds(30))).isTrue();
+    assertThat(thread.join(HangTimeout.DURATION)).isTrue();
   }
 }

@@ -31,6 +31,7 @@ import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogOutputStream;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.apache.ratis.util.TimeDuration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -42,6 +43,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
  */
 @ExtendWith(UnpatchedRatis.class)
 @ResourceLock(BareReplica.THREAD_NAMES)
+@Tag("merge")
 class RatisAssumptionsTest {
   private final Disk disk = new SystemDisk();
 

@@ -22,6 +22,7 @@ import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.apache.ratis.util.AwaitForSignal;
 import org.apache.ratis.util.PureJavaCrc32C;
 import org.apache.ratis.util.TimeDuration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
  * library fails after an upgrade, the patch may be unnecessary.
  */
 @ResourceLock(BareReplica.THREAD_NAMES)
+@Tag("merge")
 class RatisPatchesTest {
   @Test
   @ExtendWith(UnpatchedRatis.class)
@@ -75,6 +77,36 @@ class RatisPatchesTest {
   void patchedReplicaUsesNewElectionTimeouts(@TempDir Path directory) throws IOException {
     assertThat(timeoutsAfterChange(directory))
         .containsExactly(TimeDuration.ONE_SECOND, TimeDuration.ONE_MINUTE);
+  }
+
+  @Test
+  @ExtendWith(UnpatchedRatis.class)
+  void unpatchedFollowerStartsAnElectionWheneverItsTimeoutExpires(@TempDir Path directory)
+      throws IOException {
+    try (var replica = startWithShortFirstTimeout(directory)) {
+      await().until(() -> replica.division.getInfo().getCurrentTerm() > 0);
+    }
+  }
+
+  @Test
+  void patchedFollowerObeysTheElectionPolicy(@TempDir Path directory) throws IOException {
+    try (var replica = startWithShortFirstTimeout(directory)) {
+      await().until(() -> replica.refusedElections.get() > 1);
+
+      assertThat(replica.division.getInfo().isFollower()).isTrue();
+      assertThat(replica.division.getInfo().getCurrentTerm()).isZero();
+    }
+  }
+
+  private static BareReplica startWithShortFirstTimeout(Path directory) throws IOException {
+    TimeDuration timeout = TimeDuration.valueOf(50, TimeUnit.MILLISECONDS);
+    return new BareReplica(
+        directory,
+        new BaseStateMachine(),
+        properties -> {
+          RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(properties, timeout);
+          RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(properties, timeout);
+        });
   }
 
   private static List<TimeDuration> timeoutsAfterChange(Path directory) throws IOException {

@@ -2,6 +2,7 @@ package io.ottla.replication.journal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.testkit.HangTimeout;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -11,6 +12,7 @@ import jdk.jfr.consumer.RecordingFile;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,6 +24,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
  */
 @ExtendWith(UnpatchedRatis.class)
 @ResourceLock(BareReplica.THREAD_NAMES)
+@Tag("merge")
 class RatisWorkaroundsTest {
   @Test
   void resentEntryIsAckedBeforeItsFsync(@TempDir Path directory) throws Exception {
@@ -30,7 +33,8 @@ class RatisWorkaroundsTest {
       var original = replica.append(1, 0);
       flush.awaitBlocked();
 
-      AppendEntriesReplyProto resent = replica.append(1, 0).get(1, TimeUnit.MINUTES);
+      AppendEntriesReplyProto resent =
+          replica.append(1, 0).get(HangTimeout.SECONDS, TimeUnit.SECONDS);
 
       assertThat(resent.getResult()).isEqualTo(AppendResult.SUCCESS);
       assertThat(resent.getMatchIndex()).isZero();

@@ -27,9 +27,11 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that a rebuild recovers from a power failure after any disk operation. */
+@Tag("merge")
 class RebuildPowerFailureTest {
   private static final GroupSpec SPEC = new GroupSpec(1, new UUID(1, 1), List.of(1, 2, 3), 1);
   private static final Path LEADER = Path.of("/d/broker-1");

@@ -2,7 +2,7 @@ package io.ottla.replication.rebuild;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.time.Duration;
+import io.ottla.testkit.HangTimeout;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -77,6 +77,6 @@ class RebuildThreadsTest {
 
     resume.countDown();
 
-    assertThat(interruptedAfterJoin).succeedsWithin(Duration.ofSeconds(20)).isEqualTo(true);
+    assertThat(interruptedAfterJoin).succeedsWithin(HangTimeout.DURATION).isEqualTo(true);
   }
 }

@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests a replica that has lost its journal and can reach only a deposed leader that has not yet
  * stepped down.
  */
+@Tag("merge")
 class DeposedSourceTest {
   private static final int DEPOSED = 1;
   private static final int LEADER = 2;

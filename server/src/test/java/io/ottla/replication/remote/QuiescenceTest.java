@@ -22,15 +22,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests an idle group whose leader relies on the heartbeats of its node. */
-@Timeout(value = 5, unit = TimeUnit.MINUTES)
 class QuiescenceTest {
-  private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
   /** More node heartbeats than fit into two election timeouts. */
   private static final int LONG_SILENCE_HEARTBEATS = 15;
@@ -58,9 +55,8 @@ class QuiescenceTest {
   }
 
   private void commitAndQuiesce(List<Integer> ids, String payload) {
-    await().atMost(TIMEOUT).until(() -> ids.stream().anyMatch(id -> tryCommit(id, payload)));
+    await().until(() -> ids.stream().anyMatch(id -> tryCommit(id, payload)));
     await()
-        .atMost(TIMEOUT)
         .until(
             () ->
                 leaderAmong(ids)
@@ -97,7 +93,6 @@ class QuiescenceTest {
     long lastHeartbeat = heartbeats.responseCount() + heartbeatCount;
     long requestCount = cluster.raftRequestCount();
     await()
-        .atMost(TIMEOUT)
         .until(
             () ->
                 heartbeats.responseCount() >= lastHeartbeat
@@ -110,11 +105,11 @@ class QuiescenceTest {
   @Tag("soak")
   void idleGroupKeepsItsLeaderWithoutAnyRaftRequest() {
     await()
-        .atMost(TIMEOUT)
         .until(() -> staysSilentFor(LONG_SILENCE_HEARTBEATS) && leaderAmong(NODE_IDS).isPresent());
   }
 
   @Test
+  @Tag("merge")
   void leaderWhoseRequestsAreLostIsReplacedAndStepsDown() {
     int leader = cluster.awaitPreferredLeader().id;
     NODE_IDS.forEach(id -> cluster.node(id).network.disableLeaderBalancing());
@@ -123,11 +118,12 @@ class QuiescenceTest {
     allExcept(leader).forEach(id -> cluster.proxy(leader, id).requests.setBlocked(true));
 
     commitAndQuiesce(allExcept(leader), "after");
-    await().atMost(TIMEOUT).until(() -> cluster.leadershipOf(leader).isEmpty());
+    await().until(() -> cluster.leadershipOf(leader).isEmpty());
   }
 
   /** The node's heartbeats continue, but must no longer stand in for the leader's. */
   @Test
+  @Tag("merge")
   void leaderWhoseBrokerFailsOnARunningNodeIsReplaced() {
     TestNode leader = cluster.awaitPreferredLeader();
     commitAndQuiesce(NODE_IDS, "before");
@@ -139,6 +135,7 @@ class QuiescenceTest {
 
   /** A follower purges its journal only up to the commit index of the other follower. */
   @Test
+  @Tag("merge")
   void quiescentFollowerLearnsThatTheOtherHasCaughtUp() throws IOException {
     cluster.crash(3);
     cluster.awaitPreferredLeader();
@@ -148,7 +145,6 @@ class QuiescenceTest {
     cluster.start(3, true);
 
     await()
-        .atMost(TIMEOUT)
         .untilAsserted(
             () ->
                 assertThat(CommitIndexes.knownTo(cluster.node(2).network, 2, GROUP))
@@ -178,7 +174,7 @@ class QuiescenceTest {
         cluster.start(victim, true);
       }
       assertThat(cluster.awaitConvergence()).containsSubsequence(committed);
-      await().atMost(TIMEOUT).until(() -> staysSilentFor(4));
+      await().until(() -> staysSilentFor(4));
     }
   }
 }

@@ -21,6 +21,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  * whenever that node acts as the leader. Pass {@code -Dottla.faults.runs=N} for N runs with
  * consecutive seeds.
  */
+@Tag("merge")
 class RemoteFaultsTest {
   private static final int RUNS = Integer.getInteger("ottla.faults.runs", 1);
   private static final int FAULTS = RUNS == 1 ? 5 : 10;

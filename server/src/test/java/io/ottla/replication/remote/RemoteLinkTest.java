@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests the effect of single faults on replication and leadership, with three nodes connected by
  * sockets.
  */
+@Tag("merge")
 class RemoteLinkTest {
   private static final Duration RESPONSE_TIMEOUT = Duration.ofMillis(300);
 
@@ -63,7 +65,6 @@ class RemoteLinkTest {
   private static void submitUntilApplied(
       RemoteTestCluster cluster, List<Integer> ids, String payload) {
     Awaitility.await()
-        .atMost(Duration.ofSeconds(30))
         .until(
             () -> {
               for (int id : ids) {
@@ -91,11 +92,11 @@ class RemoteLinkTest {
   void isolatedBrokerBecomesUnresponsive() throws Exception {
     try (RemoteTestCluster cluster = startWithElectionTimeout(Duration.ofSeconds(5))) {
       BrokerLink link = cluster.node(1).network.broker(2).orElseThrow();
-      Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> !link.isUnresponsive());
+      Awaitility.await().until(() -> !link.isUnresponsive());
 
       cluster.setIsolated(2, true);
 
-      Awaitility.await().atMost(Duration.ofMinutes(1)).until(link::isUnresponsive);
+      Awaitility.await().until(link::isUnresponsive);
     }
   }
 
@@ -129,10 +130,7 @@ class RemoteLinkTest {
 
       CompletableFuture<ProposalOutcome> proposal = submit(leader, "not forced");
 
-      Awaitility.await()
-          .during(RESPONSE_TIMEOUT.multipliedBy(5))
-          .atMost(RESPONSE_TIMEOUT.multipliedBy(10))
-          .until(() -> !proposal.isDone());
+      Awaitility.await().during(RESPONSE_TIMEOUT.multipliedBy(5)).until(() -> !proposal.isDone());
       cluster.disk.resume();
       assertThat(RemoteTestCluster.awaitResult(proposal))
           .isInstanceOf(ProposalOutcome.Applied.class);
@@ -238,10 +236,10 @@ class RemoteLinkTest {
     }
   }
 
-  /** A failover that relied on the election timeout would take at least a minute. */
+  /** A failover that relied on the election timeout would take at least an hour. */
   @Test
   void terminatedLeaderIsReplacedBeforeElectionTimeout() throws Exception {
-    try (RemoteTestCluster cluster = startWithElectionTimeout(Duration.ofMinutes(1))) {
+    try (RemoteTestCluster cluster = startWithElectionTimeout(Duration.ofHours(1))) {
       TestNode oldLeader = cluster.awaitPreferredLeader();
       submitUntilApplied(cluster, RemoteTestCluster.NODE_IDS, "before");
       // A confirmation sends heartbeats, which tell the followers that the entry is committed.

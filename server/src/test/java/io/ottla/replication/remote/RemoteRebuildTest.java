@@ -13,10 +13,12 @@ import java.util.List;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests rebuilding a replica from another node. */
+@Tag("merge")
 class RemoteRebuildTest {
   private static final int ENTRIES = 60;
 
@@ -80,7 +82,6 @@ class RemoteRebuildTest {
     cluster.start(3, true);
 
     Awaitility.await()
-        .atMost(Duration.ofSeconds(40))
         .until(() -> cluster.node(3).broker.status(RemoteTestCluster.GROUP).running());
     assertThat(proxies.stream().mapToInt(FaultyProxy::byteLimitDisconnects).sum()).isPositive();
     proxies.forEach(proxy -> proxy.disconnectAfterBytes(Long.MAX_VALUE));

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 import io.ottla.replication.rpc.PeerClient;
 import io.ottla.replication.rpc.PeerServer;
 import io.ottla.replication.transport.ReplicaLink.Lane;
+import io.ottla.testkit.HangTimeout;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -15,7 +16,7 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.junit.jupiter.api.Test;
 
 class RemoteReplicaTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = HangTimeout.DURATION;
 
   /** Otherwise, the next entry of a quiescent group would fail and wait for a backoff. */
   @Test
@@ -30,7 +31,7 @@ class RemoteReplicaTest {
 
       server.unregisterAndDisconnect("follower");
 
-      await().atMost(TIMEOUT).until(() -> !link.isOpen());
+      await().until(() -> !link.isOpen());
     }
   }
 }

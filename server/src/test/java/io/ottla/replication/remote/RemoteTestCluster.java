@@ -12,6 +12,7 @@ import io.ottla.replication.rpc.PeerClient;
 import io.ottla.replication.rpc.PeerServer;
 import io.ottla.replication.transport.ClusterNetwork;
 import io.ottla.replication.transport.RaftBrokerConfig;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -196,7 +197,6 @@ final class RemoteTestCluster implements AutoCloseable {
   TestNode awaitPreferredLeader() {
     Awaitility.await()
         .pollInterval(Duration.ofMillis(5))
-        .atMost(Duration.ofSeconds(40))
         .until(() -> leadershipOf(spec.preferredBrokerId()).isPresent());
     return node(spec.preferredBrokerId());
   }
@@ -209,7 +209,6 @@ final class RemoteTestCluster implements AutoCloseable {
   List<String> awaitConvergence() {
     Awaitility.await()
         .pollInterval(Duration.ofMillis(20))
-        .atMost(Duration.ofSeconds(30))
         .untilAsserted(
             () -> {
               List<List<String>> contents = new ArrayList<>();
@@ -227,9 +226,9 @@ final class RemoteTestCluster implements AutoCloseable {
     }
   }
 
-  /** Waits up to 20 seconds for the result of a future. */
+  /** Waits for the result of a future. */
   static <T> T awaitResult(java.util.concurrent.Future<T> future) throws Exception {
-    return future.get(20, TimeUnit.SECONDS);
+    return future.get(HangTimeout.SECONDS, TimeUnit.SECONDS);
   }
 
   @Override

@@ -6,6 +6,7 @@ import io.ottla.replication.rpc.Frame;
 import io.ottla.replication.rpc.PeerClient;
 import io.ottla.replication.rpc.PeerServer;
 import io.ottla.replication.rpc.PeerService;
+import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -22,10 +23,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class SerialRpcSenderTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(20);
+  private static final Duration TIMEOUT = HangTimeout.DURATION;
   private static final int FRAME_KIND = 7;
 
   @AutoClose private PeerServer server;
@@ -67,7 +69,8 @@ class SerialRpcSenderTest {
                 .call(numberedFrame(i), TIMEOUT)
                 .thenAccept(response -> responseOrder.add((int) response.body().get())));
       }
-      CompletableFuture.allOf(calls.toArray(CompletableFuture[]::new)).get(30, TimeUnit.SECONDS);
+      CompletableFuture.allOf(calls.toArray(CompletableFuture[]::new))
+          .get(HangTimeout.SECONDS, TimeUnit.SECONDS);
     }
 
     assertThat(responseOrder).hasSize(100).isSorted();
@@ -75,6 +78,7 @@ class SerialRpcSenderTest {
 
   /** A call that never completes would block the leader forever. */
   @Test
+  @Tag("merge")
   void everyCallCompletesWhenSenderIsClosedConcurrently() throws Exception {
     SplittableRandom random = new SplittableRandom(Seeds.current());
     for (int round = 0; round < 200; round++) {
@@ -93,7 +97,7 @@ class SerialRpcSenderTest {
       for (int i = 0; i < 20; i++) {
         CompletableFuture<Frame> call = sender.call(numberedFrame(1), TIMEOUT);
         try {
-          assertThat(call.get(30, TimeUnit.SECONDS).kind()).isEqualTo(FRAME_KIND);
+          assertThat(call.get(HangTimeout.SECONDS, TimeUnit.SECONDS).kind()).isEqualTo(FRAME_KIND);
         } catch (ExecutionException e) {
           assertThat(e).hasCauseInstanceOf(IOException.class);
         }
@@ -112,7 +116,11 @@ class SerialRpcSenderTest {
       assertThat(firstCall).isCompletedExceptionally();
 
       atThreadLimit.set(false);
-      assertThat(sender.call(numberedFrame(2), TIMEOUT).get(30, TimeUnit.SECONDS).kind())
+      assertThat(
+              sender
+                  .call(numberedFrame(2), TIMEOUT)
+                  .get(HangTimeout.SECONDS, TimeUnit.SECONDS)
+                  .kind())
           .isEqualTo(FRAME_KIND);
     }
   }

@@ -9,21 +9,17 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests three nodes with production settings on a network whose latency exceeds the election
  * timeout.
  */
-@Timeout(value = 3, unit = TimeUnit.MINUTES)
 @Tag("soak")
 class SlowLinksTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @TempDir Path directory;
 
@@ -54,7 +50,7 @@ class SlowLinksTest {
   }
 
   private static void assertElectsStableLeader(RemoteTestCluster cluster) throws Exception {
-    Awaitility.await().atMost(TIMEOUT).until(() -> cluster.leadershipOf(1).isPresent());
+    Awaitility.await().until(() -> cluster.leadershipOf(1).isPresent());
     Optional<Leadership> leadership = cluster.leadershipOf(1);
 
     for (String payload : new String[] {"one", "two", "three"}) {

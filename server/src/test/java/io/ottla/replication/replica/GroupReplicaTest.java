@@ -13,11 +13,11 @@ import io.ottla.replication.api.ReplicatedState.LostReplicaException;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.replication.transport.ClusterNetwork;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -141,7 +141,7 @@ class GroupReplicaTest {
 
     replica.wakeWriter(() -> closedLog);
 
-    assertThat(writer.join(Duration.ofSeconds(30))).isTrue();
+    assertThat(writer.join(HangTimeout.DURATION)).isTrue();
     assertThat(failures).isEmpty();
   }
 
@@ -166,7 +166,7 @@ class GroupReplicaTest {
         .isInstanceOf(StateMachineException.class);
 
     proposal.fail("rejected");
-    assertThat(proposal.outcome().get(20, TimeUnit.SECONDS))
+    assertThat(proposal.outcome().get(HangTimeout.SECONDS, TimeUnit.SECONDS))
         .isInstanceOf(ProposalOutcome.NotAppended.class);
   }
 
@@ -202,13 +202,13 @@ class GroupReplicaTest {
 
     replica.abandon();
     assertThat(outcomeWithoutIndex)
-        .succeedsWithin(Duration.ofSeconds(20))
+        .succeedsWithin(HangTimeout.DURATION)
         .isInstanceOf(ProposalOutcome.NotAppended.class);
     assertThat(outcomeWithIndex).isNotDone();
     follower.apply(0).get();
 
     assertThat(outcomeWithIndex)
-        .succeedsWithin(Duration.ofSeconds(20))
+        .succeedsWithin(HangTimeout.DURATION)
         .isInstanceOf(ProposalOutcome.Applied.class);
     assertThat(network.group(1).leadership()).isEmpty();
   }

@@ -2,13 +2,14 @@ package io.ottla.replication.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.testkit.HangTimeout;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 
 class LeadershipConfirmationTest {
-  private static final Duration LONG_TIMEOUT = Duration.ofSeconds(20);
+  private static final Duration LONG_TIMEOUT = HangTimeout.DURATION;
   private static final Duration SHORT_TIMEOUT = Duration.ofMillis(50);
 
   private final LeadershipConfirmation confirmation = new LeadershipConfirmation(3);

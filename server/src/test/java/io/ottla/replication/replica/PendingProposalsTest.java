@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.replication.api.Proposal;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
+import io.ottla.testkit.HangTimeout;
 import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -23,7 +24,7 @@ class PendingProposalsTest {
   }
 
   private static ProposalOutcome awaitOutcome(Proposal proposal) throws Exception {
-    return proposal.outcome().get(20, TimeUnit.SECONDS);
+    return proposal.outcome().get(HangTimeout.SECONDS, TimeUnit.SECONDS);
   }
 
   @Test

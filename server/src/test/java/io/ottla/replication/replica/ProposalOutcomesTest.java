@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.replication.api.Proposal;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
+import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.Seeds;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -102,7 +103,7 @@ class ProposalOutcomesTest {
     List<Proposal> committedProposals = journal.stream().map(Entry::proposal).toList();
     for (Proposal proposal : submitted) {
       int index = committedProposals.indexOf(proposal);
-      ProposalOutcome outcome = proposal.outcome().get(20, TimeUnit.SECONDS);
+      ProposalOutcome outcome = proposal.outcome().get(HangTimeout.SECONDS, TimeUnit.SECONDS);
       if (index >= 0) {
         assertThat(outcome)
             .as("seed=%d index=%d", seed, index)

@@ -18,11 +18,10 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Tests asynchronous calls, and the asynchronous responses of {@link PeerServer}. */
-@Timeout(120)
 class AsyncConnectionTest {
   private static final Duration NEVER = Duration.ofHours(1);
   private static final int KIND = 7;
@@ -163,6 +162,7 @@ class AsyncConnectionTest {
 
   /** A call that never completes would block the leader forever. */
   @Test
+  @Tag("merge")
   void everyCallCompletesAndReaderExitsWhenClosedConcurrently() throws Exception {
     for (int round = 0; round < 50; round++) {
       BlockingQueue<Thread> threads = new LinkedBlockingQueue<>();

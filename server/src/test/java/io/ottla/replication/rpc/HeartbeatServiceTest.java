@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.platform.concurrent.Uninterruptibles;
 import io.ottla.replication.rpc.PeerService.ConnectionHandler;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -50,7 +50,7 @@ class HeartbeatServiceTest {
     server.register(HeartbeatService.NAME, new HeartbeatService(server, () -> _ -> Map.of()));
     connection =
         PeerConnection.open(
-            server.address(), Optional.empty(), HeartbeatService.NAME, Duration.ofMinutes(1));
+            server.address(), Optional.empty(), HeartbeatService.NAME, HangTimeout.DURATION);
   }
 
   @AfterEach
@@ -61,7 +61,7 @@ class HeartbeatServiceTest {
 
   private Map<String, ByteBuffer> exchange(Map<String, ByteBuffer> parts) throws IOException {
     Frame request = Frame.of(HeartbeatService.KIND, requests.encode(parts));
-    return responses.decode(connection.call(request, Duration.ofMinutes(1)).body());
+    return responses.decode(connection.call(request, HangTimeout.DURATION).body());
   }
 
   private Map<String, ByteBuffer> register(int serviceCount, Runnable task) {
@@ -110,6 +110,6 @@ class HeartbeatServiceTest {
     exchange(parts);
     exchange(parts);
 
-    assertThat(bothStarted.await(1, TimeUnit.MINUTES)).isTrue();
+    assertThat(bothStarted.await(HangTimeout.SECONDS, TimeUnit.SECONDS)).isTrue();
   }
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.testkit.FreePorts;
+import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.Seeds;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -33,7 +34,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 /** Tests the peer RPC server and client in one JVM, without TLS. */
 @Isolated("a process forked by another test briefly inherits all sockets of this JVM")
 class PeerServerTest {
-  private static final Duration LONG_TIMEOUT = Duration.ofSeconds(20);
+  private static final Duration LONG_TIMEOUT = HangTimeout.DURATION;
   private static final Duration SHORT_TIMEOUT = Duration.ofMillis(200);
   private static final int MAX_REQUEST_BYTES = 100_000;
 

@@ -1,5 +1,6 @@
 package io.ottla.replication.rpc;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -7,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.security.tls.CertificateAuthority;
 import io.ottla.security.tls.TestCertificates;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -22,12 +24,14 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests mutual TLS between nodes, with {@code openssl} as a reference client. */
+@Tag("merge")
 class PeerTlsTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(20);
+  private static final Duration TIMEOUT = HangTimeout.DURATION;
 
   /** Shared by all tests, because creating certificates takes seconds. */
   @TempDir static Path certificateDirectory;
@@ -132,15 +136,23 @@ class PeerTlsTest {
   }
 
   private String openssl(String... options) throws Exception {
-    List<String> command = new ArrayList<>(List.of("timeout", "10", "openssl", "s_client"));
+    List<String> command = new ArrayList<>(List.of("openssl", "s_client"));
     command.addAll(List.of("-connect", "127.0.0.1:" + server.address().getPort()));
     command.addAll(List.of("-CAfile", clientFiles.authorities().toString()));
     command.addAll(List.of(options));
-    Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-    process.getOutputStream().close();
-    String output = new String(process.getInputStream().readAllBytes(), UTF_8);
-    process.waitFor();
-    return output;
+    Path output = directory.resolve("openssl.txt");
+    Process process =
+        new ProcessBuilder(command)
+            .redirectErrorStream(true)
+            .redirectOutput(output.toFile())
+            .start();
+    try {
+      process.getOutputStream().close();
+      assertThat(process.waitFor(HangTimeout.DURATION)).as("openssl has exited").isTrue();
+    } finally {
+      process.destroyForcibly();
+    }
+    return Files.readString(output, ISO_8859_1);
   }
 
   /**
@@ -154,12 +166,11 @@ class PeerTlsTest {
 
     replaceServerCertificate(clientFiles.certificate(), clientFiles.key());
     Awaitility.await()
-        .atMost(TIMEOUT)
         .untilAsserted(() -> assertThatThrownBy(() -> call(clientTls)).hasMessageContaining("127"));
 
     replaceServerCertificate(
         certificateDirectory.resolve("server.pem"), certificateDirectory.resolve("server-key.pem"));
-    Awaitility.await().atMost(TIMEOUT).ignoreExceptions().untilAsserted(() -> call(clientTls));
+    Awaitility.await().ignoreExceptions().untilAsserted(() -> call(clientTls));
 
     Files.writeString(serverFiles.certificate(), "half a certif");
     Awaitility.await().during(Duration.ofMillis(1_500)).untilAsserted(() -> call(clientTls));

@@ -2,6 +2,7 @@ package io.ottla.replication.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -45,7 +46,7 @@ class AppendGateTest {
   }
 
   private static String awaitOutcome(CompletableFuture<String> outcome) throws Exception {
-    return outcome.get(10, TimeUnit.SECONDS);
+    return outcome.get(HangTimeout.SECONDS, TimeUnit.SECONDS);
   }
 
   @Test

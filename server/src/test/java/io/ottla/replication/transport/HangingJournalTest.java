@@ -8,6 +8,7 @@ import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.replication.replica.GroupReplica;
+import io.ottla.testkit.HangTimeout;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -36,7 +37,6 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Isolated
 @Tag("soak")
 class HangingJournalTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   @TempDir Path directory;
   private final HangingDisk disk = new HangingDisk();
@@ -61,7 +61,6 @@ class HangingJournalTest {
     disk.hang(cluster.brokerDirectory(1));
     GroupReplica leader = replica(cluster);
     Awaitility.await()
-        .atMost(TIMEOUT)
         .until(
             () -> {
               // Submit on every poll, because broker 1 may have lost its leadership temporarily.
@@ -113,7 +112,7 @@ class HangingJournalTest {
                 () -> cluster.network.lastDurableEntries(cluster.network.spec(1)),
                 task -> Thread.ofPlatform().daemon().start(task));
 
-        assertThat(fsyncedEnds.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS).get(1))
+        assertThat(fsyncedEnds.get(HangTimeout.SECONDS, TimeUnit.SECONDS).get(1))
             .isGreaterThanOrEqualTo(fsyncedEnd);
       }
     }
@@ -128,7 +127,6 @@ class HangingJournalTest {
       try (disk;
           AutoCloseableLock _ = journal.writeLock()) {
         Awaitility.await()
-            .atMost(TIMEOUT)
             .until(
                 () ->
                     cluster
@@ -142,7 +140,7 @@ class HangingJournalTest {
         CompletableFuture<Void> stopped =
             CompletableFuture.runAsync(
                 () -> cluster.stop(2), task -> Thread.ofPlatform().daemon().start(task));
-        stopped.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        stopped.get(HangTimeout.SECONDS, TimeUnit.SECONDS);
       }
     }
   }
@@ -157,12 +155,11 @@ class HangingJournalTest {
         proposal = replica(cluster).submit(leadership.term(), ByteBuffer.allocate(4));
 
         Awaitility.await()
-            .atMost(TIMEOUT)
             .during(ReplicationSettings.forTests().electionTimeoutMax().multipliedBy(4))
             .until(() -> cluster.network.group(1).leadership().equals(Optional.of(leadership)));
       }
 
-      assertThat(proposal.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
+      assertThat(proposal.get(HangTimeout.SECONDS, TimeUnit.SECONDS))
           .isInstanceOf(ProposalOutcome.Applied.class);
     }
   }
@@ -178,11 +175,11 @@ class HangingJournalTest {
 
         leader.abandon();
 
-        assertThat(inFlight.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isNotNull();
+        assertThat(inFlight.get(HangTimeout.SECONDS, TimeUnit.SECONDS)).isNotNull();
         assertThat(
                 leader
                     .submit(term, ByteBuffer.allocate(4))
-                    .get(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
+                    .get(HangTimeout.SECONDS, TimeUnit.SECONDS))
             .isInstanceOf(ProposalOutcome.NotAppended.class);
       }
     }

@@ -7,7 +7,6 @@ import io.ottla.replication.TestCluster;
 import io.ottla.replication.api.ReplicaStatus;
 import io.ottla.replication.api.ReplicationSettings;
 import java.nio.file.Path;
-import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -29,7 +28,6 @@ class LeaderBalancerTest {
 
   private static void awaitLeader(TestCluster cluster, int broker) {
     await()
-        .atMost(Duration.ofSeconds(60))
         .until(
             () -> {
               cluster.submitUntilApplied(1, "entry");

@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.ratis.protocol.RaftGroupId;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -73,6 +74,7 @@ class SingleNodeElectionTest {
 
   /** A round that times out interrupts its vote requests. */
   @Test
+  @Tag("merge")
   void electionFinishesAlthoughVotesTakeLongerThanTheElectionTimeout() throws Exception {
     ReplicationSettings settings =
         TestCluster.withTimeouts(

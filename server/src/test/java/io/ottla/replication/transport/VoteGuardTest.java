@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.journal.AckWatermark;
+import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.Seeds;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -141,7 +141,7 @@ class VoteGuardTest {
 
     guard.onReplicaValidated(1, 1, at(2, 6), false);
 
-    assertThat(pendingVote).succeedsWithin(Duration.ofSeconds(20)).isEqualTo(false);
+    assertThat(pendingVote).succeedsWithin(HangTimeout.DURATION).isEqualTo(false);
     guard.onBrokersStarting(List.of(1));
     guard.onBrokerStopped(1);
     guard.onStartupFinished(1);
