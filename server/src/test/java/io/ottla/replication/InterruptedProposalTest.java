@@ -20,6 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 class InterruptedProposalTest {
   private static final int SUBMITTERS = 8;
   private static final int PROPOSALS_BETWEEN_FAULTS = 50;
+  private static final long RETRY_BACKOFF_NANOS = 2_000_000;
 
   @TempDir Path directory;
 
@@ -135,7 +137,9 @@ class InterruptedProposalTest {
 
   private void awaitMoreProposals() {
     int initialCount = outcomes.size();
-    Awaitility.await().until(() -> outcomes.size() > initialCount + PROPOSALS_BETWEEN_FAULTS);
+    Awaitility.await()
+        .pollInterval(Duration.ofMillis(5))
+        .until(() -> outcomes.size() > initialCount + PROPOSALS_BETWEEN_FAULTS);
   }
 
   private void submitUntilStopped(TestCluster cluster, String name) {
@@ -149,7 +153,12 @@ class InterruptedProposalTest {
       }
       String payload = name + "-" + i;
       ByteBuffer bytes = ByteBuffer.wrap(payload.getBytes(StandardCharsets.UTF_8));
-      outcomes.put(payload, group.submit(leader.get().term(), bytes).join());
+      ProposalOutcome outcome = group.submit(leader.get().term(), bytes).join();
+      outcomes.put(payload, outcome);
+      if (outcome instanceof ProposalOutcome.NotAppended) {
+        // A leader rejects proposals immediately throughout a leadership transfer.
+        LockSupport.parkNanos(RETRY_BACKOFF_NANOS);
+      }
     }
   }
 

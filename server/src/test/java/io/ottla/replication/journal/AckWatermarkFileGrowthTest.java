@@ -6,6 +6,7 @@ import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.testkit.Seeds;
+import io.ottla.testkit.TestScale;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -120,17 +121,19 @@ class AckWatermarkFileGrowthTest {
     SimulatedDisk grownDisk = disk.fork();
     file.writeWithoutSync(watermarks(GROUPS, 3));
 
-    for (int attempt = 0; attempt < 20; attempt++) {
+    Map<UUID, AckWatermark> fsynced = watermarks(GROUPS, 2);
+    Map<UUID, AckWatermark> unsynced = watermarks(GROUPS, 3);
+    for (int attempt = 0; attempt < TestScale.of(8, 20); attempt++) {
       SimulatedDisk crashedAfterGrowth = grownDisk.fork();
       crashedAfterGrowth.powerCycle(new Random(seed + attempt));
       assertThat(readWatermarks(crashedAfterGrowth, directory))
           .as("seed %d", seed + attempt)
-          .isEqualTo(watermarks(GROUPS, 2));
+          .isEqualTo(fsynced);
       SimulatedDisk crashedAfterUnsyncedWrite = disk.fork();
       crashedAfterUnsyncedWrite.powerCycle(new Random(seed + attempt));
       assertThat(readWatermarks(crashedAfterUnsyncedWrite, directory))
           .as("seed %d", seed + attempt)
-          .isIn(watermarks(GROUPS, 2), watermarks(GROUPS, 3));
+          .isIn(fsynced, unsynced);
     }
   }
 

@@ -16,6 +16,7 @@ import io.ottla.replication.api.ReplicatedState.PinnedFile;
 import io.ottla.replication.copy.CopyContext;
 import io.ottla.replication.journal.VoteFile;
 import io.ottla.replication.transport.ReplicaSource;
+import io.ottla.testkit.TestScale;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -189,7 +190,7 @@ class RebuildPowerFailureTest {
     assertOldOrNewReplica(referenceDisk, "no power failure");
 
     int powerFailures = 0;
-    for (int seed = 0; seed < 60; seed++) {
+    for (int seed = 0; seed < TestScale.of(25, 60); seed++) {
       for (int failurePoint = 0; failurePoint < operationCount; failurePoint++) {
         String context = "seed " + seed + ", failure point " + failurePoint;
         SimulatedDisk disk = diskWithLaggingReplica();
@@ -293,7 +294,7 @@ class RebuildPowerFailureTest {
             return List.of(obsolete);
           }
         };
-    for (int seed = 0; seed < 1_000; seed++) {
+    for (int seed = 0; seed < TestScale.of(500, 1_000); seed++) {
       SimulatedDisk disk = diskWithLaggingReplica();
       ReplicaRebuild rebuild =
           new ReplicaRebuild(disk, FILES, CopyContext.withoutReserve(), _ -> {});

@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.platform.disk.SystemDisk;
 import io.ottla.security.tls.CertificateAuthority;
 import io.ottla.security.tls.TestCertificates;
 import io.ottla.testkit.HangTimeout;
@@ -29,11 +28,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests mutual TLS between nodes, with {@code openssl} as a reference client. */
-@Tag("merge")
 class PeerTlsTest {
   private static final Duration TIMEOUT = HangTimeout.DURATION;
 
-  /** Shared by all tests, because creating certificates takes seconds. */
   @TempDir static Path certificateDirectory;
 
   private static PeerFiles clientFiles;
@@ -47,10 +44,10 @@ class PeerTlsTest {
   static void createCertificates() throws IOException {
     CertificateAuthority authority = TestCertificates.copyTo(certificateDirectory);
 
-    authority.issue("client", List.of("10.0.0.7"));
+    TestCertificates.issue(authority, "client", List.of("10.0.0.7"));
     clientFiles = peerFiles(certificateDirectory, "client", authority);
     Path otherCaDirectory = certificateDirectory.resolve("elsewhere");
-    CertificateAuthority.open(new SystemDisk(), otherCaDirectory);
+    TestCertificates.createAuthority(otherCaDirectory);
     untrustedFiles = peerFiles(otherCaDirectory, "ca", authority);
   }
 
@@ -125,6 +122,7 @@ class PeerTlsTest {
   }
 
   @Test
+  @Tag("merge")
   void requiresTls13AndClientCertificate() throws Exception {
     String certificate = clientFiles.certificate().toString();
     String key = clientFiles.key().toString();
@@ -160,6 +158,7 @@ class PeerTlsTest {
    * address.
    */
   @Test
+  @Tag("merge")
   void reloadsCertificateForNewConnectionsAndIgnoresMalformedFile() throws Exception {
     PeerTls clientTls = PeerTls.open(clientFiles);
     call(clientTls);
@@ -173,7 +172,10 @@ class PeerTlsTest {
     Awaitility.await().ignoreExceptions().untilAsserted(() -> call(clientTls));
 
     Files.writeString(serverFiles.certificate(), "half a certif");
-    Awaitility.await().during(Duration.ofMillis(1_500)).untilAsserted(() -> call(clientTls));
+    Awaitility.await()
+        .pollInterval(Duration.ofMillis(250))
+        .during(Duration.ofMillis(1_500))
+        .untilAsserted(() -> call(clientTls));
   }
 
   private void replaceServerCertificate(Path certificate, Path key) throws IOException {
