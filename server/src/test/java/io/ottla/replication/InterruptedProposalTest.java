@@ -2,10 +2,12 @@ package io.ottla.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.platform.concurrent.Uninterruptibles;
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.testkit.LoadPause;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -20,7 +22,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.concurrent.locks.LockSupport;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -31,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 class InterruptedProposalTest {
   private static final int SUBMITTERS = 8;
   private static final int PROPOSALS_BETWEEN_FAULTS = 50;
-  private static final long RETRY_BACKOFF_NANOS = 2_000_000;
+  private static final Duration RETRY_BACKOFF = Duration.ofMillis(2);
 
   @TempDir Path directory;
 
@@ -157,7 +158,7 @@ class InterruptedProposalTest {
       outcomes.put(payload, outcome);
       if (outcome instanceof ProposalOutcome.NotAppended) {
         // A leader rejects proposals immediately throughout a leadership transfer.
-        LockSupport.parkNanos(RETRY_BACKOFF_NANOS);
+        Uninterruptibles.await(() -> LoadPause.pause(RETRY_BACKOFF));
       }
     }
   }

@@ -12,6 +12,7 @@ import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.replication.transport.ClusterNetwork;
 import io.ottla.replication.transport.RaftBrokerConfig;
 import io.ottla.testkit.HangTimeout;
+import io.ottla.testkit.LoadPause;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -33,7 +34,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
@@ -43,7 +43,7 @@ import org.awaitility.Awaitility;
  * RegisterState}.
  */
 public final class TestCluster implements AutoCloseable {
-  private static final long RETRY_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+  private static final Duration RETRY_BACKOFF = Duration.ofMillis(5);
 
   public final ClusterNetwork network;
   public final Map<Integer, RaftBroker> brokers = new ConcurrentSkipListMap<>();
@@ -266,7 +266,7 @@ public final class TestCluster implements AutoCloseable {
         case ProposalOutcome.Applied applied -> {
           return;
         }
-        case ProposalOutcome.NotAppended notAppended -> LockSupport.parkNanos(RETRY_BACKOFF_NANOS);
+        case ProposalOutcome.NotAppended notAppended -> LoadPause.pause(RETRY_BACKOFF);
         case ProposalOutcome.Unknown unknown -> {
           Leadership nextLeader = awaitLeader(group, term);
           if (state(nextLeader.brokerId(), group).payloads().contains(payload)) {

@@ -1,4 +1,7 @@
-/** Replacements for three Ratis classes. The rest of ratis-common is repackaged unchanged. */
+/**
+ * Replacements for three Ratis classes, and the new {@code ElectionPolicy}. The rest of
+ * ratis-common is repackaged unchanged.
+ */
 @NullMarked
 package org.apache.ratis.util;
 

@@ -1,6 +1,5 @@
 package io.ottla.replication.transport;
 
-import io.ottla.ratis.ElectionPolicy;
 import io.ottla.replication.replica.GroupReplica;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -25,6 +24,7 @@ import org.apache.ratis.rpc.RpcType;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerRpc;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.util.ElectionPolicy;
 import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
 

@@ -3,7 +3,6 @@ package io.ottla.replication.journal;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.platform.disk.SystemDisk;
-import io.ottla.ratis.ElectionPolicy;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.replication.transport.RaftSettings;
 import java.io.IOException;
@@ -48,6 +47,7 @@ import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.StateMachine;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.util.ElectionPolicy;
 import org.apache.ratis.util.ProtoUtils;
 import org.apache.ratis.util.TimeDuration;
 

@@ -8,6 +8,7 @@ import io.ottla.replication.TestCluster;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.replication.replica.GroupReplica;
+import io.ottla.testkit.LoadPause;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -101,7 +102,7 @@ class SingleNodeElectionTest {
   /** Sleeps like an operation on a slow disk, which fails if its thread is interrupted. */
   private static void delay(Duration duration) throws ClosedByInterruptException {
     try {
-      Thread.sleep(duration);
+      LoadPause.pause(duration);
     } catch (InterruptedException e) {
       throw new ClosedByInterruptException();
     }

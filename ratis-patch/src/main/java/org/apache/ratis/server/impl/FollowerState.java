@@ -1,11 +1,11 @@
 package org.apache.ratis.server.impl;
 
-import io.ottla.ratis.ElectionPolicy;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.ratis.server.leader.LeaderState.StepDownReason;
 import org.apache.ratis.server.util.ServerStringUtils;
 import org.apache.ratis.util.Daemon;
+import org.apache.ratis.util.ElectionPolicy;
 import org.apache.ratis.util.TimeDuration;
 import org.apache.ratis.util.Timestamp;
 import org.slf4j.Logger;

@@ -1,4 +1,4 @@
-package io.ottla.ratis;
+package org.apache.ratis.util;
 
 import org.apache.ratis.protocol.RaftGroupId;
 
