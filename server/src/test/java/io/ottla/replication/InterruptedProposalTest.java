@@ -2,10 +2,12 @@ package io.ottla.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.platform.concurrent.Uninterruptibles;
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.testkit.LoadPause;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -21,13 +23,16 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests proposals that are in flight when their leader steps down or its broker stops. */
+@Tag("merge")
 class InterruptedProposalTest {
   private static final int SUBMITTERS = 8;
   private static final int PROPOSALS_BETWEEN_FAULTS = 50;
+  private static final Duration RETRY_BACKOFF = Duration.ofMillis(2);
 
   @TempDir Path directory;
 
@@ -133,7 +138,9 @@ class InterruptedProposalTest {
 
   private void awaitMoreProposals() {
     int initialCount = outcomes.size();
-    Awaitility.await().until(() -> outcomes.size() > initialCount + PROPOSALS_BETWEEN_FAULTS);
+    Awaitility.await()
+        .pollInterval(Duration.ofMillis(5))
+        .until(() -> outcomes.size() > initialCount + PROPOSALS_BETWEEN_FAULTS);
   }
 
   private void submitUntilStopped(TestCluster cluster, String name) {
@@ -147,7 +154,12 @@ class InterruptedProposalTest {
       }
       String payload = name + "-" + i;
       ByteBuffer bytes = ByteBuffer.wrap(payload.getBytes(StandardCharsets.UTF_8));
-      outcomes.put(payload, group.submit(leader.get().term(), bytes).join());
+      ProposalOutcome outcome = group.submit(leader.get().term(), bytes).join();
+      outcomes.put(payload, outcome);
+      if (outcome instanceof ProposalOutcome.NotAppended) {
+        // A leader rejects proposals immediately throughout a leadership transfer.
+        Uninterruptibles.await(() -> LoadPause.pause(RETRY_BACKOFF));
+      }
     }
   }
 

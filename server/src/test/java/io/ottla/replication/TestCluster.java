@@ -6,12 +6,13 @@ import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.api.GroupSpec;
-import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.replication.transport.ClusterNetwork;
 import io.ottla.replication.transport.RaftBrokerConfig;
+import io.ottla.testkit.HangTimeout;
+import io.ottla.testkit.LoadPause;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -27,11 +28,14 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 
 /**
@@ -39,6 +43,8 @@ import org.awaitility.Awaitility;
  * RegisterState}.
  */
 public final class TestCluster implements AutoCloseable {
+  private static final Duration RETRY_BACKOFF = Duration.ofMillis(5);
+
   public final ClusterNetwork network;
   public final Map<Integer, RaftBroker> brokers = new ConcurrentSkipListMap<>();
   final List<String> failures = new CopyOnWriteArrayList<>();
@@ -121,10 +127,9 @@ public final class TestCluster implements AutoCloseable {
         defaults.erasureDeadline());
   }
 
+  /** Starts all brokers for the first time, concurrently, as a real cluster does. */
   public TestCluster startAll() throws IOException {
-    for (int id = 1; id <= brokerCount; id++) {
-      start(id, false);
-    }
+    startConcurrently(IntStream.rangeClosed(1, brokerCount).boxed().toList(), false);
     return this;
   }
 
@@ -132,24 +137,22 @@ public final class TestCluster implements AutoCloseable {
    * Restarts existing members concurrently, as a real cluster does. The starts are submitted in the
    * given order, but may overtake each other.
    */
-  void startConcurrently(List<Integer> ids) throws Exception {
+  void startConcurrently(List<Integer> ids) throws IOException {
+    startConcurrently(ids, true);
+  }
+
+  private void startConcurrently(List<Integer> ids, boolean existingMembers) throws IOException {
     network.expectStartups(ids);
-    try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
+    try (ExecutorService executor = Executors.newCachedThreadPool()) {
       List<Future<?>> starts = new ArrayList<>();
       for (int id : ids) {
-        starts.add(
-            executor.submit(
-                () -> {
-                  try {
-                    return start(id, true);
-                  } finally {
-                    network.onStartupFinished(id);
-                  }
-                }));
+        starts.add(executor.submit(() -> start(id, existingMembers)));
       }
       for (Future<?> start : starts) {
         start.get();
       }
+    } catch (ExecutionException | InterruptedException e) {
+      throw new IOException("failed to start brokers " + ids, e);
     }
   }
 
@@ -211,12 +214,9 @@ public final class TestCluster implements AutoCloseable {
     brokers.remove(id).stop();
   }
 
+  /** Waits for a ready leader. */
   public Leadership awaitLeader(int group) {
-    return Awaitility.await()
-        .pollInterval(Duration.ofMillis(2))
-        .atMost(Duration.ofSeconds(10))
-        .until(() -> network.group(group).leadership(), Optional::isPresent)
-        .orElseThrow();
+    return awaitLeader(group, -1);
   }
 
   /**
@@ -249,7 +249,7 @@ public final class TestCluster implements AutoCloseable {
     return network
         .group(group)
         .submit(term, ByteBuffer.wrap(payload.getBytes(StandardCharsets.UTF_8)))
-        .get(20, TimeUnit.SECONDS);
+        .get(HangTimeout.SECONDS, TimeUnit.SECONDS);
   }
 
   /**
@@ -259,14 +259,14 @@ public final class TestCluster implements AutoCloseable {
    * all surviving entries of earlier terms, so a payload that it lacks can never be committed.
    */
   public void submitUntilApplied(int group, String payload) throws Exception {
-    long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
+    long deadlineNanos = System.nanoTime() + HangTimeout.DURATION.toNanos();
     while (System.nanoTime() < deadlineNanos) {
       long term = awaitLeader(group).term();
       switch (submit(group, term, payload)) {
         case ProposalOutcome.Applied applied -> {
           return;
         }
-        case ProposalOutcome.NotAppended notAppended -> awaitLeader(group);
+        case ProposalOutcome.NotAppended notAppended -> LoadPause.pause(RETRY_BACKOFF);
         case ProposalOutcome.Unknown unknown -> {
           Leadership nextLeader = awaitLeader(group, term);
           if (state(nextLeader.brokerId(), group).payloads().contains(payload)) {
@@ -280,24 +280,18 @@ public final class TestCluster implements AutoCloseable {
 
   /** Waits for a ready leader in a term greater than {@code afterTerm}. */
   private Leadership awaitLeader(int group, long afterTerm) {
-    ReplicationGroup replicationGroup = network.group(group);
-    Awaitility.await()
-        .pollInterval(Duration.ofMillis(5))
-        .atMost(Duration.ofSeconds(20))
-        .until(
-            () ->
-                replicationGroup
-                    .leadership()
-                    .filter(leader -> leader.term() > afterTerm)
-                    .isPresent());
-    return replicationGroup.leadership().orElseThrow();
+    Supplier<Optional<Leadership>> leader =
+        () -> network.group(group).leadership().filter(current -> current.term() > afterTerm);
+    // Awaitility starts a thread for each wait, which costs more than a proposal.
+    return leader
+        .get()
+        .or(() -> Awaitility.await().until(leader::get, Optional::isPresent))
+        .orElseThrow();
   }
 
   /** Waits until the replicas on all started brokers are running and have identical state. */
   public void awaitConvergence(int group) {
     Awaitility.await()
-        .pollInterval(Duration.ofMillis(10))
-        .atMost(Duration.ofSeconds(15))
         .untilAsserted(
             () -> {
               List<Long> checksums = new ArrayList<>();

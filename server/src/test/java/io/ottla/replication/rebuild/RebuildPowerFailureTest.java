@@ -16,6 +16,7 @@ import io.ottla.replication.api.ReplicatedState.PinnedFile;
 import io.ottla.replication.copy.CopyContext;
 import io.ottla.replication.journal.VoteFile;
 import io.ottla.replication.transport.ReplicaSource;
+import io.ottla.testkit.TestScale;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -27,9 +28,11 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that a rebuild recovers from a power failure after any disk operation. */
+@Tag("merge")
 class RebuildPowerFailureTest {
   private static final GroupSpec SPEC = new GroupSpec(1, new UUID(1, 1), List.of(1, 2, 3), 1);
   private static final Path LEADER = Path.of("/d/broker-1");
@@ -187,7 +190,7 @@ class RebuildPowerFailureTest {
     assertOldOrNewReplica(referenceDisk, "no power failure");
 
     int powerFailures = 0;
-    for (int seed = 0; seed < 60; seed++) {
+    for (int seed = 0; seed < TestScale.of(25, 60); seed++) {
       for (int failurePoint = 0; failurePoint < operationCount; failurePoint++) {
         String context = "seed " + seed + ", failure point " + failurePoint;
         SimulatedDisk disk = diskWithLaggingReplica();
@@ -291,7 +294,7 @@ class RebuildPowerFailureTest {
             return List.of(obsolete);
           }
         };
-    for (int seed = 0; seed < 1_000; seed++) {
+    for (int seed = 0; seed < TestScale.of(500, 1_000); seed++) {
       SimulatedDisk disk = diskWithLaggingReplica();
       ReplicaRebuild rebuild =
           new ReplicaRebuild(disk, FILES, CopyContext.withoutReserve(), _ -> {});

@@ -1,12 +1,13 @@
 package io.ottla.replication.rpc;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.platform.disk.SystemDisk;
 import io.ottla.security.tls.CertificateAuthority;
 import io.ottla.security.tls.TestCertificates;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -22,14 +23,14 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests mutual TLS between nodes, with {@code openssl} as a reference client. */
 class PeerTlsTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(20);
+  private static final Duration TIMEOUT = HangTimeout.DURATION;
 
-  /** Shared by all tests, because creating certificates takes seconds. */
   @TempDir static Path certificateDirectory;
 
   private static PeerFiles clientFiles;
@@ -43,10 +44,10 @@ class PeerTlsTest {
   static void createCertificates() throws IOException {
     CertificateAuthority authority = TestCertificates.copyTo(certificateDirectory);
 
-    authority.issue("client", List.of("10.0.0.7"));
+    TestCertificates.issue(authority, "client", List.of("10.0.0.7"));
     clientFiles = peerFiles(certificateDirectory, "client", authority);
     Path otherCaDirectory = certificateDirectory.resolve("elsewhere");
-    CertificateAuthority.open(new SystemDisk(), otherCaDirectory);
+    TestCertificates.createAuthority(otherCaDirectory);
     untrustedFiles = peerFiles(otherCaDirectory, "ca", authority);
   }
 
@@ -121,6 +122,7 @@ class PeerTlsTest {
   }
 
   @Test
+  @Tag("merge")
   void requiresTls13AndClientCertificate() throws Exception {
     String certificate = clientFiles.certificate().toString();
     String key = clientFiles.key().toString();
@@ -132,15 +134,23 @@ class PeerTlsTest {
   }
 
   private String openssl(String... options) throws Exception {
-    List<String> command = new ArrayList<>(List.of("timeout", "10", "openssl", "s_client"));
+    List<String> command = new ArrayList<>(List.of("openssl", "s_client"));
     command.addAll(List.of("-connect", "127.0.0.1:" + server.address().getPort()));
     command.addAll(List.of("-CAfile", clientFiles.authorities().toString()));
     command.addAll(List.of(options));
-    Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-    process.getOutputStream().close();
-    String output = new String(process.getInputStream().readAllBytes(), UTF_8);
-    process.waitFor();
-    return output;
+    Path output = directory.resolve("openssl.txt");
+    Process process =
+        new ProcessBuilder(command)
+            .redirectErrorStream(true)
+            .redirectOutput(output.toFile())
+            .start();
+    try {
+      process.getOutputStream().close();
+      assertThat(process.waitFor(HangTimeout.DURATION)).as("openssl has exited").isTrue();
+    } finally {
+      process.destroyForcibly();
+    }
+    return Files.readString(output, ISO_8859_1);
   }
 
   /**
@@ -148,21 +158,24 @@ class PeerTlsTest {
    * address.
    */
   @Test
+  @Tag("merge")
   void reloadsCertificateForNewConnectionsAndIgnoresMalformedFile() throws Exception {
     PeerTls clientTls = PeerTls.open(clientFiles);
     call(clientTls);
 
     replaceServerCertificate(clientFiles.certificate(), clientFiles.key());
     Awaitility.await()
-        .atMost(TIMEOUT)
         .untilAsserted(() -> assertThatThrownBy(() -> call(clientTls)).hasMessageContaining("127"));
 
     replaceServerCertificate(
         certificateDirectory.resolve("server.pem"), certificateDirectory.resolve("server-key.pem"));
-    Awaitility.await().atMost(TIMEOUT).ignoreExceptions().untilAsserted(() -> call(clientTls));
+    Awaitility.await().ignoreExceptions().untilAsserted(() -> call(clientTls));
 
     Files.writeString(serverFiles.certificate(), "half a certif");
-    Awaitility.await().during(Duration.ofMillis(1_500)).untilAsserted(() -> call(clientTls));
+    Awaitility.await()
+        .pollInterval(Duration.ofMillis(250))
+        .during(Duration.ofMillis(1_500))
+        .untilAsserted(() -> call(clientTls));
   }
 
   private void replaceServerCertificate(Path certificate, Path key) throws IOException {
