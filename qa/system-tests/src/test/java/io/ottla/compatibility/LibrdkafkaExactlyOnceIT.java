@@ -15,7 +15,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests librdkafka's idempotent producer under broker, server and connection failures. See {@link
  * ProducerFaultScenario} for the system properties that lengthen the run.
  */
-@Tag("own-step")
 class LibrdkafkaExactlyOnceIT {
   @TempDir private Path directory;
 

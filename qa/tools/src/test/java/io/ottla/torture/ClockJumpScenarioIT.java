@@ -33,7 +33,6 @@ class ClockJumpScenarioIT {
   @TempDir private Path directory;
 
   @Test
-  @Tag("own-step")
   void clockJumpDeletesNoData() throws IOException, InterruptedException {
     Run run = Run.of(Seeds.current(), directory, false);
 

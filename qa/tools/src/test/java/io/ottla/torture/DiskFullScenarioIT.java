@@ -20,7 +20,6 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("soak")
 @Timeout(value = 12, unit = TimeUnit.HOURS)
-@Tag("own-step")
 class DiskFullScenarioIT {
   private static final int FAULT_COUNT = 1;
 

@@ -17,7 +17,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** A short run of {@code ./ottla torture --faults damage}, with about four server starts. */
 @Tag("soak")
 @Timeout(value = 12, unit = TimeUnit.HOURS)
-@Tag("own-step")
 class FileDamageScenarioIT {
   private static final int FAULT_COUNT = 24;
 

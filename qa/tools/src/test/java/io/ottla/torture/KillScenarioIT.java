@@ -24,7 +24,6 @@ class KillScenarioIT {
   @TempDir private Path directory;
 
   @Test
-  @Tag("own-step")
   void killsUnderMixedLoadLoseNoData() throws IOException, InterruptedException {
     runScenario(3, new KillScenario.Goal(KILLS, EVENTS, MAX_DURATION));
   }

@@ -15,7 +15,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** A short run of {@code ./ottla torture --faults requests}. */
 @Tag("soak")
 @Timeout(value = 12, unit = TimeUnit.HOURS)
-@Tag("own-step")
 class MalformedRequestsScenarioIT {
   private static final int REQUESTS = 3_000;
 

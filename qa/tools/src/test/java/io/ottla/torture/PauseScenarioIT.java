@@ -21,7 +21,6 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("soak")
 @Timeout(value = 12, unit = TimeUnit.HOURS)
-@Tag("own-step")
 class PauseScenarioIT {
   private static final List<Duration> PAUSES = List.of(Duration.ofSeconds(4));
 

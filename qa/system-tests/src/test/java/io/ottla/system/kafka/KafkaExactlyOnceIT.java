@@ -29,7 +29,6 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("soak")
 @Timeout(value = 12, unit = TimeUnit.HOURS)
-@Tag("own-step")
 class KafkaExactlyOnceIT {
   private static final String AT_LEAST_ONCE = "at-least-once";
 

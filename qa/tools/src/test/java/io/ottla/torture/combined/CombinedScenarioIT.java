@@ -16,7 +16,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** One round of {@code ./ottla torture --faults combined} on a single server. */
 @Tag("soak")
 @Timeout(value = 12, unit = TimeUnit.HOURS)
-@Tag("own-step")
 class CombinedScenarioIT {
   @TempDir private Path directory;
 
