@@ -86,6 +86,7 @@ import io.ottla.service.transaction.TransactionCounts;
 import io.ottla.service.webhook.EndpointPolicy;
 import io.ottla.service.webhook.WebhookClient;
 import io.ottla.service.webhook.Webhooks;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
@@ -108,11 +109,11 @@ public final class Services implements AutoCloseable {
   private final GroupCoordinators coordinators;
   private final TimeLagSampler timeLagSampler;
   private final ActivityRecorder activityRecorder;
-  private final BatchReader batchReader = new BatchReader();
+  private final BatchReader batchReader;
   private final TopicWatchers topicWatchers;
-  private final QueueReader queueReader = new QueueReader(batchReader.traffic());
+  private final QueueReader queueReader;
   private final Jobs jobs = new Jobs();
-  private final TakeEvents takeEvents = new TakeEvents(queueReader);
+  private final TakeEvents takeEvents;
   private final ShareMembers shareMembers = new ShareMembers();
   private final TopicPatterns patterns = new TopicPatterns();
   private final ProduceEvents produce;
@@ -143,10 +144,14 @@ public final class Services implements AutoCloseable {
       GroupCoordinators coordinators,
       TimeLagSampler timeLagSampler,
       WebhookClient webhookClient,
-      Map<String, Filter> namedFilters) {
+      Map<String, Filter> namedFilters,
+      FilteredScans scans) {
     this.namedFilters = Map.copyOf(namedFilters);
     this.deployment = deployment;
     this.clock = clock;
+    this.batchReader = new BatchReader(scans);
+    this.queueReader = new QueueReader(batchReader.traffic());
+    this.takeEvents = new TakeEvents(queueReader);
     this.topicWatchers = new TopicWatchers(deployment, batchReader);
     this.coordinators = coordinators;
     this.timeLagSampler = timeLagSampler;
@@ -201,6 +206,20 @@ public final class Services implements AutoCloseable {
       InstantSource clock,
       WebhookClient webhookClient,
       Map<String, Filter> namedFilters) {
+    return of(deployment, clock, webhookClient, namedFilters, FilteredScans.DEFAULT_TIME_LIMIT);
+  }
+
+  /**
+   * Creates the services, and starts their background tasks. {@link #close} stops them.
+   *
+   * @param scanTimeLimit how long a filtered read or a search may scan for one response
+   */
+  public static Services of(
+      Deployment deployment,
+      InstantSource clock,
+      WebhookClient webhookClient,
+      Map<String, Filter> namedFilters,
+      Duration scanTimeLimit) {
     var services =
         new Services(
             deployment,
@@ -208,7 +227,8 @@ public final class Services implements AutoCloseable {
             GroupCoordinators.start(deployment),
             TimeLagSampler.start(deployment),
             webhookClient,
-            namedFilters);
+            namedFilters,
+            new FilteredScans(scanTimeLimit));
     services.activityRecorder.start();
     services.webhooks.start();
     services.transactions.start();

@@ -16,7 +16,6 @@ import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.PartitionReader;
 import io.ottla.storage.segment.BucketUnavailableException;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -29,8 +28,8 @@ import java.util.Optional;
  * partitions, because producers can choose a partition explicitly, regardless of the key.
  */
 public final class SearchEvents {
-  /** The time after which a request starts no further chunk. */
-  private static final long TIME_BUDGET_NANOS = Duration.ofMillis(900).toNanos();
+  /** The part of the time limit after which a request starts no further chunk. */
+  private static final int TIME_BUDGET_PERCENT = 90;
 
   private final ReadResolver resolver;
   private final BatchReader batchReader;
@@ -150,7 +149,8 @@ public final class SearchEvents {
 
   private SearchResult run(Topic topic, SearchRequest request, SearchPlan plan, boolean fromLeaders)
       throws IOException {
-    TopicSearch search = new TopicSearch(plan.searches(), request.maxEvents(), TIME_BUDGET_NANOS);
+    long budgetNanos = batchReader.scans().timeLimit().toNanos() / 100 * TIME_BUDGET_PERCENT;
+    TopicSearch search = new TopicSearch(plan.searches(), request.maxEvents(), budgetNanos);
     try {
       search.run();
     } catch (IOException e) {

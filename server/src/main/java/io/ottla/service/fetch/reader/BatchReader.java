@@ -66,7 +66,17 @@ public final class BatchReader {
   /** Counts the events returned to clients. */
   private final TopicTraffic traffic = new TopicTraffic();
 
-  private final FilteredScans scans = new FilteredScans();
+  private final FilteredScans scans;
+
+  /** Creates a reader whose scans have the default time limit. */
+  public BatchReader() {
+    this(new FilteredScans());
+  }
+
+  /** Creates a reader whose scans have the given limits. */
+  public BatchReader(FilteredScans scans) {
+    this.scans = scans;
+  }
 
   /**
    * The partition and offset at which a read of a cached batch starts. It includes the cluster,

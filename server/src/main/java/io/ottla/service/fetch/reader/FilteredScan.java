@@ -8,7 +8,6 @@ import io.ottla.content.FilterThrottle;
 import io.ottla.content.ReadFilter;
 import io.ottla.security.authentication.QuotaTracker;
 import io.ottla.storage.record.StoredRecord;
-import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.Semaphore;
 import java.util.function.Function;
@@ -18,13 +17,13 @@ import org.jspecify.annotations.Nullable;
  * Applies a filter to the events that are read for one response, and limits that work. Not
  * thread-safe.
  *
- * <p>The limit is reached after 16 MiB of events that do not match, after one second between {@link
- * #resume} and {@link #pause}, or when the principal's quota is exhausted. It is never reached
- * before the first evaluation, so every response makes progress.
+ * <p>The limit is reached after 16 MiB of events that do not match, after {@link
+ * FilteredScans#timeLimit} between {@link #resume} and {@link #pause}, or when the principal's
+ * quota is exhausted. It is never reached before the first evaluation, so every response makes
+ * progress.
  */
 public final class FilteredScan {
   private static final long MAX_SKIPPED_BYTES = 16 * 1024 * 1024;
-  private static final long MAX_SCAN_NANOS = Duration.ofSeconds(1).toNanos();
 
   private final FilteredScans shared;
   private final ReadFilter filter;
@@ -36,7 +35,7 @@ public final class FilteredScan {
 
   private String topic = "";
   private long resumedNanos;
-  private long remainingNanos = MAX_SCAN_NANOS;
+  private long remainingNanos;
   private long skippedBytes;
   private long chargedBytes;
   private long errors;
@@ -55,6 +54,7 @@ public final class FilteredScan {
     this.topicNames = topicNames;
     this.endUserPermit = endUserPermit;
     this.quota = quota;
+    this.remainingNanos = shared.timeLimit().toNanos();
   }
 
   /** Returns a scan with the same filter for the next response. */

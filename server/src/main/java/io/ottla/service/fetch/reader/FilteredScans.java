@@ -17,6 +17,9 @@ import java.util.function.Function;
 
 /** The limits and counters that all filtered reads of a server share. Thread-safe. */
 public final class FilteredScans {
+  /** The default of {@link #timeLimit}. */
+  public static final Duration DEFAULT_TIME_LIMIT = Duration.ofSeconds(1);
+
   /** Bounds the memory of batches that have been read and are waiting for a processor. */
   private static final int MAX_CONCURRENT_LOG_READS = 16;
 
@@ -25,12 +28,20 @@ public final class FilteredScans {
 
   private static final long MAX_EMPTY_PASS_DELAY_NANOS = Duration.ofMillis(500).toNanos();
 
+  private final Duration timeLimit;
   private final Semaphore logReadPermits = new Semaphore(MAX_CONCURRENT_LOG_READS, true);
   private final EndUserPermits endUserPermits = new EndUserPermits();
   private final AtomicLong nextEmptyPassNanos = new AtomicLong(System.nanoTime());
   private final Map<Verdict, LongAdder> evaluations = new EnumMap<>(Verdict.class);
 
+  /** Creates an instance with the default time limit. */
   public FilteredScans() {
+    this(DEFAULT_TIME_LIMIT);
+  }
+
+  /** Creates an instance whose scans may run for the given time per response. */
+  public FilteredScans(Duration timeLimit) {
+    this.timeLimit = timeLimit;
     for (Verdict verdict : Verdict.values()) {
       evaluations.put(verdict, new LongAdder());
     }
@@ -50,6 +61,11 @@ public final class FilteredScans {
       QuotaTracker quota) {
     return new FilteredScan(
         this, filter, topicNames, endUserPermits.forRequest(permissions), quota);
+  }
+
+  /** Returns how long a filtered read or a search may scan for one response. */
+  public Duration timeLimit() {
+    return timeLimit;
   }
 
   /** Returns the number of evaluations with the given verdict since the server started. */
