@@ -14,12 +14,14 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests certificate and key handling, with {@code openssl} as the reference implementation. */
+@Tag("merge")
 class CertificateAuthorityTest {
   @TempDir Path directory;
 
@@ -74,17 +76,29 @@ class CertificateAuthorityTest {
         .doesNotStartWith("0 ");
     assertThat(openssl("pkey", "-noout", "-in", directory.resolve("server-key.pem").toString()))
         .startsWith("0 ");
+
+    String server = serverCertificate.toString();
+    String client = openAuthority().issueForClient("shop").toString();
+    String[] verify = {"verify", "-CAfile", caFile, "-purpose"};
+    assertThat(openssl(verify, "sslserver", server)).startsWith("0 ");
+    assertThat(openssl(verify, "sslclient", server)).startsWith("0 ");
+    assertThat(openssl(verify, "sslclient", client)).startsWith("0 ");
+    assertThat(openssl(verify, "sslserver", client)).doesNotStartWith("0 ");
+    assertThat(Pem.readCertificates(Path.of(client)).getFirst().getSubjectX500Principal())
+        .hasToString("CN=shop");
   }
 
   @Test
   void expiredCertificateDoesNotReplaceValidOne() throws Exception {
+    TestCertificates.copyTo(directory);
     CertifiedKey longLived =
-        CertifiedKey.read(openAuthority().issue("s", List.of()), directory.resolve("s-key.pem"));
+        CertifiedKey.read(directory.resolve("server.pem"), directory.resolve("server-key.pem"));
     Path certificate = directory.resolve("short.pem");
     Path key = directory.resolve("short-key.pem");
     assertThat(
             openssl(
-                "req -x509 -newkey rsa:2048 -nodes -subj /CN=short -days 1".split(" "),
+                "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=short -days 1"
+                    .split(" "),
                 "-out",
                 certificate.toString(),
                 "-keyout",
