@@ -6,10 +6,10 @@ import io.ottla.server.config.Configuration;
 import io.ottla.server.config.InvalidConfigurationException;
 import io.ottla.server.config.SettingFlags;
 import io.ottla.testkit.Api;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -33,8 +33,9 @@ record InProcessServer(Wiring wiring, Api api) implements AutoCloseable {
         Map.of("OTTLA_PORT", "0", "OTTLA_KAFKA_PORT", "0", "OTTLA_DATA_DIR", directory.toString());
     Wiring wiring =
         Wiring.open(Configuration.read(parser.parseArgs(flags), environment), _ -> {}, () -> false);
-    Awaitility.await().atMost(Duration.ofMinutes(1)).until(wiring::reasonsNotReady, List::isEmpty);
-    return new InProcessServer(wiring, new Api(URI.create("http://127.0.0.1:" + wiring.port())));
+    Awaitility.await().until(wiring::reasonsNotReady, List::isEmpty);
+    return new InProcessServer(
+        wiring, new Api(URI.create("http://127.0.0.1:" + wiring.port()), HangTimeout.DURATION));
   }
 
   /** Returns the first Kafka address of the ready line. */

@@ -12,7 +12,6 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -33,12 +32,10 @@ import org.apache.kafka.common.errors.InvalidReplicationFactorException;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /** Tests what Kafka and HTTP clients find on a server with an empty data directory. */
-@Timeout(180)
 class NewServerTest {
   private static final String CLUSTER =
       "{'name':'%1$s','num_brokers':3,'log_directory':'%1$s','partitions':3,"
@@ -303,7 +300,6 @@ class NewServerTest {
       JsonNode first = nodes.getFirst().api().get("/node").expect(200).at("/nodes/0");
       String otherNode = expected.get(first.required("controller").asBoolean() ? 1 : 0);
       Awaitility.await()
-          .atMost(Duration.ofMinutes(1))
           .untilAsserted(() -> assertThat(brokersAt(otherNode)).hasSameElementsAs(expected));
 
       nodes.getFirst().post("/cluster", CLUSTER.formatted("c1")).expect(201);

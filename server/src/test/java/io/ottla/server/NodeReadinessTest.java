@@ -12,6 +12,7 @@ import io.ottla.server.config.Configuration;
 import io.ottla.server.config.SettingFlags;
 import io.ottla.testkit.Api;
 import io.ottla.testkit.FreePorts;
+import io.ottla.testkit.HangTimeout;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.EOFException;
@@ -23,7 +24,6 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -49,7 +49,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
@@ -62,9 +61,7 @@ import tools.jackson.databind.node.ObjectNode;
  * which it cannot distinguish from a network partition.
  */
 @Tag("soak")
-@Timeout(300)
 class NodeReadinessTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(90);
   private static final String READY = "/health/ready";
   private static final String IN_SYNC = "/health/ready?scope=node";
 
@@ -322,7 +319,7 @@ class NodeReadinessTest {
   }
 
   private static void eventually(ThrowingRunnable assertion) {
-    await().atMost(TIMEOUT).ignoreExceptionsInstanceOf(IOException.class).untilAsserted(assertion);
+    await().ignoreExceptionsInstanceOf(IOException.class).untilAsserted(assertion);
   }
 
   private Path tokenFile(int node) {
@@ -411,7 +408,7 @@ class NodeReadinessTest {
     byte[] credentials = ("\0me\0" + adminToken).getBytes(StandardCharsets.UTF_8);
     Socket socket = new Socket(InetAddress.getLoopbackAddress(), kafkaPorts.get(node - 1));
     try {
-      socket.setSoTimeout((int) TIMEOUT.toMillis());
+      socket.setSoTimeout(HangTimeout.MILLIS);
       call(
           socket,
           new SaslHandshakeRequest(

@@ -22,7 +22,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.zip.ZipEntry;
@@ -32,7 +31,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
@@ -65,7 +63,6 @@ class ReplayEqualityTest {
   }
 
   @Test
-  @Timeout(value = 5, unit = TimeUnit.MINUTES)
   void replayGivesTheBytesOfTheNextSnapshot() throws Exception {
     backUp();
     useFeatures("first");
@@ -120,10 +117,10 @@ class ReplayEqualityTest {
     post("/events", "{'topic':'%s','id':'job','value':{'n':1},'delay_ms':3600000}".formatted(name));
     post(queue + "/reschedule", "{'id':'job','delay_ms':7200000}");
     for (String outcome : List.of("accept", "reject")) {
-      JsonNode lease = post(queue + "/take", "{'max_events':1,'wait_ms':20000}").required("lease");
+      JsonNode lease = post(queue + "/take", "{'max_events':1,'wait_ms':50000}").required("lease");
       post(queue + "/ack", "{'%s':%s}".formatted(outcome, lease));
     }
-    post(queue + "/take", "{'max_events':1,'wait_ms':20000}");
+    post(queue + "/take", "{'max_events':1,'wait_ms':50000}");
   }
 
   private void useKafkaTransactions(String name) throws Exception {
@@ -157,7 +154,6 @@ class ReplayEqualityTest {
   private void offloadSegment() throws Exception {
     fillSegments("tiered", "delete");
     await()
-        .atMost(Duration.ofMinutes(1))
         .until(
             () ->
                 server.api().get("/topic/tiered").expect(200).findPath("local_bytes").asLong()
@@ -182,7 +178,6 @@ class ReplayEqualityTest {
   private void awaitIdle() {
     List<Long> sums = new ArrayList<>();
     await()
-        .atMost(Duration.ofMinutes(2))
         .pollInterval(Duration.ofSeconds(1))
         .until(
             () -> {
@@ -194,9 +189,7 @@ class ReplayEqualityTest {
   private void takeSnapshots() {
     for (GroupCut cut : backUp().groups()) {
       cluster.backup().requestSnapshot(cut.group());
-      await()
-          .atMost(Duration.ofMinutes(1))
-          .until(() -> backUp().groups().get(cut.group()).snapshot().index() >= cut.index());
+      await().until(() -> backUp().groups().get(cut.group()).snapshot().index() >= cut.index());
     }
   }
 

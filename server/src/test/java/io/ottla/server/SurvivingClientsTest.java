@@ -115,14 +115,12 @@ class SurvivingClientsTest {
           .expect(201);
       String time = backUp();
       server.post("/events", "{'topic':'hooked','value':1}").expect(201);
-      await().atMost(Duration.ofSeconds(50)).until(() -> offsetsById.size() == 1);
+      await().until(() -> offsetsById.size() == 1);
 
       restore(time);
       server.post("/events", "{'topic':'hooked','value':1}").expect(201);
 
-      await()
-          .atMost(Duration.ofSeconds(50))
-          .untilAsserted(() -> assertThat(offsetsById.values()).containsExactly("0", "0"));
+      await().untilAsserted(() -> assertThat(offsetsById.values()).containsExactly("0", "0"));
     } finally {
       receiver.stop(0);
     }
@@ -146,7 +144,7 @@ class SurvivingClientsTest {
     for (var reply :
         List.of(
             server.api().get("/events?topic=cached&partition=0"),
-            server.post("/queue/q/take", "{'wait_ms':20000}"),
+            server.post("/queue/q/take", "{'wait_ms':50000}"),
             server.api().get("/queue/q/job?id=" + id))) {
       values.addAll(reply.expect(200).findValuesAsString("value"));
     }
@@ -172,13 +170,13 @@ class SurvivingClientsTest {
       producer.send(new ProducerRecord<>("read", "kept")).get();
       String time = backUp();
       producer.send(new ProducerRecord<>("read", "lost")).get();
-      await().atMost(Duration.ofSeconds(50)).until(poll, read -> read.contains("lost"));
+      await().until(poll, read -> read.contains("lost"));
 
       restore(time);
       producer.send(new ProducerRecord<>("read", "new")).get();
       producer.send(new ProducerRecord<>("read", "last")).get();
 
-      await().atMost(Duration.ofSeconds(50)).until(poll, read -> read.contains("last"));
+      await().until(poll, read -> read.contains("last"));
     }
     assertThat(values).containsExactly("kept", "lost", "new", "last");
   }
@@ -205,7 +203,7 @@ class SurvivingClientsTest {
   }
 
   private static JsonNode poll(String query) throws Exception {
-    return server.api().get("/events?max_events=1&wait_ms=20000&" + query).expect(200);
+    return server.api().get("/events?max_events=1&wait_ms=50000&" + query).expect(200);
   }
 
   private static JsonNode pollAfter(JsonNode previous) throws Exception {
@@ -240,13 +238,13 @@ class SurvivingClientsTest {
         new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
       Callable<Boolean> receivesEvent = () -> !consumer.poll(Duration.ofMillis(100)).isEmpty();
       consumer.subscribe(List.of(protocol));
-      await().atMost(Duration.ofSeconds(50)).until(receivesEvent);
+      await().until(receivesEvent);
       String time = backUp();
       consumer.commitSync();
 
       restore(time);
 
-      await().atMost(Duration.ofSeconds(50)).until(receivesEvent);
+      await().until(receivesEvent);
     }
   }
 

@@ -19,7 +19,6 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -29,7 +28,6 @@ import tools.jackson.databind.JsonNode;
 /** Counts the parses for events that alternate between more schemas than the cache holds. */
 @Tag("soak")
 @Isolated("The cache and its counter belong to the process")
-@Timeout(300)
 class AlternatingSchemasTest {
   @RegisterExtension static final SharedDeployment DEPLOYMENT = new SharedDeployment();
 

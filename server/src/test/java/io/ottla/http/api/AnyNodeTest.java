@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.testkit.EventSource;
+import io.ottla.testkit.HangTimeout;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.UUID;
@@ -22,7 +22,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
@@ -30,7 +29,6 @@ import tools.jackson.databind.JsonNode;
  * Tests that any node can serve any request. There are four nodes and one cell, so one node has no
  * replicas. Requests are sent round-robin.
  */
-@Timeout(180)
 class AnyNodeTest {
   @TempDir private static Path directory;
   private static EmbeddedNodes nodes;
@@ -96,7 +94,7 @@ class AnyNodeTest {
 
           assertThat(
                   stream
-                      .readEvent(EmbeddedNodes.TIMEOUT)
+                      .readEvent(HangTimeout.DURATION)
                       .orElseThrow()
                       .json()
                       .required("value")
@@ -179,7 +177,6 @@ class AnyNodeTest {
     publish(77);
     for (int node : nodes.ids()) {
       await()
-          .atMost(EmbeddedNodes.TIMEOUT)
           .ignoreExceptions()
           .until(
               () -> {
@@ -281,7 +278,6 @@ class AnyNodeTest {
     send("POST", "/node/1/drain", "{}").ok(200);
     send("POST", "/node/2/drain", "{}").problem(422, "not_enough_nodes");
     await()
-        .atMost(EmbeddedNodes.TIMEOUT)
         .untilAsserted(
             () -> {
               assertThat(get("/node").findValuesAsString("voter"))
@@ -308,7 +304,6 @@ class AnyNodeTest {
 
   private static void awaitFourthNodeUnused(int askedNode) {
     await()
-        .atMost(EmbeddedNodes.TIMEOUT)
         .untilAsserted(
             () -> {
               assertThat(nodes.api(askedNode).get("/node").ok(200).findValuesAsString("command"))
@@ -321,16 +316,13 @@ class AnyNodeTest {
   @Test
   void clusterListsQuarantinedDirectoriesOfAllNodes() throws IOException {
     for (int node : nodes.ids()) {
-      await()
-          .atMost(EmbeddedNodes.TIMEOUT)
-          .until(() -> !nodes.deployment(node).onlineClusters().isEmpty());
+      await().until(() -> !nodes.deployment(node).onlineClusters().isEmpty());
       Files.createDirectory(
           directory.resolve(
               "node-" + node + "/c1/broker-2.quarantined-0001-20260101T000000Z-older-copy"));
     }
 
     await()
-        .atMost(EmbeddedNodes.TIMEOUT)
         .untilAsserted(
             () ->
                 assertThat(get("/cluster/c1").get("quarantined").findValuesAsString("node"))
@@ -358,8 +350,6 @@ class AnyNodeTest {
   private Api.Response send(String method, String path, String body) {
     Api api = nodes.api(1 + nextNode.getAndIncrement() % 4);
     return await()
-        .atMost(EmbeddedNodes.TIMEOUT)
-        .pollDelay(Duration.ZERO)
         .until(
             () ->
                 api.send(

@@ -2,6 +2,7 @@ package io.ottla.http.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -11,7 +12,6 @@ import java.net.http.HttpRequest.BodyPublisher;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
-import java.time.Duration;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
 import tools.jackson.databind.JsonNode;
@@ -74,10 +74,7 @@ final class Api {
     return send("GET", path, null);
   }
 
-  /**
-   * Returns the events of all pages of a search. Even a small search has several pages if the
-   * process stalls, because each request has a time limit.
-   */
+  /** Returns the events of all pages of a search. */
   static JsonNode searchAll(Function<String, JsonNode> get, String path) {
     JsonNode page = get.apply(path);
     ArrayNode events = (ArrayNode) page.get("events");
@@ -105,7 +102,7 @@ final class Api {
   Response post(String path, byte[] body, String... headers) {
     HttpRequest.Builder request =
         HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port.getAsInt() + path))
-            .timeout(Duration.ofSeconds(60))
+            .timeout(HangTimeout.DURATION)
             .POST(BodyPublishers.ofByteArray(body));
     return exchange(headers.length == 0 ? request : request.headers(headers));
   }
@@ -123,7 +120,7 @@ final class Api {
         body == null ? BodyPublishers.noBody() : BodyPublishers.ofString(body);
     HttpRequest.Builder request =
         HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port.getAsInt() + path))
-            .timeout(Duration.ofSeconds(60))
+            .timeout(HangTimeout.DURATION)
             .method(method, publisher);
     if (body != null) {
       request.header("Content-Type", "application/x-www-form-urlencoded");

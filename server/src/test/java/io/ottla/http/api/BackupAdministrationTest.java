@@ -56,7 +56,6 @@ class BackupAdministrationTest {
       store.inject(Fault.UNAVAILABLE);
       api.post("/topic", "{\"name\":\"t\"}").ok(201);
       await()
-          .atMost(EmbeddedNodes.TIMEOUT)
           .untilAsserted(
               () -> {
                 assertThat(backup(api).toString()).contains("failing", "injected fault");
@@ -71,7 +70,6 @@ class BackupAdministrationTest {
 
       store.heal();
       await()
-          .atMost(EmbeddedNodes.TIMEOUT)
           .untilAsserted(
               () ->
                   assertThat(durability(api))
@@ -88,9 +86,7 @@ class BackupAdministrationTest {
       api.post("/cluster/c1/backup", "{}").ok(200);
       api.delete("/backup/c1?force=true").problem(409, "backup_in_use");
       assertThat(api.delete("/cluster/c1").status()).isEqualTo(204);
-      await()
-          .atMost(EmbeddedNodes.TIMEOUT)
-          .until(() -> backup(api).get("state").asString().equals("deleted"));
+      await().until(() -> backup(api).get("state").asString().equals("deleted"));
 
       api.post("/restore", "{\"drill\":true}").ok(201);
       assertThat(api.get("/restore").ok(200).get("state").asString()).isEqualTo("succeeded");
@@ -138,7 +134,6 @@ class BackupAdministrationTest {
       api.post("/cluster/c1/backup", "{}").ok(200);
 
       await()
-          .atMost(EmbeddedNodes.TIMEOUT)
           .untilAsserted(
               () -> {
                 assertThat(backup(api).toString()).contains("active", "garbage collection failed");
@@ -182,9 +177,7 @@ class BackupAdministrationTest {
           () -> api.post("/cluster/c1/backup?to=" + directory.resolve("copy"), "{}").ok(200));
 
       assertThat(api.delete("/cluster/c1").status()).isEqualTo(204);
-      await()
-          .atMost(EmbeddedNodes.TIMEOUT)
-          .until(() -> backup(api).get("state").asString().equals("deleted"));
+      await().until(() -> backup(api).get("state").asString().equals("deleted"));
       store.inject(Fault.STALL, request -> request.key().contains("/segment/"));
       assertProgress(
           api,
@@ -226,7 +219,6 @@ class BackupAdministrationTest {
     CompletableFuture<Void> response =
         CompletableFuture.runAsync(request, Thread::startVirtualThread);
     await()
-        .atMost(EmbeddedNodes.TIMEOUT)
         .failFast(() -> assertThat(response).isNotDone())
         .untilAsserted(
             () -> {

@@ -17,18 +17,17 @@ import io.ottla.security.tls.TlsIdentity;
 import io.ottla.security.token.TokenFile;
 import io.ottla.security.token.TokenRegistry;
 import io.ottla.security.token.Tokens;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -55,7 +54,7 @@ class ClientCertificateAuthenticationTest {
     authority = TestCertificates.copyTo(directory.resolve("certs"));
     Path certificate = authority.certificate().resolveSibling("server.pem");
     for (String client : List.of(OPERATOR, WRITER, UNLISTED)) {
-      authority.issueForClient(client);
+      TestCertificates.issueForClient(authority, client);
     }
     trustedCaFile = Files.copy(authority.certificate(), directory.resolve("clients.pem"));
     TokenFile file = new TokenFile(new SystemDisk(), directory.resolve("tokens.json"));
@@ -115,7 +114,9 @@ class ClientCertificateAuthenticationTest {
   private static Process curl(
       CertificateAuthority issuer, String client, String path, String... options)
       throws IOException {
-    List<String> command = new ArrayList<>(List.of("curl", "-sS", "-m", "30", "--cacert"));
+    List<String> command =
+        new ArrayList<>(
+            List.of("curl", "-sS", "-m", Long.toString(2 * HangTimeout.SECONDS), "--cacert"));
     command.add(authority.certificate().toString());
     if (!client.isEmpty()) {
       Path key = issuer.certificate().resolveSibling(client + "-key.pem");
@@ -179,8 +180,8 @@ class ClientCertificateAuthenticationTest {
   @Test
   void rejectsCertificateFromUntrustedAuthority() throws Exception {
     CertificateAuthority otherAuthority =
-        CertificateAuthority.open(new SystemDisk(), directory.resolve("other"));
-    otherAuthority.issueForClient(OPERATOR);
+        TestCertificates.createAuthority(directory.resolve("other"));
+    TestCertificates.issueForClient(otherAuthority, OPERATOR);
 
     Process curl = curl(otherAuthority, OPERATOR, "/topic");
 
@@ -193,17 +194,16 @@ class ClientCertificateAuthenticationTest {
         curl(authority, OPERATOR, "/events?topic=o&partition=0&offset=0&follow=true", "-N");
     Awaitility.await().until(() -> server.inFlightRequests() == 1);
     CertificateAuthority otherAuthority =
-        CertificateAuthority.open(new SystemDisk(), directory.resolve("next"));
+        TestCertificates.createAuthority(directory.resolve("next"));
     try {
       replaceTrustedCa(otherAuthority.certificate());
 
-      assertThat(stream.onExit().orTimeout(5, TimeUnit.SECONDS).join()).isNotNull();
+      assertThat(stream.waitFor(HangTimeout.DURATION)).isTrue();
       assertThat(requestAs(OPERATOR, "/topic/o")).doesNotEndWith(" 200");
     } finally {
+      stream.destroy();
       replaceTrustedCa(authority.certificate());
-      Awaitility.await()
-          .atMost(Duration.ofSeconds(5))
-          .until(() -> requestAs(OPERATOR, "/topic/o").endsWith(" 200"));
+      Awaitility.await().until(() -> requestAs(OPERATOR, "/topic/o").endsWith(" 200"));
     }
   }
 

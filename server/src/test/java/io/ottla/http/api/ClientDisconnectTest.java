@@ -14,7 +14,6 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -22,7 +21,6 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.ObjectMapper;
 
 /** Tests over real sockets that no unread event is lost when a client disconnects. */
-@Timeout(60)
 class ClientDisconnectTest {
   private static final ObjectMapper MAPPER = new ObjectMapper();
 
@@ -123,10 +121,7 @@ class ClientDisconnectTest {
 
       publish(20, 320);
       client.readLineContaining("\"offset\":24,");
-      await()
-          .during(OBSERVATION_PERIOD)
-          .atMost(Duration.ofSeconds(20))
-          .until(() -> committedOffset("slow") <= 25);
+      await().during(OBSERVATION_PERIOD).until(() -> committedOffset("slow") <= 25);
     }
     api.delete("/consumer/" + consumer);
 
@@ -139,11 +134,15 @@ class ClientDisconnectTest {
   void longPollEndsWhenClientDisconnects() throws IOException {
     String consumer = api.get("/events?topic=" + topic).ok(200).get("consumer_id").asString();
     String path = "/events?wait_ms=60000&consumer_id=" + consumer;
+    api.post("/topic", "{\"name\":\"reference\",\"partitions\":1}").ok(201);
+    ReferencePoll reference = ReferencePoll.start(api, "reference");
+
     try (Client _ = new Client(path, "application/json")) {
-      await().until(() -> deployment.inFlightRequests() == 1);
+      await().until(() -> deployment.inFlightRequests() == 2);
     }
 
-    await().atMost(Duration.ofSeconds(20)).until(() -> deployment.inFlightRequests() == 0);
+    await().until(() -> deployment.inFlightRequests() == 1);
+    reference.assertStillWaiting();
     publish(0, 1);
     assertThat(api.get("/events?consumer_id=" + consumer).ok(200).get("events")).hasSize(1);
   }

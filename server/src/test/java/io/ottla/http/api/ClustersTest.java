@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.http.api.Api.Response;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -401,7 +402,7 @@ class ClustersTest {
   void kafkaClientAtHttpPortIsDisconnectedWithoutResponse() throws IOException {
     byte[] apiVersionsRequest = {0, 0, 0, 10, 0, 18, 0, 0, 0, 0, 0, 1, 0, 0};
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
-      socket.setSoTimeout(30_000);
+      socket.setSoTimeout(HangTimeout.MILLIS);
 
       socket.getOutputStream().write(apiVersionsRequest);
 

@@ -13,7 +13,6 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashSet;
@@ -82,7 +81,6 @@ class ConsoleTest {
         Chromium.start(
             browser.get(), directory.resolve("profile"), DEPLOYMENT.url().resolve("/"))) {
       Awaitility.await()
-          .atMost(Duration.ofSeconds(30))
           .until(() -> chromium.evaluate("document.querySelectorAll('#app *').length").asInt() > 0);
     }
   }

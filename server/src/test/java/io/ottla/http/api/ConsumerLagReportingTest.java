@@ -78,7 +78,7 @@ class ConsumerLagReportingTest {
     api.get("/events?topic=pages&group=closed&session_timeout_ms=1000").ok(200);
     api.get("/events?topic=pages&group=open&from=latest&session_timeout_ms=600000").ok(200);
 
-    await().atMost(EmbeddedNodes.TIMEOUT).until(() -> idleSeconds("closed") > 0);
+    await().until(() -> idleSeconds("closed") > 0);
 
     assertThat(idleSeconds("open")).isZero();
     assertThat(api.get("/topic?view=summary").ok(200).get("topics"))

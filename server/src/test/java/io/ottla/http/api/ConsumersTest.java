@@ -85,7 +85,7 @@ class ConsumersTest {
     long id =
         createConsumer(
                 "{\"topics\":[\"both\"],\"cluster\":\"c2\",\"group\":\"shown\",\"from\":\"latest\","
-                    + "\"session_timeout_ms\":1000,\"auto_commit\":false}")
+                    + "\"session_timeout_ms\":3600000,\"auto_commit\":false}")
             .get("consumer_id")
             .asLong();
 
@@ -110,7 +110,7 @@ class ConsumersTest {
     assertThat(described.get("cluster").asString()).isEqualTo("c2");
     assertThat(described.get("topics").get(0).asString()).isEqualTo("both");
     assertThat(described.get("from").asString()).isEqualTo("latest");
-    assertThat(described.get("session_timeout_ms").asInt()).isEqualTo(1000);
+    assertThat(described.get("session_timeout_ms").asInt()).isEqualTo(3_600_000);
     assertThat(described.get("auto_commit").asBoolean(true)).isFalse();
     assertThat(described.get("assignment")).hasSize(3);
     assertThat(Instant.parse(described.get("created_at").asString()))

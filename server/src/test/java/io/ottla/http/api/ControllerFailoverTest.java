@@ -12,6 +12,7 @@ import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.service.admin.backup.RestoreBackup;
 import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.testkit.HangTimeout;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -32,7 +33,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -41,7 +41,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests that multi-step requests on three nodes either complete or fail cleanly when leadership
  * changes between their steps.
  */
-@Timeout(300)
 @Tag("soak")
 class ControllerFailoverTest {
   private static final List<Integer> NODE_IDS = List.of(1, 2, 3);
@@ -76,7 +75,7 @@ class ControllerFailoverTest {
   }
 
   private static void awaitTrue(Callable<Boolean> condition) {
-    await().atMost(EmbeddedNodes.TIMEOUT).until(condition);
+    await().until(condition);
   }
 
   private static Api controller() {
@@ -102,7 +101,6 @@ class ControllerFailoverTest {
   private static int eventCount(String topic) {
     String path = "/events?cluster=c1&partition=0&offset=0&topic=" + topic;
     return await()
-        .atMost(EmbeddedNodes.TIMEOUT)
         .until(() -> controller().get(path), response -> response.status() != 503)
         .ok(200)
         .get("events")
@@ -115,7 +113,7 @@ class ControllerFailoverTest {
 
   private static Socket connect(int node) throws IOException {
     Socket socket = new Socket(InetAddress.getLoopbackAddress(), nodes.port(node));
-    socket.setSoTimeout((int) EmbeddedNodes.TIMEOUT.toMillis());
+    socket.setSoTimeout(HangTimeout.MILLIS);
     return socket;
   }
 
@@ -266,7 +264,6 @@ class ControllerFailoverTest {
         CompletableFuture.supplyAsync(
             () -> nodes.api(oldController).post("/cluster", "{\"name\":\"g\"}"));
     await()
-        .atMost(EmbeddedNodes.TIMEOUT)
         .pollInterval(Duration.ofMillis(1))
         .until(
             () ->
@@ -324,10 +321,7 @@ class ControllerFailoverTest {
               () -> nodes.api(oldController).post(broker + "/stop", "{\"mode\":\"crash\"}"),
               Thread::startVirtualThread);
 
-      await()
-          .atMost(EmbeddedNodes.TIMEOUT)
-          .pollInterval(Duration.ofMillis(1))
-          .until(() -> hasNoLocalLeader(c1));
+      await().pollInterval(Duration.ofMillis(1)).until(() -> hasNoLocalLeader(c1));
 
       send(
           socket,

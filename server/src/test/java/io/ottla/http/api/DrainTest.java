@@ -19,13 +19,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /** Drains node 3 of four in-process nodes while its broker cannot be handed over. */
 @Tag("soak")
-@Timeout(300)
 class DrainTest {
   @TempDir private Path directory;
   private EmbeddedNodes nodes;
@@ -170,6 +168,6 @@ class DrainTest {
   }
 
   private static void eventually(ThrowingRunnable assertion) {
-    await().atMost(EmbeddedNodes.TIMEOUT).ignoreExceptions().untilAsserted(assertion);
+    await().ignoreExceptions().untilAsserted(assertion);
   }
 }

@@ -21,6 +21,7 @@ import io.ottla.service.webhook.EndpointPolicy;
 import io.ottla.service.webhook.WebhookClient;
 import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.ObjectStore;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -39,14 +40,17 @@ final class EmbeddedDeployment implements AutoCloseable {
   private EmbeddedDeployment(
       Deployment deployment, HttpServer.Config config, Map<String, Filter> namedFilters) {
     this.deployment = deployment;
-    this.services =
-        Services.of(
-            deployment,
-            InstantSource.system(),
-            new WebhookClient(new EndpointPolicy(true, List.of())),
-            namedFilters);
+    this.services = startServices(deployment, InstantSource.system(), namedFilters);
     this.server = HttpServer.start(config);
     server.serve(services);
+  }
+
+  /** Starts services in which neither a scan nor a webhook request reaches its time limit. */
+  static Services startServices(
+      Deployment deployment, InstantSource clock, Map<String, Filter> namedFilters) {
+    var webhookClient =
+        new WebhookClient(new EndpointPolicy(true, List.of()), HangTimeout.DURATION);
+    return Services.of(deployment, clock, webhookClient, namedFilters, HangTimeout.DURATION);
   }
 
   static EmbeddedDeployment open(Path dataDirectory) throws IOException {

@@ -19,8 +19,6 @@ import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.memory.MemoryBudget;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.service.Services;
-import io.ottla.service.webhook.EndpointPolicy;
-import io.ottla.service.webhook.WebhookClient;
 import io.ottla.testkit.FreePorts;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -40,8 +38,6 @@ import java.util.concurrent.Future;
 
 /** An in-process, multi-node deployment in which each node has its own HTTP server. */
 final class EmbeddedNodes implements AutoCloseable {
-  /** Timeout for awaited conditions, long enough for a heavily loaded machine. */
-  static final Duration TIMEOUT = Duration.ofMinutes(2);
 
   private final Map<Integer, Node> running = new ConcurrentSkipListMap<>();
   private final List<String> joinAddresses;
@@ -76,9 +72,7 @@ final class EmbeddedNodes implements AutoCloseable {
                   settings,
                   DiskReserve.automatic()),
               () -> join(directory, joinAddresses, address, clock, server, build));
-      Services services =
-          Services.of(
-              deployment, clock, new WebhookClient(new EndpointPolicy(true, List.of())), Map.of());
+      Services services = EmbeddedDeployment.startServices(deployment, clock, Map.of());
       server.serve(services);
       return new Node(deployment, services, server);
     }
@@ -207,7 +201,6 @@ final class EmbeddedNodes implements AutoCloseable {
   /** Creates a cluster with a broker on each node, and waits until all nodes are ready. */
   void createCluster(String name) {
     await()
-        .atMost(TIMEOUT)
         .until(
             () -> {
               int status = api(1).post("/cluster", "{\"name\":\"" + name + "\"}").status();
@@ -219,9 +212,7 @@ final class EmbeddedNodes implements AutoCloseable {
   /** Waits until the replicas of all running nodes are in sync. */
   void awaitInSync() {
     for (int node : running.keySet()) {
-      await()
-          .atMost(TIMEOUT)
-          .until(() -> api(node).get("/health/ready?scope=node").status() == 200);
+      await().until(() -> api(node).get("/health/ready?scope=node").status() == 200);
     }
   }
 
@@ -230,16 +221,18 @@ final class EmbeddedNodes implements AutoCloseable {
     return running.get(node).deployment().nodes().orElseThrow();
   }
 
-  /** Returns the controller's node id, spinning until a controller is elected. */
+  /** Returns the controller's node id, and waits for an election if there is none. */
   int controllerId() {
-    while (true) {
-      for (Map.Entry<Integer, Node> entry : running.entrySet()) {
-        if (entry.getValue().deployment().nodes().orElseThrow().quorum().isController()) {
-          return entry.getKey();
-        }
-      }
-      Thread.onSpinWait();
-    }
+    return findController()
+        .orElseGet(() -> await().until(this::findController, Optional::isPresent).orElseThrow());
+  }
+
+  private Optional<Integer> findController() {
+    return running.entrySet().stream()
+        .filter(
+            entry -> entry.getValue().deployment().nodes().orElseThrow().quorum().isController())
+        .map(Map.Entry::getKey)
+        .findFirst();
   }
 
   /** Transfers controller leadership to another node and returns that node's id. */
@@ -252,8 +245,6 @@ final class EmbeddedNodes implements AutoCloseable {
   /** Transfers controller leadership to the given node and waits for the transfer to complete. */
   void moveControllerTo(int node) {
     await()
-        .atMost(TIMEOUT)
-        .pollDelay(Duration.ZERO)
         .until(
             () -> {
               nodes(controllerId()).quorum().transferLeadershipTo(node);
@@ -271,7 +262,6 @@ final class EmbeddedNodes implements AutoCloseable {
         .changeTopology(
             new BeginReassignment(broker, node, view.topology().cellAssignments(broker)));
     await()
-        .atMost(TIMEOUT)
         .until(
             () ->
                 ids().stream()

@@ -26,7 +26,6 @@ import java.util.stream.Stream;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Deletes events in each possible way, and searches all files for them. */
@@ -118,7 +117,6 @@ class ErasureTest {
 
   @Test
   @Tag("soak")
-  @Timeout(240)
   void stoppedNodeDoesNotDelayTheOthersAndErasesWhenItReturns() throws Exception {
     InstantSource clock = InstantSource.system();
     BrokerSettings settings =
@@ -247,7 +245,6 @@ class ErasureTest {
   /** A check is repeated if the server renames or deletes a file that it reads. */
   static ConditionFactory eventually() {
     return await()
-        .atMost(Duration.ofSeconds(45))
         .pollDelay(Duration.ZERO)
         .pollInterval(Duration.ofMillis(500))
         .ignoreExceptionsMatching(

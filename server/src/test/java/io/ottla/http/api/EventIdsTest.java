@@ -8,7 +8,6 @@ import io.ottla.state.metadata.Topic;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -313,7 +312,7 @@ class EventIdsTest {
             List.of(
                 api.get(fetch),
                 api.getAs("application/x-ndjson", fetch),
-                api.post("/queue/" + topic + "/take?max_events=2&wait_ms=30000", "{}")))
+                api.post("/queue/" + topic + "/take?max_events=2&wait_ms=50000", "{}")))
         .allSatisfy(response -> assertThat(response.text()).contains(uids));
     assertThat(Api.searchAll(path -> api.get(path).ok(200), "/search?topic=" + topic).toString())
         .contains(uids);
@@ -396,8 +395,6 @@ class EventIdsTest {
               + "}";
       JsonNode events =
           await()
-              .atMost(EmbeddedNodes.TIMEOUT)
-              .pollDelay(Duration.ZERO)
               .until(() -> publish(body), response -> response.status() != 503)
               .ok(201)
               .get("events");

@@ -19,6 +19,7 @@ import io.ottla.service.queue.ServedQueue;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckType;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -35,7 +36,6 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.slf4j.LoggerFactory;
@@ -46,7 +46,6 @@ import org.slf4j.LoggerFactory;
  */
 @Isolated("captures the log of all nodes in the process")
 @Tag("soak")
-@Timeout(300)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class FailedNodeCallsTest {
   private static final String CAUSE = "injected failure";
@@ -169,7 +168,7 @@ class FailedNodeCallsTest {
     assertThat(List.of("/events?topic=missing&partition=0", "/queue/missing/dead"))
         .allSatisfy(path -> assertThat(nodes.api(4).get(path).text()).contains(CAUSE));
     var command = new MetadataCommand.RegisterProducer("p", Owner.ANONYMOUS);
-    assertThat(cluster().submit(command, EmbeddedNodes.TIMEOUT).toString()).contains(CAUSE);
+    assertThat(cluster().submit(command, HangTimeout.DURATION).toString()).contains(CAUSE);
   }
 
   @Test
@@ -213,9 +212,6 @@ class FailedNodeCallsTest {
   }
 
   private static void eventually(ThrowingRunnable assertion) {
-    await()
-        .atMost(EmbeddedNodes.TIMEOUT)
-        .pollInterval(Duration.ofMillis(500))
-        .untilAsserted(assertion);
+    await().pollInterval(Duration.ofMillis(500)).untilAsserted(assertion);
   }
 }

@@ -7,7 +7,6 @@ import io.ottla.cluster.directory.space.DiskReserve;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -18,8 +17,6 @@ import tools.jackson.databind.JsonNode;
 class FailureReportingTest {
   /** A free-space reserve that no disk can satisfy. */
   private static final DiskReserve HUGE_RESERVE = new DiskReserve(OptionalLong.of(1L << 60));
-
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   @TempDir Path directory;
 
@@ -33,7 +30,7 @@ class FailureReportingTest {
   }
 
   private static void awaitReady(Api api) {
-    await().atMost(TIMEOUT).until(() -> api.get("/health/ready").status() == 200);
+    await().until(() -> api.get("/health/ready").status() == 200);
   }
 
   @Test

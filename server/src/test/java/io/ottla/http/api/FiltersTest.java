@@ -6,8 +6,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.state.group.cursor.Cursor;
 import io.ottla.testkit.EventSource;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -23,7 +23,6 @@ import tools.jackson.databind.JsonNode;
 
 /** Tests filters on reads, streams, consumers and searches, and reads of all partitions. */
 class FiltersTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final String KEY_A = "&filter=" + urlEncode("key == 'a'");
 
   @RegisterExtension static final SharedDeployment deployment = new SharedDeployment();
@@ -128,7 +127,7 @@ class FiltersTest {
     publish(0, "b1");
 
     try (EventSource stream = EventSource.open(deployment.url(), events + source + KEY_A, "")) {
-      stream.readBlock(TIMEOUT);
+      stream.readBlock(HangTimeout.DURATION);
 
       assertThat(Cursor.decode(stream.lastId()).orElseThrow().positions().values())
           .extracting(Cursor.CursorPosition::nextOffset)
@@ -150,7 +149,8 @@ class FiltersTest {
       assertThat(nextValue(stream)).isEqualTo("a3");
 
       api.delete("/topic/" + topic);
-      assertThat(stream.readEvent(TIMEOUT).orElseThrow().data()).contains("topic_not_found");
+      assertThat(stream.readEvent(HangTimeout.DURATION).orElseThrow().data())
+          .contains("topic_not_found");
       createTopic();
       api.get(path + "&cursor=" + stream.lastId()).problem(404, "topic_not_found");
     }
@@ -196,9 +196,7 @@ class FiltersTest {
             .ok(201)
             .required("consumer_id")
             .asString();
-    await()
-        .atMost(TIMEOUT)
-        .until(() -> !api.get("/consumer/" + id).ok(200).required("active").asBoolean());
+    await().until(() -> !api.get("/consumer/" + id).ok(200).required("active").asBoolean());
     createConsumer("").ok(201);
 
     api.get("/events?consumer_id=" + id).problem(409, "filter_differs");
@@ -212,10 +210,9 @@ class FiltersTest {
     try (EventSource stream =
         EventSource.open(
             deployment.url(), events + "&auto_commit_interval_ms=0&group=" + topic + KEY_A, "")) {
-      stream.readBlock(TIMEOUT);
+      stream.readBlock(HangTimeout.DURATION);
 
       await()
-          .atMost(TIMEOUT)
           .untilAsserted(
               () ->
                   assertThat(api.get("/offset?group=" + topic).ok(200).findValuesAsString("lag"))
@@ -284,7 +281,7 @@ class FiltersTest {
   }
 
   private static String nextValue(EventSource stream) throws IOException {
-    return stream.readEvent(TIMEOUT).orElseThrow().json().required("value").asString();
+    return stream.readEvent(HangTimeout.DURATION).orElseThrow().json().required("value").asString();
   }
 
   /** Publishes one batch. Each key is the first letter of the value. */

@@ -11,7 +11,6 @@ import io.ottla.state.limit.StateUsage;
 import io.ottla.state.producer.IdWindow;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -22,7 +21,6 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
@@ -31,7 +29,6 @@ import tools.jackson.databind.JsonNode;
  * fourth node, which hosts no broker and has far more memory.
  */
 @Tag("soak")
-@Timeout(300)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class FullIdWindowTest {
   private static final int BATCH_EVENTS = 10_000;
@@ -112,7 +109,6 @@ class FullIdWindowTest {
     assertThat(problem.get("detail").asString()).contains("event_ids", "allow_shorter_id_window");
     assertStoredOnce("t", OLD_BATCH);
     await()
-        .atMost(EmbeddedNodes.TIMEOUT)
         .untilAsserted(
             () ->
                 assertThat(
@@ -144,8 +140,6 @@ class FullIdWindowTest {
   /** Sends a request and, like a real client, retries on 503 during leader elections. */
   private static Api.Response send(String method, String path, String body) {
     return await()
-        .atMost(EmbeddedNodes.TIMEOUT)
-        .pollDelay(Duration.ZERO)
         .until(
             () -> api.send(method, path, body.replace('\'', '"')),
             response -> response.status() != 503);

@@ -32,9 +32,9 @@ class GroupsTest {
   @Test
   void listsGroupsSortedByClusterAndName() {
     for (String group : List.of("list-b", "list-a", "list c/ü")) {
-      createConsumer("likes", group, 45_000);
+      createConsumer("likes", group);
     }
-    createConsumer("seen", "list-a", 45_000);
+    createConsumer("seen", "list-a");
 
     List<String> allGroups = names(api.get("/group").ok(200));
     JsonNode filteredGroups = api.get("/group?cluster=c2").ok(200).get("groups");
@@ -49,7 +49,7 @@ class GroupsTest {
 
   @Test
   void describeReturnsMembersOffsetsAndLag() {
-    long id = createConsumer("likes", "shown", 45_000);
+    long id = createConsumer("likes", "shown");
     api.get("/events?consumer_id=" + id + "&max_events=2").ok(200);
     api.post("/offset", "{\"consumer_id\":" + id + "}").ok(200);
 
@@ -108,7 +108,7 @@ class GroupsTest {
 
   @Test
   void groupSummaryIncludesTopicsAndLag() {
-    long id = createConsumer("likes", "summed", 45_000);
+    long id = createConsumer("likes", "summed");
     api.get("/events?consumer_id=" + id + "&max_events=2").ok(200);
     api.post("/offset", "{\"consumer_id\":" + id + "}").ok(200);
 
@@ -143,10 +143,10 @@ class GroupsTest {
 
   @Test
   void topicSummaryIncludesLagOfSlowestGroup() {
-    long caughtUpConsumer = createConsumer("likes", "quick", 45_000);
+    long caughtUpConsumer = createConsumer("likes", "quick");
     api.get("/events?consumer_id=" + caughtUpConsumer).ok(200);
     api.post("/offset", "{\"consumer_id\":" + caughtUpConsumer + "}").ok(200);
-    createConsumer("likes", "slow", 45_000);
+    createConsumer("likes", "slow");
 
     JsonNode topics = api.get("/topic?view=summary").ok(200).get("topics");
 
@@ -166,8 +166,8 @@ class GroupsTest {
 
   @Test
   void reportsBalancingStableAndEmptyStates() {
-    long first = createConsumer("likes", "states", 45_000);
-    long second = createConsumer("likes", "states", 45_000);
+    long first = createConsumer("likes", "states");
+    long second = createConsumer("likes", "states");
     assertThat(state("states")).isEqualTo("balancing");
     JsonNode revoking = api.get("/consumer/" + first).ok(200).get("revoking");
     assertThat(revoking).isNotEmpty();
@@ -187,7 +187,7 @@ class GroupsTest {
   @Test
   void deletesGroupOnlyWithoutActiveMembers() {
     long id = createConsumer("likes", "deleted", 1_000);
-    long activeId = createConsumer("likes", "deleted", 60_000);
+    long activeId = createConsumer("likes", "deleted");
     api.delete("/group/deleted?cluster=c1").problem(409, "group_active");
     api.delete("/consumer/" + activeId);
 
@@ -213,6 +213,10 @@ class GroupsTest {
     api.post("/group", "{}").problem(405, "method_not_allowed");
     api.post("/group/nobody", "{}").problem(405, "method_not_allowed");
     api.delete("/group").problem(405, "method_not_allowed");
+  }
+
+  private static long createConsumer(String topic, String group) {
+    return createConsumer(topic, group, 3_600_000);
   }
 
   private static long createConsumer(String topic, String group, int sessionTimeoutMs) {

@@ -1,10 +1,8 @@
 package io.ottla.http.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.within;
 import static org.awaitility.Awaitility.await;
 
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
@@ -47,10 +45,12 @@ class HistoryTest {
 
   @Test
   void volumeDefaultsToAllEventsUntilNow() {
+    long beforeMs = System.currentTimeMillis();
+
     JsonNode volume = api.get("/topic/likes/volume").ok(200);
 
     assertThat(volume.get("since").asLong()).isEqualTo(1_000);
-    assertThat(volume.get("until").asLong()).isCloseTo(System.currentTimeMillis(), within(60_000L));
+    assertThat(volume.get("until").asLong()).isBetween(beforeMs, System.currentTimeMillis() + 1);
     assertThat(volume.get("counts")).hasSize(60);
     assertThat(counts("").stream().mapToLong(Long::longValue).sum()).isEqualTo(6);
     assertThat(api.get("/topic/none/volume").ok(200).get("counts")).hasSize(60);
@@ -82,9 +82,7 @@ class HistoryTest {
     String cursor = cursorAfterNextEvent(poll + "&cursor=" + cursorAfterNextEvent(poll));
     api.post("/offset", "{\"consumer_id\":%d,\"cursor\":\"%s\"}".formatted(id, cursor)).ok(200);
 
-    await()
-        .atMost(Duration.ofSeconds(60))
-        .until(() -> nonNullValues(api.get("/history?group=g").ok(200).get("lag")).contains(4L));
+    await().until(() -> nonNullValues(api.get("/history?group=g").ok(200).get("lag")).contains(4L));
 
     JsonNode topic = api.get("/history?topic=likes").ok(200);
     assertThat(sum(topic.get("read_events"))).isGreaterThanOrEqualTo(2);
@@ -101,7 +99,6 @@ class HistoryTest {
    */
   private static String cursorAfterNextEvent(String poll) {
     return await()
-        .atMost(Duration.ofSeconds(30))
         .until(() -> api.get(poll).ok(200), response -> !response.get("events").isEmpty())
         .get("cursor")
         .asString();

@@ -9,18 +9,15 @@ import io.ottla.cluster.runtime.BrokerSettings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Counts what idle nodes send to each other. */
 @Tag("soak")
-@Timeout(value = 10, unit = TimeUnit.MINUTES)
 class IdleNodesTest {
   /** The heartbeats that a node receives from two peers in more than five seconds. */
   private static final int HEARTBEAT_COUNT = 32;
@@ -47,25 +44,23 @@ class IdleNodesTest {
     nodes.ids().forEach(node -> nodes.nodes(node).onStatusChange(statusChanges::incrementAndGet));
     assertThat(nodes.api(1).post("/topic", "{\"name\":\"orders\",\"partitions\":30}").status())
         .isEqualTo(201);
-    await().atMost(EmbeddedNodes.TIMEOUT).until(this::staysSilent);
+    await().until(this::staysSilent);
 
     nodes.createCluster("second");
     nodes.createCluster("third");
 
-    await().atMost(EmbeddedNodes.TIMEOUT).until(this::staysSilent);
+    await().until(this::staysSilent);
   }
 
   @Test
   void nodeWithoutMetadataReplicaLearnsOfAChangeAfterIdleness(@TempDir Path directory)
       throws Exception {
     int added = nodes.addNode(directory);
-    await().atMost(EmbeddedNodes.TIMEOUT).until(this::staysSilent);
+    await().until(this::staysSilent);
 
     assertThat(nodes.api(1).post("/topic", "{\"name\":\"orders\"}").status()).isEqualTo(201);
 
-    await()
-        .atMost(EmbeddedNodes.TIMEOUT)
-        .until(() -> nodes.ids().stream().allMatch(this::hasTopic));
+    await().until(() -> nodes.ids().stream().allMatch(this::hasTopic));
     nodes.stop(added); // Before its directory is deleted.
   }
 
@@ -79,14 +74,11 @@ class IdleNodesTest {
     PeerServices.rejectHeartbeats(nodes.nodes(3));
     nodes.stop(1);
     nodes.start(1);
-    await()
-        .atMost(EmbeddedNodes.TIMEOUT)
-        .until(() -> nodes.api(1).get("/health/ready?scope=node").status() == 200);
+    await().until(() -> nodes.api(1).get("/health/ready?scope=node").status() == 200);
     nodes.moveControllerTo(1);
 
     // A transfer needs the target's report.
     await()
-        .atMost(EmbeddedNodes.TIMEOUT)
         .until(
             () -> {
               nodes.nodes(1).quorum().stepDown();
@@ -99,7 +91,7 @@ class IdleNodesTest {
     long initialCount = eventCount();
     // The request of an unchanged heartbeat has one byte.
     long endBytes = receivedBytes() + HEARTBEAT_COUNT;
-    await().atMost(EmbeddedNodes.TIMEOUT).until(() -> receivedBytes() >= endBytes);
+    await().until(() -> receivedBytes() >= endBytes);
     return eventCount() == initialCount && receivedBytes() < endBytes + HEARTBEAT_COUNT / 2;
   }
 

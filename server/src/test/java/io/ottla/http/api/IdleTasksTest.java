@@ -12,12 +12,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Counts the runs of the background tasks of three nodes, with the production intervals. */
 @Tag("soak")
-@Timeout(300)
 class IdleTasksTest {
   private static final int NODES = 3;
 
@@ -39,7 +37,6 @@ class IdleTasksTest {
       // Each poll is at least as long as the interval of the disk check, and starts with activity.
       AtomicLong previous = new AtomicLong();
       await()
-          .atMost(EmbeddedNodes.TIMEOUT)
           .pollInterval(IdleTracker.IDLE_POLL_INTERVAL)
           .untilAsserted(
               () -> {

@@ -182,7 +182,7 @@ class IncomingWebhooksTest {
         sockets.add(new Socket(InetAddress.getLoopbackAddress(), DEPLOYMENT.port()));
         sockets.getLast().getOutputStream().write(Arrays.copyOf(start, 300_000));
       }
-      await().atMost(EmbeddedNodes.TIMEOUT).until(() -> DEPLOYMENT.inFlightRequests() >= count);
+      await().until(() -> DEPLOYMENT.inFlightRequests() >= count);
 
       send("POST", "/events", "{'topic':'$','value':'" + "x".repeat(900_000) + "'}").ok(201);
       // A stalled client is disconnected only once the server has read enough to fill the share.

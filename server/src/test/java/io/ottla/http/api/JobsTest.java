@@ -3,7 +3,6 @@ package io.ottla.http.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -51,7 +50,7 @@ class JobsTest {
     post("ack", "'accept':" + take("run")).ok(200);
     assertThat(job("id=move").get("due_at").asString())
         .isEqualTo(Instant.ofEpochMilli(dueMs).toString());
-    await().atMost(Duration.ofMinutes(1)).until(() -> list("scheduled").equals(List.of("move")));
+    await().until(() -> list("scheduled").equals(List.of("move")));
     assertThat(job("id=cancel").get("state").asString()).isEqualTo("cancelled");
     assertThat(get("").ok(200).get("cancelled").asInt()).isOne();
     post("cancel", "'id':'run'").problem(404, "job_not_found");
@@ -131,7 +130,7 @@ class JobsTest {
 
     post("reschedule", "'topic':'$','partition':0,'offset':0,'delay_ms':0").ok(200);
 
-    await().atMost(Duration.ofMinutes(1)).until(() -> list("dead").equals(List.of("a")));
+    await().until(() -> list("dead").equals(List.of("a")));
     send("DELETE", "/queue/$/dead", "{}").ok(200);
     get("/job?id=a").problem(404, "job_not_found");
     send("POST", "/webhook/$/resend", "{'partition':0,'offset':0}").ok(200);
@@ -191,9 +190,7 @@ class JobsTest {
     publish("a", "");
     String renew = "'renew':" + take("a");
 
-    await()
-        .atMost(Duration.ofMinutes(1))
-        .until(() -> !post("ack", renew).ok(200).get("lost").isEmpty());
+    await().until(() -> !post("ack", renew).ok(200).get("lost").isEmpty());
 
     assertThat(post("take", "").ok(200).get("time_limit_ms").asInt()).isEqualTo(1000);
     assertThat(job("id=a").get("last_error").asString()).isEqualTo("it exceeded its time limit");
@@ -253,7 +250,7 @@ class JobsTest {
     create(",'ordered':'key'");
     publish("a", IN_AN_HOUR);
     send("POST", "/events?topic=$", "{'id':'b','key':'a','value':'b','partition':0}").ok(201);
-    await().atMost(Duration.ofMinutes(1)).until(() -> list("blocked").equals(List.of("b")));
+    await().until(() -> list("blocked").equals(List.of("b")));
 
     assertThat(job("id=b").get("due_at").isNull()).isTrue();
     JsonNode rescheduled = post("reschedule", "'id':'b'" + IN_AN_HOUR).ok(200);
@@ -294,7 +291,7 @@ class JobsTest {
 
   /** Checks that a take returns only this job, and returns its lease. */
   private JsonNode take(String expected) {
-    JsonNode response = post("take", "'max_events':9,'wait_ms':30000").ok(200);
+    JsonNode response = post("take", "'max_events':9,'wait_ms':50000").ok(200);
     assertThat(response.findValuesAsString("value")).containsExactly(expected);
     return response.get("lease");
   }

@@ -7,18 +7,17 @@ import io.ottla.cluster.runtime.Cluster;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.MetadataCommand;
+import io.ottla.testkit.HangTimeout;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.concurrent.FutureTask;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Follows the documented recovery after two voters are lost while the cell keeps its majority. */
 @Tag("soak")
-@Timeout(300)
 class LostQuorumTest {
   @TempDir private Path directory;
 
@@ -73,7 +72,7 @@ class LostQuorumTest {
       Cluster cluster = nodes.deployment(1).onlineClusters().getFirst();
       var split = new MetadataCommand.SplitCells(cluster.identity().split(2, clock.millis()));
 
-      assertThat(cluster.submit(split, EmbeddedNodes.TIMEOUT)).isInstanceOf(ServiceResult.Ok.class);
+      assertThat(cluster.submit(split, HangTimeout.DURATION)).isInstanceOf(ServiceResult.Ok.class);
 
       eventually(
           () ->
@@ -114,6 +113,6 @@ class LostQuorumTest {
   }
 
   private static void eventually(ThrowingRunnable assertion) {
-    await().atMost(EmbeddedNodes.TIMEOUT).untilAsserted(assertion);
+    await().untilAsserted(assertion);
   }
 }

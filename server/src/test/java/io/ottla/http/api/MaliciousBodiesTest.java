@@ -3,6 +3,8 @@ package io.ottla.http.api;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.http.wire.body.BodyReader;
+import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.RawConnection;
 import io.ottla.testkit.RawConnection.RawResponse;
 import java.io.ByteArrayOutputStream;
@@ -10,7 +12,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -27,10 +28,13 @@ import org.junit.jupiter.params.provider.MethodSource;
 class MaliciousBodiesTest {
   @RegisterExtension static final SharedDeployment SERVER = new SharedDeployment();
 
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final List<String> PATHS = List.of("/topic", "/events", "/offset", "/consumer");
   private static final long TEN_GIGABYTES = 10L << 30;
-  private static final int MAX_CHUNKS = 1_000;
+
+  /** Twice the limit of a body. */
+  private static final int OVERSIZED_BYTES = 2 * BodyReader.MAX_BODY_BYTES;
+
+  private static final int MAX_CHUNKS = OVERSIZED_BYTES / 65_536;
   private static final String CHUNK = "10000\r\n" + " ".repeat(65_536) + "\r\n";
 
   /** A request body with its headers and the expected response status. */
@@ -51,7 +55,7 @@ class MaliciousBodiesTest {
   }
 
   private static Stream<Payload> bodies() {
-    byte[] bomb = gzipSpaces(64 << 20);
+    byte[] bomb = gzipSpaces(OVERSIZED_BYTES);
     return Stream.of(
         new Payload("10 GB", 413, contentLengthHeader(TEN_GIGABYTES), new byte[0]),
         new Payload("endless chunks", 413, "Transfer-Encoding: chunked\r\n", new byte[0]),
@@ -92,7 +96,8 @@ class MaliciousBodiesTest {
 
   private static RawConnection connect() throws IOException {
     return RawConnection.open(
-        new InetSocketAddress(InetAddress.getLoopbackAddress(), SERVER.port()), TIMEOUT);
+        new InetSocketAddress(InetAddress.getLoopbackAddress(), SERVER.port()),
+        HangTimeout.DURATION);
   }
 
   @ParameterizedTest
@@ -111,6 +116,8 @@ class MaliciousBodiesTest {
           assertThat(response.status()).as(path + " " + response).isEqualTo(payload.status);
           assertThat(response.mediaType()).isEqualTo("application/problem+json");
           if (response.closesConnection()) {
+            // The server discards the rest of the body until the client stops sending.
+            connection.shutdownOutput();
             assertThat(connection.read()).isEqualTo(Optional.empty());
           }
         }

@@ -9,7 +9,6 @@ import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.queue.Queues;
 import io.ottla.service.queue.ServedQueue;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeAll;
@@ -19,8 +18,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Tests monitoring with more webhooks than have their own series. */
 class ManyWebhooksTest {
   @RegisterExtension static final SharedDeployment DEPLOYMENT = new SharedDeployment();
-
-  private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
   @BeforeAll
   static void createIdleWebhooks() {
@@ -45,7 +42,7 @@ class ManyWebhooksTest {
     createWebhookWithTopic("rejected");
     send("POST", "/queue", "{'name':'work','topics':['rejected']}").ok(201);
     send("POST", "/events?topic=rejected", "{'key':'a','value':1}").ok(201);
-    await().atMost(TIMEOUT).until(() -> countOf("rejected", "dead") == 1);
+    await().until(() -> countOf("rejected", "dead") == 1);
 
     assertThat(series("ottla_webhook_state", "queue=")).hasSizeBetween(200, 202);
     assertThat(series("ottla_queue_events", "\"work\"")).hasSize(5);
@@ -71,7 +68,7 @@ class ManyWebhooksTest {
 
     send("DELETE", "/topic/paused/events?partition=0&before=1", "").ok(200);
 
-    await().atMost(TIMEOUT).until(() -> valueOf("ottla_queue_outcomes_total", expired) == 1);
+    await().until(() -> valueOf("ottla_queue_outcomes_total", expired) == 1);
   }
 
   @Test
@@ -80,7 +77,7 @@ class ManyWebhooksTest {
     // The first event may be replicated by the scan that attaches the webhook.
     for (int i = 0; i < 2; i++) {
       send("POST", "/events?topic=erased", "{'key':'b','value':1}").ok(201);
-      await().atMost(TIMEOUT).until(() -> countOf("erased", "unscanned") == 0);
+      await().until(() -> countOf("erased", "unscanned") == 0);
     }
 
     send("DELETE", "/topic/erased/events?partition=0&before=2", "").ok(200);
@@ -93,7 +90,7 @@ class ManyWebhooksTest {
     createWebhookWithTopic("deleted");
     ServedQueue webhook = find("deleted");
     assertThat(queues().delete(webhook).toOptional()).isPresent();
-    await().atMost(TIMEOUT).until(() -> webhook.counts().toOptional().isEmpty());
+    await().until(() -> webhook.counts().toOptional().isEmpty());
 
     var result =
         (ServiceResult.Rejected<?>) ServedQueue.batched(List.of(webhook)).getFirst().awaitReady();

@@ -104,7 +104,6 @@ class MetricsReferenceTest {
     api.get("/nothing").problem(404, "route_not_found");
     Map<String, MetricsPage.Family> families = new LinkedHashMap<>();
     await() // lag is exported only while the coordinator has a leader
-        .atMost(EmbeddedNodes.TIMEOUT)
         .until(
             () -> {
               families.putAll(MetricsPage.read(api).families());

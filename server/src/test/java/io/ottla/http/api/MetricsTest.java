@@ -85,9 +85,7 @@ class MetricsTest {
         .map(lag -> lag.asLong() / hourMs)
         .containsExactly(0L, 2L);
     assertThat(api.get("/group/late").ok(200).get("lag_ms").asLong() / hourMs).isEqualTo(2);
-    await()
-        .atMost(EmbeddedNodes.TIMEOUT)
-        .untilAsserted(() -> assertThat(lateGroupLagSeconds()).isBetween(7_200.0, 7_800.0));
+    await().untilAsserted(() -> assertThat(lateGroupLagSeconds()).isBetween(7_200.0, 7_800.0));
 
     api.post("/offset", bodyPrefix + "\"to\":\"latest\"}").ok(200);
     assertThat(lateGroupLagSeconds()).isZero();
@@ -151,19 +149,34 @@ class MetricsTest {
   }
 
   @Test
-  void pollLatencyExcludesLongPollWait() {
+  void recordsLatencyOfPublishesAndPolls() {
     api.post("/topic", "{\"name\":\"timed\"}").ok(201);
     MetricsPage before = MetricsPage.read(api);
 
     api.post("/events", "{\"topic\":\"timed\",\"value\":1}").ok(201);
-    String cursor =
-        api.get("/events?topic=timed&from=latest&wait_ms=1500").ok(200).get("cursor").asString();
+    api.get("/events?topic=timed").ok(200);
 
     MetricsPage after = MetricsPage.read(api);
-    assertThat(cursor).isNotEmpty();
     assertThat(increase(before, after, "ottla_produce_duration_seconds_count")).isPositive();
     assertThat(increase(before, after, "ottla_poll_duration_seconds_count")).isPositive();
-    assertThat(increase(before, after, "ottla_poll_duration_seconds_sum")).isBetween(0.0, 1.0);
+  }
+
+  /** If the latency included the wait of 300 ms, no poll could be this fast. */
+  @Test
+  void pollLatencyExcludesLongPollWait() {
+    api.post("/topic", "{\"name\":\"quiet\"}").ok(201);
+
+    await()
+        .untilAsserted(
+            () -> {
+              MetricsPage before = MetricsPage.read(api);
+              api.get("/events?topic=quiet&wait_ms=300").ok(200);
+              MetricsPage after = MetricsPage.read(api);
+
+              assertThat(increase(before, after, "ottla_poll_duration_seconds_count")).isPositive();
+              assertThat(increase(before, after, "ottla_poll_duration_seconds_sum"))
+                  .isBetween(0.0, 0.2);
+            });
   }
 
   private static double increase(MetricsPage before, MetricsPage after, String name) {

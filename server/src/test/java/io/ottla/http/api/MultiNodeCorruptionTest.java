@@ -10,7 +10,6 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.List;
@@ -36,7 +35,6 @@ class MultiNodeCorruptionTest {
   private static final List<Integer> NODE_IDS = List.of(1, 2, 3);
   private static final int EVENT_COUNT = 5;
   private static final int CRC_POSITION = 17;
-  private static final Duration REPAIR_TIMEOUT = Duration.ofMinutes(1);
 
   @TempDir private static Path directory;
   private static EmbeddedNodes nodes;
@@ -189,7 +187,6 @@ class MultiNodeCorruptionTest {
   /** Returns the id of the node that hosts the partition's leader. */
   private int leader() {
     return await()
-        .atMost(EmbeddedNodes.TIMEOUT)
         .until(
             () ->
                 nodes
@@ -208,7 +205,6 @@ class MultiNodeCorruptionTest {
 
   private void awaitAllReplicasIntact() {
     await()
-        .atMost(REPAIR_TIMEOUT)
         .untilAsserted(
             () ->
                 NODE_IDS.forEach(node -> assertThat(segment(node)).hasBinaryContent(intactBytes)));
@@ -249,6 +245,6 @@ class MultiNodeCorruptionTest {
   }
 
   private static void eventually(ThrowingRunnable assertion) {
-    await().atMost(EmbeddedNodes.TIMEOUT).untilAsserted(assertion);
+    await().untilAsserted(assertion);
   }
 }

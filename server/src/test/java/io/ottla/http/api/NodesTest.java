@@ -51,7 +51,7 @@ class NodesTest {
   }
 
   private static void eventually(ThrowingRunnable assertion) {
-    await().atMost(EmbeddedNodes.TIMEOUT).untilAsserted(assertion);
+    await().untilAsserted(assertion);
   }
 
   private static MetricsPage metrics(int node) {

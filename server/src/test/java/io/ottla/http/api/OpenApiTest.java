@@ -3,6 +3,7 @@ package io.ottla.http.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.RawConnection;
 import io.ottla.testkit.RawConnection.RawResponse;
 import io.ottla.testkit.openapi.ApiDescription;
@@ -15,7 +16,6 @@ import io.ottla.testkit.openapi.RequestGenerator.Mutation;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -38,8 +38,6 @@ class OpenApiTest {
   private static final String DELETE = "DELETE";
   private static final String CONSUMER_ID = "consumer_id";
   private static final String POSITION_LOST = "\"code\":\"position_lost\"";
-
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   /** Fields for which other valid values would keep the server busy or stop a part of it. */
   private static final Set<String> FIXED_FIELDS =
@@ -74,7 +72,7 @@ class OpenApiTest {
           if (operation.equals(api.operation("isReady"))) {
             // Earlier examples restart a broker, and a group is leaderless while leadership returns
             // to it.
-            await().atMost(TIMEOUT).untilAsserted(() -> assertSucceeds(example));
+            await().untilAsserted(() -> assertSucceeds(example));
           } else {
             assertSucceeds(example);
           }
@@ -169,7 +167,7 @@ class OpenApiTest {
     for (int broker = 1; broker <= 3; broker++) {
       client.post("/cluster/moving/brokers/" + broker + "/stop", "{\"mode\":\"crash\"}").ok(200);
       client.post("/cluster/moving/brokers/" + broker + "/start", "{}").ok(200);
-      await().atMost(TIMEOUT).until(() -> client.get("/health/ready").status() == 200);
+      await().until(() -> client.get("/health/ready").status() == 200);
     }
     ApiRequest commit =
         generator
@@ -192,7 +190,7 @@ class OpenApiTest {
     RawResponse response = send(request);
     while (response.status() == 409
         && response.text().contains(POSITION_LOST)
-        && System.nanoTime() - startNanos < TIMEOUT.toNanos()) {
+        && System.nanoTime() - startNanos < HangTimeout.DURATION.toNanos()) {
       send(pollRequestFor(request));
       response = send(request);
     }
@@ -231,7 +229,8 @@ class OpenApiTest {
     if (response.isEmpty()) {
       connection =
           RawConnection.open(
-              new InetSocketAddress(InetAddress.getLoopbackAddress(), DEPLOYMENT.port()), TIMEOUT);
+              new InetSocketAddress(InetAddress.getLoopbackAddress(), DEPLOYMENT.port()),
+              HangTimeout.DURATION);
       connection.send(request.bytes("127.0.0.1"));
       response = connection.read();
     }

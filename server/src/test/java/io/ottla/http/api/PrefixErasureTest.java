@@ -35,7 +35,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
@@ -44,7 +43,6 @@ import tools.jackson.databind.JsonNode;
  * Queues, backups and a split must see exactly the remaining events.
  */
 @Tag("soak")
-@Timeout(480)
 class PrefixErasureTest {
   private static final int PARTITIONS = 6;
   private static final int BATCH_SIZE = 3;
@@ -240,7 +238,6 @@ class PrefixErasureTest {
 
   private void awaitErased() {
     ErasureTest.eventually()
-        .atMost(EmbeddedNodes.TIMEOUT)
         .pollInterval(Duration.ofSeconds(3))
         .untilAsserted(
             () -> assertThat(ErasureTest.filesContaining(data, marker(deletions - 1))).isEmpty());
@@ -307,6 +304,6 @@ class PrefixErasureTest {
   }
 
   private static ConditionFactory eventually() {
-    return await().atMost(EmbeddedNodes.TIMEOUT).pollDelay(Duration.ZERO);
+    return await();
   }
 }

@@ -39,6 +39,7 @@ class QueuesTest {
   @BeforeAll
   static void createCluster() {
     deployment.api().post("/cluster", "{\"name\":\"c1\",\"num_brokers\":1}").ok(201);
+    deployment.api().post("/topic", "{\"name\":\"reference\",\"partitions\":1}").ok(201);
   }
 
   @Test
@@ -78,11 +79,13 @@ class QueuesTest {
 
   @Test
   void redeliversEventAfterLeaseExpiresAndReportsOldLeaseAsLost() {
-    createQueue(1, ",'lease_ms':1000");
+    createQueue(1, "");
+    send("PATCH", path, "{'lease_ms':1000}").ok(200);
     publish("{'value':1}");
     JsonNode first = take("").get("lease");
+    send("PATCH", path, "{'lease_ms':3600000}").ok(200);
 
-    JsonNode second = take("'wait_ms':30000");
+    JsonNode second = take("'wait_ms':50000");
 
     assertThat(second.at("/events/0/delivery").asInt()).isEqualTo(2);
     assertThat(ack("'accept':" + first)).containsExactly(first);
@@ -154,7 +157,7 @@ class QueuesTest {
     assertThat(api.get(path).ok(200).get("oldest_at").isNull()).isTrue();
 
     publish("{'value':1,'delay_ms':100}");
-    long dueMs = take("'wait_ms':30000").at("/events/0/due_at_ms").asLong();
+    long dueMs = take("'wait_ms':50000").at("/events/0/due_at_ms").asLong();
 
     assertThat(Instant.parse(api.get(path).ok(200).get("oldest_at").asString()))
         .isEqualTo(Instant.ofEpochMilli(dueMs));
@@ -172,7 +175,7 @@ class QueuesTest {
     publish("{'value':3,'delay_ms':300}");
 
     JsonNode delayedJob =
-        take("'max_events':9,'wait_ms':30000,'delay_ms':3600000,'release':" + job.get("lease"));
+        take("'max_events':9,'wait_ms':50000,'delay_ms':3600000,'release':" + job.get("lease"));
 
     assertThat(deployment.clusterTimeMs() - beforeMs).isGreaterThanOrEqualTo(300);
     assertThat(List.of(values(job), values(delayedJob))).containsExactly(List.of(1), List.of(3));
@@ -184,16 +187,18 @@ class QueuesTest {
   void resumedQueueDeliversOneEventPerWaitingWorkerAndSkipsDisconnectedWorker() throws Exception {
     createQueue(3, "");
     send("PATCH", path, "{'paused':true}").ok(200);
-    await().until(() -> deployment.inFlightRequests() == 0);
+    ReferencePoll reference = ReferencePoll.start(api, "reference");
+    await().until(() -> deployment.inFlightRequests() == 1);
     try (Socket disconnected = new Socket(InetAddress.getLoopbackAddress(), deployment.port())) {
       disconnected
           .getOutputStream()
           .write(
-              ("POST " + path + "/take?wait_ms=50000 HTTP/1.1\r\nHost: localhost\r\n\r\n")
+              ("POST " + path + "/take?wait_ms=60000 HTTP/1.1\r\nHost: localhost\r\n\r\n")
                   .getBytes(UTF_8));
-      await().until(() -> deployment.inFlightRequests() == 1);
+      await().until(() -> deployment.inFlightRequests() == 2);
     }
-    await().until(() -> deployment.inFlightRequests() == 0);
+    await().until(() -> deployment.inFlightRequests() == 1);
+    reference.assertStillWaiting();
     try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
       var workers =
           IntStream.range(0, 30)
@@ -232,7 +237,7 @@ class QueuesTest {
     send("POST", "/queue", "{'name':'$','topics':['$'],'from':'latest'}").ok(201);
     send("PATCH", "/topic/" + name, "{'partitions':2}").ok(200);
     publish("[{'value':1,'partition':1},{'value':2,'partition':1}]");
-    JsonNode staleJob = take("'wait_ms':30000");
+    JsonNode staleJob = take("'wait_ms':50000");
     assertThat(values(staleJob)).containsExactly(1);
     api.delete("/topic/" + name + "/events?partition=1&before=2").ok(200);
     assertThat(counts()).isEqualTo("expired=2");
@@ -241,7 +246,7 @@ class QueuesTest {
     send("POST", "/topic", "{'name':'$','partitions':1}").ok(201);
     publish("{'value':3}");
 
-    JsonNode job = take("'wait_ms':30000,'accept':" + staleJob.get("lease"));
+    JsonNode job = take("'wait_ms':50000,'accept':" + staleJob.get("lease"));
     assertThat(values(job)).containsExactly(3);
     assertThat(job.get("lost")).hasSize(1);
     assertThat(api.delete(path).status()).isEqualTo(204);
@@ -264,7 +269,7 @@ class QueuesTest {
     corruptBytes[corruptBytes.length - 2] ^= 1;
     Files.write(segment, corruptBytes, StandardOpenOption.WRITE);
 
-    assertThat(values(take("'wait_ms':30000"))).containsExactly(2);
+    assertThat(values(take("'wait_ms':50000"))).containsExactly(2);
     assertThat(counts()).isEqualTo("in_flight=1 dead=1");
 
     Files.write(segment, intactBytes, StandardOpenOption.WRITE);
@@ -299,18 +304,18 @@ class QueuesTest {
     JsonNode job;
     try (EmbeddedDeployment dedicated = EmbeddedDeployment.open(directory)) {
       api = dedicated.api();
-      createQueue(1, ",'lease_ms':3600000");
+      createQueue(1, "");
       publish("[{'value':0},{'value':1},{'value':2,'delay_ms':3600000},{'value':3}]");
       ack("'reject':" + take("").get("lease"));
       job = take("'id':'w'");
       int leader = api.get("/topic/" + name).ok(200).findValue("leader").asInt();
       send("POST", "/cluster/main/brokers/" + leader + "/stop", "{'mode':'crash'}").ok(200);
-      await().atMost(EmbeddedNodes.TIMEOUT).until(() -> api.get(path).status() == 200);
+      await().until(() -> api.get(path).status() == 200);
       assertThat(counts()).isEqualTo("new=1 in_flight=1 scheduled=1 dead=1");
     }
     try (EmbeddedDeployment dedicated = EmbeddedDeployment.open(directory)) {
       api = dedicated.api();
-      await().atMost(EmbeddedNodes.TIMEOUT).until(() -> api.get(path).status() == 200);
+      await().until(() -> api.get(path).status() == 200);
       assertThat(values(take("'id':'w'"))).containsExactly(1);
       assertThat(values(take("'max_events':9,'accept':" + job.get("lease")))).containsExactly(3);
       assertThat(counts()).isEqualTo("in_flight=1 scheduled=1 dead=1 accepted=1");
@@ -319,7 +324,8 @@ class QueuesTest {
 
   private void createQueue(int partitions, String settings) {
     send("POST", "/topic", "{'name':'$','partitions':" + partitions + "}").ok(201);
-    send("POST", "/queue", "{'name':'$','topics':['$']" + settings + "}").ok(201);
+    send("POST", "/queue", "{'name':'$','topics':['$'],'lease_ms':3600000" + settings + "}")
+        .ok(201);
   }
 
   private void publish(String body) {

@@ -32,6 +32,7 @@ import io.ottla.security.token.Tokens;
 import io.ottla.service.fetch.reader.FilteredScan;
 import io.ottla.service.fetch.reader.FilteredScans;
 import io.ottla.testkit.EventSource;
+import io.ottla.testkit.HangTimeout;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -51,7 +52,6 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -61,7 +61,6 @@ import tools.jackson.databind.JsonNode;
 /** Tests what the browser of an end user can see with a JWT that has read grants. */
 class ReadGrantTest {
   private static final String ISSUER = "https://app.example.org";
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final Map<String, String> RIGHTS =
       Map.of(
           "admin",
@@ -232,18 +231,20 @@ class ReadGrantTest {
     try (EventSource stream = open("ada", "")) {
       post("/events?topic=live", "{'events':[{'key':'bob','value':1},{'key':'ada','value':2}]}")
           .ok(201);
-      assertThat(stream.readEvent(TIMEOUT).orElseThrow().json().required("value").asInt())
+      assertThat(
+              stream.readEvent(HangTimeout.DURATION).orElseThrow().json().required("value").asInt())
           .isEqualTo(2);
       lastId = stream.lastId();
 
       now = now.plus(Duration.ofHours(2));
-      await().atMost(TIMEOUT).until(() -> server.inFlightRequests() == 0);
+      await().until(() -> server.inFlightRequests() == 0);
     }
     post("/events?topic=live", "{'events':[{'key':'bob','value':3},{'key':'ada','value':4}]}")
         .ok(201);
 
     try (EventSource stream = open("ada", lastId)) {
-      assertThat(stream.readEvent(TIMEOUT).orElseThrow().json().required("value").asInt())
+      assertThat(
+              stream.readEvent(HangTimeout.DURATION).orElseThrow().json().required("value").asInt())
           .isEqualTo(4);
       assertThat(
               api.getWithToken(jwt("root", "admin", 5), "/consumer").ok(200).required("consumers"))
@@ -285,7 +286,7 @@ class ReadGrantTest {
             .services()
             .filteredScans()
             .start(ReadFilter.NONE, _ -> "orders", mallory, QuotaTracker.UNLIMITED);
-    await().atMost(TIMEOUT).until(() -> server.inFlightRequests() == 0);
+    await().until(() -> server.inFlightRequests() == 0);
 
     try (var executor = Executors.newVirtualThreadPerTaskExecutor()) {
       longScan.resume(UUID.randomUUID());
@@ -293,7 +294,7 @@ class ReadGrantTest {
         for (int i = 0; i < 20; i++) {
           executor.execute(() -> api.get(path + token));
         }
-        await().atMost(TIMEOUT).until(() -> server.inFlightRequests() == 20);
+        await().until(() -> server.inFlightRequests() == 20);
 
         api.get(path + jwt("ada", "mine", 60)).ok(200);
       } finally {
@@ -314,7 +315,6 @@ class ReadGrantTest {
 
   /** Runs the guide's script in Node.js. The page's first request for a token fails. */
   @Tag("soak")
-  @Timeout(120)
   @Test
   void documentedScriptResumesWithANewToken() throws Exception {
     String guide = Files.readString(Path.of("../docs/filters.md"));
@@ -342,7 +342,7 @@ class ReadGrantTest {
       assertThat(output.readLine()).isEqualTo("before");
 
       now = now.plus(Duration.ofMinutes(10));
-      await().atMost(TIMEOUT).until(() -> server.inFlightRequests() == 0);
+      await().until(() -> server.inFlightRequests() == 0);
       post("/events?topic=live", "{'key':'zoe','value':'after'}").ok(201);
 
       assertThat(output.readLine()).isEqualTo("after");

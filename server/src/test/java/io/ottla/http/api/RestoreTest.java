@@ -38,12 +38,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -51,7 +49,6 @@ import tools.jackson.databind.JsonNode;
 
 /** Restores clusters and topics from one backup, of which each test gets a copy. */
 @Tag("soak")
-@Timeout(value = 5, unit = TimeUnit.MINUTES)
 class RestoreTest {
   private static final BackupSelector NEWEST =
       new BackupSelector(Optional.empty(), Optional.empty(), Optional.empty());
@@ -89,7 +86,7 @@ class RestoreTest {
       post(api, "/events", NUMBERED_PUBLISH.formatted(producerId)).ok(201);
       api.delete("/topic/t/events?partition=0&before=1").ok(200);
       post(api, "/offset", "{'group':'g','topic':'t','to':'latest'}").ok(200);
-      JsonNode taken = post(api, "/queue/q/take", "{'max_events':1,'wait_ms':20000}").ok(200);
+      JsonNode taken = post(api, "/queue/q/take", "{'max_events':1,'wait_ms':50000}").ok(200);
       post(api, "/queue/q/ack", "{'reject':" + taken.get("lease") + "}").ok(200);
       beforeLastEvent =
           new BackupSelector(
@@ -589,6 +586,6 @@ class RestoreTest {
   }
 
   private static void eventually(Runnable assertion) {
-    await().atMost(Duration.ofSeconds(50)).pollDelay(Duration.ZERO).untilAsserted(assertion::run);
+    await().untilAsserted(assertion::run);
   }
 }

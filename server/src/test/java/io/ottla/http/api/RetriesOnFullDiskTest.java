@@ -58,7 +58,7 @@ class RetriesOnFullDiskTest {
   private List<String> transactionsWithInput() {
     JsonNode poll = api.get("/events?topic=t&from=earliest&auto_commit=false").ok(200);
     post("/queue", "{'name':'q','topics':['t'],'from':'earliest'}").ok(201);
-    JsonNode job = post("/queue/q/take", "{'wait_ms':30000}").ok(200);
+    JsonNode job = post("/queue/q/take", "{'wait_ms':50000}").ok(200);
     return List.of(
         "/transaction?consumer_id=%s&cursor=%s"
             .formatted(poll.get("consumer_id"), poll.get("cursor").asString()),

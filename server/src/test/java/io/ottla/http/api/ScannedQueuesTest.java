@@ -133,7 +133,6 @@ class ScannedQueuesTest {
       awaitCounts("filtered=" + count);
       send("PATCH", "/topic/" + name, "{'retention_ms':1}").ok(200);
       await()
-          .atMost(EmbeddedNodes.TIMEOUT)
           .until(
               () -> api.get("/topic/" + name).ok(200).findValue("start_offset").asInt(),
               Integer.valueOf(count)::equals);
@@ -169,7 +168,7 @@ class ScannedQueuesTest {
    * Takes all available events, checks that there is only the expected one, and returns its lease.
    */
   private JsonNode take(int expected) {
-    JsonNode response = send("POST", path + "/take", "{'max_events':9,'wait_ms':30000}").ok(200);
+    JsonNode response = send("POST", path + "/take", "{'max_events':9,'wait_ms':50000}").ok(200);
     assertThat(response.findValues("value")).map(JsonNode::asInt).containsExactly(expected);
     return response.get("lease");
   }
@@ -179,9 +178,7 @@ class ScannedQueuesTest {
   }
 
   private void awaitCounts(String expected) {
-    await()
-        .atMost(EmbeddedNodes.TIMEOUT)
-        .untilAsserted(() -> assertThat(counts()).isEqualTo(expected));
+    await().untilAsserted(() -> assertThat(counts()).isEqualTo(expected));
   }
 
   private String counts() {

@@ -287,7 +287,7 @@ class ScheduledEventsTest {
   }
 
   private JsonNode take() {
-    return send("POST", "/queue/$/take", "{'max_events':99,'wait_ms':30000}").ok(200);
+    return send("POST", "/queue/$/take", "{'max_events':99,'wait_ms':50000}").ok(200);
   }
 
   private static List<Integer> values(JsonNode response) {

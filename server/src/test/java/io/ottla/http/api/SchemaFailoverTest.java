@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.platform.memory.MemoryBudget;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
@@ -21,13 +20,11 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.json.JsonMapper;
 
 /** Tests the schema registry on several nodes, while its leader fails and while a node joins. */
 @Tag("soak")
-@Timeout(300)
 class SchemaFailoverTest {
   private static final String SUBJECTS = "/registry/c1/subjects/";
   private static final int RACERS = 4;
@@ -47,10 +44,7 @@ class SchemaFailoverTest {
   @Test
   void incompatibleRegistrationsThatRaceThroughAFailoverHaveOneWinner() throws Exception {
     int leader =
-        await()
-            .atMost(EmbeddedNodes.TIMEOUT)
-            .until(SchemaFailoverTest::metadataLeader, Optional::isPresent)
-            .orElseThrow();
+        await().until(SchemaFailoverTest::metadataLeader, Optional::isPresent).orElseThrow();
     List<Integer> survivors = nodes.ids().stream().filter(node -> node != leader).toList();
     var count = new AtomicInteger();
     var lastRace = new AtomicInteger(Integer.MAX_VALUE);
@@ -67,7 +61,7 @@ class SchemaFailoverTest {
     var racers = Stream.generate(() -> executor.submit(racer)).limit(RACERS).toList();
 
     try {
-      await().atMost(EmbeddedNodes.TIMEOUT).until(() -> !winners.isEmpty());
+      await().until(() -> !winners.isEmpty());
       nodes.stop(leader);
     } finally {
       lastRace.set(count.get() + RACERS);
@@ -147,8 +141,6 @@ class SchemaFailoverTest {
   /** Repeats a request until its outcome is known, as registry clients do. */
   private static Api.Response send(int node, String method, String path, String body) {
     return await()
-        .atMost(EmbeddedNodes.TIMEOUT)
-        .pollDelay(Duration.ZERO)
         .until(
             () -> nodes.api(node).send(method, path, body), response -> response.status() != 503);
   }

@@ -116,7 +116,6 @@ class SearchTest {
         .isEmpty();
   }
 
-  /** The events form one chunk, which a request scans regardless of its time limit. */
   @Test
   void pageEndsAtMaxEvents() {
     api.post("/topic", "{\"name\":\"paged\",\"partitions\":1}").ok(201);

@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -15,12 +14,10 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /** Tests that partitions keep all their state when a three-node cluster is split to add brokers. */
-@Timeout(240)
 class SplitTest {
   private static final int PARTITIONS = 6;
 
@@ -56,7 +53,7 @@ class SplitTest {
                     send(
                             "POST",
                             "/queue/q/take",
-                            "{'id':'w" + i + "','max_events':2,'wait_ms':30000}")
+                            "{'id':'w" + i + "','max_events':2,'wait_ms':50000}")
                         .ok(200)
                         .get("lease"))
             .toList();
@@ -75,7 +72,6 @@ class SplitTest {
     send("PATCH", "/cluster/c1", "{'num_brokers':7}").problem(400, "invalid_request");
     send("PATCH", "/cluster/c1", "{'num_brokers':99}").problem(422, "not_enough_nodes");
     await()
-        .atMost(EmbeddedNodes.TIMEOUT)
         .untilAsserted(
             () ->
                 assertThat(send("PATCH", "/cluster/c1", "{'num_brokers':6}").ok(200).get("brokers"))
@@ -89,9 +85,7 @@ class SplitTest {
         lease ->
             assertThat(send("POST", "/queue/q/ack", "{'accept':" + lease + "}").ok(200).get("lost"))
                 .isEmpty());
-    await()
-        .atMost(EmbeddedNodes.TIMEOUT)
-        .until(() -> Files.notExists(directory.resolve("node-2/c1/broker-2" + file)));
+    await().until(() -> Files.notExists(directory.resolve("node-2/c1/broker-2" + file)));
     assertThat(Files.isSameFile(original, directory.resolve("node-2/c1/broker-5" + file)))
         .as("segment was not copied")
         .isTrue();
@@ -123,7 +117,6 @@ class SplitTest {
             .mapToObj(partition -> event.replace("#", "" + partition))
             .collect(Collectors.joining(",", "[", "]"));
     await()
-        .atMost(EmbeddedNodes.TIMEOUT)
         .untilAsserted(
             () ->
                 assertThat(
@@ -137,8 +130,6 @@ class SplitTest {
   /** Sends a request and, like a real client, retries on 503 during leader elections. */
   private Api.Response send(String method, String path, String body) {
     return await()
-        .atMost(EmbeddedNodes.TIMEOUT)
-        .pollDelay(Duration.ZERO)
         .until(
             () -> nodes.api(1).send(method, path, body == null ? null : body.replace('\'', '"')),
             response -> response.status() != 503);

@@ -1,14 +1,17 @@
 package io.ottla.http.api;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.testkit.EventSource;
 import io.ottla.testkit.EventSource.Event;
+import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.LineStream;
 import java.io.EOFException;
 import java.io.IOException;
-import java.time.Duration;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -33,7 +36,6 @@ import tools.jackson.databind.ObjectMapper;
  */
 class StreamsTest {
   private static final ObjectMapper MAPPER = new ObjectMapper();
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   @RegisterExtension static final SharedDeployment deployment = new SharedDeployment();
 
@@ -47,7 +49,7 @@ class StreamsTest {
 
   @BeforeEach
   void createTopic(TestInfo test) {
-    topic = test.getTestMethod().orElseThrow().getName() + "-" + System.nanoTime();
+    topic = test.getTestMethod().orElseThrow().getName() + "-" + UUID.randomUUID();
     api.post("/topic", "{\"name\":\"" + topic + "\",\"cluster\":\"c1\"}").ok(201);
   }
 
@@ -68,7 +70,7 @@ class StreamsTest {
   }
 
   private static JsonNode readJsonLine(LineStream lines) throws IOException {
-    return MAPPER.readTree(lines.readLine(TIMEOUT).orElseThrow());
+    return MAPPER.readTree(lines.readLine(HangTimeout.DURATION).orElseThrow());
   }
 
   private static EventSource openSse(String path, String lastId) throws IOException {
@@ -78,7 +80,7 @@ class StreamsTest {
   private static List<JsonNode> readEvents(EventSource source, int count) throws IOException {
     List<JsonNode> events = new ArrayList<>();
     while (events.size() < count) {
-      events.add(source.readEvent(TIMEOUT).orElseThrow().json());
+      events.add(source.readEvent(HangTimeout.DURATION).orElseThrow().json());
     }
     return events;
   }
@@ -93,10 +95,10 @@ class StreamsTest {
       assertThat(lines.header("Content-Type")).contains("application/x-ndjson");
       long consumer = Long.parseLong(lines.header("Ottla-Consumer-Id").orElseThrow());
       List<JsonNode> events = new ArrayList<>();
-      Optional<String> line = lines.readLine(TIMEOUT);
+      Optional<String> line = lines.readLine(HangTimeout.DURATION);
       while (line.isPresent()) {
         events.add(MAPPER.readTree(line.get()));
-        line = lines.readLine(TIMEOUT);
+        line = lines.readLine(HangTimeout.DURATION);
       }
       assertThat(events).hasSize(3);
       assertThat(events.getFirst().propertyNames())
@@ -119,8 +121,8 @@ class StreamsTest {
       assertThat(lines.header("Ottla-Consumer-Id")).isEmpty();
       assertThat(readJsonLine(lines).get("value").asInt()).isEqualTo(2);
       assertThat(readJsonLine(lines).get("value").asInt()).isEqualTo(3);
-      assertThat(lines.readLine(TIMEOUT)).contains("{\"cursor\":\"3\"}");
-      assertThat(lines.readLine(TIMEOUT)).isEmpty();
+      assertThat(lines.readLine(HangTimeout.DURATION)).contains("{\"cursor\":\"3\"}");
+      assertThat(lines.readLine(HangTimeout.DURATION)).isEmpty();
     }
   }
 
@@ -162,11 +164,11 @@ class StreamsTest {
     try (EventSource source = openSse("/events?topic=" + topic, "")) {
       assertThat(source.header("Content-Type")).contains("text/event-stream");
       assertThat(source.header("Cache-Control")).contains("no-store");
-      Event preamble = source.readBlock(TIMEOUT).orElseThrow();
+      Event preamble = source.readBlock(HangTimeout.DURATION).orElseThrow();
       assertThat(preamble.data()).isEmpty();
       assertThat(preamble.id()).isNotEmpty();
-      first = source.readEvent(TIMEOUT).orElseThrow();
-      Event second = source.readEvent(TIMEOUT).orElseThrow();
+      first = source.readEvent(HangTimeout.DURATION).orElseThrow();
+      Event second = source.readEvent(HangTimeout.DURATION).orElseThrow();
       assertThat(first.json().get("value").asInt()).isEqualTo(1);
       assertThat(second.json().get("value").asInt()).isEqualTo(2);
       consumer = source.header("Ottla-Consumer-Id").orElseThrow();
@@ -229,7 +231,7 @@ class StreamsTest {
       assertThat(beyondEnd.get("end_offset").asInt()).isEqualTo(2);
     }
     try (EventSource source = openSse(path, "")) {
-      Event event = source.readEvent(TIMEOUT).orElseThrow();
+      Event event = source.readEvent(HangTimeout.DURATION).orElseThrow();
       assertThat(event.type()).isEqualTo("beyond_end");
       assertThat(event.json().get("partition").asInt()).isZero();
     }
@@ -253,7 +255,7 @@ class StreamsTest {
     String id;
     String consumer;
     try (EventSource source = openSse(path, "")) {
-      id = source.readBlock(TIMEOUT).orElseThrow().id();
+      id = source.readBlock(HangTimeout.DURATION).orElseThrow().id();
       consumer = source.header("Ottla-Consumer-Id").orElseThrow();
     }
     publish(1, 7);
@@ -270,13 +272,13 @@ class StreamsTest {
     String path = "/events?topic=" + topic + "&partition=2&offset=1";
     String id;
     try (EventSource source = openSse(path, "")) {
-      assertThat(source.readBlock(TIMEOUT).orElseThrow().id()).isEqualTo("1");
-      assertThat(source.readEvent(TIMEOUT).orElseThrow().id()).isEqualTo("2");
+      assertThat(source.readBlock(HangTimeout.DURATION).orElseThrow().id()).isEqualTo("1");
+      assertThat(source.readEvent(HangTimeout.DURATION).orElseThrow().id()).isEqualTo("2");
       id = source.lastId();
     }
 
     try (EventSource resumed = openSse(path, id)) {
-      Event third = resumed.readEvent(TIMEOUT).orElseThrow();
+      Event third = resumed.readEvent(HangTimeout.DURATION).orElseThrow();
       assertThat(third.id()).isEqualTo("3");
       assertThat(third.json().get("value").asInt()).isEqualTo(3);
     }
@@ -289,10 +291,11 @@ class StreamsTest {
       readEvents(source, 1);
       api.get("/events?consumer_id=" + source.header("Ottla-Consumer-Id").orElseThrow()).ok(200);
 
-      Event last = source.readEvent(TIMEOUT).orElseThrow();
+      Event last = source.readEvent(HangTimeout.DURATION).orElseThrow();
       assertThat(last.type()).isEqualTo("problem");
       assertThat(last.json().get("code").asString()).isEqualTo("poll_superseded");
-      assertThatThrownBy(() -> source.readEvent(TIMEOUT)).isInstanceOf(EOFException.class);
+      assertThatThrownBy(() -> source.readEvent(HangTimeout.DURATION))
+          .isInstanceOf(EOFException.class);
     }
   }
 
@@ -311,7 +314,7 @@ class StreamsTest {
       publish(1, -1);
       publish(2, -1);
 
-      assertThat(collector.done).succeedsWithin(Duration.ofSeconds(20));
+      assertThat(collector.done).succeedsWithin(HangTimeout.DURATION);
       assertThat(collector.values).doesNotHaveDuplicates().hasSize(60);
       assertThat(collector.readers).hasSize(2);
     }
@@ -330,7 +333,7 @@ class StreamsTest {
     void collect(String reader, EventSource source) {
       try {
         while (!done.isDone()) {
-          JsonNode event = source.readEvent(TIMEOUT).orElseThrow().json();
+          JsonNode event = source.readEvent(HangTimeout.DURATION).orElseThrow().json();
           add(reader, event.get("value").asInt());
         }
       } catch (IOException e) {
@@ -374,15 +377,21 @@ class StreamsTest {
     assertThat(api.getAs("text/html, */*;q=0.1", "/events?topic=" + topic).status()).isEqualTo(200);
   }
 
+  /** The client closes only its output, so that no failed keepalive can end the stream. */
   @Test
   void endsStreamWhenClientDisconnects() throws Exception {
     String path = "/events?topic=" + topic + "&group=gone-" + topic;
     Awaitility.await().until(() -> deployment.inFlightRequests() == 0); // drain the previous test
-    try (EventSource source = openSse(path, "")) {
-      var _ = source.readBlock(TIMEOUT).orElseThrow();
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), deployment.port())) {
+      String head =
+          "GET " + path + " HTTP/1.1\r\nHost: localhost\r\nAccept: text/event-stream\r\n\r\n";
+      socket.getOutputStream().write(head.getBytes(UTF_8));
+      assertThat(socket.getInputStream().readNBytes(12)).asString(UTF_8).isEqualTo("HTTP/1.1 200");
       assertThat(deployment.inFlightRequests()).isEqualTo(1);
-    }
 
-    Awaitility.await().until(() -> deployment.inFlightRequests() == 0);
+      socket.shutdownOutput();
+
+      Awaitility.await().until(() -> deployment.inFlightRequests() == 0);
+    }
   }
 }

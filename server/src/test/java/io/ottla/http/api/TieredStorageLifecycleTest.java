@@ -22,6 +22,7 @@ import io.ottla.storage.bucket.MemoryStore;
 import io.ottla.storage.bucket.ObjectInfo;
 import io.ottla.storage.bucket.Operation;
 import io.ottla.storage.segment.SegmentSummary;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -30,18 +31,15 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests offloaded segments across disk pressure, erasure, restarts, rebuilds, splits and moves. */
 @Tag("soak")
-@Timeout(value = 5, unit = TimeUnit.MINUTES)
 class TieredStorageLifecycleTest {
   private static final String CLUSTER = "{\"name\":\"c1\",\"num_brokers\":3}";
   private static final String SINGLE_BROKER = "{\"name\":\"c1\",\"num_brokers\":1}";
@@ -232,7 +230,7 @@ class TieredStorageLifecycleTest {
               stored.config().withCleanupPolicy(CleanupPolicy.COMPACT),
               1,
               stored.groupOfPartition().getFirst());
-      assertThat(cluster.submit(alter, EmbeddedNodes.TIMEOUT).toOptional()).isPresent();
+      assertThat(cluster.submit(alter, HangTimeout.DURATION).toOptional()).isPresent();
 
       eventually(() -> assertThat(topic.sizes("remote_bytes")).containsOnly(0L));
       topic.awaitReadableFrom(0);

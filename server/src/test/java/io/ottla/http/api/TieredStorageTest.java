@@ -68,7 +68,7 @@ class TieredStorageTest {
     topic.awaitReadableFrom(0);
 
     assertThat(valuesOf(topic.read("from=1012"))).isEqualTo(range(12, EVENTS));
-    assertThat(valuesOf(api.get("/events?topic=read&group=g&from=earliest&wait_ms=30000")))
+    assertThat(valuesOf(api.get("/events?topic=read&group=g&from=earliest&wait_ms=50000")))
         .isEqualTo(range(0, EVENTS));
     eventually(
         () -> assertThat(valuesOf(topic.read("offset=0&filter=value%3C3"))).isEqualTo(range(0, 3)));
@@ -101,7 +101,7 @@ class TieredStorageTest {
     topic.read("offset=0").problem(503, "bucket_unavailable");
     for (String path :
         List.of(
-            "/events?topic=outage&group=h&from=earliest&wait_ms=30000",
+            "/events?topic=outage&group=h&from=earliest&wait_ms=50000",
             "/events?topic=outage&group=i&from=1003",
             "/search?topic=outage&until=1005",
             "/queue/outage/jobs?state=ready")) {
@@ -175,7 +175,7 @@ class TieredStorageTest {
   }
 
   private static Api.Response take(String queue) {
-    return api.post("/queue/" + queue + "/take", "{\"max_events\":100,\"wait_ms\":30000}");
+    return api.post("/queue/" + queue + "/take", "{\"max_events\":100,\"wait_ms\":50000}");
   }
 
   private static Cluster cluster() {

@@ -108,6 +108,6 @@ record TieredTopic(Api api, String name) {
   }
 
   static void eventually(ThrowingRunnable assertion) {
-    await().atMost(EmbeddedNodes.TIMEOUT).pollDelay(Duration.ZERO).untilAsserted(assertion);
+    await().untilAsserted(assertion);
   }
 }

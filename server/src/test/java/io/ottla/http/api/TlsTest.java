@@ -24,7 +24,6 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.security.cert.X509Certificate;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -169,10 +168,8 @@ class TlsTest {
     BigInteger before = serialNumber();
     HostNames originalNames = identity.names();
 
-    authority.issue("server", List.of("localhost"));
-    Awaitility.await()
-        .atMost(Duration.ofSeconds(5))
-        .until(() -> !identity.names().equals(originalNames));
+    TestCertificates.issue(authority, "server", List.of("localhost"));
+    Awaitility.await().until(() -> !identity.names().equals(originalNames));
 
     assertThat(serialNumber())
         .isNotEqualTo(before)
@@ -181,7 +178,7 @@ class TlsTest {
 
   @Test
   void startFailsOnMismatchedKeyOrMissingCertificate() throws Exception {
-    authority.issue("other", List.of("localhost"));
+    TestCertificates.issue(authority, "other", List.of("localhost"));
     Path otherKey = certificate.resolveSibling("other-key.pem");
 
     assertThatThrownBy(

@@ -4,16 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.InstantSource;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that all nodes validate and decode alike. */
 @Tag("soak")
-@Timeout(300)
 class TopicSchemasOnNodesTest {
   @Test
   void everyNodeValidatesAtOnceAndReportsTheRejectionsOfAll(@TempDir Path directory)
@@ -23,7 +20,6 @@ class TopicSchemasOnNodesTest {
       nodes.createCluster("c1");
       Api admin = nodes.api(1);
       await()
-          .atMost(Duration.ofMinutes(1))
           .untilAsserted(
               () ->
                   assertThat(admin.post("/topic", "{\"name\":\"t\",\"partitions\":1}").status())

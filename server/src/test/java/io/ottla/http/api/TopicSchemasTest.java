@@ -25,7 +25,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -34,7 +33,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 import tools.jackson.databind.JsonNode;
 
 /** Tests validation and decoding on each HTTP path. In requests, {@code $} is the topic's name. */
-@Timeout(300)
 class TopicSchemasTest {
   @RegisterExtension static final SharedDeployment DEPLOYMENT = new SharedDeployment();
 
@@ -112,7 +110,7 @@ class TopicSchemasTest {
     assertThat(problem.get("pointer").asString()).isEqualTo("/cents");
     assertThat(problem.get("appended")).hasToString("false");
     assertThat(problem.path("index").asInt(0)).isEqualTo(index);
-    assertThat(events(READ + "&wait_ms=20000"))
+    assertThat(events(READ + "&wait_ms=50000"))
         .hasSize(index + 1)
         .allSatisfy(event -> assertDecoded(event, id));
     assertThat(get("/topic/$/rejections").text())
@@ -189,7 +187,7 @@ class TopicSchemasTest {
         List.of(
             get(READ),
             get("/search?topic=$&text=nn"),
-            post("/queue/$/take", "{'wait_ms':20000}"))) {
+            post("/queue/$/take", "{'wait_ms':50000}"))) {
       assertThat(response.ok(200).at("/events/0/value").size()).isEqualTo(32_768);
     }
   }
@@ -239,7 +237,7 @@ class TopicSchemasTest {
     publishBytes(id, (byte) 42).ok(201);
     post("/queue", "{'name':'$','topics':['$'],'from':'earliest','filter':'value.cents==21'}")
         .ok(201);
-    JsonNode taken = post("/queue/$/take", "{'wait_ms':20000}").ok(200);
+    JsonNode taken = post("/queue/$/take", "{'wait_ms':50000}").ok(200);
     assertDecoded(taken.at("/events/0"), id);
     post("/queue/$/ack", "{'reject':%s}".formatted(taken.get("lease"))).ok(200);
 
@@ -247,7 +245,7 @@ class TopicSchemasTest {
         List.of(
             READ + FILTER,
             "/events?topic=$&partition=all" + FILTER,
-            "/events?topic=$&wait_ms=20000" + FILTER,
+            "/events?topic=$&wait_ms=50000" + FILTER,
             "/search?topic=$" + FILTER,
             "/search?topic=$&text=:21",
             "/search?topic=$&pointer=/cents&equals=21",
@@ -367,13 +365,13 @@ class TopicSchemasTest {
             "{'name':'$','topics':['$'],'from':'earliest','lease_ms':600000,'filter':'value.cents==21'}")
         .ok(201);
 
-    assertThat(post("/queue/$/take", "{'wait_ms':20000}").ok(200).at("/events/0/offset").asInt())
+    assertThat(post("/queue/$/take", "{'wait_ms':50000}").ok(200).at("/events/0/offset").asInt())
         .isEqualTo(1);
     assertThat(get("/queue/$/dead").text()).contains("cannot be decoded", "is not registered");
 
     register("AVRO", AVRO.formatted(""));
     post("/queue/$/redrive", "{}").ok(200);
-    assertDecoded(post("/queue/$/take", "{'wait_ms':20000}").ok(200).at("/events/0"), id);
+    assertDecoded(post("/queue/$/take", "{'wait_ms':50000}").ok(200).at("/events/0"), id);
   }
 
   @Test

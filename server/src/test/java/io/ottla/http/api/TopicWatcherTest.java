@@ -37,7 +37,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -46,7 +45,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests many filtered readers of one topic. They wait without keepalives, which would hide a lost
  * wakeup.
  */
-@Timeout(180)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class TopicWatcherTest {
   private static final int PARTITIONS = 3;
@@ -160,7 +158,6 @@ class TopicWatcherTest {
     var result = new FutureTask<>(() -> tailer.next(FOREVER));
     Thread reader = Thread.ofVirtual().start(result);
     await()
-        .atMost(FOREVER)
         .until(
             () -> Arrays.toString(reader.getStackTrace()).matches(".*parkNanos.*Waiter.await.*"));
     return result;

@@ -80,8 +80,8 @@ class TransactionsTest {
 
   @Test
   void workerPublishesOnlyIfLeaseStillCoversAllEvents() {
-    post("/queue", "'name':'#','topics':['#'],'from':'earliest'").ok(201);
-    JsonNode job = post("/queue/#/take", "'max_events':2,'wait_ms':30000").ok(200);
+    post("/queue", "'name':'#','topics':['#'],'from':'earliest','lease_ms':3600000").ok(201);
+    JsonNode job = post("/queue/#/take", "'max_events':2,'wait_ms':50000").ok(200);
     post("/queue/#/ack", "'release':" + job.at("/events/1/lease")).ok(200);
     transact("'queue':'#','accept':" + job.get("lease") + "," + EVENTS).problem(409, "lease_lost");
     assertThat(publishedValues()).isEmpty();
@@ -379,9 +379,9 @@ class TransactionsTest {
 
   /** Creates a queue, takes one event, and returns the queue and lease as request fields. */
   private String take() {
-    post("/queue", "'name':'#-q','topics':['#'],'from':'earliest'").ok(201);
+    post("/queue", "'name':'#-q','topics':['#'],'from':'earliest','lease_ms':3600000").ok(201);
     return "'queue':'#-q','accept':"
-        + post("/queue/#-q/take", "'wait_ms':30000").ok(200).get("lease");
+        + post("/queue/#-q/take", "'wait_ms':50000").ok(200).get("lease");
   }
 
   private Api.Response post(String path, String fields, String... headers) {

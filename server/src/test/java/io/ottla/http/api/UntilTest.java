@@ -6,7 +6,6 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -16,7 +15,6 @@ import tools.jackson.databind.JsonNode;
  * Tests the {@code until} parameter on a single batch in which event n has a timestamp of n
  * seconds.
  */
-@Timeout(30)
 class UntilTest {
   private static final String READ_PATH = "/events?topic=t&partition=0&";
 
@@ -28,6 +26,7 @@ class UntilTest {
   static void publish() {
     api.post("/cluster", "{\"name\":\"c1\",\"num_brokers\":1}").ok(201);
     api.post("/topic", "{\"name\":\"t\",\"partitions\":1,\"retention_ms\":-1}").ok(201);
+    api.post("/topic", "{\"name\":\"reference\",\"partitions\":1}").ok(201);
     String events =
         IntStream.range(0, 10)
             .mapToObj(n -> "{\"value\":%d,\"timestamp\":%d}".formatted(n, n * 1000))
@@ -49,11 +48,13 @@ class UntilTest {
   void readAndStreamStopBeforeUntilTimestampWithoutWaiting(
       String query, int firstOffset, int nextOffset) {
     var expected = IntStream.range(firstOffset, nextOffset).mapToObj(Integer::toString).toList();
+    ReferencePoll reference = ReferencePoll.start(api, "reference");
 
     JsonNode document = api.get(READ_PATH + "wait_ms=55000&" + query).ok(200);
     String stream =
         api.getAs("application/x-ndjson", READ_PATH + "follow=true&max_events=2&" + query).text();
 
+    reference.assertStillWaiting();
     assertThat(document.findValuesAsString("value")).isEqualTo(expected);
     assertThat(document.get("next_offset").asInt()).isEqualTo(nextOffset);
     assertThat(stream.lines().map(line -> line.replaceAll(".*\"value\":(\\d+).*", "$1")))

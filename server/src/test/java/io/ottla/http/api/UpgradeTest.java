@@ -12,7 +12,6 @@ import io.ottla.security.authorization.Permissions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -22,12 +21,10 @@ import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /** The steps of a rolling upgrade of three nodes, in order. */
-@Timeout(180)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class UpgradeTest {
   private static final int OLD_LEVEL = FeatureLevel.LATEST - 1;
@@ -259,12 +256,10 @@ class UpgradeTest {
 
   /** Sends a request to node 2, again after each 503, because leaders change during these tests. */
   private static Api.Response post(String path, String body) {
-    return await()
-        .atMost(EmbeddedNodes.TIMEOUT)
-        .until(() -> nodes.api(2).post(path, body), response -> response.status() != 503);
+    return await().until(() -> nodes.api(2).post(path, body), response -> response.status() != 503);
   }
 
   private static void awaitCondition(Callable<Boolean> condition) {
-    await().atMost(EmbeddedNodes.TIMEOUT).pollDelay(Duration.ZERO).until(condition);
+    await().until(condition);
   }
 }

@@ -108,15 +108,11 @@ class WebhookSendersTest {
   }
 
   private void awaitField(String field, String value) {
-    await()
-        .atMost(EmbeddedNodes.TIMEOUT)
-        .untilAsserted(() -> assertThat(describe().get(field).asString()).isEqualTo(value));
+    await().untilAsserted(() -> assertThat(describe().get(field).asString()).isEqualTo(value));
   }
 
   private void awaitActiveSenders(int count) {
-    await()
-        .atMost(EmbeddedNodes.TIMEOUT)
-        .until(() -> api.get("/metrics").text().contains("\nottla_webhooks_active " + count));
+    await().until(() -> api.get("/metrics").text().contains("\nottla_webhooks_active " + count));
   }
 
   private Api.Response send(String method, String path, String body) {

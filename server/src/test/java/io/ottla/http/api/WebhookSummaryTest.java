@@ -3,7 +3,6 @@ package io.ottla.http.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -29,9 +28,7 @@ class WebhookSummaryTest {
     send("POST", "/events?topic=orders", "[{'value':1},{'value':2},{'value':3,'delay_ms':3600000}]")
         .ok(201);
     send("POST", "/events?topic=refunds", "{'value':1}").ok(201);
-    await()
-        .atMost(Duration.ofMinutes(1))
-        .until(() -> get("/webhook/rejected").get("dead").asInt() == 1);
+    await().until(() -> get("/webhook/rejected").get("dead").asInt() == 1);
     createWebhook("healthy", "'orders'");
   }
 

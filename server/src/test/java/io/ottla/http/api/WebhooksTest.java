@@ -10,6 +10,7 @@ import com.standardwebhooks.exceptions.WebhookVerificationException;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.ottla.service.webhook.Webhooks;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -294,14 +295,10 @@ class WebhooksTest {
 
     try (var restarted = EmbeddedDeployment.open(directory)) {
       api = restarted.api();
-      await()
-          .atMost(EmbeddedNodes.TIMEOUT)
-          .until(() -> api.get("/webhook/" + name).status() == 200);
+      await().until(() -> api.get("/webhook/" + name).status() == 200);
       assertThat(field("accepted")).isEqualTo("1");
       assertThat(attempts("offset=0").findValuesAsString("status")).containsExactly("200");
-      await()
-          .atMost(EmbeddedNodes.TIMEOUT)
-          .until(() -> api.get("/metrics").text().contains("\nottla_webhooks_active 0"));
+      await().until(() -> api.get("/metrics").text().contains("\nottla_webhooks_active 0"));
     }
   }
 
@@ -571,7 +568,7 @@ class WebhooksTest {
 
       nodes.stop(3);
 
-      await().atMost(EmbeddedNodes.TIMEOUT).until(() -> api.get("/webhook").status() == 200);
+      await().until(() -> api.get("/webhook").status() == 200);
       assertThat(attempts("limit=3")).isEqualTo(logged);
       assertThat(resend("'since':0")).containsExactly(3, 0);
       for (int i = 0; i < 3; i++) {
@@ -649,7 +646,7 @@ class WebhooksTest {
 
   private HttpExchange nextRequest() throws InterruptedException {
     return Objects.requireNonNull(
-        requests.poll(1, TimeUnit.MINUTES), "no webhook request received");
+        requests.poll(HangTimeout.SECONDS, TimeUnit.SECONDS), "no webhook request received");
   }
 
   private static void respond(HttpExchange request, int status) throws IOException {
@@ -658,7 +655,7 @@ class WebhooksTest {
   }
 
   private void awaitField(String field, String value) {
-    await().atMost(EmbeddedNodes.TIMEOUT).until(() -> field(field), value::equals);
+    await().until(() -> field(field), value::equals);
   }
 
   private Api.Response send(String method, String path, String body) {

@@ -2,6 +2,7 @@ package io.ottla.http.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.ottla.http.json.JsonBuffer;
 import io.ottla.http.routing.Route;
@@ -17,9 +18,12 @@ import io.ottla.security.tls.Pem;
 import io.ottla.security.tls.TestCertificates;
 import io.ottla.security.tls.TlsFiles;
 import io.ottla.security.tls.TlsIdentity;
+import io.ottla.testkit.Loopback;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.net.SocketException;
+import java.net.SocketTimeoutException;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.time.Duration;
@@ -28,19 +32,17 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * Tests the per-address limits on connections and streams, and that other addresses are served
  * while one is at its limit.
  */
-@Timeout(60)
-@Isolated("the two-second handshake timeout also applies to the well-behaved client")
 class AddressLimitsTest {
   /**
    * Not 127.0.0.1, because the server's self-probe connects from there and would count against the
@@ -49,6 +51,8 @@ class AddressLimitsTest {
   private static final String GREEDY_CLIENT = "127.0.0.3";
 
   private static final String OTHER_CLIENT = "127.0.0.2";
+  private static final String THIRD_CLIENT = "127.0.0.4";
+  private static final Duration HOUR = Duration.ofHours(1);
   private static final String REQUEST_SUFFIX = " HTTP/1.1\r\nHost: localhost\r\n\r\n";
   private static final AddressLimit LIMIT_OF_TWO = AddressLimit.of(2, List.of());
 
@@ -74,21 +78,28 @@ class AddressLimitsTest {
     public void close() {}
   }
 
+  @BeforeAll
+  static void requireSeveralLoopbackAddresses() {
+    assumeTrue(
+        Stream.of(OTHER_CLIENT, GREEDY_CLIENT, THIRD_CLIENT).allMatch(Loopback::canBind),
+        "this machine cannot bind 127.0.0.2 to 127.0.0.4");
+  }
+
+  private static HttpServer start(
+      int streams, AddressLimit connections, AddressLimit addressStreams) {
+    return start(streams, connections, addressStreams, Optional.empty(), HOUR);
+  }
+
   private static HttpServer start(
       int streams,
       AddressLimit connections,
       AddressLimit addressStreams,
-      Optional<TlsIdentity> tls) {
+      Optional<TlsIdentity> tls,
+      Duration requestTimeout) {
     HttpServer.Config defaults = new HttpServer.Config("127.0.0.1", 0);
     HttpServer.ClientLimits limits =
         new HttpServer.ClientLimits(
-            streams,
-            connections,
-            addressStreams,
-            1 << 20,
-            Duration.ofSeconds(2),
-            Duration.ofSeconds(30),
-            Duration.ofMinutes(5));
+            streams, connections, addressStreams, 1 << 20, requestTimeout, HOUR, HOUR);
     return HttpServer.start(
         new HttpServer.Config(
             defaults.host(),
@@ -133,7 +144,7 @@ class AddressLimitsTest {
 
   @Test
   void rejectsAddressAtConnectionLimitAndServesOthers() throws IOException {
-    HttpServer server = start(10, LIMIT_OF_TWO, AddressLimit.NONE, Optional.empty());
+    HttpServer server = start(10, LIMIT_OF_TWO, AddressLimit.NONE);
     try (RawHttp first = sendGet(server, GREEDY_CLIENT, "/one");
         RawHttp second = sendGet(server, GREEDY_CLIENT, "/one")) {
       assertThat(first.readUntilIdle().only().status()).isEqualTo(200);
@@ -152,7 +163,7 @@ class AddressLimitsTest {
 
   @Test
   void rejectsAddressAtStreamLimitAndServesOthers() throws IOException {
-    HttpServer server = start(3, AddressLimit.NONE, LIMIT_OF_TWO, Optional.empty());
+    HttpServer server = start(3, AddressLimit.NONE, LIMIT_OF_TWO);
     try (RawHttp first = sendGet(server, GREEDY_CLIENT, "/stream");
         RawHttp second = sendGet(server, GREEDY_CLIENT, "/stream")) {
       assertThat(first.readUntilIdle().only().status()).isEqualTo(200);
@@ -165,7 +176,7 @@ class AddressLimitsTest {
       assertThat(get(server, GREEDY_CLIENT, "/one").status()).isEqualTo(200);
       try (RawHttp otherClient = sendGet(server, OTHER_CLIENT, "/stream")) {
         assertThat(otherClient.readUntilIdle().only().status()).isEqualTo(200);
-        assertThat(get(server, "127.0.0.4", "/stream").body())
+        assertThat(get(server, THIRD_CLIENT, "/stream").body())
             .contains("too_many_streams", "The server has reached its limit");
       }
     } finally {
@@ -174,23 +185,34 @@ class AddressLimitsTest {
   }
 
   @Test
-  void stalledTlsHandshakesTimeOutAndDoNotBlockOthers() throws Exception {
+  void stalledTlsHandshakesCountAgainstTheLimitAndDoNotBlockOthers() throws Exception {
     CertificateAuthority authority = TestCertificates.copyTo(directory);
-    Path certificate = authority.certificate().resolveSibling("server.pem");
-    try (TlsIdentity identity =
-        TlsIdentity.start(
-            new TlsFiles(
-                certificate, certificate.resolveSibling("server-key.pem"), Optional.empty()))) {
-      HttpServer server = start(10, LIMIT_OF_TWO, AddressLimit.NONE, Optional.of(identity));
+    try (TlsIdentity identity = serverIdentity()) {
+      HttpServer server = start(10, LIMIT_OF_TWO, AddressLimit.NONE, Optional.of(identity), HOUR);
+      try (Socket first = connect(server, GREEDY_CLIENT);
+          Socket second = connect(server, GREEDY_CLIENT);
+          Socket third = connect(server, GREEDY_CLIENT)) {
+        // The server may start the handshakes in any order.
+        await().until(() -> isClosed(first) || isClosed(second) || isClosed(third));
+
+        assertThat(isServed(server, authority, OTHER_CLIENT)).isTrue();
+      } finally {
+        server.stop();
+      }
+    }
+  }
+
+  @Test
+  void stalledTlsHandshakesTimeOut() throws Exception {
+    CertificateAuthority authority = TestCertificates.copyTo(directory);
+    try (TlsIdentity identity = serverIdentity()) {
+      HttpServer server =
+          start(10, LIMIT_OF_TWO, AddressLimit.NONE, Optional.of(identity), Duration.ofMillis(500));
       try (Socket silent = connect(server, GREEDY_CLIENT);
           Socket partialHandshake = connect(server, GREEDY_CLIENT)) {
         partialHandshake.getOutputStream().write(new byte[] {22, 3, 1, 2, 0});
 
-        assertThat(isClosed(connect(server, GREEDY_CLIENT))).isTrue();
-        assertThat(isServed(server, authority, OTHER_CLIENT)).isTrue();
-
-        assertThat(isClosed(silent)).isTrue();
-        assertThat(isClosed(partialHandshake)).isTrue();
+        await().until(() -> isClosed(silent) && isClosed(partialHandshake));
         await().until(() -> isServed(server, authority, GREEDY_CLIENT));
       } finally {
         server.stop();
@@ -198,14 +220,23 @@ class AddressLimitsTest {
     }
   }
 
-  /**
-   * Blocks on a read and returns whether the server closed the connection without sending anything.
-   */
+  private TlsIdentity serverIdentity() throws IOException {
+    return TlsIdentity.start(
+        new TlsFiles(
+            directory.resolve("server.pem"),
+            directory.resolve("server-key.pem"),
+            Optional.empty()));
+  }
+
+  /** Returns whether the server has closed a connection. It must not have sent anything. */
   private static boolean isClosed(Socket socket) throws IOException {
-    try (socket) {
-      socket.setSoTimeout(10_000);
-      return socket.getInputStream().read() < 0;
-    } catch (java.net.SocketException e) {
+    try {
+      socket.setSoTimeout(1);
+      assertThat(socket.getInputStream().read()).isNegative();
+      return true;
+    } catch (SocketTimeoutException e) {
+      return false;
+    } catch (SocketException e) {
       return true; // connection reset
     }
   }

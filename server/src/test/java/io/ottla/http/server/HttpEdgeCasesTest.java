@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -498,6 +499,8 @@ class HttpEdgeCasesTest {
         "POST /nope HTTP/1.1\r\nHost: localhost\r\nContent-Length: 9\r\n\r\nab"
       })
   void closesConnectionWhenIncompleteRequestTimesOut(String partialRequest) throws IOException {
+    // A request without a route is answered before its body is read, so it must not time out first.
+    LongSupplier nanoTime = partialRequest.contains("nope") ? () -> 0 : System::nanoTime;
     HttpServer shortTimeoutServer =
         HttpServer.start(
             new HttpServer.Config("127.0.0.1", 0),
@@ -505,8 +508,11 @@ class HttpEdgeCasesTest {
                 List.of(
                     Route.of("POST", "/echo", request -> Reply.noContent()),
                     Route.of("POST", "/events", request -> Reply.noContent()))),
-            new SlowClientMonitor.HttpTimeouts(
-                Duration.ofMillis(200), Duration.ofSeconds(30), Duration.ofMinutes(5), 1 << 20));
+            SlowClientMonitor.start(
+                new SlowClientMonitor.HttpTimeouts(
+                    Duration.ofMillis(50), Duration.ofHours(1), Duration.ofHours(1), 1 << 20),
+                nanoTime,
+                Duration.ofMillis(10)));
     try {
       Exchange exchange = RawHttp.exchangeUntilClosed(shortTimeoutServer.port(), partialRequest);
 

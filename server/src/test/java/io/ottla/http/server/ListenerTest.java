@@ -9,54 +9,21 @@ import io.ottla.http.json.JsonBuffer;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.memory.MemoryBudget;
+import io.ottla.testkit.FreePorts;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.parallel.Isolated;
 
-/**
- * Tests that the listener is restarted after a failure and enforces its connection limit. Runs in
- * isolation because it searches all JVM threads for the listener thread.
- */
-@Isolated
-@Timeout(60)
+/** Tests the connection limit of the listener, and its monitor thread. */
 class ListenerTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(10);
-
-  @Test
-  void failedListenerRestartsOnSamePort() {
-    Set<Thread> existingThreads = Thread.getAllStackTraces().keySet();
-    HttpServer server = start(100);
-    int port = server.port();
-    try {
-      assertThat(responds(port)).isTrue();
-
-      // Make accept() fail, as it does when file descriptors are exhausted.
-      List<Thread> listeners =
-          Thread.getAllStackTraces().keySet().stream()
-              .filter(thread -> !existingThreads.contains(thread))
-              .filter(thread -> thread.getName().contains("-listener"))
-              .toList();
-      assertThat(listeners).hasSize(1);
-      listeners.getFirst().interrupt();
-
-      await().atMost(TIMEOUT).until(() -> !responds(port));
-      await().atMost(TIMEOUT).until(() -> responds(port));
-      assertThat(server.port()).isEqualTo(port);
-    } finally {
-      server.stop();
-    }
-    assertThat(responds(port)).isFalse();
-  }
 
   @Test
   void excessConnectionsWaitWhileOthersAreServed() throws IOException {
@@ -78,7 +45,7 @@ class ListenerTest {
       assertThat(responds(excess)).isFalse();
 
       sockets.getFirst().close();
-      excess.setSoTimeout(10_000);
+      excess.setSoTimeout(HangTimeout.MILLIS);
       assertThat(excess.getInputStream().read()).isEqualTo('H');
     } finally {
       for (Socket socket : sockets) {
@@ -103,9 +70,9 @@ class ListenerTest {
     Thread monitor = blockedThread.get();
 
     try {
-      assertThat(Thread.ofVirtual().start(listener::close).join(TIMEOUT)).isTrue();
+      assertThat(Thread.ofVirtual().start(listener::close).join(HangTimeout.DURATION)).isTrue();
     } finally {
-      lateServer.complete(webServer());
+      lateServer.complete(webServer(0));
     }
 
     monitor.join();
@@ -113,7 +80,7 @@ class ListenerTest {
   }
 
   @Test
-  void failureCallbackRunsOnMonitorThreadAndIsRetriedIfItThrows() {
+  void failureCallbackRunsOnMonitorThreadAndIsRetriedIfItThrows() throws IOException {
     var monitor = new CompletableFuture<Thread>();
     List<Thread> callbackThreads = new CopyOnWriteArrayList<>();
     Runnable onFailure =
@@ -130,7 +97,7 @@ class ListenerTest {
         };
 
     try (Listener _ = failedListener(Duration.ZERO, onFailure, failingFactory)) {
-      await().atMost(TIMEOUT).until(() -> callbackThreads.size() == 2);
+      await().until(() -> callbackThreads.size() == 2);
     }
 
     assertThat(callbackThreads).containsOnly(monitor.resultNow());
@@ -141,8 +108,10 @@ class ListenerTest {
    * given factory.
    */
   private static Listener failedListener(
-      Duration timeout, Runnable onFailure, IntFunction<WebServer> serverFactory) {
-    WebServer first = webServer();
+      Duration timeout, Runnable onFailure, IntFunction<WebServer> serverFactory)
+      throws IOException {
+    // No other test may take the port after the server has stopped.
+    WebServer first = webServer(FreePorts.find(1).getFirst());
     Listener listener =
         Listener.start(
             "127.0.0.1",
@@ -155,11 +124,11 @@ class ListenerTest {
     return listener;
   }
 
-  private static WebServer webServer() {
-    return WebServer.builder().host("127.0.0.1").shutdownHook(false).build();
+  private static WebServer webServer(int port) {
+    return WebServer.builder().host("127.0.0.1").port(port).shutdownHook(false).build();
   }
 
-  private static HttpServer start(int maxConnections) {
+  static HttpServer start(int maxConnections) {
     Route route = Route.of("GET", "/", _ -> Reply.json(200, new JsonBuffer(8).raw("{}")));
     return HttpServer.start(
         new HttpServer.Config(
@@ -177,7 +146,7 @@ class ListenerTest {
     return new Socket(InetAddress.getLoopbackAddress(), port);
   }
 
-  private static boolean responds(int port) {
+  static boolean responds(int port) {
     try (Socket socket = connect(port)) {
       return responds(socket);
     } catch (IOException e) {

@@ -2,6 +2,7 @@ package io.ottla.http.server;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.ottla.testkit.HangTimeout;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -14,10 +15,6 @@ import java.util.Locale;
 
 /** An HTTP test client that writes arbitrary bytes to a socket. */
 final class RawHttp implements AutoCloseable {
-  /**
-   * Read timeout, generous enough for a busy machine. No test uses it to verify a server timeout.
-   */
-  private static final int TIMEOUT_MS = 30_000;
 
   private static final int IDLE_TIMEOUT_MS = 80;
 
@@ -69,7 +66,7 @@ final class RawHttp implements AutoCloseable {
 
   RawHttp(Socket connected) throws IOException {
     socket = connected;
-    socket.setSoTimeout(TIMEOUT_MS);
+    socket.setSoTimeout(HangTimeout.MILLIS);
   }
 
   /**
@@ -131,7 +128,7 @@ final class RawHttp implements AutoCloseable {
     return readResponses(1);
   }
 
-  /** Reads until the server closes the connection or {@link #TIMEOUT_MS} passes without data. */
+  /** Reads until the server closes the connection or {@link HangTimeout} passes without data. */
   Exchange readUntilClosed() throws IOException {
     return readResponses(Integer.MAX_VALUE);
   }
@@ -157,7 +154,7 @@ final class RawHttp implements AutoCloseable {
           String text = received.toString(ISO_8859_1);
           boolean closeExpected = awaitsClose && text.contains("\r\nConnection: close\r\n");
           boolean complete = countCompleteResponses(text) >= count && !closeExpected;
-          socket.setSoTimeout(complete ? IDLE_TIMEOUT_MS : TIMEOUT_MS);
+          socket.setSoTimeout(complete ? IDLE_TIMEOUT_MS : HangTimeout.MILLIS);
         }
       }
     } catch (SocketTimeoutException e) {

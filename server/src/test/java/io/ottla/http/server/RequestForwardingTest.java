@@ -1,6 +1,7 @@
 package io.ottla.http.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.helidon.webserver.CloseConnectionException;
 import io.ottla.cluster.directory.space.DiskReserve;
@@ -20,6 +21,7 @@ import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.replication.rpc.PeerConnection;
 import io.ottla.testkit.Api;
 import io.ottla.testkit.FreePorts;
+import io.ottla.testkit.Loopback;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -27,7 +29,6 @@ import java.net.Socket;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -52,7 +53,8 @@ class RequestForwardingTest {
   /** Connection limit per client address on each node. */
   private static final int CONNECTIONS_PER_ADDRESS = 6;
 
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  /** Not 127.0.0.1, from which a server probes its own listener. */
+  private static final String CLIENT_ADDRESS = "127.0.0.3";
 
   @TempDir private Path directory;
 
@@ -84,7 +86,6 @@ class RequestForwardingTest {
       servers.add(server);
     }
     Awaitility.await()
-        .atMost(TIMEOUT)
         .until(() -> nodes.stream().allMatch(node -> node.quorum().controllerId().isPresent()));
   }
 
@@ -158,7 +159,6 @@ class RequestForwardingTest {
    */
   private Reply handleAfterLosingLeadership(Nodes node) {
     Awaitility.await()
-        .atMost(TIMEOUT)
         .until(
             () -> {
               node.quorum().stepDown();
@@ -201,7 +201,6 @@ class RequestForwardingTest {
     for (int node = 1; node <= NODE_COUNT; node++) {
       try (Api api = api(node)) {
         Awaitility.await()
-            .atMost(TIMEOUT)
             .until(
                 () -> {
                   int controller = controllerId();
@@ -214,6 +213,7 @@ class RequestForwardingTest {
 
   @Test
   void addressConnectionLimitAppliesPerNode() throws Exception {
+    assumeTrue(Loopback.canBind(CLIENT_ADDRESS), "this machine cannot bind " + CLIENT_ADDRESS);
     List<RawHttp> connections = new ArrayList<>();
     try {
       for (HttpServer server : servers) {
@@ -223,7 +223,7 @@ class RequestForwardingTest {
                   new Socket(
                       InetAddress.getLoopbackAddress(),
                       server.port(),
-                      InetAddress.ofLiteral("127.0.0.3"),
+                      InetAddress.ofLiteral(CLIENT_ADDRESS),
                       0));
           connections.add(http);
 

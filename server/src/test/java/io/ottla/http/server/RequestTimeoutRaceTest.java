@@ -8,6 +8,7 @@ import io.ottla.http.json.JsonBuffer;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.http.wire.response.SlowClientMonitor;
+import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.Seeds;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -24,10 +25,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Tests the race between the last byte of a request and its timeout, as after a process pause. */
-@Timeout(120)
 class RequestTimeoutRaceTest {
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(60);
   private static final long PAUSE_NANOS = Duration.ofSeconds(61).toNanos();
@@ -66,7 +65,7 @@ class RequestTimeoutRaceTest {
    */
   private Socket sendAllButLastByte(String id) throws IOException {
     Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.port());
-    socket.setSoTimeout(20_000);
+    socket.setSoTimeout(HangTimeout.MILLIS);
     socket.setTcpNoDelay(true);
     String headers =
         "POST /events HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n"
@@ -116,8 +115,11 @@ class RequestTimeoutRaceTest {
           Thread.onSpinWait();
         }
 
+        if (iteration == 0) {
+          // The timeout wins at least once, however the threads are scheduled.
+          await().until(() -> socket.getInputStream().available() > 0);
+        }
         sendLastByte(socket, id);
-
         String response = readAll(socket);
         assertThat(response.split("HTTP/1.1 ", -1).length - 1)
             .as("seed=%d iteration=%d response=%s", seed, iteration, response)

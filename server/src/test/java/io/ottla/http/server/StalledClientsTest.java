@@ -21,11 +21,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /** Tests clients that request a large or endless response and do not read it. */
-@Timeout(60)
 @Isolated("a reader that is not scheduled for 250 ms counts as stalled")
 class StalledClientsTest {
   private static final byte[] LINE = ("x".repeat(16 * 1024 - 1) + "\n").getBytes(US_ASCII);
@@ -100,9 +98,9 @@ class StalledClientsTest {
   void closesStalledClientAfterWriteTimeout() throws IOException {
     HttpServer server = start(Duration.ofMillis(200), Long.MAX_VALUE);
     try (Socket stalled = sendGet(server)) {
-      await().until(() -> server.requestsInFlight() == 1);
+      assertThat(stalled.getInputStream().read()).isEqualTo('H');
 
-      await().atMost(Duration.ofSeconds(20)).until(() -> server.requestsInFlight() == 0);
+      await().until(() -> server.requestsInFlight() == 0);
 
       assertThat(stalled.isConnected()).isTrue();
     } finally {
@@ -122,7 +120,6 @@ class StalledClientsTest {
       byte[] buffer = new byte[LINE.length];
 
       await()
-          .atMost(Duration.ofSeconds(30))
           .pollInterval(Duration.ofMillis(1))
           .until(() -> in.read(buffer) > 0 && server.requestsInFlight() <= 6);
 
@@ -144,9 +141,7 @@ class StalledClientsTest {
         stalled.add(sendGet(server, "/large"));
       }
       // Requests that wait for memory evict stalled clients until the remaining responses fit.
-      await()
-          .atMost(Duration.ofSeconds(30))
-          .until(() -> largeResponses.get() == 6 && server.requestsInFlight() <= 2);
+      await().until(() -> largeResponses.get() == 6 && server.requestsInFlight() <= 2);
 
       try (Socket reader = sendGet(server, "/large")) {
         byte[] statusLine = reader.getInputStream().readNBytes(15);

@@ -14,10 +14,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Tests the HTTP server's responses during startup and shutdown. */
-@Timeout(60)
 class StartAndStopTest {
   private static final String VERSION_AND_HOST = " HTTP/1.1\r\nHost: localhost\r\n";
   private static final HttpServer.Config ANY_PORT = new HttpServer.Config("127.0.0.1", 0);

@@ -22,33 +22,35 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests streaming NDJSON uploads with a raw socket client. */
-@Timeout(60)
 class UploadTest {
   private static final String VALUES_PATH = "/events?topic=t&lines=value";
+  private static final Duration HOUR = Duration.ofHours(1);
 
   private FakeProduceStream stream;
   private HttpServer server;
 
   @BeforeEach
   void start() {
-    start(Duration.ofSeconds(60), Duration.ofMinutes(5));
+    start(HOUR, HOUR, System::nanoTime);
   }
 
-  private void start(Duration requestTimeout, Duration idleTimeout) {
+  private void start(Duration requestTimeout, Duration idleTimeout, LongSupplier nanoTime) {
     stream = new FakeProduceStream();
     Route route =
         Route.of(
@@ -64,8 +66,10 @@ class UploadTest {
         HttpServer.start(
             new HttpServer.Config("127.0.0.1", 0),
             new RouteTable(List.of(route, Route.of("POST", "/whole", _ -> Reply.noContent()))),
-            new SlowClientMonitor.HttpTimeouts(
-                requestTimeout, Duration.ofSeconds(30), idleTimeout, 1 << 20));
+            SlowClientMonitor.start(
+                new SlowClientMonitor.HttpTimeouts(requestTimeout, HOUR, idleTimeout, 1 << 20),
+                nanoTime,
+                Duration.ofMillis(50)));
   }
 
   @AfterEach
@@ -106,6 +110,23 @@ class UploadTest {
       gzip.write(bytes);
     }
     return out.toByteArray();
+  }
+
+  /** Returns the start of a gzip member that repeats a line, but compresses it only twice. */
+  private static byte[] gzipWithoutEnd(byte[] line, int count) throws IOException {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    try (GZIPOutputStream gzip = new GZIPOutputStream(out, true)) {
+      gzip.write(line);
+      gzip.flush();
+      int firstLineBytes = out.size();
+      gzip.write(line);
+      gzip.flush();
+      byte[] repetition = Arrays.copyOfRange(out.toByteArray(), firstLineBytes, out.size());
+      for (int i = 2; i < count; i++) {
+        out.writeBytes(repetition);
+      }
+      return out.toByteArray();
+    }
   }
 
   @Test
@@ -333,14 +354,17 @@ class UploadTest {
   @Test
   void uploadIsExemptFromRequestTimeout() throws IOException {
     server.stop();
-    start(Duration.ofMillis(100), Duration.ofMinutes(5));
-    try (RawHttp http = new RawHttp(server.port())) {
+    AtomicLong nanoTime = new AtomicLong();
+    start(HOUR, HOUR, nanoTime::get);
+    try (RawHttp http = new RawHttp(server.port());
+        RawHttp whole = new RawHttp(server.port())) {
       http.send(requestHead(VALUES_PATH, "Transfer-Encoding: chunked\r\n") + "2\r\n0\n\r\n");
       await().until(() -> stream.count == 1);
-      Exchange slow =
-          RawHttp.exchangeUntilClosed(
-              server.port(),
-              "POST /whole HTTP/1.1\r\nHost: localhost\r\nContent-Length: 9\r\n\r\n");
+      whole.send("POST /whole HTTP/1.1\r\nHost: localhost\r\nContent-Length: 9\r\n\r\n");
+      await().until(() -> server.requestsInFlight() == 2);
+
+      nanoTime.addAndGet(HOUR.toNanos() + 1);
+      Exchange slow = whole.readUntilClosed();
       http.send("2\r\n1\n\r\n0\r\n\r\n");
 
       assertThat(slow.only().status()).isEqualTo(408);
@@ -350,11 +374,14 @@ class UploadTest {
 
   @Test
   void rejectedUploadEndsIfClientSendsNothingMore() throws IOException {
+    server.stop();
+    // The request timeout also limits how long the rest of a body is discarded.
+    start(Duration.ofMillis(50), HOUR, () -> 0);
     try (RawHttp http = new RawHttp(server.port())) {
       http.send(requestHead("/events?topic=none", "Content-Length: 9\r\n") + "1\n");
 
       assertThat(http.readUntilIdle().only().status()).isEqualTo(404);
-      await().atMost(Duration.ofSeconds(30)).until(() -> server.requestsInFlight() == 0);
+      await().until(() -> server.requestsInFlight() == 0);
     }
   }
 
@@ -410,8 +437,7 @@ class UploadTest {
     corruptBytes[gzipped.length - 5] ^= 1; // last byte of the trailer's CRC-32
     String gzip = "Content-Encoding: gzip\r\n";
 
-    Response truncated =
-        post(VALUES_PATH, gzip, java.util.Arrays.copyOf(gzipped, gzipped.length - 3)).only();
+    Response truncated = post(VALUES_PATH, gzip, Arrays.copyOf(gzipped, gzipped.length - 3)).only();
     Response corrupt = post(VALUES_PATH, gzip, corruptBytes).only();
     Response notGzip = post(VALUES_PATH, gzip, "1\n2\n".getBytes(UTF_8)).only();
 
@@ -437,15 +463,9 @@ class UploadTest {
   @Test
   void detectsGzipBombDuringDecompression() throws IOException {
     stream.retainEvents = false;
-    byte[] line = ("\"" + "x".repeat(1 << 20) + "\"\n").getBytes(UTF_8);
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
-    try (GZIPOutputStream gzip = new GZIPOutputStream(out)) {
-      for (int i = 0; i < 300; i++) {
-        gzip.write(line);
-      }
-    }
+    byte[] bomb = gzipWithoutEnd(("\"" + "x".repeat(1 << 20) + "\"\n").getBytes(UTF_8), 300);
 
-    Response response = post(VALUES_PATH, "Content-Encoding: gzip\r\n", out.toByteArray()).only();
+    Response response = post(VALUES_PATH, "Content-Encoding: gzip\r\n", bomb).only();
 
     assertThat(response.status()).isEqualTo(413);
     assertThat(response.body()).contains("body_too_large", "\"appended\":false", "\"count\":");
@@ -514,7 +534,7 @@ class UploadTest {
   @Test
   void idleUploadTimesOutWith408() throws IOException {
     server.stop();
-    start(Duration.ofSeconds(60), Duration.ofMillis(300));
+    start(HOUR, Duration.ofMillis(300), System::nanoTime);
     try (RawHttp http = new RawHttp(server.port())) {
       http.send(requestHead(VALUES_PATH, "Transfer-Encoding: chunked\r\n") + "4\r\n1\n2\n\r\n");
       Exchange exchange = http.readUntilIdle();
@@ -523,7 +543,7 @@ class UploadTest {
       assertThat(exchange.only().body())
           .contains("request_timeout", "\"count\":2", "\"appended\":false");
     }
-    await().atMost(Duration.ofSeconds(20)).until(() -> server.requestsInFlight() == 0);
+    await().until(() -> server.requestsInFlight() == 0);
   }
 
   @Test
@@ -585,7 +605,7 @@ class UploadTest {
         http.close();
       }
     }
-    await().atMost(Duration.ofSeconds(30)).until(() -> server.reservedRequestBytes() == 0);
+    await().until(() -> server.reservedRequestBytes() == 0);
   }
 
   /**

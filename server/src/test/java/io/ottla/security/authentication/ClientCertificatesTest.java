@@ -2,7 +2,6 @@ package io.ottla.security.authentication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.platform.disk.SystemDisk;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.security.tls.CertificateAuthority;
 import io.ottla.security.tls.ClientAuthorities;
@@ -24,11 +23,9 @@ class ClientCertificatesTest {
   private static final Permissions PRODUCE = Permissions.parse("produce:orders");
   private static final Permissions DESCRIBE = Permissions.parse("describe:*");
 
-  /** Holds the certificate authority that all tests use. */
-  @TempDir private static Path directory;
+  @TempDir private Path directory;
 
-  /** Starts in the future, so that certificates issued during the test are already valid. */
-  private volatile Instant now = Instant.now().plusSeconds(600);
+  private volatile Instant now = Instant.now();
 
   private final InstantSource clock = () -> now;
   private final ClientAuthorities authorities = new ClientAuthorities();
@@ -40,10 +37,6 @@ class ClientCertificatesTest {
     authorities.replace(Pem.readCertificates(authority.certificate()));
   }
 
-  private CertificateAuthority openAuthority(String name) throws IOException {
-    return CertificateAuthority.open(new SystemDisk(), directory.resolve(name));
-  }
-
   private ClientCertificates authenticator(Map<String, Permissions> permissions) {
     return new ClientCertificates(authorities, permissions, clock);
   }
@@ -51,7 +44,8 @@ class ClientCertificatesTest {
   @Test
   void grantsPermissionsOfEveryNameInCertificate() throws IOException {
     List<X509Certificate> chain =
-        Pem.readCertificates(authority.issue("shop", List.of("shop.example.org", "10.0.0.9")));
+        Pem.readCertificates(
+            TestCertificates.issue(authority, "shop", List.of("shop.example.org", "10.0.0.9")));
 
     assertThat(
             authenticator(Map.of("shop", PRODUCE))
@@ -79,7 +73,8 @@ class ClientCertificatesTest {
   @Test
   void alternativeNamesWithPermissionsDistinguishOwners() throws IOException {
     List<X509Certificate> chain =
-        Pem.readCertificates(authority.issue("shop", List.of("a.example.org", "b.example.org")));
+        Pem.readCertificates(
+            TestCertificates.issue(authority, "shop", List.of("a.example.org", "b.example.org")));
 
     Principal principal =
         authenticator(Map.of("shop", DESCRIBE, "b.example.org", PRODUCE))
@@ -91,7 +86,8 @@ class ClientCertificatesTest {
 
   @Test
   void unlistedSubjectIsAuthenticatedWithoutPermissions() throws IOException {
-    List<X509Certificate> chain = Pem.readCertificates(authority.issueForClient("stranger"));
+    List<X509Certificate> chain =
+        Pem.readCertificates(TestCertificates.issueForClient(authority, "stranger"));
 
     Principal principal = authenticator(Map.of("shop", PRODUCE)).authenticate(chain).orElseThrow();
 
@@ -120,7 +116,9 @@ class ClientCertificatesTest {
     ClientCertificates certificates = authenticator(Map.of("shop", PRODUCE));
     assertThat(certificates.authenticate(chain)).isPresent();
 
-    authorities.replace(Pem.readCertificates(openAuthority("b").certificate()));
+    authorities.replace(
+        Pem.readCertificates(
+            TestCertificates.createAuthority(directory.resolve("b")).certificate()));
     assertThat(certificates.authenticate(chain)).isEmpty();
 
     authorities.replace(Pem.readCertificates(authority.certificate()));

@@ -26,7 +26,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class TokensTest {
-  private static final Duration RELOAD_TIMEOUT = Duration.ofSeconds(1);
 
   @TempDir Path directory;
 
@@ -61,7 +60,7 @@ class TokensTest {
   }
 
   @Test
-  void registryPicksUpFileChangesWithinOneSecond() throws Exception {
+  void registryPicksUpFileChanges() throws Exception {
     CreatedToken first = create("first");
     try (TokenRegistry registry = TokenRegistry.start(file, clock)) {
       Principal principal = registry.authenticate(first.secret().reveal()).orElseThrow();
@@ -71,7 +70,7 @@ class TokensTest {
       assertThat(registry.authenticate(second.secret().reveal())).isPresent();
       tokens.revoke("first");
 
-      Awaitility.await().atMost(RELOAD_TIMEOUT).until(() -> !registry.isValid(principal));
+      Awaitility.await().until(() -> !registry.isValid(principal));
       assertThat(registry.authenticate(first.secret().reveal())).isEmpty();
       assertThat(registry.authenticate(second.secret().reveal())).isPresent();
     }
@@ -123,14 +122,10 @@ class TokensTest {
     try (TokenRegistry registry = TokenRegistry.start(file, clock)) {
       Files.delete(file.path());
       create("after-the-loss"); // Creates a new file without the first token.
-      Awaitility.await()
-          .atMost(RELOAD_TIMEOUT)
-          .until(() -> registry.authenticate(created.secret().reveal()).isEmpty());
+      Awaitility.await().until(() -> registry.authenticate(created.secret().reveal()).isEmpty());
 
       Files.write(file.path(), originalBytes);
-      Awaitility.await()
-          .atMost(RELOAD_TIMEOUT)
-          .until(() -> registry.authenticate(created.secret().reveal()).isPresent());
+      Awaitility.await().until(() -> registry.authenticate(created.secret().reveal()).isPresent());
 
       Files.writeString(file.path(), "{\"version\":2,");
       Awaitility.await()

@@ -8,18 +8,15 @@ import io.ottla.http.handler.upload.UploadChunks.Chunk;
 import io.ottla.platform.memory.MemoryPool;
 import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.service.produce.ProduceStream.NumberedEvent;
+import io.ottla.testkit.HangTimeout;
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(20)
 class UploadChunksTest {
   private static final int MEBIBYTE = 1024 * 1024;
-  private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final NumberedEvent EVENT =
       new NumberedEvent(
           0, new Event(null, null, ByteBuffer.allocate(1), List.of(), Event.NO_TIMESTAMP));
@@ -59,7 +56,7 @@ class UploadChunksTest {
 
     int eventCount = 0;
     while (eventCount < 100) {
-      Chunk chunk = chunks.take(TIMEOUT);
+      Chunk chunk = chunks.take(HangTimeout.DURATION);
       assertThat(chunk.events()).hasSizeLessThanOrEqualTo(3);
       eventCount += chunk.events().size();
       chunks.markCommitted(chunk);
@@ -73,7 +70,7 @@ class UploadChunksTest {
     AtomicInteger puts = startPutting(events(1_000), 1);
     await().until(() -> puts.get() == 16);
 
-    assertThat(chunks.take(TIMEOUT).events()).hasSize(16_000);
+    assertThat(chunks.take(HangTimeout.DURATION).events()).hasSize(16_000);
   }
 
   @Test
@@ -81,7 +78,7 @@ class UploadChunksTest {
     AtomicInteger puts = startPutting(events(1), 5 * MEBIBYTE);
     await().until(() -> puts.get() == 1);
 
-    assertThat(chunks.take(TIMEOUT).events()).hasSize(1);
+    assertThat(chunks.take(HangTimeout.DURATION).events()).hasSize(1);
   }
 
   @Test
@@ -90,8 +87,8 @@ class UploadChunksTest {
     chunks.endInput(null);
 
     assertThat(chunks.isDrained()).isFalse();
-    assertThat(chunks.take(TIMEOUT).events()).hasSize(2);
-    assertThat(chunks.take(TIMEOUT)).isNull();
+    assertThat(chunks.take(HangTimeout.DURATION).events()).hasSize(2);
+    assertThat(chunks.take(HangTimeout.DURATION)).isNull();
     assertThat(chunks.isDrained()).isTrue();
   }
 
@@ -102,7 +99,7 @@ class UploadChunksTest {
     chunks.put(events(1), 1, 500_000);
     chunks.releaseAfterCommit(200_000);
 
-    Chunk chunk = chunks.take(TIMEOUT);
+    Chunk chunk = chunks.take(HangTimeout.DURATION);
     assertThat(pool.reservedBytes()).isEqualTo(700_000);
     assertThat(chunks.isIdle()).isFalse();
     chunks.markCommitted(chunk);
@@ -125,7 +122,7 @@ class UploadChunksTest {
   @Test
   void isNotIdleAfterStopWhileChunkIsUncommitted() throws InterruptedException {
     chunks.put(events(1), 1, 0);
-    chunks.take(TIMEOUT);
+    chunks.take(HangTimeout.DURATION);
 
     chunks.stop();
 

@@ -14,17 +14,15 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(20)
 class SlowClientMonitorTest {
-  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration REQUEST_TIMEOUT = Duration.ofHours(2);
 
   private final AtomicLong nanoTime = new AtomicLong(1);
   private final SlowClientMonitor clients =
       SlowClientMonitor.start(
           new SlowClientMonitor.HttpTimeouts(
-              REQUEST_TIMEOUT, Duration.ofSeconds(30), Duration.ofMinutes(5), 1 << 20),
+              REQUEST_TIMEOUT, Duration.ofHours(1), Duration.ofMinutes(5), 1 << 20),
           nanoTime::get,
           Duration.ofMillis(1));
 
