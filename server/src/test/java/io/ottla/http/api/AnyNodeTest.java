@@ -21,6 +21,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
@@ -29,6 +30,7 @@ import tools.jackson.databind.JsonNode;
  * Tests that any node can serve any request. There are four nodes and one cell, so one node has no
  * replicas. Requests are sent round-robin.
  */
+@Tag("merge")
 class AnyNodeTest {
   @TempDir private static Path directory;
   private static EmbeddedNodes nodes;

@@ -24,6 +24,7 @@ import java.util.regex.Pattern;
 import java.util.zip.GZIPInputStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -74,6 +75,7 @@ class ConsoleTest {
   }
 
   @Test
+  @Tag("merge")
   void pageRendersInBrowserUnderContentSecurityPolicy(@TempDir Path directory) throws Exception {
     Optional<Path> browser = Chromium.find();
     assumeThat(browser).as("no Chromium or Chrome on the PATH").isPresent();

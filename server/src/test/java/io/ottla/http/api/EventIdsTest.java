@@ -22,6 +22,7 @@ import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -185,6 +186,7 @@ class EventIdsTest {
   }
 
   @Test
+  @Tag("merge")
   void concurrentPublishersAppendEachEventOnceAcrossFailoverAndRestart(@TempDir Path directory)
       throws Exception {
     Map<Integer, Long> offsets = new ConcurrentHashMap<>();
@@ -215,6 +217,7 @@ class EventIdsTest {
   }
 
   @Test
+  @Tag("merge")
   void deduplicationSurvivesLossOfController(@TempDir Path directory) throws Exception {
     Map<Integer, Long> offsets = new HashMap<>();
     InstantSource clock = InstantSource.system();

@@ -8,7 +8,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.OptionalLong;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
@@ -20,10 +19,12 @@ class FailureReportingTest {
 
   @TempDir Path directory;
 
-  @BeforeEach
-  void createCluster() throws IOException {
+  private void createCluster(int brokers) throws IOException {
     try (EmbeddedDeployment deployment = EmbeddedDeployment.open(directory)) {
-      deployment.api().post("/cluster", "{\"name\":\"c1\"}").ok(201);
+      deployment
+          .api()
+          .post("/cluster", "{\"name\":\"c1\",\"num_brokers\":" + brokers + "}")
+          .ok(201);
       deployment.api().post("/topic", "{\"name\":\"t\",\"partitions\":1}").ok(201);
       deployment.api().post("/events", "{\"topic\":\"t\",\"value\":1}").ok(201);
     }
@@ -35,6 +36,7 @@ class FailureReportingTest {
 
   @Test
   void diskBelowReserveRejectsWritesWithDiskFullAndServesReads() throws IOException {
+    createCluster(1);
     try (EmbeddedDeployment deployment = EmbeddedDeployment.open(directory, HUGE_RESERVE)) {
       Api api = deployment.api();
       awaitReady(api);
@@ -55,6 +57,7 @@ class FailureReportingTest {
 
   @Test
   void onlyFailedBrokerReportsReason() throws IOException {
+    createCluster(3);
     for (String name : new String[] {"broker.json", "broker.copy"}) {
       Path file = directory.resolve("c1/broker-2").resolve(name);
       Files.delete(file);

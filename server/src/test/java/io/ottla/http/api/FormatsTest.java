@@ -29,7 +29,7 @@ class FormatsTest {
 
   @BeforeAll
   static void createTopics() {
-    api.post("/cluster", "{\"name\":\"c1\"}").ok(201);
+    api.post("/cluster", "{\"name\":\"c1\",\"num_brokers\":1}").ok(201);
     for (String topic : List.of("t", "source", "copy", "same")) {
       api.post("/topic", "{\"name\":\"" + topic + "\"}").ok(201);
     }

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
@@ -19,7 +20,7 @@ class HistoryTest {
 
   @BeforeAll
   static void publish() {
-    api.post("/cluster", "{\"name\":\"c1\"}").ok(201);
+    api.post("/cluster", "{\"name\":\"c1\",\"num_brokers\":1}").ok(201);
     api.post("/topic", "{\"name\":\"likes\",\"partitions\":3}").ok(201);
     api.post("/topic", "{\"name\":\"none\",\"partitions\":3}").ok(201);
     for (long timeMs : new long[] {1_000, 1_000, 1_999, 2_000, 3_500, 3_999}) {
@@ -69,6 +70,7 @@ class HistoryTest {
   }
 
   @Test
+  @Tag("merge")
   void historyReportsTrafficAndLagOfLastHour() {
     JsonNode before = api.get("/history").ok(200);
     assertThat(before.get("interval_ms").asInt()).isEqualTo(10_000);

@@ -8,6 +8,7 @@ import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -142,6 +143,7 @@ class ManifestsTest {
   }
 
   @Test
+  @Tag("merge")
   void documentMayBeAsLargeAsAnExportOfTenThousandWebhooks() {
     String comments = ("#" + "x".repeat(400) + "\n").repeat(10_000);
 

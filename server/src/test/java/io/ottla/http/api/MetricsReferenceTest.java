@@ -23,6 +23,7 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,6 +35,7 @@ import tools.jackson.databind.ObjectMapper;
  * Checks {@code docs/metrics.md}, the Grafana dashboard and the alert rules against the metrics
  * that the server exports.
  */
+@Tag("merge")
 class MetricsReferenceTest {
   @RegisterExtension static final SharedDeployment SERVER = new SharedDeployment();
 

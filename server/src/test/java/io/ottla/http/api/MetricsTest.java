@@ -16,7 +16,7 @@ class MetricsTest {
 
   @BeforeAll
   static void createCluster() {
-    SERVER.api().post("/cluster", "{\"name\":\"m\"}").ok(201);
+    SERVER.api().post("/cluster", "{\"name\":\"m\",\"num_brokers\":1}").ok(201);
   }
 
   @Test

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -25,6 +26,7 @@ import tools.jackson.databind.JsonNode;
  * stops two of the nodes.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Tag("merge")
 class NodesTest {
   private static final List<Integer> NODE_IDS = List.of(1, 2, 3);
 

@@ -153,6 +153,7 @@ class OpenApiTest {
 
   /** Covers the retry that these tests need because a group coordinator can change at any time. */
   @Test
+  @Tag("merge")
   void commitToNewCoordinatorSucceedsAfterNextPoll() throws IOException {
     Api client = DEPLOYMENT.api();
     client.post("/cluster", "{\"name\":\"moving\"}").ok(201);

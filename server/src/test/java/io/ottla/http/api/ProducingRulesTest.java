@@ -71,7 +71,7 @@ class ProducingRulesTest {
 
   @BeforeAll
   static void createTopics() {
-    api.post("/cluster", "{\"name\":\"c1\"}").ok(201);
+    api.post("/cluster", "{\"name\":\"c1\",\"num_brokers\":1}").ok(201);
     api.post("/cluster", "{\"name\":\"c2\",\"num_brokers\":1}").ok(201);
     for (String topic : List.of("rules", "keys", "twice", "numbered", "ordered")) {
       createTopic(topic, "c1", "");

@@ -22,7 +22,7 @@ class SearchTest {
 
   @BeforeAll
   static void publishEvents() {
-    api.post("/cluster", "{\"name\":\"c1\"}").ok(201);
+    api.post("/cluster", "{\"name\":\"c1\",\"num_brokers\":1}").ok(201);
     api.post("/topic", "{\"name\":\"liked\"}").ok(201);
     api.post("/topic", "{\"name\":\"empty\"}").ok(201);
     publish("{\"key\":\"u1\",\"value\":{\"user\":\"Ann\",\"age\":41},\"timestamp\":1000}");

@@ -44,7 +44,7 @@ class StreamsTest {
 
   @BeforeAll
   static void createCluster() {
-    api.post("/cluster", "{\"name\":\"c1\"}").ok(201);
+    api.post("/cluster", "{\"name\":\"c1\",\"num_brokers\":1}").ok(201);
   }
 
   @BeforeEach

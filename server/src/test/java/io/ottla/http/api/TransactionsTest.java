@@ -14,6 +14,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
@@ -313,6 +314,7 @@ class TransactionsTest {
   }
 
   @Test
+  @Tag("merge")
   void acceptsTransactionsUpToJournalEntrySize() {
     post("/topic", "'name':'#-c','partitions':3,'compression':'none'").ok(201);
     String producer =

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,6 +27,7 @@ import tools.jackson.databind.JsonNode;
 
 /** The steps of a rolling upgrade of three nodes, in order. */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Tag("merge")
 class UpgradeTest {
   private static final int OLD_LEVEL = FeatureLevel.LATEST - 1;
   private static final Build OLD_BUILD = new Build("old", OLD_LEVEL);

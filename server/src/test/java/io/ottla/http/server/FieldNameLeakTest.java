@@ -15,12 +15,14 @@ import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /** Tests that JSON field names do not stay on the heap after their request has completed. */
 @Isolated("measures heap usage")
+@Tag("merge")
 class FieldNameLeakTest {
   private static final int NAME_COUNT = 30;
   private static final int NAME_BYTES = 1_000_000;

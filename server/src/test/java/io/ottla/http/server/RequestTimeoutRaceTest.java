@@ -24,6 +24,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the race between the last byte of a request and its timeout, as after a process pause. */
@@ -102,6 +103,7 @@ class RequestTimeoutRaceTest {
   }
 
   @Test
+  @Tag("merge")
   void requestReportedAsNotAppendedIsNeverHandled() throws IOException {
     long seed = Seeds.current();
     Random random = new Random(seed);

@@ -20,11 +20,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /** Tests clients that request a large or endless response and do not read it. */
 @Isolated("a reader that is not scheduled for 250 ms counts as stalled")
+@Tag("merge")
 class StalledClientsTest {
   private static final byte[] LINE = ("x".repeat(16 * 1024 - 1) + "\n").getBytes(US_ASCII);
 

@@ -32,6 +32,7 @@ import java.util.function.LongSupplier;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -473,6 +474,7 @@ class UploadTest {
   }
 
   @Test
+  @Tag("merge")
   void longUploadUsesBoundedMemory() throws IOException {
     stream.retainEvents = false;
     byte[] lines = ("\"" + "x".repeat(1000) + "\"\n").repeat(1000).getBytes(UTF_8);
@@ -580,6 +582,7 @@ class UploadTest {
   }
 
   @Test
+  @Tag("merge")
   void stalledUploadsUseBoundedMemoryAndDoNotBlockOthers() throws IOException {
     List<RawHttp> stalled = new ArrayList<>();
     byte[] partialLine = ("\"" + "x".repeat(1 << 20)).getBytes(UTF_8);
