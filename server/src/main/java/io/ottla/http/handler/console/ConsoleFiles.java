@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.jar.JarEntry;
 import java.util.jar.JarFile;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An in-memory copy of the console's files. Every class path resource in the directory of {@code
@@ -26,6 +27,8 @@ public final class ConsoleFiles {
 
   private static final String DIRECTORY = "io/ottla/console/";
 
+  private static @Nullable ConsoleFiles loaded; // guarded by the class
+
   private final Map<String, ConsoleFile> files;
 
   private ConsoleFiles(Map<String, byte[]> contents) {
@@ -36,12 +39,20 @@ public final class ConsoleFiles {
   }
 
   /**
-   * Loads the files from a directory or jar on the class path.
+   * Returns the files from a directory or jar on the class path. They are read and compressed once
+   * per process.
    *
    * @throws IllegalStateException if the files are missing, or one is in a subdirectory or has an
    *     unknown type
    */
-  public static ConsoleFiles loadFromClassPath() {
+  public static synchronized ConsoleFiles loadFromClassPath() {
+    if (loaded == null) {
+      loaded = read();
+    }
+    return loaded;
+  }
+
+  private static ConsoleFiles read() {
     URL page = ConsoleFiles.class.getClassLoader().getResource(DIRECTORY + INDEX_PAGE);
     if (page == null) {
       throw new IllegalStateException("console files not found on the class path");
